@@ -4,28 +4,34 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { SHARING_LIMITS } from '../../src/engine/compaction/pack-tables.js'
+import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { columnSlices } from '../../src/engine/domain/points/column-slices.js'
 import type { ColumnBatch } from '../../src/engine/domain/points/point-columns.js'
 import type { TableName } from '../../src/engine/domain/table-name.js'
-import { tableKey } from '../../src/engine/domain/table-name.js'
-import { isInside } from '../../src/engine/domain/time-range.js'
-import { hidesSeries, touchesSpan } from '../../src/engine/domain/tombstone.js'
+import { sharedTableOf, tableKey } from '../../src/engine/domain/table-name.js'
+import { ALL_TIME, isInside } from '../../src/engine/domain/time-range.js'
+import { hidesSeries } from '../../src/engine/domain/tombstone.js'
+import { finish } from '../../src/engine/domain/work/steps.js'
 import { isStampField, isValid } from '../../src/engine/index.js'
-import { decodeSeriesKey } from '../../src/engine/metadata/series/series-key.js'
-import type { FileEntry } from '../../src/engine/registry/file-entry.js'
-import type { TombstoneChange, TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
+import { asOnePacking, type FileEntry, isShared, measurementsIn } from '../../src/engine/registry/file-entry.js'
+import { MemberCounts } from '../../src/engine/registry/file-members.js'
+import type { TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
 import type { EngineState } from '../../src/engine/state/engine-state.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
 import type { StorageParts } from '../../src/engine/storage/storage-parts.js'
-import { TableState } from '../../src/engine/storage/table-state.js'
+import type { TableState } from '../../src/engine/storage/table-state.js'
+import { joinRemoved, Tables } from '../../src/engine/storage/tables.js'
+import { addFiles, findDropped } from '../../src/engine/storage/write/add-files.js'
 import { adoptFiles } from '../../src/engine/storage/write/adopt-files.js'
 import {
   type MergeChange,
   mergeChange,
-  plannedMerges,
-  shardGroupsOf,
+  mergedTablesOf,
+  outputsOf,
 } from '../../src/engine/storage/write/merge-shard-group.js'
+import { plannedMerges } from '../../src/engine/storage/write/plan-merges.js'
 import type { ModelDisk } from './model-disk.js'
 import { modelScanner } from './model-scanner.js'
 import { newestValues, placeOf, type StampedValue } from './newest-values.js'
@@ -34,6 +40,9 @@ export const FILE_DAMAGED = 'does not match its checksum'
 
 /** A repair then finds the length of its pieces by trying. */
 const NO_COUNTS = { memoryRowCount: 0, fileCount: 0, rowGroupCount: 0, fileRowCount: 0, fileByteCount: 0 }
+
+/** So small that a table moves between shared files and its own. */
+const SHARING = { ...SHARING_LIMITS, tableRowsMax: 12 }
 
 export interface ModelFile extends FileEntry {
   readonly values: readonly StampedValue[]
@@ -74,13 +83,17 @@ type StoragePart = Pick<
   | 'hide'
   | 'drop'
   | 'tables'
-  | 'shardGroupFiles'
+  | 'table'
+  | 'mayHaveRows'
+  | 'isPackable'
   | 'spansInMemory'
   | 'filesOf'
   | 'holdFiles'
   | 'copyBucket'
   | 'discardCopies'
-  | 'seriesInCopies'
+  | 'unknownSeriesIn'
+  | 'seriesIn'
+  | 'visibleSeriesIn'
   | 'adopt'
   | 'pause'
   | 'close'
@@ -91,32 +104,33 @@ export class ModelStorage implements StoragePart {
   readonly files = { cold: null }
   readonly memoryByteCount = 0
   readonly #options: ModelStorageOptions
-  readonly #tables = new Map<string, TableState>()
+  readonly #tables: Tables
   readonly #parts: StorageParts
   #current: ModelMemtable
   #frozen: ModelMemtable[] = []
   #nextFileId: number
-  #nextTombstoneId: number
 
   constructor(options: ModelStorageOptions) {
     const { state, files, tombstones } = options
     this.#options = options
-    for (const { table } of files) this.#open(table)
-    for (const table of this.#tables.values()) {
-      const isOfTable = (each: { readonly table: TableName }): boolean => tableKey(each.table) === table.key
-      table.replaceFiles([], files.filter(isOfTable))
-      table.putTombstones(tombstones.filter(isOfTable))
-    }
+    this.#tables = new Tables(files, tombstones)
     this.#nextFileId =
       1 + Math.max(0, ...files.map(({ id }) => id), ...tombstones.flatMap(({ fileIds }) => [...fileIds]))
     for (const id of options.disk.damagedIds) if (id >= this.#nextFileId) options.disk.damagedIds.delete(id)
-    this.#nextTombstoneId = 1 + Math.max(0, ...tombstones.map(({ id }) => id))
+
     // What the engine's code needs of them when there are no files on a disk, and no DuckDB.
     this.#parts = {
       tables: this.#tables,
       files: { retire: (gone: readonly FileEntry[]) => this.#retire(gone) },
       generations: { markLate: () => {} },
-      options: { seriesCountOf: () => 0, nowMs: state.nowMs, fileFaults: state.fileDamages },
+      options: {
+        seriesCountOf: () => 0,
+        sharingLimits: () => SHARING,
+        tagKeysOf: () => [],
+        fieldsOf: () => [],
+        nowMs: state.nowMs,
+        fileFaults: state.fileDamages,
+      },
     } as unknown as StorageParts
     this.#current = this.#begin()
   }
@@ -143,7 +157,7 @@ export class ModelStorage implements StoragePart {
 
   #appendSlice(database: string, retentionPolicy: string, batch: ColumnBatch, sequence: bigint): void {
     const { measurement, rowCount, series, timestamps, fields } = batch
-    const table = this.#open({ database, retentionPolicy, measurement })
+    const table = this.#tables.open({ database, retentionPolicy, measurement })
     const { seriesTable } = this.#options.state.runtime(database)
     const stamps = fields.find(isStampField)!.values
     const values = this.#current.tables.get(table.key) ?? []
@@ -208,16 +222,27 @@ export class ModelStorage implements StoragePart {
       tables: [...memtable.tables.keys()],
       flushedSequence: memtable.lastSequence,
       begin: () => {
-        added = [...memtable.tables].flatMap(([key, values]) => this.#filesWith(key, values, memtable.lastSequence))
+        const packs = groupBy(memtable.tables, ([key, { length }]) =>
+          length < SHARING.tableRowsMax ? tableKey(sharedTableOf(this.#tables.get(key)!.name)) : key,
+        )
+        added = [...packs.values()].flatMap((pack) =>
+          this.#filesWith(
+            pack[0][0],
+            pack.flatMap(([, values]) => values),
+            memtable.lastSequence,
+          ),
+        )
         return []
       },
       undo: () => [],
       finish: () => {
         this.#frozen.shift()
         // A drop that came meanwhile has taken the table out of the memtable.
-        const isAlive = ({ table }: ModelFile): boolean => memtable.tables.has(tableKey(table))
-        for (const file of added.filter(isAlive)) this.#open(file.table).replaceFiles([], [file])
-        return added.filter((file) => !isAlive(file))
+        return addFiles(
+          this.#parts,
+          added,
+          findDropped(this.#tables, added, (table) => memtable.tables.has(tableKey(table))),
+        )
       },
     }
   }
@@ -242,8 +267,13 @@ export class ModelStorage implements StoragePart {
     const { table, bucketStartNs, level, sequence } = place
     const times = values.map(({ timeNs }) => timeNs)
     const id = this.#nextFileId++
+    const counts = new MemberCounts()
+    for (const value of values) counts.add(measurementOf(value), 1, value.timeNs, value.timeNs)
+    const members = counts.finish()
     return {
-      table,
+      ...(members.names.length > 1
+        ? { table: sharedTableOf(table), members }
+        : { table: { ...table, measurement: members.names[0] } }),
       bucketStartNs,
       level,
       id,
@@ -264,47 +294,45 @@ export class ModelStorage implements StoragePart {
 
   async compactOnce(...[isAtRest]: Parameters<Storage['compactOnce']>): Promise<MergeChange | null> {
     for (const merge of plannedMerges(this.#parts, isAtRest)) {
-      const { table, plan } = merge
-      const { tombstones } = table
-      const [{ bucketStartNs }] = plan
-      const { level, maxSequence: sequence } = plan[plan.length - 1]
+      const { table, bucketStartNs, plan } = merge
+      const members = mergedTablesOf(this.#tables, plan)
       if (!plan.every((file) => this.verify(file))) return null
-      const visible = plan.flatMap((file) => visibleIn(table, file as ModelFile))
+      const outputs = finish(outputsOf(this.#parts, merge)).map(({ runs, position }) => ({
+        position,
+        visible: runs.flatMap(({ measurement, files }) =>
+          files.flatMap((file) => visibleIn(members.get(measurement)!.table, file as ModelFile)),
+        ),
+      }))
       await this.#writeFile()
-      const place = { table: table.name, bucketStartNs, level: level + 1, sequence }
-      const merged = visible.length === 0 ? null : this.#file(place, this.#options.merge(visible))
-      return { merge, change: mergeChange(this.#parts, table, plan, merged, tombstones) }
+      const merged = outputs.flatMap(({ visible, position: { level, maxSequence: sequence } }) =>
+        visible.length === 0
+          ? []
+          : this.#file({ table, bucketStartNs, level: level + 1, sequence }, this.#options.merge(visible)),
+      )
+      return { merge, change: mergeChange(this.#parts, plan, asOnePacking(merged), members) }
     }
     return null
   }
 
-  hide({ range, seriesIds, isMeant }: Parameters<Storage['hide']>[0]): ReturnType<Storage['hide']> {
-    const changes: TombstoneChange[] = []
-    for (const table of this.#tables.values()) {
-      if (!isMeant(table.name)) continue
-      const tombstone = { id: this.#nextTombstoneId++, table: table.name, range, seriesIds }
+  hide({ range, seriesIds, scope }: Parameters<Storage['hide']>[0]): ReturnType<Storage['hide']> {
+    const hidden = this.#tables.within(scope).map((table) => {
+      const tombstone = { id: this.#tables.nextTombstoneId(), table: table.name, range, seriesIds }
       const isLeft = ({ seriesId, timeNs }: StampedValue): boolean =>
         !hidesSeries(tombstone, seriesId) || !isInside(range, timeNs)
       for (const { tables } of [...this.#frozen, this.#current]) {
         const values = tables.get(table.key)
         if (values !== undefined) tables.set(table.key, values.filter(isLeft))
       }
-      const fileIds = new Set(table.files.filter((file) => touchesSpan(tombstone, file)).map(({ id }) => id))
-      if (fileIds.size > 0) changes.push(...table.addTombstone({ ...tombstone, fileIds }))
-    }
-    return { removed: [], tombstones: changes, finish: () => {} }
+      return this.#tables.hide(table, tombstone)
+    })
+    const { removed, tombstones } = joinRemoved(hidden)
+    return { removed, tombstones, finish: () => this.#retire(removed) }
   }
 
-  drop(isDropped: (table: TableName) => boolean): ReturnType<Storage['drop']> {
-    const dropped = [...this.#tables.values()].filter(({ name }) => isDropped(name))
-    for (const { key } of dropped) {
-      this.#tables.delete(key)
-      for (const { tables } of [...this.#frozen, this.#current]) tables.delete(key)
-    }
-    const removed = dropped.flatMap(({ files }) => files)
-    const tombstones = dropped.flatMap((table) =>
-      table.tombstones.map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone })),
-    )
+  drop(scope: TableName): ReturnType<Storage['drop']> {
+    const dropped = this.#tables.within(scope)
+    for (const { key } of dropped) for (const { tables } of [...this.#frozen, this.#current]) tables.delete(key)
+    const { removed, tombstones } = this.#tables.drop(dropped)
     return { removed, tombstones, finish: () => this.#retire(removed) }
   }
 
@@ -312,8 +340,20 @@ export class ModelStorage implements StoragePart {
     return this.#tables.values()
   }
 
-  shardGroupFiles(): ReturnType<Storage['shardGroupFiles']> {
-    return shardGroupsOf(this.#tables)
+  table(name: TableName): TableState | undefined {
+    return this.#tables.find(name)
+  }
+
+  mayHaveRows(scope: TableName): boolean {
+    return this.#tables.within(scope).some((table) => this.#valuesOf(table).length > 0)
+  }
+
+  isPackable(file: FileEntry): boolean {
+    return isShared(file)
+  }
+
+  tablesWithin(scope: TableName): TableState[] {
+    return this.#tables.within(scope)
   }
 
   *spansInMemory(): ReturnType<Storage['spansInMemory']> {
@@ -322,15 +362,8 @@ export class ModelStorage implements StoragePart {
     }
   }
 
-  filesOf(table: TableName): readonly FileEntry[] {
-    return this.#tables.get(tableKey(table))?.files ?? []
-  }
-
-  #open(name: TableName): TableState {
-    const key = tableKey(name)
-    const table = this.#tables.get(key) ?? new TableState(name, key, [])
-    this.#tables.set(key, table)
-    return table
+  filesOf({ table, bucketStartNs }: Parameters<Storage['filesOf']>[0]): readonly FileEntry[] {
+    return this.table(table)?.filesOfGroup(bucketStartNs) ?? []
   }
 
   // Copies of other nodes' files. Their values come with their entries.
@@ -348,23 +381,28 @@ export class ModelStorage implements StoragePart {
 
   discardCopies(): void {}
 
-  async seriesInCopies(
-    ...[copies, tombstones, isKnown]: Parameters<Storage['seriesInCopies']>
-  ): ReturnType<Storage['seriesInCopies']> {
-    const hiddenIn = (id: number) => tombstones.filter(({ fileIds }) => fileIds.has(id))
-    const values = (copies as readonly ModelFile[]).flatMap((file) =>
-      file.values.filter((value) => !isHidden(value, hiddenIn(file.id))),
-    )
-    const unknown = new Map(values.filter(({ seriesId }) => !isKnown(seriesId)).map(({ series }) => [series, series]))
-    return {
-      ids: new Set(values.map(({ seriesId }) => seriesId)),
-      unknown: [...unknown.keys()].map((key) => decodeSeriesKey(Buffer.from(key)).tags),
+  async *unknownSeriesIn(copy: FileEntry, isKnown: (id: bigint) => boolean): AsyncGenerator<Uint8Array> {
+    for (const value of (copy as ModelFile).values) {
+      if (!isKnown(value.seriesId) && measurementsIn(copy).includes(measurementOf(value)))
+        yield Buffer.from(value.series)
     }
   }
 
+  async seriesIn(copy: FileEntry): Promise<Set<bigint>> {
+    return new Set((copy as ModelFile).values.map(({ seriesId }) => seriesId))
+  }
+
+  async visibleSeriesIn(
+    copy: FileEntry,
+    hidden: readonly TombstoneEntry[],
+    ids: ReadonlySet<bigint>,
+  ): Promise<Set<bigint>> {
+    const values = (copy as ModelFile).values.filter((value) => ids.has(value.seriesId) && !isHidden(value, hidden))
+    return new Set(values.map(({ seriesId }) => seriesId))
+  }
+
   adopt(adoption: Parameters<Storage['adopt']>[0]): ReturnType<Storage['adopt']> {
-    const copied = this.#options.isCopyWhole ? adoption.tombstones : []
-    const tombstones = copied.map((tombstone) => ({ ...tombstone, id: this.#nextTombstoneId++ }))
+    const tombstones = this.#options.isCopyWhole ? adoption.tombstones : []
     return adoptFiles(this.#parts, { ...adoption, tombstones })
   }
 
@@ -376,7 +414,7 @@ export class ModelStorage implements StoragePart {
   }
 
   #valuesOf(table: TableState): StampedValue[] {
-    const inFiles = table.files.flatMap((file) => visibleIn(table, file as ModelFile))
+    const inFiles = table.filesIn(ALL_TIME).flatMap((file) => visibleIn(table, file as ModelFile))
     return [...inFiles, ...this.#inMemory(table.name)]
   }
 
@@ -388,7 +426,7 @@ export class ModelStorage implements StoragePart {
   get reader(): Storage['reader'] {
     const inFiles = (name: TableName): StampedValue[] => {
       const table = this.#tables.get(tableKey(name))
-      return table === undefined ? [] : table.files.flatMap((file) => visibleIn(table, file as ModelFile))
+      return table === undefined ? [] : table.filesIn(ALL_TIME).flatMap((file) => visibleIn(table, file as ModelFile))
     }
     const reader: Pick<
       Storage['reader'],
@@ -412,7 +450,7 @@ export class ModelStorage implements StoragePart {
       hasRowsInMemory: (table, range) => this.#inMemory(table).some(({ timeNs }) => isInside(range, timeNs)),
       hasRowsInFiles: async () => true,
       digest: async (table, range) => {
-        const isWhole = this.filesOf(table).every((file) => this.verify(file))
+        const isWhole = (this.table(table)?.filesIn(ALL_TIME) ?? []).every((file) => this.verify(file))
         if (!isWhole) throw new HyperbyteError('corrupt', `a file ${FILE_DAMAGED}`)
         const values = newestValues(inFiles(table).filter(({ timeNs }) => isInside(range, timeNs)))
         const texts = values.map((value) => `${placeOf(value)}=${value.value}`)
@@ -435,9 +473,15 @@ function countOf({ tables }: ModelMemtable): number {
   return [...tables.values()].reduce((sum, values) => sum + values.length, 0)
 }
 
-function visibleIn(table: TableState, { id, values }: ModelFile): StampedValue[] {
+/** The simulator's names need no escapes. */
+function measurementOf({ series }: StampedValue): string {
+  return series.split(',', 1)[0]
+}
+
+function visibleIn(table: TableState, { id, values, members }: ModelFile): StampedValue[] {
   const hidden = table.hiddenIn(id)
-  return hidden.length === 0 ? [...values] : values.filter((value) => !isHidden(value, hidden))
+  const own = values.filter((value) => members === undefined || measurementOf(value) === table.name.measurement)
+  return hidden.length === 0 ? own : own.filter((value) => !isHidden(value, hidden))
 }
 
 function isHidden({ seriesId, timeNs }: StampedValue, tombstones: readonly TombstoneEntry[]): boolean {

@@ -90,11 +90,11 @@ function toRunningMerge(merge: RunningMerge): DebugRunningMerge {
 }
 
 function toDoneMerge(done: DoneMerge): DebugDoneMerge {
-  const { output, elapsedMs } = done
+  const { outputs, elapsedMs } = done
   return {
     ...toMerge(done),
-    written_file: output?.path ?? null,
-    written_bytes: output?.byteCount ?? 0,
+    written_file: outputs[0]?.path ?? null,
+    written_bytes: sum(outputs.map(({ byteCount }) => byteCount)),
     elapsed_s: seconds(elapsedMs),
   }
 }
@@ -109,7 +109,7 @@ function toMergeJob(job: MergeJob, after = 0): DebugMergeJob {
     ended: endedMs === null ? null : new Date(endedMs).toISOString(),
     merge_count: done.length,
     read_bytes: sum(done.flatMap(({ files }) => files.map(({ byteCount }) => byteCount))),
-    written_bytes: sum(done.map(({ output }) => output?.byteCount ?? 0)),
+    written_bytes: sum(done.flatMap(({ outputs }) => outputs.map(({ byteCount }) => byteCount))),
     merges: done.slice(after, after + TOLD_COUNT_MAX).map(toDoneMerge),
     failures: failures.map(toFailure),
   }

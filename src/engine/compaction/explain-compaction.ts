@@ -1,7 +1,7 @@
 /** Explains to an operator why the files of one measurement in one shard group need a merge, or why not. Pure. */
 
 import { type FileEntry, isCold } from '../registry/file-entry.js'
-import { type CompactionLimits, type CompactionPlan, planCompaction } from './plan-compaction.js'
+import type { CompactionPlan } from './plan-compaction.js'
 
 export type CompactionVerdict =
   /** The background will do the merge. */
@@ -21,13 +21,13 @@ export type CompactionVerdict =
 export function explainCompaction(
   files: readonly FileEntry[],
   isAtRest: boolean,
-  limits: CompactionLimits,
+  plan: (isAtRest: boolean) => CompactionPlan | null,
   hiddenCount: (file: FileEntry) => number,
   isFaulty: (file: FileEntry) => boolean = () => false,
 ): CompactionVerdict {
-  const due = planCompaction(files, isAtRest, limits, hiddenCount, isFaulty)
+  const due = plan(isAtRest)
   if (due !== null) return { kind: 'due', plan: due }
-  const early = planCompaction(files, true, limits, hiddenCount, isFaulty)
+  const early = plan(true)
   if (early !== null) return { kind: 'early', plan: early }
   if (files.some(isFaulty)) return { kind: 'damaged' }
   if (files.some((file) => isCold(file) && (files.length > 1 || hiddenCount(file) > 0))) return { kind: 'cold' }

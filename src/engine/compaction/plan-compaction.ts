@@ -14,8 +14,8 @@
  */
 
 import { isStampField } from '../domain/stamp-field.js'
-import type { Tombstone } from '../domain/tombstone.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { coversSpan, type Tombstone } from '../domain/tombstone.js'
+import { type FileEntry, isShared, rowsIn } from '../registry/file-entry.js'
 
 export interface CompactionLimits {
   /** So many neighbours of one level are merged. */
@@ -42,7 +42,7 @@ const SPAN_SUM_MAX = 1.1
 
 const DAY_MS = 86_400_000
 /** A cold file is merged with so many files, or with others that have this share of its size. */
-const COLD_FILES_MIN = 8
+export const COLD_FILES_MIN = 8
 const COLD_SHARE_MIN = 0.1
 
 const LIMITS = {
@@ -62,12 +62,21 @@ const HIDDEN_SERIES_MIN = 10_000
 
 /**
  * The `hiddenCount` of a file with these deletes: their number, or enough for a rewrite when they name very many series for the size
- * of the file.
+ * of the file, or all rows of a measurement in a shared file.
  */
 export function weighHidden(file: FileEntry, tombstones: readonly Tombstone[]): number {
   const seriesCount = tombstones.reduce((sum, { seriesIds }) => sum + (seriesIds?.size ?? 0), 0)
   const isHeavy = seriesCount >= HIDDEN_SERIES_MIN && seriesCount * ROWS_PER_HIDDEN_SERIES >= file.rowCount
-  return isHeavy ? Math.max(tombstones.length, LIMITS.hiddenCountMax) : tombstones.length
+  return isHeavy || tombstones.some((each) => hidesMember(each, file))
+    ? Math.max(tombstones.length, LIMITS.hiddenCountMax)
+    : tombstones.length
+}
+
+/** Whether the file is shared, and the tombstone hides all rows that its table has there. */
+export function hidesMember(tombstone: Tombstone, file: FileEntry): boolean {
+  return (
+    isShared(file) && tombstone.seriesIds === null && coversSpan(tombstone, rowsIn(file, tombstone.table.measurement))
+  )
 }
 
 /** For a measurement with so many series. */
@@ -135,8 +144,13 @@ function staysCold(file: FileEntry, all: readonly FileEntry[], limits: Compactio
 }
 
 export function bySequence(a: FileEntry, b: FileEntry): number {
+  return byPosition(a, b) || a.id - b.id
+}
+
+/** The files of one flush have the same position. */
+export function byPosition(a: FileEntry, b: FileEntry): number {
   if (a.maxSequence !== b.maxSequence) return a.maxSequence < b.maxSequence ? -1 : 1
-  return (a.copyOrder ?? 0) - (b.copyOrder ?? 0) || a.id - b.id
+  return (a.copyOrder ?? 0) - (b.copyOrder ?? 0)
 }
 
 /** Returns neighbours of the lowest level that has enough of them; on one level, preferably those with hidden rows. */

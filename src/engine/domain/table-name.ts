@@ -9,3 +9,11 @@ export interface TableName {
 export function tableKey(table: TableName): string {
   return JSON.stringify([table.database, table.retentionPolicy, table.measurement])
 }
+
+/** Tables of one database. An empty policy or measurement stands for all. */
+export type TableScope = TableName
+
+/** The files that the small tables of a policy share belong to a table of their own. No measurement has its name. */
+export function sharedTableOf({ database, retentionPolicy }: Omit<TableName, 'measurement'>): TableName {
+  return { database, retentionPolicy, measurement: '' }
+}

@@ -206,7 +206,7 @@ export class FieldTypes {
   }
 
   /** Returns undefined when the scope has no types. */
-  typesOf({ retentionPolicy, startNs, measurement }: TypeScope): ScopeTypes | undefined {
+  typesOf({ retentionPolicy, startNs, measurement }: Omit<TypeScope, 'endNs'>): ScopeTypes | undefined {
     const group = this.#policies.get(retentionPolicy)?.get(startNs)
     return group?.measurements.has(measurement) ? snapshotOf(retentionPolicy, group, measurement) : undefined
   }

@@ -1,11 +1,12 @@
 /** An operator accepts a loss: the registry forgets the files, and queries answer without their rows. */
 
 import { type Damage, isFileDamage } from '../damage/damage.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, rowsIn, tablesIn } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
 import type { ChangedBuckets } from '../state/views/changed-buckets.js'
 import { unlessDamage } from '../storage/cold/cold-objects.js'
 import { setAside } from '../storage/files/set-aside.js'
+import type { RowsOfTable } from '../storage/write/flush-memtable.js'
 import type { RowDeletions } from './row-deletions.js'
 
 /** An accepted loss. `setAside`: the new place of a damaged file; null when there was no file to move. */
@@ -24,8 +25,9 @@ export async function acceptDamages(
   return await state.commits.takeTurn(async () => {
     const fileIds = fileIdsOf(state, ids)
     // Hide the files first: otherwise a running query could report them again.
+    const lost = rowsInFiles(state, fileIds)
     const removal = state.storage.giveUp(({ id }) => fileIds.has(id))
-    const woken = removal.removed.flatMap(({ table, minNs, maxNs }) =>
+    const woken = lost.flatMap(({ table, minNs, maxNs }) =>
       state.changedBuckets.noteRange(table, { startNs: minNs, endNs: maxNs + 1n }, 'lost'),
     )
     const outcome: AcceptedDamage[] = []
@@ -38,7 +40,7 @@ export async function acceptDamages(
     } finally {
       // A damaged object does not become garbage: an operator may still need its rows.
       const removed = removal.removed.map(({ cold: _, ...file }) => file)
-      const forgotten = await deletions.forgetNamesOf(removal.removed)
+      const forgotten = await deletions.forgetNamesOf(lost)
       await state.commits.recordInTurn({ ...removal, removed }, [...woken, ...forgotten])
     }
     for (const { id, text, rowCount } of outcome) {
@@ -46,6 +48,15 @@ export async function acceptDamages(
     }
     return outcome
   })
+}
+
+function rowsInFiles({ storage }: FileState, fileIds: ReadonlySet<number>): RowsOfTable[] {
+  const files = [...storage.tables()].flatMap((table) => table.files.filter(({ id }) => fileIds.has(id)))
+  return files.flatMap((file) =>
+    tablesIn(file)
+      .filter((table) => !storage.table(table)!.hasLeft(file))
+      .map((table) => ({ ...rowsIn(file, table.measurement), table })),
+  )
 }
 
 async function lookAgain(state: FileState, ids: ReadonlySet<number>): Promise<void> {

@@ -213,7 +213,7 @@ export class MetadataChanges {
         (scope === 'database' || group.retentionPolicy === retentionPolicy),
     )
     if (scope === 'retention-policy') return await this.#forgetPolicy(runtime, retentionPolicy, [])()
-    const removal = this.#state.storage.drop((table) => table.database === database)
+    const removal = this.#state.storage.drop({ database, retentionPolicy: '', measurement: '' })
     this.#state.addRuntime(database)
     await this.#state.commits.recordRemoval(removal, forgetDatabase(runtime))
   }
@@ -222,7 +222,7 @@ export class MetadataChanges {
     const { runtimes, storage } = this.#state
     const runtime = runtimes.get(database)
     runtimes.delete(database)
-    const removal = storage.drop((table) => table.database === database)
+    const removal = storage.drop({ database, retentionPolicy: '', measurement: '' })
     const groups = this.#state.forgetShardGroups((group) => group.database === database)
     const facts = runtime === undefined ? [] : forgetDatabase(runtime)
     const drop = { kind: 'drop', scope: 'database', database, retentionPolicy: '', measurement: '' } as const
@@ -244,9 +244,7 @@ export class MetadataChanges {
     const measurements = this.#isIndexMirrored ? [] : fieldTypes.measurementsOf(retentionPolicy)
     const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
     fieldTypes.removePolicy(retentionPolicy)
-    const removal = this.#state.storage.drop(
-      (table) => table.database === database && table.retentionPolicy === retentionPolicy,
-    )
+    const removal = this.#state.storage.drop({ database, retentionPolicy, measurement: '' })
     const shared: string[] = []
     for (const measurement of measurements) {
       if (this.#isStored(database, measurement)) shared.push(measurement)
@@ -263,7 +261,7 @@ export class MetadataChanges {
       each.measurement === measurement && (retentionPolicy === '' || each.retentionPolicy === retentionPolicy)
     const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME, 'deleted'), ...forgetTypes(runtime, isMeant)]
     runtime.fieldTypes.removeMeasurement(measurement, retentionPolicy)
-    const removal = this.#state.storage.drop((table) => table.database === database && isMeant(table))
+    const removal = this.#state.storage.drop(name)
     if (this.#isStored(database, measurement)) await this.#deletions.recordDrop(runtime, [measurement], removal, facts)
     else await this.#state.commits.recordRemoval(removal, [...facts, ...forgetSeries(runtime, measurement)])
   }
@@ -279,10 +277,7 @@ export class MetadataChanges {
   }
 
   #isStored(database: string, measurement: string): boolean {
-    for (const { name } of this.#state.storage.tables()) {
-      if (name.database === database && name.measurement === measurement) return true
-    }
-    return false
+    return this.#state.storage.mayHaveRows({ database, retentionPolicy: '', measurement })
   }
 
   async #logDrops(): Promise<void> {

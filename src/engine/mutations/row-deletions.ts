@@ -17,7 +17,6 @@ import type { RemovedRows } from '../metadata/removed-rows.js'
 import { freesTypes, rowsRemovedBy } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { RowDeletion } from '../query/catalog.js'
-import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
@@ -148,11 +147,7 @@ export class RowDeletions {
     const { database, retentionPolicy, measurement, range, series } = record
     const seriesIds =
       series === null ? null : new Set(Array.from(series, (ordinal) => runtime.seriesTable.idOf(ordinal)))
-    const isMeant = (table: TableName): boolean =>
-      table.database === database &&
-      (retentionPolicy === '' || table.retentionPolicy === retentionPolicy) &&
-      (measurement === '' || table.measurement === measurement)
-    const removal = this.#state.storage.hide({ range, seriesIds, isMeant })
+    const removal = this.#state.storage.hide({ range, seriesIds, scope: record })
     const changes: (readonly MetaChange[])[] = []
     const gone: Uint32Array[] = []
     const measurements = measurement === '' ? runtime.fieldTypes.measurementsIn(retentionPolicy, range) : [measurement]
@@ -185,7 +180,7 @@ export class RowDeletions {
   }
 
   /** Removes the series and hides the field types that these lost files have left without a row. Call it in a turn of the commits. */
-  async forgetNamesOf(files: readonly FileEntry[]): Promise<MetaChange[]> {
+  async forgetNamesOf(files: readonly RowsOfTable[]): Promise<MetaChange[]> {
     const changes: MetaChange[] = []
     const byMeasurement = groupBy(files, ({ table }) => tableKey({ ...table, retentionPolicy: '' }))
     for (const [{ table }] of byMeasurement.values()) {

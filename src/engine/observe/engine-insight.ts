@@ -199,7 +199,7 @@ export class LocalInsight implements EngineInsight {
     for (const table of state.storage.tables()) {
       const { name } = table
       if (name.database === database && name.retentionPolicy === retentionPolicy)
-        stored.set(name.measurement, this.#storedIn(table))
+        stored.set(name.measurement, sumOf([this.#storedIn(table), ...sharesOf(table)]))
     }
     return state.measurementsOf(database, retentionPolicy).map((name) => ({
       name,
@@ -314,4 +314,21 @@ function topValues(ordinals: Uint32Array, read: (ordinal: number) => string): Ta
 
 function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
   return a < b ? -1 : Number(a > b)
+}
+
+/** What a table has in shared files. */
+function sharesOf(table: TableState): StoredTotals[] {
+  return table.sharedFiles
+    .filter((file) => !table.hasLeft(file))
+    .map((file) => {
+      const { rowCount, minNs, maxNs } = table.rowsIn(file)
+      return {
+        ...NOTHING_STORED,
+        fileCount: 1,
+        byteCount: Math.round((file.byteCount * rowCount) / file.rowCount),
+        rowCount,
+        minNs,
+        maxNs,
+      }
+    })
 }

@@ -4,6 +4,7 @@
  * reads stored rows.
  */
 
+import { bucketKey } from '../domain/bucket.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { MeasurementOrigins } from '../metadata/series/series-origins.js'
 import type { Catalog } from '../query/catalog.js'
@@ -90,14 +91,13 @@ export class EngineInspection implements Inspection {
 
   files(): readonly FileFacts[] {
     return [...this.#state.storage.tables()].flatMap((table) =>
-      table.files.map((file) => ({ file, hiddenCount: table.hiddenIn(file.id).length })),
+      table.files.map((file) => ({ file, hiddenCount: this.#state.storage.hiddenIn(file).length })),
     )
   }
 
   plannedMerges(): readonly PlannedMerge[] {
     const running = this.runningMerges()
-    const isRunning = ({ table, bucketStartNs }: PlannedMerge): boolean =>
-      running.some((each) => each.table === table && each.bucketStartNs === bucketStartNs)
+    const isRunning = (merge: PlannedMerge): boolean => running.some((each) => bucketKey(each) === bucketKey(merge))
     return [...this.#state.storage.plannedMerges(() => true)].map(toPlannedMerge).filter((each) => !isRunning(each))
   }
 

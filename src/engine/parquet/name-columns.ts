@@ -6,18 +6,25 @@
 
 import type { FieldType } from '../domain/field-type.js'
 import { isStampField } from '../domain/stamp-field.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { FileColumn, TableColumn } from '../registry/file-entry.js'
 
 export const TIME_COLUMN = 'time'
 export const SERIES_COLUMN = '_series'
+export const MEASUREMENT_COLUMN: FileColumn = {
+  kind: 'measurement',
+  name: '_measurement',
+  column: '_measurement',
+  type: 'string',
+}
 const STAMP_COLUMN = '_stamp'
 
 export function nameColumns(
   tagKeys: readonly string[],
   fields: readonly { readonly name: string; readonly type: FieldType }[],
-): FileColumn[] {
-  const taken = new Set([TIME_COLUMN, SERIES_COLUMN])
-  const nameOne = (kind: 'tag' | 'field', name: string, type: FieldType): FileColumn => {
+  reserved: readonly FileColumn[] = [],
+): TableColumn[] {
+  const taken = new Set([TIME_COLUMN, SERIES_COLUMN, ...reserved.map(({ column }) => column)])
+  const nameOne = (kind: 'tag' | 'field', name: string, type: FieldType): TableColumn => {
     const shown = isStampField({ name }) ? STAMP_COLUMN : name
     const base = shown.replace(/[\0-\x1f\x7f%]/g, (c) => `%${c.charCodeAt(0).toString(16).padStart(2, '0')}`)
     let column = base

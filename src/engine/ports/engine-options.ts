@@ -1,5 +1,6 @@
 /** What an engine gets from its host. It never reads an environment variable or a clock itself. */
 
+import type { SharingLimits } from '../compaction/pack-tables.js'
 import type { Compression } from '../parquet/compression.js'
 import type { SystemMemory } from '../query/memory-guard.js'
 import type { ReadLimits } from '../storage/plan/read-limits.js'
@@ -46,6 +47,8 @@ export interface EngineOptions {
   readonly readLimits?: Partial<ReadLimits>
   /** Replaces the size of the rows from which a thread encodes a flush or merge. */
   readonly threadBytesMin?: number
+  /** Replaces the sizes up to which tables share files. */
+  readonly sharingLimits?: SharingLimits
   /** Replaces the number of values that a repair reads at once. */
   readonly repairPieceSize?: number
   readonly duckdbMemoryBytesMax: number

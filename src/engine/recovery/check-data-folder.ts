@@ -60,9 +60,7 @@ async function check(state: FolderState, known: KnownContent, pause?: () => Prom
   const folder = dataFolderOf(options.dataDir)
   const { leftovers, unknown, unseen } = await findUnregistered(folder, known, pause)
   // A missing file stays in the list: a query that needs its rows has to fail.
-  const missing = (await storage.files.disk.findMissing(unseen)).filter((file) =>
-    storage.filesOf(file.table).includes(file),
-  )
+  const missing = (await storage.files.disk.findMissing(unseen)).filter((file) => storage.has(file))
   await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
   // An operator may have put a lost cold file here.
   const faulty = new Set(known.files.filter(state.fileDamages.isFaulty).map((file) => file.path))

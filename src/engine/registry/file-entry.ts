@@ -1,11 +1,18 @@
 /** The registry's entry for one Parquet file. Entries are immutable, because a file's content never changes. */
 
+import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { Interner } from '../domain/collections/interner.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeSpan } from '../domain/time-range.js'
+import { type FileMembers, findMember, type Member } from './file-members.js'
 
-export interface FileColumn {
+/** Only a shared file has a column with the measurement. */
+export interface FileColumn extends Omit<TableColumn, 'kind'> {
+  readonly kind: 'measurement' | TableColumn['kind']
+}
+
+export interface TableColumn {
   readonly kind: 'tag' | 'field'
   readonly name: string
   /** Name of the column in the file. It differs from `name` when two names would be equal. */
@@ -16,6 +23,7 @@ export interface FileColumn {
 
 export interface FileEntry extends TimeSpan {
   readonly id: number
+  /** Its measurement is empty if the file is shared. */
   readonly table: TableName
   /** Relative to the data directory, '/' between parts. */
   readonly path: string
@@ -39,6 +47,10 @@ export interface FileEntry extends TimeSpan {
   /** Points in this span may have several rows in the file, with different stamps. Absent: none has. */
   readonly repeats?: TimeSpan
   readonly columns: readonly FileColumn[]
+  /** Only in a shared file. In a copy from another node, the rows of other measurements do not count. */
+  readonly members?: FileMembers
+  /** The files that one flush or merge has packed small tables into have the same number. Packing them again would gain nothing. */
+  readonly packing?: number
   /** Absent: the file is on the local disk. */
   readonly cold?: ColdPlace
 }
@@ -57,9 +69,49 @@ export function isCold({ cold }: FileEntry): boolean {
   return cold !== undefined
 }
 
-const columnLists = new Interner<readonly FileColumn[]>()
+export function isShared({ members }: FileEntry): boolean {
+  return members !== undefined
+}
 
-/** Most files of a table have the same columns, and their list can be a hundred times as large as the rest of an entry. */
-export function shareColumns(columns: readonly FileColumn[]): readonly FileColumn[] {
-  return columnLists.intern(JSON.stringify(columns), columns)
+export function measurementsIn({ members, table }: FileEntry): readonly string[] {
+  return members?.names ?? [table.measurement]
+}
+
+/** The tables with rows in the file. */
+export function tablesIn(file: FileEntry): TableName[] {
+  const { database, retentionPolicy } = file.table
+  return measurementsIn(file).map((measurement) => ({ database, retentionPolicy, measurement }))
+}
+
+export function hasRowsOf(file: FileEntry, { database, retentionPolicy, measurement }: TableName): boolean {
+  if (file.table.database !== database || file.table.retentionPolicy !== retentionPolicy) return false
+  const names = measurementsIn(file)
+  return names[firstNotBelow((i) => names[i], 0, names.length, measurement)] === measurement
+}
+
+export function asOnePacking(files: readonly FileEntry[]): FileEntry[] {
+  return files.map((file) => ({ ...file, packing: files[0].id }))
+}
+
+/** The rows of one of the file's measurements. */
+export function rowsIn(file: FileEntry, measurement: string): Omit<Member, 'measurement'> {
+  return file.members === undefined ? file : findMember(file.members, measurement)
+}
+
+/** The part of the file's size that one of its measurements takes, as if all rows were equally large. */
+export function bytesIn(file: FileEntry, measurement: string): number {
+  return Math.round(file.byteCount * (rowsIn(file, measurement).rowCount / file.rowCount))
+}
+
+const lists = new Interner<readonly unknown[]>()
+
+/** Most files of a table have the same columns and members, and these lists can be a hundred times as large as the rest of an entry. */
+export function internLists<T extends Pick<FileEntry, 'columns' | 'members'>>(file: T): T {
+  const intern = <Item>(list: readonly Item[]) => lists.intern(JSON.stringify(list), list) as readonly Item[]
+  const { columns, members } = file
+  return {
+    ...file,
+    columns: intern(columns),
+    ...(members && { members: { ...members, names: intern(members.names) } }),
+  }
 }

@@ -27,12 +27,20 @@ export interface StoredTypes {
 
 const TABLE = /(?<="table":)\{.*?"\}(?=,"path":)/s
 const COLUMNS = /(?<="columns":)\[.*?"type":"[a-z]+"\}\]/s
+const NAMES = /(?<="members":\{"names":)\[.*?"\](?=,"rows":")/s
 const RANGE = /"startNs":\{"\$bigint":"(-?\d+)"\},"endNs":\{"\$bigint":"(-?\d+)"\},/
 
 export class EntryParser {
   readonly #parsed = new Map<string, unknown>()
 
   file(text: string): FileEntry {
+    const names = NAMES.exec(text)
+    if (names === null) return this.#withoutMembers(text)
+    const file = this.#withoutMembers(`${text.slice(0, names.index)}0${text.slice(names.index + names[0].length)}`)
+    return { ...file, members: { names: this.#shared(names[0]), rows: file.members!.rows } }
+  }
+
+  #withoutMembers(text: string): FileEntry {
     const table = TABLE.exec(text)
     const columns = COLUMNS.exec(text)
     if (table === null || columns === null || columns.index < table.index) return parseJson(text) as FileEntry

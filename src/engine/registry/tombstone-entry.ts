@@ -10,3 +10,7 @@ export interface TombstoneEntry extends Tombstone {
 export type TombstoneChange =
   | { readonly kind: 'put-tombstone'; readonly tombstone: TombstoneEntry }
   | { readonly kind: 'remove-tombstone'; readonly tombstone: Pick<TombstoneEntry, 'id'> }
+
+export function putTombstone(tombstone: TombstoneEntry): TombstoneChange {
+  return { kind: 'put-tombstone', tombstone }
+}

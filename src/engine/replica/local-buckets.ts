@@ -7,15 +7,14 @@ import { setImmediate } from 'node:timers/promises'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { tableKey } from '../domain/table-name.js'
+import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, later } from '../domain/time-range.js'
 import { finish } from '../domain/work/steps.js'
 import type { FieldTypeEntry } from '../metadata/field-types.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import { type RowRemoval, removalsAfter } from '../metadata/row-removals.js'
-import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, hasRowsOf, isShared, measurementsIn, tablesIn } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import { asLocal } from '../registry/tier-entries.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
@@ -25,6 +24,7 @@ import { rememberMeasurements } from '../state/stored-facts.js'
 import { keepReplaced } from '../storage/files/keep-replaced.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { DayDigests, RowDigests } from '../upkeep/row-digests.js'
+import { listBuckets, tablesOfBucket } from './list-buckets.js'
 import type { BucketFiles, BucketSource, HeldBuckets, ReplicaBuckets } from './replica.js'
 
 export interface LocalBucketsParts {
@@ -45,7 +45,10 @@ export class LocalBuckets implements ReplicaBuckets {
     const { damages, fileDamages, storage } = this.#parts.state
     if (damages.list().length === 0) return []
     const files = [...storage.tables()].flatMap((table) => table.files.filter(fileDamages.isFaulty))
-    return [...groupBy(files, bucketKey).values()].map(([{ table, bucketStartNs }]) => ({ table, bucketStartNs }))
+    const buckets = files.flatMap((file) =>
+      tablesIn(file).map((table) => ({ table, bucketStartNs: file.bucketStartNs })),
+    )
+    return [...groupBy(buckets, bucketKey).values()].map(([first]) => first)
   }
 
   get hasLostRecords(): boolean {
@@ -67,8 +70,8 @@ export class LocalBuckets implements ReplicaBuckets {
     await setImmediate()
     await flusher.flushAll()
     return await state.commits.takeTurn(async () => {
+      const buckets = listBuckets(state, wanted)
       const hold = state.storage.holdFiles()
-      const buckets = this.#list(wanted)
       hold.keepOnly(buckets.flatMap(({ files }) => files))
       return {
         positions,
@@ -82,34 +85,6 @@ export class LocalBuckets implements ReplicaBuckets {
           return bytes
         },
         release: hold.release,
-      }
-    })
-  }
-
-  #list(wanted: readonly Bucket[] | null): BucketFiles[] {
-    const { storage, runtimes, fileDamages } = this.#parts.state
-    const tables = [...storage.tables()]
-    const files = groupBy(
-      tables.flatMap((table) => table.files),
-      bucketKey,
-    )
-    const types = groupBy([...runtimes.values()].flatMap(typesOf), bucketKey)
-    const hidden = groupBy(
-      tables.flatMap(({ tombstones }) => tombstones),
-      ({ table }) => tableKey(table),
-    )
-    const buckets = new Map([...types.values(), ...files.values()].map(([first]) => [bucketKey(first), first]))
-    return (wanted ?? [...buckets.values()]).map(({ table, bucketStartNs }) => {
-      const key = bucketKey({ table, bucketStartNs })
-      const held = files.get(key) ?? []
-      const faulty = held.find(fileDamages.isFaulty)
-      if (faulty !== undefined) throw new HyperbyteError('corrupt', `${faulty.path} is damaged there, too`)
-      return {
-        table,
-        bucketStartNs,
-        files: held,
-        hidden: hiddenIn(held, hidden.get(tableKey(table)) ?? []),
-        types: (types.get(key) ?? []).map(({ entry }) => entry),
       }
     })
   }
@@ -153,7 +128,7 @@ export class LocalBuckets implements ReplicaBuckets {
       await state.storage.copyBucket({ bucket, files: bucket.files, read, announce })
       const runtime = state.runtimes.get(bucket.table.database)
       // Outside of the turn, because it reads the files. Inside, what it has found is in the cache.
-      if (runtime !== undefined) await this.#findSeries(runtime, bucket.table.measurement, copies, [])
+      if (runtime !== undefined) await this.#findSeries(runtime, copies, [])
       if (isCorrection) await this.#keepReplaced(bucket, isReplaced)
       await flusher.holdBack(() =>
         state.commits.takeTurn(() => this.#putInPlace({ bucket, copies, isReplaced, appliedIndex })),
@@ -165,9 +140,18 @@ export class LocalBuckets implements ReplicaBuckets {
     await state.saveShardGroups()
   }
 
-  async #keepReplaced({ table, bucketStartNs }: Bucket, isReplaced: (file: FileEntry) => boolean): Promise<void> {
-    const { storage, options } = this.#parts.state
-    const files = storage.filesOf(table).filter((file) => file.bucketStartNs === bucketStartNs && isReplaced(file))
+  #ownFiles(bucket: BucketFiles): FileEntry[] {
+    const { bucketStartNs } = bucket
+    return [
+      ...new Set(
+        tablesOfBucket(bucket).flatMap((table) => this.#parts.state.storage.filesOf({ table, bucketStartNs })),
+      ),
+    ]
+  }
+
+  async #keepReplaced(bucket: BucketFiles, isReplaced: (file: FileEntry) => boolean): Promise<void> {
+    const { options } = this.#parts.state
+    const files = this.#ownFiles(bucket).filter(isReplaced)
     // The object of a cold file stays in the bucket for a day.
     const names = files.filter(({ cold }) => cold === undefined).map((file) => file.path)
     await keepReplaced(options.dataDir, names, Number(options.nowNs() / 1_000_000n)).catch((error) =>
@@ -179,7 +163,7 @@ export class LocalBuckets implements ReplicaBuckets {
   async #putInPlace({ bucket, copies, isReplaced, appliedIndex }: CopiedBucket): Promise<void> {
     const { state } = this.#parts
     const { storage, runtimes } = state
-    const { database, retentionPolicy, measurement } = bucket.table
+    const { database, retentionPolicy } = bucket.table
     const runtime = runtimes.get(database)
     if (runtime === undefined || state.policy(database, retentionPolicy) === undefined) {
       return storage.discardCopies(copies)
@@ -189,44 +173,66 @@ export class LocalBuckets implements ReplicaBuckets {
     }
     // All rows are from nodes that did not know of these.
     const unknown = removalsAfter(state.meta, BigInt(appliedIndex), database, retentionPolicy)
-    const removals = copies.length === 0 ? [] : unknown.filter((each) => ['', measurement].includes(each.measurement))
-    const series = await this.#findSeries(runtime, measurement, copies, tombstonesOf(bucket, copies))
-    const tombstones = [
-      ...tombstonesOf(bucket, copies),
-      ...removals.map((removal) => tombstoneOf(runtime, removal, bucket, copies, series)),
-    ]
-    const visible = removals.length === 0 ? series : await this.#findSeries(runtime, measurement, copies, tombstones)
-    const types = removals.some(({ isDrop }) => isDrop) && visible.length === 0 ? [] : bucket.types
-    await state.commits.applyInTurn(storage.adopt({ bucket, files: copies, tombstones, isReplaced }), () => {
+    const tables = tablesOfBucket(bucket)
+    const removalsOf = (measurement: string): RowRemoval[] =>
+      copies.length === 0 ? [] : unknown.filter((each) => ['', measurement].includes(each.measurement))
+    const hidden = tombstonesOf(bucket, copies)
+    const series = await this.#findSeries(runtime, copies, hidden)
+    const removed = tables.flatMap((table) =>
+      removalsOf(table.measurement).map((removal) =>
+        tombstoneOf(runtime, removal, table, copies, series.get(table.measurement) ?? []),
+      ),
+    )
+    const tombstones = [...hidden, ...removed]
+    const visible = removed.length === 0 ? series : await this.#findSeries(runtime, copies, tombstones)
+    const types = bucket.types.filter(
+      ({ measurement }) => visible.has(measurement) || !removalsOf(measurement).some(({ isDrop }) => isDrop),
+    )
+    const adoption = { tables, bucketStartNs: bucket.bucketStartNs, files: copies, tombstones, isReplaced }
+    await state.commits.applyInTurn(storage.adopt(adoption), () => {
       state.feed.interrupt('this node has copied files from another one')
-      for (const ordinal of visible) runtime.seriesIndex.add(ordinal)
+      for (const ordinals of visible.values()) for (const ordinal of ordinals) runtime.seriesIndex.add(ordinal)
       if (copies.length > 0) state.openShardGroup(bucket)
       recordTypes(runtime, types)
-      const facts = rememberMeasurements(runtime, new Set([measurement]))
+      const facts = rememberMeasurements(runtime, new Set(tables.map(({ measurement }) => measurement)))
       const policy = state.policy(database, retentionPolicy)!
       const span = state.shardGroups.spanAt(database, policy, later(bucket.bucketStartNs, ALL_TIME.startNs))
-      const woken = state.changedBuckets.noteRange(bucket.table, span, 'replaced')
+      const woken = tables.flatMap((table) => state.changedBuckets.noteRange(table, span, 'replaced'))
       return [...facts, ...woken, { kind: 'set-stamp', stamp: state.clock.read(0n) }]
     })
   }
 
-  /** The series with visible rows. */
+  /** The ordinals of the series with visible rows, by measurement. */
   async #findSeries(
     { seriesTable }: DatabaseRuntime,
-    measurement: string,
     copies: readonly FileEntry[],
     tombstones: readonly TombstoneEntry[],
-  ): Promise<Uint32Array> {
+  ): Promise<Map<string, number[]>> {
+    const { storage } = this.#parts.state
     const isKnown = (id: bigint): boolean => seriesTable.ordinalOfId(id) >= 0
-    const { ids, unknown } = await this.#parts.state.storage.seriesInCopies(copies, tombstones, isKnown)
-    for (const tags of unknown) seriesTable.internKey(encodeSeriesKey(measurement, tags))
-    return Uint32Array.from(ids, (id) => seriesTable.ordinalOfId(id))
+    const byMeasurement = groupBy(tombstones, ({ table }) => table.measurement)
+    const found = new Set<number>()
+    for (const copy of copies) {
+      for await (const key of storage.unknownSeriesIn(copy, isKnown)) seriesTable.internKey(key)
+      const known = [...(await storage.seriesIn(copy))].filter(isKnown)
+      const all = groupBy(known, (id) => seriesTable.measurementOf(seriesTable.ordinalOfId(id)))
+      for (const measurement of measurementsIn(copy)) {
+        const hidden = byMeasurement.get(measurement)?.filter(({ fileIds }) => fileIds.has(copy.id)) ?? []
+        const ids = all.get(measurement) ?? []
+        const visible = hidden.length === 0 ? ids : await storage.visibleSeriesIn(copy, hidden, new Set(ids))
+        for (const id of visible) found.add(seriesTable.ordinalOfId(id))
+      }
+    }
+    return groupBy(found, (ordinal) => seriesTable.measurementOf(ordinal))
   }
 
   /** Whether the same files are here, and no other ones that would go. */
-  #hasSame({ table, bucketStartNs, files }: BucketFiles, isReplaced: (file: FileEntry) => boolean): boolean {
-    const { storage, fileDamages } = this.#parts.state
-    const own = storage.filesOf(table).filter((file) => file.bucketStartNs === bucketStartNs)
+  #hasSame(bucket: BucketFiles, isReplaced: (file: FileEntry) => boolean): boolean {
+    const { files } = bucket
+    // Equal bytes may have other members.
+    if (files.some(isShared)) return false
+    const { fileDamages } = this.#parts.state
+    const own = this.#ownFiles(bucket)
     const [theirs, ours] = [files, own.filter((file) => !fileDamages.isFaulty(file))].map(
       (some) => new Set(some.map(({ sha256 }) => sha256)),
     )
@@ -246,26 +252,12 @@ interface CopiedBucket {
   readonly appliedIndex: number
 }
 
-function typesOf({ name: database, fieldTypes }: DatabaseRuntime): (Bucket & { readonly entry: FieldTypeEntry })[] {
-  return Array.from(fieldTypes.entries(), (entry) => {
-    const { retentionPolicy, measurement, startNs } = entry
-    return { table: { database, retentionPolicy, measurement }, bucketStartNs: startNs, entry }
-  })
-}
-
-function hiddenIn(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]): BucketFiles['hidden'] {
-  return tombstones.flatMap(({ range, seriesIds, fileIds }) => {
-    const touched = files.filter(({ id }) => fileIds.has(id)).map(({ id }) => id)
-    return touched.length === 0 ? [] : { range, seriesIds: seriesIds && [...seriesIds], fileIds: touched }
-  })
-}
-
 /** What the other node has hidden. */
 function tombstonesOf({ table, files, hidden }: BucketFiles, copies: readonly FileEntry[]): TombstoneEntry[] {
   const ids = new Map(files.map(({ id }, i) => [id, copies[i].id]))
-  return hidden.map(({ range, seriesIds, fileIds }) => ({
+  return hidden.map(({ measurement = table.measurement, range, seriesIds, fileIds }) => ({
     id: 0,
-    table,
+    table: { ...table, measurement },
     range,
     seriesIds: seriesIds && new Set(seriesIds),
     fileIds: new Set(fileIds.map((id) => ids.get(id)!)),
@@ -276,11 +268,11 @@ function tombstonesOf({ table, files, hidden }: BucketFiles, copies: readonly Fi
 function tombstoneOf(
   { seriesTable }: DatabaseRuntime,
   { range, condition }: RowRemoval,
-  { table }: Bucket,
+  table: TableName,
   copies: readonly FileEntry[],
-  series: Uint32Array,
+  series: readonly number[],
 ): TombstoneEntry {
-  const fileIds = new Set(copies.map(({ id }) => id))
+  const fileIds = new Set(copies.filter((file) => hasRowsOf(file, table)).map(({ id }) => id))
   if (condition === null) return { id: 0, table, range, seriesIds: null, fileIds }
   const index = new TagSeriesIndex(seriesTable)
   for (const ordinal of series) index.add(ordinal)

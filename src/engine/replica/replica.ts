@@ -18,6 +18,8 @@ export interface LogPiece {
 
 /** What a node has of a bucket. */
 export interface BucketFiles extends Bucket {
+  /** Measurements that share files travel together. `table` is then the shared table of their policy. */
+  readonly measurements?: readonly string[]
   /** Oldest first. */
   readonly files: readonly FileEntry[]
   readonly hidden: readonly HiddenInFiles[]
@@ -26,6 +28,8 @@ export interface BucketFiles extends Bucket {
 
 /** Rows that deletes have hidden in files. */
 export interface HiddenInFiles {
+  /** Only if the bucket has several. */
+  readonly measurement?: string
   readonly range: TimeRange
   /** Null = all. */
   readonly seriesIds: readonly bigint[] | null

@@ -12,7 +12,7 @@ import { nameColumns, SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { Catalog } from '../query/catalog.js'
 import { canReadAs, preferred, tableColumns } from '../query/plan/column-kinds.js'
 import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { TableColumn } from '../registry/file-entry.js'
 import { type Expression, foldCase, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 import { printNotice } from './rollup-notice.js'
@@ -91,7 +91,7 @@ export function measurementsIn(catalog: Catalog, policy: Policy): string[] {
  * Returns the tags and fields of all times, so that no condition changes a name or a type. A field has the type that InfluxQL gives
  * it. Values that cannot be read as that type get further columns, such as `v~string`.
  */
-export function columnsOf(catalog: Catalog, table: TableName): FileColumn[] {
+export function columnsOf(catalog: Catalog, table: TableName): TableColumn[] {
   const { fieldTypes, tagKeys } = tableColumns(catalog, table, ALL_TIME)
   const sorted = [...fieldTypes].sort(([a], [b]) => compareNames(a, b))
   const fields = sorted.map(([name, types]) => ({ name, type: preferred(undefined, types) ?? 'float' }))
@@ -112,7 +112,7 @@ function compareNames(a: string, b: string): number {
 }
 
 /** Refuses the exact name of a tag or field where DuckDB, which ignores case, would read another column. Throws `SqlError`. */
-export function checkSpellings(columns: readonly FileColumn[], use: TableUse, facts: StatementFacts): void {
+export function checkSpellings(columns: readonly TableColumn[], use: TableUse, facts: StatementFacts): void {
   // Columns of other measurements.
   const others = new Set(facts.tables.map((other) => foldCase(aliasOf(other))))
   others.delete(foldCase(aliasOf(use)))

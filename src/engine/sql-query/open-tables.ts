@@ -9,7 +9,7 @@ import { readStrings } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
 import { Pace, type QueryResources } from '../query/pace.js'
 import type { RunningQuery } from '../query/running-queries.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { TableColumn } from '../registry/file-entry.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
 import { checkSpellings, columnsOf } from './find-tables.js'
 import { foldCase } from './parse-sql.js'
@@ -82,7 +82,7 @@ export function emptyTables(catalog: Catalog, { facts, tables }: TableReading): 
 }
 
 /** With hundreds of fields, planning all of them would take most of the time. */
-function neededColumns(catalog: Catalog, table: TableName, use: TableUse, facts: StatementFacts): FileColumn[] {
+function neededColumns(catalog: Catalog, table: TableName, use: TableUse, facts: StatementFacts): TableColumn[] {
   const columns = columnsOf(catalog, table)
   checkSpellings(columns, use, facts)
   const { words } = facts

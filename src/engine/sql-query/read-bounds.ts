@@ -7,7 +7,7 @@ import type { SqlParameter } from '../domain/sql-values.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import type { Expr } from '../influxql/ast.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { TableColumn } from '../registry/file-entry.js'
 import { type Expression, foldCase } from './parse-sql.js'
 import { aliasOf, type TableUse } from './read-statement.js'
 
@@ -78,7 +78,7 @@ export function rangeOf(bounds: readonly TimeBound[]): TimeRange {
 /** Returns the conditions `tag = '…'` and `tag IN (…)` as InfluxQL, for the index of series; null = there are none. */
 export function tagConditionOf(
   use: TableUse,
-  columns: readonly FileColumn[],
+  columns: readonly TableColumn[],
   parameters: readonly SqlParameter[],
 ): Expr | null {
   // To the index, `_name` is the measurement.

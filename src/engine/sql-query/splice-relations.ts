@@ -10,7 +10,7 @@ import type { TableName } from '../domain/table-name.js'
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { TableColumn } from '../registry/file-entry.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { TIME_NS_COLUMN } from './find-tables.js'
 import { type Expression, foldCase, type QueryNode, type SyntaxNode } from './parse-sql.js'
@@ -21,7 +21,7 @@ import { TokenEditor } from './token-editor.js'
 /** Returns a SELECT with the columns as users see them. `columns` are those of the relation's request. */
 export function compileTable(
   relation: Pick<OpenRelation, 'sql' | 'hasTimesBefore1970'> | null,
-  columns: readonly FileColumn[],
+  columns: readonly TableColumn[],
   { hasWord, expressions }: StatementFacts,
 ): string {
   const { sql = null, hasTimesBefore1970 = false } = relation ?? {}
@@ -30,7 +30,7 @@ export function compileTable(
   const rounding = hasTimesBefore1970 ? ' - (epoch_ns("time") % 1000 < 0)::BIGINT' : ''
   // DuckDB negates an unsigned integer modulo 2^64, and fails on a negative difference.
   const isSigned = expressions.some(({ function_name: name }) => name === '-' || name === 'subtract')
-  const toItem = ({ column, kind, type }: FileColumn): string[] => {
+  const toItem = ({ column, kind, type }: TableColumn): string[] => {
     const stored = `${kind[0]}${counts[kind]++}`
     return type === 'unsigned' && isSigned
       ? [column, `${stored}::HUGEINT`, 'HUGEINT']

@@ -3,8 +3,10 @@
  * wherever the rows are. engine-state.ts adds the rows of this directory.
  */
 
+import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import type { Field } from '../domain/points/shape.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type Database, EMPTY_META_STATE, type MetaState, type RetentionPolicy } from '../metadata/meta-state.js'
@@ -74,6 +76,12 @@ export class EngineMetadata {
 
   fieldTypes({ database, retentionPolicy, measurement }: TableName, range: TimeRange) {
     return this.runtime(database).fieldTypes.typesIn(retentionPolicy, measurement, range)
+  }
+
+  /** Of a measurement in one shard group. */
+  fieldsOf({ table, bucketStartNs }: Bucket): Field[] {
+    const group = this.runtimes.get(table.database)?.fieldTypes.shardGroup(table.retentionPolicy, bucketStartNs)
+    return Array.from(group?.measurements.get(table.measurement) ?? [], ([name, type]) => ({ name, type }))
   }
 
   addRuntime(name: string): void {

@@ -73,7 +73,8 @@ export class FileCommits {
       this.owe([...change.undo(), ...facts])
       throw error
     }
-    this.owe(changesOfFiles([], change.finish()))
+    const dropped = change.finish()
+    this.owe([...changesOfFiles([], dropped.removed), ...dropped.tombstones])
     // The change is done and must not be repeated: if the disk refuses this record, the next change records it too.
     await this.record([]).catch((error) => this.#parts.logFault('remove dropped files from the registry', error))
   }

@@ -11,6 +11,7 @@ import { ALL_TIME, type TimeRange, type TimeSpan } from '../domain/time-range.js
 import type { Tombstone } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
+import type { Member } from '../registry/file-members.js'
 import type { StagedTable } from './sql/staged-table.js'
 import { clipSpan, unionSpans } from './time-span.js'
 
@@ -19,6 +20,8 @@ export interface FileSource {
   readonly file: FileEntry
   /** The absolute path. It is valid while the file is acquired, and for a cold file only after `StoredFiles.open`. */
   readonly path: string
+  /** The rows of a shared file that belong to the table. */
+  readonly member?: Member | undefined
   /** The deletes that hide rows of the file. */
   readonly hidden: readonly Tombstone[]
 }
@@ -85,12 +88,12 @@ export function storedFieldsOf(source: Source): readonly (FileColumn | Field)[] 
 }
 
 export function spanOf(source: Source): TimeSpan {
-  if (source.kind === 'file') return source.file
+  if (source.kind === 'file') return source.member ?? source.file
   return source.rows.span ?? { minNs: ALL_TIME.startNs, maxNs: ALL_TIME.endNs - 1n }
 }
 
 export function rowCountOf(source: Source): number {
-  return source.kind === 'file' ? source.file.rowCount : source.rowCount
+  return source.kind === 'file' ? (source.member ?? source.file).rowCount : source.rowCount
 }
 
 /** Returns the part of a span that the range covers, from 0 to 1. */

@@ -2,6 +2,10 @@
  * The parts of the storage. The files in this folder work on them together. Nothing outside of this folder sees them.
  */
 
+import type { SharingLimits } from '../compaction/pack-tables.js'
+import type { Bucket } from '../domain/bucket.js'
+import type { Field } from '../domain/points/shape.js'
+import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
@@ -13,7 +17,7 @@ import type { ColdOptions } from './cold/cold-files.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
 import type { ReadLimits } from './plan/read-limits.js'
-import type { TableState } from './table-state.js'
+import type { Tables } from './tables.js'
 import type { FilesWriter } from './write/files-writer.js'
 
 export interface StorageOptions {
@@ -40,6 +44,10 @@ export interface StorageOptions {
   readonly seriesCountOf: (database: string, measurement: string) => number
   /** Returns them in ascending order. */
   readonly shardGroupsOf: (database: string, retentionPolicy: string) => readonly TimeRange[]
+  /** Null while each table gets files of its own. */
+  readonly sharingLimits: () => SharingLimits | null
+  readonly tagKeysOf: (table: TableName) => readonly string[]
+  readonly fieldsOf: (bucket: Bucket) => readonly Field[]
   readonly fileFaults: FileFaults
   /** A member of a cluster replaces faulty files by itself. */
   readonly isMember: boolean
@@ -50,8 +58,7 @@ export interface StorageOptions {
 
 export interface StorageParts {
   readonly options: StorageOptions
-  /** The tables by key. */
-  readonly tables: Map<string, TableState>
+  readonly tables: Tables
   readonly generations: Generations
   readonly files: StoredFiles
   readonly fileReader: FileReader

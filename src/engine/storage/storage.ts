@@ -4,76 +4,65 @@
  * registry. Deletes hide rows at once, and later flushes and merges leave them out.
  */
 
-import type { CompactionLimits } from '../compaction/plan-compaction.js'
-import { groupBy } from '../domain/collections/group-by.js'
-import { pushAll } from '../domain/collections/push-all.js'
+import type { CompactionVerdict } from '../compaction/explain-compaction.js'
+import { weighStored } from '../compaction/pack-tables.js'
+import type { Bucket } from '../domain/bucket.js'
 import { assert } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
-import { type TableName, tableKey } from '../domain/table-name.js'
-import type { TimeSpan } from '../domain/time-range.js'
-import { coversSpan, type Tombstone, touchesSpan } from '../domain/tombstone.js'
+import type { TableName, TableScope } from '../domain/table-name.js'
+import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
+import type { Tombstone } from '../domain/tombstone.js'
 import type { Memtable } from '../memtable/memtable.js'
-import type { Tag } from '../metadata/series/series-table.js'
 import type { FileLayout } from '../parquet/file-layout.js'
-import type { FileEntry } from '../registry/file-entry.js'
-import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
+import { type FileEntry, isShared } from '../registry/file-entry.js'
+import type { TombstoneEntry } from '../registry/tombstone-entry.js'
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
 import { type CachedPiece, FileReader } from './blocks/file-reader.js'
+import { findVisibleSeries } from './blocks/visible-series.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
 import { OWN_TABLE_PREFIX } from './sql/open-relation.js'
-import { seriesInSource, tagsInFile } from './sql/series-in-files.js'
+import { unknownSeriesIn } from './sql/series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { TableReader } from './table-reader.js'
-import { TableState } from './table-state.js'
+import type { TableState } from './table-state.js'
+import { joinRemoved, type RemovedFiles, Tables } from './tables.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
 import type { FileChange, FileRemoval } from './write/file-change.js'
 import { FilesWriter, type Preparation } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
 import type { WriteKind } from './write/lease-thread.js'
+import { type MergeChange, mergeNext } from './write/merge-shard-group.js'
+import { downloadFile, type FileMove, type MoveChange, moveFiles } from './write/move-files.js'
 import {
+  explainMerge,
   type IsShardGroupAtRest,
-  limitsOf,
-  type MergeChange,
-  mergeNext,
   plannedMerges,
   type ShardGroupFiles,
   type ShardGroupMerge,
   shardGroupsOf,
-} from './write/merge-shard-group.js'
-import { downloadFile, type FileMove, type MoveChange, moveFiles } from './write/move-files.js'
+} from './write/plan-merges.js'
 
 /**
- * The rows that a delete hides: those of these series (null = all) in this range, in every table for which `isMeant` is
- * true.
+ * The rows that a delete hides: those of these series (null = all) in this range, in these tables.
  */
 export interface RowsToHide extends Pick<Tombstone, 'range' | 'seriesIds'> {
-  readonly isMeant: (table: TableName) => boolean
+  readonly scope: TableScope
 }
 
 export class Storage {
   readonly #parts: StorageParts
   readonly #cache: ColumnCache<CachedPiece>
   readonly reader: TableReader
-  /** By measurement. It spares a write the key of each table. */
-  readonly #lastWritten = new Map<string, TableState>()
-  #nextTombstoneId = 1
+
   #awaitedCount = 0
 
   constructor(options: StorageOptions, files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]) {
     this.#cache = new ColumnCache(options.columnCacheBytesMax)
-    this.#parts = this.#makeParts(options, firstFreeId(files, tombstones))
+    this.#parts = this.#makeParts(options, new Tables(files, tombstones), firstFreeId(files, tombstones))
     this.reader = new TableReader(this.#parts)
-    const keys = new Map<TableName, string>()
-    // Most files of a table share one name object.
-    const byTable = groupBy(files, ({ table }) => keys.get(table) ?? keys.set(table, tableKey(table)).get(table)!)
-    const hidden = groupBy(tombstones, (tombstone) => tableKey(tombstone.table))
-    for (const [key, tableFiles] of byTable) {
-      this.#parts.tables.set(key, new TableState(tableFiles[0].table, key, tableFiles, hidden.get(key)))
-    }
-    for (const { id } of tombstones) this.#nextTombstoneId = Math.max(this.#nextTombstoneId, id + 1)
   }
 
   /** No query may run any more. */
@@ -117,12 +106,38 @@ export class Storage {
     return { rowCount: generations.rowCountOf(key), spans: generations.spansOf(key) }
   }
 
+  /** Includes the shared table of each policy, so each file is in the `files` of exactly one. */
   tables(): IterableIterator<TableState> {
     return this.#parts.tables.values()
   }
 
+  tablesWithin(scope: TableScope): TableState[] {
+    return this.#parts.tables.within(scope)
+  }
+
   table(name: TableName): TableState | undefined {
-    return this.#parts.tables.get(tableKey(name))
+    return this.#parts.tables.find(name)
+  }
+
+  /** False when it is certain that these tables have no rows. */
+  mayHaveRows(scope: TableScope): boolean {
+    return this.tablesWithin(scope).some(
+      (table) => this.inMemory(table).rowCount > 0 || table.filesIn(ALL_TIME).length > 0,
+    )
+  }
+
+  /** Whether new queries use the file. */
+  has(file: FileEntry): boolean {
+    return this.#parts.tables.has(file)
+  }
+
+  hiddenIn(file: FileEntry): readonly TombstoneEntry[] {
+    return this.#parts.tables.hiddenIn(file)
+  }
+
+  /** Whether the merges of shared files take this file, or may. */
+  isPackable(file: FileEntry): boolean {
+    return isShared(file) || weighStored(file) < (this.#parts.options.sharingLimits()?.tableRowsMax ?? 0)
   }
 
   /** The times of rows that are not in files yet. */
@@ -130,9 +145,9 @@ export class Storage {
     return this.#parts.generations.timesOf(table.key)
   }
 
-  /** Oldest first. */
-  filesOf(table: TableName): readonly FileEntry[] {
-    return this.table(table)?.files ?? []
+  /** Its own and the shared ones, oldest first. */
+  filesOf({ table, bucketStartNs }: Bucket): readonly FileEntry[] {
+    return this.table(table)?.filesOfGroup(bucketStartNs) ?? []
   }
 
   /** The times of all rows that are not in files yet. */
@@ -146,11 +161,7 @@ export class Storage {
   append(database: string, retentionPolicy: string, batch: MeasurementBatch, sequence: bigint): void {
     const { current } = this.#parts.generations
     assert(sequence >= current.lastSequence, 'rows come in the order of the WAL')
-    let table = this.#lastWritten.get(batch.measurement)
-    if (table?.name.database !== database || table.name.retentionPolicy !== retentionPolicy) {
-      table = this.#openTable({ database, retentionPolicy, measurement: batch.measurement })
-      this.#lastWritten.set(batch.measurement, table)
-    }
+    const table = this.#parts.tables.open({ database, retentionPolicy, measurement: batch.measurement })
     current.append(table.key, table.newest, batch, sequence)
   }
 
@@ -212,8 +223,9 @@ export class Storage {
     return plannedMerges(this.#parts, isAtRest)
   }
 
-  compactionLimitsOf(table: TableState): CompactionLimits {
-    return limitsOf(this.#parts.options, table)
+  /** See `explainMerge`. */
+  explainMerge(group: ShardGroupFiles, isAtRest: boolean): CompactionVerdict {
+    return explainMerge(this.#parts, group, isAtRest)
   }
 
   /** Returns the files of each table and shard group. */
@@ -222,28 +234,19 @@ export class Storage {
   }
 
   /** Removes tables, and returns their files. */
-  drop(isDropped: (table: TableName) => boolean): FileRemoval {
-    const dropped = [...this.#parts.tables.values()].filter(({ name }) => isDropped(name))
-    for (const table of dropped) {
-      this.#forgetTable(table)
-      this.#parts.generations.drop(table.key)
-    }
-    const tombstones = dropped
-      .flatMap((table) => table.tombstones)
-      .map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
-    return this.#removal(
-      dropped.flatMap(({ files }) => files),
-      tombstones,
-    )
+  drop(scope: TableScope): FileRemoval {
+    const dropped = this.tablesWithin(scope)
+    for (const { key } of dropped) this.#parts.generations.drop(key)
+    return this.#removal(this.#parts.tables.drop(dropped))
   }
 
   /** Forgets the database's tables that have no rows. No other change of the set of files may be under way. */
   forgetEmptyTables(database: string): void {
     const { tables, generations } = this.#parts
-    for (const table of tables.values()) {
-      const { name, key, files, tombstones } = table
-      const isEmpty = files.length === 0 && tombstones.length === 0 && generations.spansOf(key).length === 0
-      if (name.database === database && isEmpty) this.#forgetTable(table)
+    for (const table of tables.within({ database, retentionPolicy: '', measurement: '' })) {
+      const { key, files, sharedFiles, tombstones } = table
+      if ([files, sharedFiles, tombstones, generations.spansOf(key)].every(({ length }) => length === 0))
+        tables.forget(table)
     }
   }
 
@@ -251,23 +254,18 @@ export class Storage {
    * Hides stored rows from the next read on. Memtable parts and files in which no row remains are removed at once. The
    * registry must record the change before anything else changes files.
    */
-  hide(rows: RowsToHide): FileRemoval {
-    const removed: FileEntry[] = []
-    const changes: TombstoneChange[] = []
-    for (const table of this.#parts.tables.values()) {
-      if (!rows.isMeant(table.name)) continue
-      const { range, seriesIds } = rows
-      const tombstone: Tombstone = { id: this.#nextTombstoneId++, table: table.name, range, seriesIds }
-      this.#parts.generations.hide(table.key, tombstone)
-      const touched = table.files.filter((file) => touchesSpan(tombstone, file))
-      const covered = touched.filter((file) => tombstone.seriesIds === null && coversSpan(tombstone, file))
-      table.replaceFiles(covered, [])
-      pushAll(changes, table.dropTombstones(covered))
-      pushAll(removed, covered)
-      const fileIds = new Set(touched.filter((file) => !covered.includes(file)).map(({ id }) => id))
-      if (fileIds.size > 0) pushAll(changes, table.addTombstone({ ...tombstone, fileIds }))
-    }
-    return this.#removal(removed, changes)
+  hide({ scope, range, seriesIds }: RowsToHide): FileRemoval {
+    const { tables, generations } = this.#parts
+    // The shared tables come first: the members need no tombstones for a file that goes as a whole.
+    const meant = tables
+      .within(scope)
+      .sort((a, b) => Number(b.name.measurement === '') - Number(a.name.measurement === ''))
+    const hidden = meant.map((table) => {
+      const tombstone = { id: tables.nextTombstoneId(), table: table.name, range, seriesIds }
+      generations.hide(table.key, tombstone)
+      return tables.hide(table, tombstone)
+    })
+    return this.#removal(joinRemoved(hidden))
   }
 
   /**
@@ -275,16 +273,9 @@ export class Storage {
    * changes files.
    */
   giveUp(isMeant: (file: FileEntry) => boolean): FileRemoval {
-    const removed: FileEntry[] = []
-    const changes: TombstoneChange[] = []
-    for (const table of this.#parts.tables.values()) {
-      const given = table.files.filter(isMeant)
-      if (given.length === 0) continue
-      table.replaceFiles(given, [])
-      pushAll(changes, table.dropTombstones(given))
-      pushAll(removed, given)
-    }
-    return this.#removal(removed, changes)
+    return this.#removal(
+      this.#parts.tables.removeFiles([...this.tables()].flatMap(({ files }) => files.filter(isMeant))),
+    )
   }
 
   /** See `copyBucket`. */
@@ -297,33 +288,33 @@ export class Storage {
     this.#parts.files.retire(copies)
   }
 
-  /** The series with visible rows in copies: their ids, and the tags of those that `isKnown` does not know. */
-  async seriesInCopies(
-    copies: readonly FileEntry[],
-    tombstones: readonly TombstoneEntry[],
-    isKnown: (id: bigint) => boolean,
-  ): Promise<{ readonly ids: ReadonlySet<bigint>; readonly unknown: readonly (readonly Tag[])[] }> {
-    const { fileReader, files, options } = this.#parts
-    const ids = new Set<bigint>()
-    const unknown: (readonly Tag[])[] = []
-    for (const file of copies) {
-      const hidden = tombstones.filter(({ fileIds }) => fileIds.has(file.id))
-      const source = { kind: 'file', file, path: files.pathOf(file), hidden } as const
-      const fresh = new Set<bigint>()
-      for (const id of await seriesInSource(fileReader, options.background, source)) {
-        if (!ids.has(id) && !isKnown(id)) fresh.add(id)
-        ids.add(id)
-      }
-      if (fresh.size === 0) continue
-      for await (const tags of tagsInFile(options.background, source, fresh)) unknown.push(tags)
-    }
-    return { ids, unknown }
+  /** See `unknownSeriesIn`. */
+  unknownSeriesIn(copy: FileEntry, isKnown: (id: bigint) => boolean): AsyncIterable<Uint8Array> {
+    return unknownSeriesIn(this.#parts, copy, isKnown)
   }
 
-  /** See `adoptFiles`. The tombstones get numbers of this node. */
+  /** Of all measurements in the copy, also those that are no members. */
+  async seriesIn(copy: FileEntry): Promise<Iterable<bigint>> {
+    return (await this.#parts.fileReader.seriesIds(copy)).ids
+  }
+
+  /** Those of one measurement's series that have rows in the copy which its tombstones do not hide. */
+  async visibleSeriesIn(copy: FileEntry, hidden: readonly Tombstone[], ids: ReadonlySet<bigint>): Promise<Set<bigint>> {
+    const { fileReader, files, options } = this.#parts
+    const found = new Set<bigint>()
+    await findVisibleSeries(
+      fileReader,
+      options.background,
+      { kind: 'file', file: copy, path: files.pathOf(copy), hidden },
+      ids,
+      found,
+    )
+    return found
+  }
+
+  /** See `adoptFiles`. */
   adopt(adoption: Adoption): FileChange {
-    const tombstones = adoption.tombstones.map((tombstone) => ({ ...tombstone, id: this.#nextTombstoneId++ }))
-    return adoptFiles(this.#parts, { ...adoption, tombstones })
+    return adoptFiles(this.#parts, adoption)
   }
 
   /** See `moveFiles`. */
@@ -343,7 +334,7 @@ export class Storage {
 
   /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
   async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
-    const isGone = (): boolean => !this.filesOf(file.table).includes(file)
+    const isGone = (): boolean => !this.has(file)
     if (isGone()) return true
     const release = this.#parts.files.pin([file])
     const pauseWhileNeeded = async (): Promise<void> => {
@@ -358,26 +349,11 @@ export class Storage {
     return this.#parts.files.hold()
   }
 
-  #removal(removed: readonly FileEntry[], tombstones: readonly TombstoneChange[]): FileRemoval {
+  #removal({ removed, tombstones }: RemovedFiles): FileRemoval {
     return { removed, tombstones, finish: () => this.#parts.files.retire(removed) }
   }
 
-  #openTable(name: TableName): TableState {
-    const key = tableKey(name)
-    let table = this.#parts.tables.get(key)
-    if (table === undefined) {
-      table = new TableState(name, key, [])
-      this.#parts.tables.set(key, table)
-    }
-    return table
-  }
-
-  #forgetTable({ key, name }: TableState): void {
-    this.#parts.tables.delete(key)
-    this.#lastWritten.delete(name.measurement)
-  }
-
-  #makeParts(options: StorageOptions, firstFileId: number): StorageParts {
+  #makeParts(options: StorageOptions, tables: Tables, firstFileId: number): StorageParts {
     const { dataDir, duckdb, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
     const files = new StoredFiles({
       dataDir,
@@ -400,7 +376,7 @@ export class Storage {
       log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
     return {
       options,
-      tables: new Map(),
+      tables,
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,

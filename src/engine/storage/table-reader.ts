@@ -6,7 +6,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
-import type { TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { finishWith } from '../domain/work/steps.js'
 import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
@@ -14,7 +14,8 @@ import type { TableFacts } from '../query/catalog.js'
 import { isListed, listBuckets } from '../query/operators/list-buckets.js'
 import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
-import { type FileEntry, isCold } from '../registry/file-entry.js'
+import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
+import { findMember } from '../registry/file-members.js'
 import { aggregateEnds } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
 import { locateSeries } from './blocks/locate-series.js'
@@ -38,7 +39,14 @@ import {
 } from './plan/plan-read.js'
 import { type GroupSurvey, type MemoryFacts, surveyGroups, surveySources } from './plan/read-facts.js'
 import type { ReadLimits } from './plan/read-limits.js'
-import { EMPTY_SOURCE_SET, type FileSource, type Source, type SourceSet, selectSources } from './source-set.js'
+import {
+  EMPTY_SOURCE_SET,
+  type FileSource,
+  rowCountOf,
+  type Source,
+  type SourceSet,
+  selectSources,
+} from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import type { RelationField } from './sql/compile-field.js'
 import { digestRows } from './sql/digest-rows.js'
@@ -124,9 +132,9 @@ export class TableReader implements Scanner {
       if (source.kind === 'memtable') counts.memoryRowCount += source.rowCount
       else {
         counts.fileCount++
-        counts.fileRowCount += source.file.rowCount
+        counts.fileRowCount += rowCountOf(source)
         counts.rowGroupCount += Math.ceil(source.file.rowCount / rowGroupRowsOf(source.file.rowCount))
-        counts.fileByteCount += source.file.byteCount
+        counts.fileByteCount += bytesIn(source.file, name.measurement)
       }
     }
     const lacking = coldFilesOf(set).map((file) => file.byteCount - this.#parts.files.cold!.cache.bytesOf(file))
@@ -157,10 +165,10 @@ export class TableReader implements Scanner {
 
   /** Returns those of `candidates` that still have rows in the table's files. */
   async seriesInFiles(name: TableName, candidates: ReadonlySet<bigint>): Promise<Set<bigint>> {
-    const table = this.#parts.tables.get(tableKey(name))
+    const table = this.#parts.tables.find(name)
     const found = new Set<bigint>()
     if (table === undefined || candidates.size === 0) return found
-    const { files } = table
+    const files = table.filesIn(ALL_TIME)
     const sources = files.map((file) => this.#fileSource(table, file))
     await this.#parts.files.withAcquired(files, async () => {
       // Begins with the newest file, because it has the series that are still written to.
@@ -177,19 +185,29 @@ export class TableReader implements Scanner {
 
   /** Whether the table's files of a shard group have any row left. */
   async hasRowsInFiles(name: TableName, bucketStartNs: bigint): Promise<boolean> {
-    const table = this.#parts.tables.get(tableKey(name))
-    const files = table?.files.filter((file) => file.bucketStartNs === bucketStartNs) ?? []
+    const table = this.#parts.tables.find(name)
+    const files = table?.filesOfGroup(bucketStartNs) ?? []
     if (table === undefined || files.length === 0) return false
     const { fileReader, options } = this.#parts
     return await this.#parts.files.withAcquired(files, async () => {
       for (const source of files.map((file) => this.#fileSource(table, file))) {
+        const isOwn = source.member === undefined ? () => true : this.#seriesTest(name)
         const hasRows = isCold(source.file)
-          ? source.hidden.length === 0 || (await this.#coldSeries(source, () => true))?.length !== 0
-          : await hasVisibleRows(fileReader, options.duckdb, source)
+          ? source.hidden.length === 0 || (await this.#coldSeries(source, isOwn))?.length !== 0
+          : await hasVisibleRows(fileReader, options.duckdb, source, isOwn)
         if (hasRows) return true
       }
       return false
     })
+  }
+
+  /** Whether an id is that of a known series of the measurement. Every series with a visible row is known. */
+  #seriesTest({ database, measurement }: TableName): (id: bigint) => boolean {
+    const seriesTable = this.#parts.options.seriesTableOf(database)
+    return (id) => {
+      const ordinal = seriesTable.findId(id)
+      return ordinal >= 0 && seriesTable.measurementOf(ordinal) === measurement
+    }
   }
 
   #coldSeries(source: FileSource, isAsked: (id: bigint) => boolean): Promise<bigint[] | null> {
@@ -392,17 +410,15 @@ export class TableReader implements Scanner {
   }
 
   #select(name: TableName, range: TimeRange): SourceSet {
-    const table = this.#parts.tables.get(tableKey(name))
+    const table = this.#parts.tables.find(name)
     if (table === undefined) return EMPTY_SOURCE_SET
-    const sources: Source[] = []
-    for (const file of table.files) {
-      if (file.maxNs >= range.startNs && file.minNs < range.endNs) sources.push(this.#fileSource(table, file))
-    }
+    const sources = table.filesIn(range).map((file): Source => this.#fileSource(table, file))
     return selectSources(sources.concat(this.#parts.generations.sourcesOf(table)), range)
   }
 
   #fileSource(table: TableState, file: FileEntry): FileSource {
-    return { kind: 'file', file, path: this.#parts.files.pathOf(file), hidden: table.hiddenIn(file.id) }
+    const member = file.members && findMember(file.members, table.name.measurement)
+    return { kind: 'file', file, member, path: this.#parts.files.pathOf(file), hidden: table.hiddenIn(file.id) }
   }
 
   #pauseOf(signal: EndSignal): () => Promise<void> {

@@ -2,18 +2,21 @@
  * The state of one table that outlives its memtables: its files, their tombstones, and the newest time of each series.
  */
 
-import { bySequence } from '../compaction/plan-compaction.js'
+import { bySequence, hidesMember } from '../compaction/plan-compaction.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
-import { TIMESTAMP_NS_MIN } from '../domain/time-range.js'
+import { later, TIMESTAMP_NS_MIN, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import { subsumes } from '../domain/tombstone.js'
 import { NewestTimes } from '../memtable/newest-times.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, rowsIn } from '../registry/file-entry.js'
+import type { Member } from '../registry/file-members.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { type TableTotals, totalsOf } from './table-totals.js'
 import { moveTombstones } from './write/move-tombstones.js'
 
 const NO_TOMBSTONES: readonly TombstoneEntry[] = []
+
+const NO_FILES: readonly FileEntry[] = []
 
 type FilesByShardGroup = Iterable<readonly [bucketStartNs: bigint, files: readonly FileEntry[]]>
 
@@ -24,29 +27,63 @@ export function filesByShardGroup(files: readonly FileEntry[]): FilesByShardGrou
 export class TableState {
   readonly name: TableName
   readonly key: string
-  readonly newest: NewestTimes
+  #newest: NewestTimes | null = null
   /** Oldest first. The array is replaced, never changed, so that a running query keeps the one that it saw. */
   files: readonly FileEntry[]
+  /** The shared files in which it is a member, in any order. Its tombstones apply to its own rows there. `Tables` changes the list. */
+  readonly sharedFiles: FileEntry[] = []
   #tombstones: readonly TombstoneEntry[] = NO_TOMBSTONES
-  #byFile = new Map<number, readonly TombstoneEntry[]>()
+  /** Null until it is needed. */
+  #byFile: Map<number, TombstoneEntry[]> | null = null
   /** What has been computed from `files`. */
   #derived: { readonly files: readonly FileEntry[]; totals?: TableTotals; crowded?: FilesByShardGroup }
 
-  constructor(
-    name: TableName,
-    key: string,
-    files: readonly FileEntry[],
-    tombstones: readonly TombstoneEntry[] = NO_TOMBSTONES,
-  ) {
+  constructor(name: TableName, key: string) {
     this.name = name
     this.key = key
-    this.files = [...files].sort(bySequence)
+    this.files = NO_FILES
     this.#derived = { files: this.files }
-    const newestNs = files.reduce((max, { maxNs }) => (maxNs > max ? maxNs : max), TIMESTAMP_NS_MIN - 1n)
-    this.newest = new NewestTimes(newestNs)
-    this.tombstones = tombstones
   }
 
+  /** It begins with the table's first write. */
+  get newest(): NewestTimes {
+    return (this.#newest ??= new NewestTimes(this.#findNewestNs()))
+  }
+
+  #findNewestNs(): bigint {
+    let newestNs = TIMESTAMP_NS_MIN - 1n
+    for (const file of this.files.concat(this.sharedFiles).reverse()) {
+      if (file.maxNs > newestNs) newestNs = later(newestNs, this.rowsIn(file).maxNs)
+    }
+    return newestNs
+  }
+
+  /** Its own and the shared files with rows of it in the range, oldest first. */
+  filesIn({ startNs, endNs }: TimeRange): FileEntry[] {
+    const overlaps = ({ minNs, maxNs }: TimeSpan): boolean => maxNs >= startNs && minNs < endNs
+    const own = this.files.filter(overlaps)
+    const shared = this.sharedFiles.filter(
+      (file) => overlaps(file) && !this.hasLeft(file) && overlaps(this.rowsIn(file)),
+    )
+    return shared.length === 0 ? own : own.concat(shared).sort(bySequence)
+  }
+
+  /** The same for a shard group. */
+  filesOfGroup(bucketStartNs: bigint): FileEntry[] {
+    const isMeant = (file: FileEntry): boolean => file.bucketStartNs === bucketStartNs && !this.hasLeft(file)
+    return this.files.filter(isMeant).concat(this.sharedFiles.filter(isMeant)).sort(bySequence)
+  }
+
+  rowsIn(file: FileEntry): Omit<Member, 'measurement'> {
+    return rowsIn(file, this.name.measurement)
+  }
+
+  /** Whether all its rows in a shared file are hidden. Queries then do not need the file. */
+  hasLeft(file: FileEntry): boolean {
+    return this.hiddenIn(file.id).some((tombstone) => hidesMember(tombstone, file))
+  }
+
+  /** Of its own files. */
   get totals(): TableTotals {
     return (this.#current.totals ??= totalsOf(this.files))
   }
@@ -67,14 +104,13 @@ export class TableState {
 
   set tombstones(tombstones: readonly TombstoneEntry[]) {
     this.#tombstones = tombstones
-    this.#byFile = new Map()
-    for (const tombstone of tombstones) {
-      for (const id of tombstone.fileIds) this.#byFile.set(id, [...(this.#byFile.get(id) ?? []), tombstone])
-    }
+    this.#byFile = null
   }
 
   /** Returns the tombstones of a file. The array stays the same until something changes. */
   hiddenIn(fileId: number): readonly TombstoneEntry[] {
+    if (this.#tombstones.length === 0) return NO_TOMBSTONES
+    this.#byFile ??= indexByFile(this.#tombstones)
     return this.#byFile.get(fileId) ?? NO_TOMBSTONES
   }
 
@@ -98,14 +134,17 @@ export class TableState {
   }
 
   /** Removes tombstones from files that are gone. Returns the changes for the registry. */
-  dropTombstones(removed: readonly FileEntry[]): readonly TombstoneChange[] {
-    const moved = moveTombstones(this.#tombstones, new Set(removed.map(({ id }) => id)), () => [])
+  dropTombstones(removedIds: ReadonlySet<number>): readonly TombstoneChange[] {
+    const moved = moveTombstones(this.#tombstones, removedIds, () => [])
     if (moved.changes.length > 0) this.tombstones = moved.tombstones
     return moved.changes
   }
+}
 
-  replaceFiles(removed: readonly FileEntry[], added: readonly FileEntry[]): void {
-    const gone = new Set(removed)
-    this.files = [...this.files.filter((file) => !gone.has(file)), ...added].sort(bySequence)
+function indexByFile(tombstones: readonly TombstoneEntry[]): Map<number, TombstoneEntry[]> {
+  const byFile = new Map<number, TombstoneEntry[]>()
+  for (const tombstone of tombstones) {
+    for (const id of tombstone.fileIds) if (byFile.get(id)?.push(tombstone) === undefined) byFile.set(id, [tombstone])
   }
+  return byFile
 }

@@ -34,7 +34,7 @@ export class FileWatch {
     const { monotonicMs, nowNs, scrubIntervalMs = 0 } = state.options
     this.#scrub = new FileScrub({
       intervalMs: scrubIntervalMs,
-      isStored: (file) => state.storage.filesOf(file.table).includes(file),
+      isStored: (file) => state.storage.has(file),
       files: () => this.#files().filter((file) => !isCold(file)),
       read: (file, pause) => state.storage.files.scrub(file, pause),
       isBusy,

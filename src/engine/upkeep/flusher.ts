@@ -8,8 +8,9 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { sharedTableOf } from '../domain/table-name.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, measurementsIn } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
@@ -35,6 +36,8 @@ const STOP_MS_MAX = 8000
 const LOG_BYTES_MIN = 4 * 2 ** 20
 /** A failed flush is repeated after this time. */
 const RETRY_MS = 5000
+/** How long the time of the last flush is kept after a shard group has come to rest. */
+const FLUSH_NOTE_MS = 7 * 86_400_000
 
 export class Flusher {
   readonly #state: EngineState
@@ -61,9 +64,12 @@ export class Flusher {
     return this.#flushing !== null || this.#state.storage.frozenCount > 0
   }
 
-  /** undefined = there was no flush since the start. */
-  flushedAtMs(bucket: Bucket): number | undefined {
-    return this.#flushedAtMs.get(bucketKey(bucket))
+  /** undefined = there was no flush since the start. A flush of small tables counts for all tables of its shard group. */
+  flushedAtMs({ table, bucketStartNs }: Bucket): number | undefined {
+    const times = [table, sharedTableOf(table)].flatMap(
+      (each) => this.#flushedAtMs.get(bucketKey({ table: each, bucketStartNs })) ?? [],
+    )
+    return times.length === 0 ? undefined : Math.max(...times)
   }
 
   /** Starts a flush when there is a reason for one. On a full disk, disk-recovery.ts decides instead. */
@@ -243,11 +249,21 @@ export class Flusher {
       this.#unrecorded = null
       this.flushCount++
       const nowMs = this.#state.options.monotonicMs()
-      for (const file of flushed.added) this.#flushedAtMs.set(bucketKey(file), nowMs)
+      this.#noteFlush(flushed.added, nowMs)
       this.elapsedMs += nowMs - startedMs
       this.#report(flushed.added, nowMs - startedMs)
       await this.#state.wal.truncate(flushed.flushedSequence)
     })
+  }
+
+  #noteFlush(files: readonly FileEntry[], nowMs: number): void {
+    const { storage, options } = this.#state
+    const oldestMs = nowMs - 2 * options.flushAgeMsMax - FLUSH_NOTE_MS
+    for (const [key, atMs] of this.#flushedAtMs) if (atMs < oldestMs) this.#flushedAtMs.delete(key)
+    for (const file of files) {
+      const table = storage.isPackable(file) ? sharedTableOf(file.table) : file.table
+      this.#flushedAtMs.set(bucketKey({ table, bucketStartNs: file.bucketStartNs }), nowMs)
+    }
   }
 
   async #record(flushed: FlushResult): Promise<void> {
@@ -288,7 +304,7 @@ export class Flusher {
       const runtime = this.#state.runtimes.get(database)
       return runtime === undefined
         ? []
-        : { runtime, measurements: new Set(ofDatabase.map(({ table }) => table.measurement)) }
+        : { runtime, measurements: new Set([...new Set(ofDatabase.map(measurementsIn))].flat()) }
     })
   }
 }

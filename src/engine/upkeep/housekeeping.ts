@@ -3,14 +3,13 @@
  * groups, for unused series, and for room on a disk that was full.
  */
 
-import { type CompactionVerdict, explainCompaction } from '../compaction/explain-compaction.js'
-import { weighHidden } from '../compaction/plan-compaction.js'
+import type { CompactionVerdict } from '../compaction/explain-compaction.js'
+import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { EngineState } from '../state/engine-state.js'
-import type { TableState } from '../storage/table-state.js'
 import type { Flusher } from './flusher.js'
 import type { DiskRecovery } from './full-disk/disk-recovery.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
@@ -128,35 +127,28 @@ export class Housekeeping {
   explainShardGroups(): ShardGroupFacts[] {
     const { storage, options } = this.#state
     return [...storage.shardGroupFiles()].map(({ table, bucketStartNs, files }) => {
-      const isAtRest = this.#isAtRest(table, bucketStartNs)
-      const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
-      const flushedAtMs = this.#flusher.flushedAtMs({ table: table.name, bucketStartNs })
-      const shardGroup = { table: table.name, bucketStartNs }
+      const shardGroup = { table, bucketStartNs }
+      const isAtRest = this.#isAtRest(shardGroup)
+      const flushedAtMs = this.#flusher.flushedAtMs(shardGroup)
       return {
         ...shardGroup,
         files,
-        hiddenFileCount: files.filter((file) => hiddenCount(file) > 0).length,
+        hiddenFileCount: files.filter((file) => storage.hiddenIn(file).length > 0).length,
         isAtRest,
         idleMs: flushedAtMs === undefined ? null : options.monotonicMs() - flushedAtMs,
         restMs: this.#restMs,
         retryMs: this.#merges.waitMsOf(shardGroup),
         isMerging: this.#merges.isRunning(shardGroup),
-        verdict: explainCompaction(
-          files,
-          isAtRest,
-          storage.compactionLimitsOf(table),
-          hiddenCount,
-          this.#state.fileDamages.isFaulty,
-        ),
+        verdict: storage.explainMerge({ files, ...shardGroup }, isAtRest),
       }
     })
   }
 
   /** Walks over all files. */
   planMerges(): MergeGroup[] {
-    const plans = this.#state.storage.plannedMerges((table, bucketStartNs) => this.#isAtRest(table, bucketStartNs))
+    const plans = this.#state.storage.plannedMerges((bucket) => this.#isAtRest(bucket))
     return [...plans].map(({ table, bucketStartNs, plan }) => ({
-      table: table.name,
+      table,
       bucketStartNs,
       fileCount: plan.length,
       byteCount: totalBytes(plan),
@@ -212,15 +204,15 @@ export class Housekeeping {
     let done: DoneMerge | null
     do {
       done = await this.#merges.mergeNext(
-        (table, bucketStartNs) => this.#isAtRest(table, bucketStartNs),
+        (bucket) => this.#isAtRest(bucket),
         (merge) => this.#merges.waitMsOf(merge) === 0,
       )
     } while (done !== null && monotonicMs() < endMs && !this.#flusher.isBusy)
   }
 
-  #isAtRest({ name }: TableState, bucketStartNs: bigint): boolean {
+  #isAtRest(bucket: Bucket): boolean {
     const { monotonicMs } = this.#state.options
-    const flushedAtMs = this.#flusher.flushedAtMs({ table: name, bucketStartNs })
+    const flushedAtMs = this.#flusher.flushedAtMs(bucket)
     if (flushedAtMs === undefined) return monotonicMs() - this.#openedAtMs > REST_MS_MIN
     return monotonicMs() - flushedAtMs > this.#restMs
   }

@@ -8,7 +8,7 @@ import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
-import type { IsShardGroupAtRest } from '../storage/write/merge-shard-group.js'
+import type { IsShardGroupAtRest } from '../storage/write/plan-merges.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
 
 /** A failed merge is tried again after this time. */
@@ -24,7 +24,10 @@ export interface RunningMerge extends PlannedMerge {
 export class MergeRunner {
   readonly #state: FileState
   /** By `bucketKey`. */
-  readonly #running = new Map<string, { readonly merge: PlannedMerge; readonly startedMs: number }>()
+  readonly #running = new Map<
+    string,
+    { readonly merge: PlannedMerge; readonly inputs: ReadonlySet<FileEntry>; readonly startedMs: number }
+  >()
   readonly #retryAtMs = new Map<string, number>()
   #endWaiters: (() => void)[] = []
   #isStopped = false
@@ -66,8 +69,9 @@ export class MergeRunner {
       let isOneRunning = false
       const isFree = (merge: PlannedMerge): boolean => {
         if (!isWanted(merge)) return false
-        isOneRunning ||= this.isRunning(merge)
-        return !this.isRunning(merge)
+        const isTaken = this.isRunning(merge) || this.#sharesInput(merge)
+        isOneRunning ||= isTaken
+        return !isTaken
       }
       const done = await this.#mergeOnce(isAtRest, isFree)
       if (done !== null || !isOneRunning) return done
@@ -95,14 +99,13 @@ export class MergeRunner {
         const planned = toPlannedMerge(merge)
         if (!isFree(planned)) return false
         chosen = planned
-        this.#running.set(bucketKey(planned), { merge: planned, startedMs })
+        this.#running.set(bucketKey(planned), { merge: planned, inputs: new Set(planned.files), startedMs })
         return true
       })
       if (made === null) return null
       await this.#state.commits.applyChange(made.change, () => [])
       this.compactionCount++
-      const [output = null] = made.change.added
-      const done = { ...toPlannedMerge(made.merge), output, elapsedMs: monotonicMs() - startedMs }
+      const done = { ...toPlannedMerge(made.merge), outputs: made.change.added, elapsedMs: monotonicMs() - startedMs }
       this.#report(done)
       return done
     } catch (error) {
@@ -119,17 +122,22 @@ export class MergeRunner {
     }
   }
 
+  /** A table's small files can be inputs of its own merge, and of the one that packs them into a shared file. */
+  #sharesInput({ files }: PlannedMerge): boolean {
+    return [...this.#running.values()].some(({ inputs }) => files.some((file) => inputs.has(file)))
+  }
+
   #nextEnd(): Promise<void> {
     return new Promise((resolve) => this.#endWaiters.push(resolve))
   }
 
-  #report({ table, files, output, elapsedMs }: DoneMerge): void {
+  #report({ table, files, outputs, elapsedMs }: DoneMerge): void {
     this.#state.options.onEvent?.({
       kind: 'merge',
       table,
       inputFileCount: files.length,
       inputByteCount: totalBytes(files),
-      outputByteCount: output?.byteCount ?? 0,
+      outputByteCount: totalBytes(outputs),
       elapsedMs,
     })
   }
@@ -138,7 +146,7 @@ export class MergeRunner {
 function withNeededSpace(error: unknown, { table, files }: PlannedMerge): unknown {
   const refusal = refusalOf(error)
   if (error instanceof HyperbyteError || (refusal !== 'full' && refusal !== 'quota')) return error
-  const need = `merging these files of ${table.measurement} needs about ${Math.ceil(totalBytes(files) / 2 ** 20)} MiB of free space`
+  const need = `merging these files of ${table.measurement || table.database} needs about ${Math.ceil(totalBytes(files) / 2 ** 20)} MiB of free space`
   return new HyperbyteError('no-space', `${REFUSAL_TEXTS[refusal]}: ${need}`, { cause: error })
 }
 

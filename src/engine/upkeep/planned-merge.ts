@@ -2,7 +2,7 @@
 
 import type { TableName } from '../domain/table-name.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { ShardGroupMerge } from '../storage/write/merge-shard-group.js'
+import type { ShardGroupMerge } from '../storage/write/plan-merges.js'
 
 export interface PlannedMerge {
   readonly table: TableName
@@ -17,13 +17,13 @@ export interface PlannedMerge {
 }
 
 export interface DoneMerge extends PlannedMerge {
-  /** The merged file; null when deletes had hidden every row. */
-  readonly output: FileEntry | null
+  /** None when deletes had hidden every row. Only a merge of shared files has several. */
+  readonly outputs: readonly FileEntry[]
   readonly elapsedMs: number
 }
 
 export function toPlannedMerge({ table, bucketStartNs, plan }: ShardGroupMerge): PlannedMerge {
-  return { table: table.name, bucketStartNs, files: plan, reason: reasonOf(plan) }
+  return { table, bucketStartNs, files: plan, reason: reasonOf(plan) }
 }
 
 /** `plan`: the files of a merge. */

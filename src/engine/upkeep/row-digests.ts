@@ -8,15 +8,15 @@
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
-import { type TableName, tableKey } from '../domain/table-name.js'
-import { floorToInterval, type TimeRange } from '../domain/time-range.js'
+import type { TableName } from '../domain/table-name.js'
+import { ALL_TIME, floorToInterval, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
-import type { FileEntry } from '../registry/file-entry.js'
+import { type FileEntry, tablesIn } from '../registry/file-entry.js'
 import type { MetaChange, StoredDigest } from '../registry/registry.js'
 import type { FileState } from '../state/file-state.js'
 import { forgetReplaced } from '../storage/files/keep-replaced.js'
 import { DIGEST_VERSION } from '../storage/sql/digest-rows.js'
-import type { TableState } from '../storage/table-state.js'
+import { filesByShardGroup, type TableState } from '../storage/table-state.js'
 import { clipSpan } from '../storage/time-span.js'
 
 const DAY_NS = 86_400_000_000_000n
@@ -112,12 +112,11 @@ export class RowDigests {
   async prepareMove(files: readonly FileEntry[]): Promise<void> {
     if (this.#restMs === 0) return
     const { storage } = this.#state
-    const tables = new Map(Array.from(storage.tables(), (table) => [tableKey(table.name), table]))
-    const days = [...groupBy(files, bucketKey).values()].flatMap((moving) => {
+    const members = files.flatMap((file) => tablesIn(file).map((table) => ({ ...file, table })))
+    const days = [...groupBy(members, bucketKey).values()].flatMap((moving) => {
       const [{ table: name, bucketStartNs }] = moving
-      const table = tables.get(tableKey(name))
-      const all = table?.files.filter((file) => file.bucketStartNs === bucketStartNs) ?? []
-      const ofGroup = table === undefined ? [] : this.#daysOf(table, bucketStartNs, all)
+      const table = storage.table(name)
+      const ofGroup = table === undefined ? [] : this.#daysOf(table, bucketStartNs, table.filesOfGroup(bucketStartNs))
       return ofGroup.filter(({ range }) => moving.some((file) => clipSpan(file, range) !== null))
     })
     for (const day of days) {
@@ -190,12 +189,11 @@ export class RowDigests {
 
   async #digest(day: Day, entry: KnownDay, pause: () => Promise<void>): Promise<void> {
     const { table, bucketStartNs, range } = day
-    const { database, retentionPolicy, measurement } = table.name
-    const types = this.#state.runtimes.get(database)?.fieldTypes.shardGroup(retentionPolicy, bucketStartNs)
-    const fields = Array.from(types?.measurements.get(measurement) ?? [], ([name, type]) => ({ name, type }))
+    const { measurement } = table.name
+    const fields = this.#state.fieldsOf({ table: table.name, bucketStartNs })
     try {
       const digest = await this.#state.storage.reader.digest(table.name, range, fields, pause)
-      const files = table.files.filter((file) => file.bucketStartNs === bucketStartNs)
+      const files = table.filesOfGroup(bucketStartNs)
       if (contentOf(table, files, range) === entry.content) entry.digest = digest
     } catch (error) {
       // A damaged file is in the list of damages.
@@ -206,9 +204,11 @@ export class RowDigests {
   async #days(): Promise<Day[]> {
     const { storage } = this.#state
     const days: Day[] = []
-    for (const { table, bucketStartNs, files } of [...storage.shardGroupFiles()]) {
-      pushAll(days, this.#daysOf(table, bucketStartNs, files))
-      await storage.pause()
+    for (const table of [...storage.tables()].filter(({ name }) => name.measurement !== '')) {
+      for (const [bucketStartNs, files] of filesByShardGroup(table.filesIn(ALL_TIME))) {
+        pushAll(days, this.#daysOf(table, bucketStartNs, files))
+        await storage.pause()
+      }
     }
     return days
   }
@@ -221,7 +221,10 @@ export class RowDigests {
     if (group === undefined) return []
     const durationNs = this.#state.policy(database, retentionPolicy)?.durationNs ?? 0n
     const isExpiring = durationNs > 0n && group.endNs + durationNs <= options.nowNs() + SKEW_NS_MAX
-    return daysWith(files, group).map((range) => {
+    return daysWith(
+      files.map((file) => table.rowsIn(file)),
+      group,
+    ).map((range) => {
       const hasColdFile = files.some((file) => file.cold !== undefined && clipSpan(file, range) !== null)
       return { table, bucketStartNs, range, content: contentOf(table, files, range), hasColdFile, isExpiring }
     })
@@ -243,7 +246,7 @@ function contentOf(table: TableState, files: readonly FileEntry[], range: TimeRa
 }
 
 /** The days of the shard group that the files touch. */
-function daysWith(files: readonly FileEntry[], group: TimeRange): TimeRange[] {
+function daysWith(files: readonly TimeSpan[], group: TimeRange): TimeRange[] {
   const stepNs = DAY_NS * ((group.endNs - group.startNs) / DAY_NS / DAYS_PER_GROUP_MAX + 1n)
   const starts = new Set<bigint>()
   for (const { minNs, maxNs } of files) {

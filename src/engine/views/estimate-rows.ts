@@ -8,7 +8,10 @@ export function estimateRows({ storage }: ViewState, name: TableName, range: Tim
   const table = storage.table(name)
   if (table === undefined) return 0
   const { rowCount, spans } = storage.inMemory(table)
-  const parts = [...table.files, ...spans.map((span) => ({ rowCount: rowCount / spans.length, ...span }))]
+  const parts = [
+    ...table.filesIn(range).map((file) => table.rowsIn(file)),
+    ...spans.map((span) => ({ rowCount: rowCount / spans.length, ...span })),
+  ]
   return parts.reduce((sum, part) => sum + part.rowCount * shareIn(range, part), 0)
 }
 

@@ -17,6 +17,7 @@ import { runSelect } from '../query/run-select.js'
 import type { SelectContext } from '../query/select-context.js'
 import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
 import { viewQueryOf } from '../query/views/view-query.js'
+import { bytesIn, rowsIn } from '../registry/file-entry.js'
 import { wholeBuckets } from '../state/views/bucket-cuts.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { measureRows } from '../storage/write/measure-rows.js'
@@ -65,7 +66,10 @@ async function estimateSize(
   context: SelectContext,
 ): Promise<Size> {
   const { database, measurement: name } = table
-  const files = [...(state.storage.table(table)?.files ?? [])]
+  const files = (state.storage.table(table)?.filesIn(ALL_TIME) ?? []).map((file) => ({
+    ...rowsIn(file, name),
+    byteCount: bytesIn(file, name),
+  }))
   if (files.length === 0) return { name, rawBytes: 0, rollupBytes: 0 }
   const groupAt = (timeNs: bigint): TimeRange => state.shardGroups.spanAt(database, rollup.target, timeNs)
   const { maxNs } = files.reduce((largest, file) => (file.rowCount >= largest.rowCount ? file : largest))

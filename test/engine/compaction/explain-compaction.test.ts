@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { explainCompaction } from '../../../src/engine/compaction/explain-compaction.js'
-import { compactionLimitsFor } from '../../../src/engine/compaction/plan-compaction.js'
+import { compactionLimitsFor, planCompaction } from '../../../src/engine/compaction/plan-compaction.js'
 import type { FileEntry } from '../../../src/engine/registry/file-entry.js'
 
 const MIB = 2 ** 20
@@ -20,7 +20,12 @@ function file(id: number, level = 0, mebibytes = 1): FileEntry {
 }
 
 function verdict(files: readonly FileEntry[], isAtRest: boolean, hiddenCount = () => 0): string {
-  return explainCompaction(files, isAtRest, compactionLimitsFor(1, 0), hiddenCount).kind
+  return explain(files, isAtRest, hiddenCount).kind
+}
+
+function explain(files: readonly FileEntry[], isAtRest: boolean, hiddenCount: (file: FileEntry) => number) {
+  const plan = (rests: boolean) => planCompaction(files, rests, compactionLimitsFor(1, 0), hiddenCount)
+  return explainCompaction(files, isAtRest, plan, hiddenCount)
 }
 
 test('four files of a level are due while the bucket is written to, two when it is at rest', () => {
@@ -47,9 +52,10 @@ test('a cold file is merged a day after its upload, for hidden rows, eight files
   expect([fresh, old].map((each) => verdict([each], true, () => 1))).toEqual(['cold', 'due'])
   expect([fresh, old].map((each) => verdict([each, file(2, 0, 0.2)], true))).toEqual(['cold', 'due'])
   expect(verdict([old, ...tiny(1)], true)).toBe('cold')
-  expect(
-    [6, 7].map((count) => explainCompaction([old, ...tiny(count)], true, compactionLimitsFor(1, 0), () => 0)),
-  ).toMatchObject([{ plan: { length: 6 } }, { plan: { length: 8 } }])
+  expect([6, 7].map((count) => explain([old, ...tiny(count)], true, () => 0))).toMatchObject([
+    { plan: { length: 6 } },
+    { plan: { length: 8 } },
+  ])
   expect(
     verdict(
       [1, 2, 3, 4].map((id) => cold(file(id), 0)),

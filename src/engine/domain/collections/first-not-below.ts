@@ -1,5 +1,5 @@
 /** Returns the first place in `[from, to)` whose value is not below `value`, or `to` when there is none. The values are ascending. */
-export function firstNotBelow<T extends bigint | number>(
+export function firstNotBelow<T extends bigint | number | string>(
   valueAt: (place: number) => T,
   from: number,
   to: number,

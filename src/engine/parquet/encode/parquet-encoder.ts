@@ -8,9 +8,10 @@ import { createHash } from 'node:crypto'
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
 import { earlier, later, type TimeSpan } from '../../domain/time-range.js'
 import type { FileColumn } from '../../registry/file-entry.js'
+import type { FileMembers } from '../../registry/file-members.js'
 import { columnMetadata, type FileNotes } from '../column-metadata.js'
 import { CODEC, ENCODING, PAGE_KIND } from '../format.js'
-import { nameColumns, SERIES_COLUMN, TIME_COLUMN } from '../name-columns.js'
+import { MEASUREMENT_COLUMN, nameColumns, SERIES_COLUMN, TIME_COLUMN } from '../name-columns.js'
 import type { ChunkPages } from './encode-chunk.js'
 import type { Packer } from './pack-pages.js'
 import { ThriftWriter } from './thrift-writer.js'
@@ -24,6 +25,7 @@ export interface WrittenFile extends TimeSpan {
   readonly sha256: string
   /** Points in this span may have several rows. Absent: none has. */
   readonly repeats?: TimeSpan
+  readonly members?: FileMembers
 }
 
 export type EncodedColumn = Omit<FileColumn, 'column'>
@@ -64,14 +66,15 @@ export class ParquetEncoder {
     this.#addPiece(piece.finish())
   }
 
-  /** `all` has the tags first. The footer omits those of them that have no value. Call it after at least one row group. */
+  /** `all` has the measurement of a shared file, the tags, and the fields. The footer omits those of them that have no value. Call it after at least one row group. */
   finish(all: readonly EncodedColumn[], notes: FileNotes): WrittenFile {
     const isUsed = this.#groups[0].chunks.map((_, i) =>
       this.#groups.some(({ rowCount, chunks }) => chunks[i].nullCount < rowCount),
     )
     const used = all.filter((_, i) => isUsed[FIRST_COLUMNS.length + i])
     const tagKeys = used.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
-    const columns = nameColumns(tagKeys, used.slice(tagKeys.length))
+    const first = used[0]?.kind === 'measurement' ? [MEASUREMENT_COLUMN] : []
+    const columns = [...first, ...nameColumns(tagKeys, used.slice(first.length + tagKeys.length), first)]
     const groups = this.#groups.map(({ rowCount, chunks }) => ({
       rowCount,
       chunks: chunks.filter((_, i) => isUsed[i]),

@@ -83,10 +83,11 @@ function oldestGroupNs({ shardGroups }: ViewState, database: string, policy: str
 }
 
 function hasRowsBefore({ storage }: ViewState, database: string, view: ViewQuery, timeNs: bigint): boolean {
-  return [...storage.tables()].some((table) => {
-    const { name, files } = table
-    if (name.database !== database || name.retentionPolicy !== view.targetPolicy) return false
-    const spans = view.sourceOf(name.measurement) === null ? [] : [...files, ...storage.inMemory(table).spans]
+  return storage.tablesWithin({ database, retentionPolicy: view.targetPolicy, measurement: '' }).some((table) => {
+    const { measurement } = table.name
+    if (measurement === '' || view.sourceOf(measurement) === null) return false
+    if (table.filesIn({ startNs: ALL_TIME.startNs, endNs: timeNs }).length > 0) return true
+    const { spans } = storage.inMemory(table)
     return spans.some(({ minNs }) => minNs < timeNs)
   })
 }

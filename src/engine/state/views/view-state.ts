@@ -6,7 +6,7 @@ import type { ChangedBuckets } from './changed-buckets.js'
 
 export interface ViewState extends Metadata {
   readonly changedBuckets: ChangedBuckets
-  readonly storage: Pick<Storage, 'tables' | 'table' | 'inMemory' | 'pause'>
+  readonly storage: Pick<Storage, 'tables' | 'tablesWithin' | 'table' | 'inMemory' | 'pause'>
   readonly isReadOnly: boolean
   readonly refusalText: string
 }

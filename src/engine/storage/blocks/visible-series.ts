@@ -3,10 +3,10 @@
  * series is enough for this, without reading rows. Only series of which some times are hidden need a read.
  */
 
-import { ALL_TIME } from '../../domain/time-range.js'
+import { ALL_TIME, isInside } from '../../domain/time-range.js'
 import { coversSpan, hidesSeries, touchesSpan } from '../../domain/tombstone.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
-import type { FileSource } from '../source-set.js'
+import { type FileSource, spanOf } from '../source-set.js'
 import { compileRelation } from '../sql/compile-relation.js'
 import type { FileReader } from './file-reader.js'
 import { searchIds } from './series-runs.js'
@@ -25,8 +25,8 @@ export async function findVisibleSeries(
   found: Set<bigint>,
 ): Promise<void> {
   const { file } = source
-  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, file))
-  const whole = hidden.filter((tombstone) => coversSpan(tombstone, file))
+  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, spanOf(source)))
+  const whole = hidden.filter((tombstone) => coversSpan(tombstone, spanOf(source)))
   const unsure: bigint[] = []
   for (const id of membersAmong((await reader.seriesIds(file)).ids, candidates)) {
     if (found.has(id) || whole.some((tombstone) => hidesSeries(tombstone, id))) continue
@@ -47,14 +47,20 @@ export async function seriesWithRows(duckdb: Duckdb, source: FileSource, ids: re
   return found
 }
 
-/** Whether the file has a row that is not hidden. */
-export async function hasVisibleRows(reader: FileReader, duckdb: Duckdb, source: FileSource): Promise<boolean> {
-  const { file } = source
-  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, file))
-  if (hidden.length === 0) return true
+/** Whether the table has a row in the file that is not hidden. `isOwn` knows its series. */
+export async function hasVisibleRows(
+  reader: FileReader,
+  duckdb: Duckdb,
+  source: FileSource,
+  isOwn: (id: bigint) => boolean,
+): Promise<boolean> {
+  const span = spanOf(source)
+  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, span))
+  if ([span.minNs, span.maxNs].some((timeNs) => !hidden.some(({ range }) => isInside(range, timeNs)))) return true
   if (hidden.every(({ seriesIds }) => seriesIds !== null)) {
-    const { ids } = await reader.seriesIds(file)
-    if (ids.some((id) => !hidden.some((tombstone) => hidesSeries(tombstone, id)))) return true
+    const { ids } = await reader.seriesIds(source.file)
+    if (ids.some((id) => !hidden.some((tombstone) => hidesSeries(tombstone, id)) && isOwn(id))) return true
+    if (hidden.every((tombstone) => coversSpan(tombstone, span))) return false
   }
   const set = { sources: [source], dirtySpans: [] }
   const sql = `SELECT _series FROM (${compileRelation(set, [], ALL_TIME, '')}) LIMIT 1`

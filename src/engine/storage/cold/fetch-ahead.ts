@@ -80,7 +80,9 @@ export function neededColumns(
 ): string[] {
   const names = new Set(fields.map(({ name }) => name))
   const needed = columns.filter((each) =>
-    each.kind === 'tag' ? tagKeys.includes(each.name) : names.has(each.name) || isStampField(each),
+    each.kind === 'tag'
+      ? tagKeys.includes(each.name)
+      : each.kind === 'measurement' || names.has(each.name) || isStampField(each),
   )
   return [SERIES_COLUMN, TIME_COLUMN, ...needed.map(({ column }) => column)]
 }

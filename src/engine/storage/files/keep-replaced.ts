@@ -16,7 +16,10 @@ export async function keepReplaced(dataDir: string, names: readonly string[], no
   for (const name of names) {
     const place = path.join(dataDir, 'replaced', dayOf(nowMs), name)
     await makeDirectory(path.dirname(place))
-    await link(path.join(dataFolderOf(dataDir), name), place)
+    // A shared file may be replaced for one measurement after the other.
+    await link(path.join(dataFolderOf(dataDir), name), place).catch((error) =>
+      error.code === 'EEXIST' ? undefined : Promise.reject(error),
+    )
   }
 }
 

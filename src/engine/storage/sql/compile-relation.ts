@@ -12,7 +12,8 @@ import { groupBy } from '../../domain/collections/group-by.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
-import { quoteIdentifier, timeLiteral } from '../../duckdb/quote-sql.js'
+import { quoteIdentifier, quoteString, timeLiteral } from '../../duckdb/quote-sql.js'
+import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
 import {
   estimateDirtyRows,
   estimateRows,
@@ -70,6 +71,7 @@ export function compileRelation(
     const sources = members.map(({ source }) => source)
     const predicates = [
       ...new Set(sources.flatMap((source) => timePredicates(source, range))),
+      ...memberPredicates(sources[0]),
       ...compileHidden(sources),
       ...(seriesPredicate === '' ? [] : [seriesPredicate]),
       ...conditions,
@@ -117,7 +119,7 @@ function makeBranches(placed: readonly PlacedSource[], fields: readonly Relation
     }
     const stored = columnsByName(source)
     const layout = [STAMP_FIELD, ...fields].map(({ name }) => stored.get(name))
-    return JSON.stringify([source.hidden.length > 0, layout, compileTags(source, tags)])
+    return JSON.stringify([source.hidden.length > 0, source.member?.measurement, layout, compileTags(source, tags)])
   })
   return Array.from(groups.values(), (members) => {
     const [{ source }] = members
@@ -148,6 +150,14 @@ function fromClause(sources: readonly Source[]): string {
   const [first] = sources
   if (first.kind === 'memtable') return first.staged.name
   return readParquetSql((sources as readonly FileSource[]).map(({ path }) => path))
+}
+
+/** A name may contain NUL, which SQL text cannot. */
+function memberPredicates(source: Source): string[] {
+  if (source.kind === 'memtable' || source.member === undefined) return []
+  return [
+    `${MEASUREMENT_COLUMN.column} = ${source.member.measurement.split('\0').map(quoteString).join(' || chr(0) || ')}`,
+  ]
 }
 
 function timePredicates(source: Source, range: TimeRange): string[] {

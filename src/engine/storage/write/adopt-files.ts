@@ -1,71 +1,85 @@
 /**
- * Puts files of another node in the place of this node's own ones, for a table in one shard group. What the other node did not have
+ * Puts files of another node in the place of this node's own ones, for some tables in one shard group. What the other node did not have
  * yet stays: later files and memory. As it may repeat points of the new files, queries compare the stamps of both.
+ * A shared file that is replaced stays for its other members, with a tombstone for these tables.
  */
 
-import type { Bucket } from '../../domain/bucket.js'
-import { tableKey } from '../../domain/table-name.js'
+import { type TableName, tableKey } from '../../domain/table-name.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { FileEntry } from '../../registry/file-entry.js'
-import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
+import { putTombstone, type TombstoneChange, type TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { StorageParts } from '../storage-parts.js'
-import { TableState } from '../table-state.js'
+import type { TableState } from '../table-state.js'
+import { idsOf, type RemovedFiles } from '../tables.js'
 import { clipSpan } from '../time-span.js'
+import { addFiles, findDropped } from './add-files.js'
 import type { FileChange } from './file-change.js'
 import { moveTombstones } from './move-tombstones.js'
 
 export interface Adoption {
-  readonly bucket: Bucket
+  /** At least one, all of one policy. */
+  readonly tables: readonly TableName[]
+  readonly bucketStartNs: bigint
   /** With the numbers that they have here, oldest first. */
   readonly files: readonly FileEntry[]
-  /** Of these files. */
+  /** Of these files. They get numbers of this node. */
   readonly tombstones: readonly TombstoneEntry[]
-  /** Whether all rows of a file are in the new files too. */
+  /** Whether all rows that the tables have in a file are in the new files too. */
   readonly isReplaced: (file: FileEntry) => boolean
 }
 
 /** No flush may run from `begin` to `finish`. */
 export function adoptFiles(parts: StorageParts, adoption: Adoption): FileChange {
-  const { bucket, files, tombstones, isReplaced } = adoption
+  const { bucketStartNs, files, isReplaced } = adoption
   const { tables, generations, files: stored } = parts
-  const key = tableKey(bucket.table)
-  let table = tables.get(key)
+  const tombstones = adoption.tombstones.map((tombstone) => ({ ...tombstone, id: tables.nextTombstoneId() }))
+  let members: readonly TableState[] = []
   let added: readonly FileEntry[] = files
   let removed: readonly FileEntry[] = []
   const begin = (): readonly TombstoneChange[] => {
-    table = tables.get(key) ?? new TableState(bucket.table, key, [])
-    tables.set(key, table)
-    const own = table.files.filter((file) => file.bucketStartNs === bucket.bucketStartNs)
-    removed = own.filter(isReplaced)
-    const isAlone = removed.length === own.length
-    // Behind all files, and before what is in memory.
-    const sequence = own.reduce((max, { maxSequence }) => (maxSequence > max ? maxSequence : max), 0n)
-    const lastOrder = own.reduce((max, { copyOrder = 0 }) => Math.max(max, copyOrder), 0)
+    members = adoption.tables.map((name) => tables.open(name))
+    const own = members.map((table) => table.filesOfGroup(bucketStartNs))
+    const isAlone = own.flat().every(isReplaced)
+    const replaced = [...new Set(own.flat())].filter(isReplaced)
+    const meant = new Set(members)
+    removed = replaced.filter((file) =>
+      tables.membersOf([file]).every((table) => meant.has(table) || table.hasLeft(file)),
+    )
+    const ids = idsOf(removed)
+    for (const [i, { name }] of members.entries()) {
+      const staying = own[i].filter((file) => isReplaced(file) && !ids.has(file.id))
+      if (staying.length > 0) tombstones.push(tables.tombstoneOfAll(name, staying))
+    }
+    // After all files, also those that a running merge makes, and before what is in memory.
+    const { maxSequence = 0n, copyOrder = 0 } = tables.groupOf({ table: members[0].name, bucketStartNs })?.latest ?? {}
     added = files.map((file, i) => ({
       ...file,
-      copyOrder: lastOrder + 1 + i,
-      minSequence: sequence,
-      maxSequence: sequence,
+      copyOrder: copyOrder + 1 + i,
+      minSequence: maxSequence,
+      maxSequence,
       late: isAlone ? file.late : clipSpan(file, ALL_TIME),
     }))
     return [
-      ...moveTombstones(table.tombstones, idsOf(removed), () => []).changes,
-      ...tombstones.map((tombstone) => ({ kind: 'put-tombstone', tombstone }) as const),
+      ...tables.membersOf(removed).flatMap((table) => moveTombstones(table.tombstones, ids, () => []).changes),
+      ...tombstones.map(putTombstone),
     ]
   }
-  const finish = (): readonly FileEntry[] => {
-    if (table === undefined || tables.get(key) !== table) {
-      // The table was dropped meanwhile.
-      stored.retire(files)
-      return files
+  const finish = (): RemovedFiles => {
+    const alive = new Set(members.filter((table) => tables.get(table.key) === table).map(({ key }) => key))
+    const isAlive = (table: TableName): boolean => alive.has(tableKey(table))
+    const replaced = tables.removeFiles(removed.filter((file) => tables.has(file))).removed
+    const dropped = addFiles(parts, added, findDropped(tables, added, isAlive))
+    tables.putTombstones(tombstones.filter(({ table }) => isAlive(table)))
+    for (const file of added.filter((each) => tables.has(each))) {
+      for (const table of tables.membersOf([file])) {
+        table.newest.raise(file.maxNs)
+        generations.markLate(table.key, [file])
+      }
     }
-    table.replaceFiles(removed, added)
-    table.dropTombstones(removed)
-    table.putTombstones(tombstones)
-    for (const { maxNs } of added) table.newest.raise(maxNs)
-    generations.markLate(key, added)
-    stored.retire(removed)
-    return []
+    stored.retire(replaced)
+    const group = tables.groupOf({ table: members[0].name, bucketStartNs })
+    if (group !== undefined) group.revision++
+    return dropped
   }
   return {
     get added() {
@@ -79,12 +93,11 @@ export function adoptFiles(parts: StorageParts, adoption: Adoption): FileChange 
       ...added.map(({ id, sha256 }) => ({ kind: 'remove-file', id, sha256 }) as const),
       ...removed.map((file) => ({ kind: 'put-file', file }) as const),
       ...tombstones.map((tombstone) => ({ kind: 'remove-tombstone', tombstone }) as const),
-      ...(table?.tombstones ?? []).map((tombstone) => ({ kind: 'put-tombstone', tombstone }) as const),
+      ...tables
+        .membersOf(removed)
+        .flatMap((table) => table.tombstones)
+        .map(putTombstone),
     ],
     finish,
   }
-}
-
-function idsOf(files: readonly FileEntry[]): ReadonlySet<number> {
-  return new Set(files.map(({ id }) => id))
 }

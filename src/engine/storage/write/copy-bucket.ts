@@ -7,9 +7,8 @@ import { createHash } from 'node:crypto'
 import { link, open } from 'node:fs/promises'
 import type { Bucket } from '../../domain/bucket.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import { tableKey } from '../../domain/table-name.js'
 import type { NewFiles } from '../../parquet/new-files.js'
-import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import { type FileEntry, internLists, isCold } from '../../registry/file-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { NewFile } from './files-writer.js'
 
@@ -32,7 +31,7 @@ export async function copyBucket(
   { files: stored, filesWriter, tables, options }: StorageParts,
   { bucket, files, read, announce }: BucketCopy,
 ): Promise<readonly FileEntry[]> {
-  const ofTable = tables.get(tableKey(bucket.table))?.files ?? []
+  const ofTable = [...new Set(files.map(({ table }) => tables.find(table)))].flatMap((table) => table?.files ?? [])
   const own = ofTable.filter(
     (file) => file.bucketStartNs === bucket.bucketStartNs && !isCold(file) && !options.fileFaults.isFaulty(file),
   )
@@ -40,9 +39,11 @@ export async function copyBucket(
   hold.keepOnly(own)
   try {
     return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
-      const places = files.map(() => nextFile(bucket.table, bucket.bucketStartNs))
-      // The objects of the other node are its own.
-      const copies = files.map(({ cold: _, ...file }, i) => ({ ...file, id: places[i].id, path: places[i].path }))
+      const places = files.map(({ table }) => nextFile(table, bucket.bucketStartNs))
+      // The objects and packings of the other node are its own.
+      const copies = files.map(({ cold: _, packing: __, ...file }, i) =>
+        internLists({ ...file, id: places[i].id, path: places[i].path }),
+      )
       await announce(copies)
       const waiting = files.map((file, i) => ({ file, place: places[i] }))
       const copyNext = async (): Promise<void> => {

@@ -18,12 +18,14 @@ import {
   type WrittenFile,
 } from '../../parquet/encode/parquet-encoder.js'
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
+import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
 import { NO_TEXTS } from '../../parquet/row-group-reader.js'
+import { MemberCounts } from '../../registry/file-members.js'
 import { type CountedPicks, collectPicks, countPicks } from './collect-picks.js'
 import { type InputGroup, keyOfColumn, type MergedFile, MergeInput } from './merge-input.js'
 import { orderByStamp } from './order-by-stamp.js'
 import { type Picks, pickRows } from './pick-rows.js'
-import { LINK } from './plan-file.js'
+import { countRows, LINK } from './plan-file.js'
 
 export interface MergeJob {
   /** Oldest first. */
@@ -42,7 +44,8 @@ interface MergedColumn extends EncodedColumn {
 
 /** Returns null, and writes nothing, when no row remains. */
 export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePiece): Steps<WrittenFile | null> {
-  const columns = mergeColumns(job.files)
+  const members = job.notes.table.measurement === '' ? new MemberCounts() : null
+  const columns = mergeColumns(job.files, members === null ? [] : [MEASUREMENT_COLUMN])
   const room = { codecs: options.codecs, columns, freeBytes: job.decodedBytesMax }
   const inputs = job.files.map((file, index) => new MergeInput(index, file, room))
   const stamp = columns.findIndex(isStampField)
@@ -52,19 +55,37 @@ export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePi
   for (const picked of pickRows(inputs, rowGroupRowsOf(job.files.reduce((sum, file) => sum + file.rowCount, 0)))) {
     const picks = stamp < 0 ? picked : orderByStamp(picked, stamp, fields)
     if (picks !== picked) repeats = widenByRepeats(repeats, picks)
+    if (members !== null) countMembers(picks, members)
     encoder ??= new ParquetEncoder(packerOf(options, job.valueBytes), write)
     encoder.addRowGroup(yield* encodePicks(countPicks(picks), columns))
     yield null
   }
   const written = encoder?.finish(columns, job.notes) ?? null
-  return written && repeats ? { repeats, ...written } : written
+  return written && { ...(repeats && { repeats }), ...written, ...(members && { members: members.finish() }) }
+}
+
+function countMembers({ groups, sources, rows, links }: Picks, members: MemberCounts): void {
+  const times = groups.map(
+    ({ times: { buffer, byteOffset }, rowCount }) => new BigInt64Array(buffer, byteOffset, rowCount),
+  )
+  const timeOf = (pick: number): bigint => times[sources[pick]][rows[pick]]
+  const halfOf = (pick: number, half: number): number => groups[sources[pick]].series[2 * rows[pick] + half]
+  for (let from = 0, to = 1; from < rows.length; from = to++) {
+    while (to < rows.length && halfOf(to, 0) === halfOf(from, 0) && halfOf(to, 1) === halfOf(from, 1)) to++
+    members.add(
+      groups[sources[from]].measurementOf(rows[from]),
+      countRows(links, from, to),
+      timeOf(from),
+      timeOf(to - 1),
+    )
+  }
 }
 
 /** Every tag and field of the inputs. A field has one type in a shard group; of several, the file keeps each. */
-function mergeColumns(files: readonly MergedFile[]): MergedColumn[] {
+function mergeColumns(files: readonly MergedFile[], first: readonly EncodedColumn[]): MergedColumn[] {
   const all = [...new Map(files.flatMap(({ columns }) => columns.map((each) => [keyOfColumn(each), each]))).values()]
   const tags = all.filter(({ kind }) => kind === 'tag').sort((a, b) => (a.name < b.name ? -1 : 1))
-  const columns = [...tags, ...all.filter(({ kind }) => kind === 'field')]
+  const columns = [...first, ...tags, ...all.filter(({ kind }) => kind === 'field')]
   const numbers = columns.flatMap(({ type }, index) => (isNumeric(type) ? index : []))
   const byName = groupBy(numbers, (index) => columns[index].name)
   return columns.map(({ kind, name, type }, index) => {
@@ -91,7 +112,7 @@ function* encodePicks(picks: CountedPicks, columns: readonly MergedColumn[]): St
   const chunks = [encodeKey('time', ({ times }) => times), encodeKey('series', ({ series }) => series)]
   for (const [index, column] of columns.entries()) {
     // Each row of a point has the tags, and its own stamp.
-    const apart = column.kind === 'tag' || isStampField(column) ? LINK.newStamp : LINK.newPoint
+    const apart = column.kind !== 'field' || isStampField(column) ? LINK.newStamp : LINK.newPoint
     const rule = { apart, isText: column.type === 'string', rivals: column.rivals.map(read) }
     chunks.push(encodeChunk(column.type, collectPicks(picks, read(index), rule)))
     yield null

@@ -11,10 +11,12 @@ import { type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.
 import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
 import { type EncodedColumn, ParquetEncoder, type WrittenFile } from '../../parquet/encode/parquet-encoder.js'
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
-import { type FilePlan, planFile } from './plan-file.js'
+import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
+import { type FileMembers, MemberCounts } from '../../registry/file-members.js'
+import { countRows, type FilePlan, planFile } from './plan-file.js'
 import { RowGroup } from './row-group.js'
 import { END, RANK, type RowChunk, type RowKeys, readKeys, SHAPE, type SlottedRows, START } from './row-keys.js'
-import { type SeriesList, tagsOfRank } from './series-list.js'
+import { keyOfRank, type SeriesList } from './series-list.js'
 import { sortRows } from './sort-rows.js'
 
 export interface TableRows {
@@ -40,6 +42,7 @@ const STEP_VALUES = 65_536
 /** The cost of a chunk besides its values, counted in values. */
 const CHUNK_VALUES = 200
 const SERIES_PER_STEP = 1024
+const KEPT_KEYS_MAX = 32_768
 
 export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedFile[]> {
   const { notes, chunks, series } = source
@@ -48,16 +51,27 @@ export function* encodeRows(source: TableRows, options: PackOptions): Steps<Enco
   const keys = yield* readKeys(chunks, series)
   const group = new RowGroup(rows, keys)
   const files: EncodedFile[] = []
+  const keyOf = keyReader(series, source.shardGroups.length)
   for (const { shardGroup, order } of yield* sortRows(keys, source.hidden, source.shardGroups)) {
     const plan = yield* planFile(rows, keys, order)
-    const { pieces, written } = yield* encodeFile({ notes, rows, series, keys, group, plan }, options)
+    const { pieces, written } = yield* encodeFile({ notes, rows, keyOf, keys, group, plan }, options)
     files.push({ bucketStartNs: shardGroup.startNs, pieces, written })
     yield null
   }
   return files
 }
 
-interface FileRows extends Pick<TableRows, 'notes' | 'series'> {
+type KeyReader = (rank: number) => ReturnType<typeof keyOfRank>
+
+/** A long history has each series in many files. */
+function keyReader(series: SeriesList, fileCount: number): KeyReader {
+  if (fileCount === 1 || series.ids.length > KEPT_KEYS_MAX) return (rank) => keyOfRank(series, rank)
+  const kept = new Array<ReturnType<KeyReader>>(series.ids.length)
+  return (rank) => (kept[rank] ??= keyOfRank(series, rank))
+}
+
+interface FileRows extends Pick<TableRows, 'notes'> {
+  readonly keyOf: KeyReader
   readonly rows: SlottedRows
   readonly keys: RowKeys
   readonly group: RowGroup
@@ -69,6 +83,8 @@ interface FileNames {
   /** Indexes of the table's fields, ascending. */
   readonly fields: readonly number[]
   readonly wordCount: number
+  /** Null unless the file is shared. */
+  readonly members: FileMembers | null
 }
 
 function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<EncodedFile, 'bucketStartNs'>> {
@@ -85,28 +101,37 @@ function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<Encoded
     yield null
   }
   const columns: EncodedColumn[] = [
+    ...(names.members === null ? [] : [MEASUREMENT_COLUMN]),
     ...names.tagKeys.map((name) => ({ kind: 'tag', name, type: 'string' }) as const),
     ...names.fields.map((index) => ({ kind: 'field', ...rows.slots.fields[index] }) as const),
   ]
-  const written = encoder.finish(columns, notes)
+  const written = { ...encoder.finish(columns, notes), ...(names.members && { members: names.members }) }
   return { pieces, written: plan.repeats === null ? written : { repeats: plan.repeats, ...written } }
 }
 
 /** A file has only the tags and fields of its own rows. */
-function* findNames({ rows, series, keys, plan: { order } }: FileRows): Steps<FileNames> {
+function* findNames({ notes, rows, keyOf, keys, plan: { order, links } }: FileRows): Steps<FileNames> {
+  const members = notes.table.measurement === '' ? new MemberCounts() : null
   const tagKeys = new Set<string>()
   const shapes = new Set<number>()
-  const { words } = keys
+  const { words, times } = keys
   const size = { wordCount: 0 }
   for (let from = 0, to = 0, workCount = 0; from < order.length; from = to) {
-    addTagKeys(tagsOfRank(series, words[order[from] + RANK]), tagKeys)
+    const { measurement, tags } = keyOf(words[order[from] + RANK])
+    addTagKeys(tags, tagKeys)
     to = scanSeries(words, order, from, shapes, size)
+    members?.add(measurement, countRows(links, from, to), times[order[from] / 2], times[order[to - 1] / 2])
     workCount += to - from + STEP_VALUES / SERIES_PER_STEP
     if (workCount < STEP_VALUES) continue
     workCount = 0
     yield null
   }
-  return { tagKeys: [...tagKeys].sort(), fields: fieldsOf(rows.slots, shapes), wordCount: size.wordCount }
+  return {
+    tagKeys: [...tagKeys].sort(),
+    fields: fieldsOf(rows.slots, shapes),
+    wordCount: size.wordCount,
+    members: members?.finish() ?? null,
+  }
 }
 
 function addTagKeys(tags: readonly Tag[], keys: Set<string>): void {
@@ -139,11 +164,13 @@ function fieldsOf(slots: FieldSlots, shapes: ReadonlySet<number>): number[] {
 function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
   const { rows, group } = source
   const tagValues = new Map(names.tagKeys.map((key) => [key, new Array<Tag[1] | undefined>(group.runs.length)]))
+  const measurements: string[] = []
   for (let from = 0; from < group.runs.length; from += SERIES_PER_STEP) {
     if (from > 0) yield null
-    readTags(source, from, Math.min(group.runs.length, from + SERIES_PER_STEP), tagValues)
+    readTags(source, from, Math.min(group.runs.length, from + SERIES_PER_STEP), tagValues, measurements)
   }
   const chunks = [encodeChunk('time', group.times()), encodeChunk('series', group.seriesIds())]
+  if (names.members !== null) chunks.push(encodeChunk('string', group.tag(measurements)))
   const chunksPerStep = Math.ceil(STEP_VALUES / (group.rowCount + CHUNK_VALUES))
   for (const values of tagValues.values()) {
     if (chunks.push(encodeChunk('string', group.tag(values))) % chunksPerStep === 0) yield null
@@ -156,13 +183,15 @@ function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
 
 /** Of the group's runs `[from, to)`. */
 function readTags(
-  { series, group }: FileRows,
+  { keyOf, group }: FileRows,
   from: number,
   to: number,
   values: ReadonlyMap<string, (string | undefined)[]>,
+  measurements: string[],
 ): void {
   for (let run = from; run < to; run++) {
-    const tags = tagsOfRank(series, group.runs[run].rank)
+    const { measurement, tags } = keyOf(group.runs[run].rank)
+    measurements.push(measurement)
     for (let i = 0; i < tags.length; i++) values.get(tags[i][0])![run] = tags[i][1]
   }
 }

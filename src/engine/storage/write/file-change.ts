@@ -6,6 +6,7 @@
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import type { TombstoneChange } from '../../registry/tombstone-entry.js'
+import type { RemovedFiles } from '../tables.js'
 
 /**
  * A change of the set of files. The registry must record it before `finish` makes it visible. From `begin` to `finish`,
@@ -26,15 +27,13 @@ export interface FileChange {
    */
   undo(): readonly MetaChange[]
   /**
-   * Makes the change visible to queries. Call it after the registry has recorded the change. Returns added files that
-   * are no longer needed, because their table was dropped meanwhile. The registry must forget them.
+   * Makes the change visible to queries. Call it after the registry has recorded the change. Returns what the registry must record next:
+   * added files that are no longer needed because their table was dropped meanwhile, or its tombstones in shared ones.
    */
-  finish(): readonly FileEntry[]
+  finish(): RemovedFiles
 }
 
 /** Files that are hidden from queries. They stay on disk until `finish`. */
-export interface FileRemoval {
-  readonly removed: readonly FileEntry[]
-  readonly tombstones: readonly TombstoneChange[]
+export interface FileRemoval extends RemovedFiles {
   finish(): void
 }

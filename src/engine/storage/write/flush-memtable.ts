@@ -1,22 +1,25 @@
 /**
- * Writes a frozen memtable to files, one table after the other. Queries read the memtable until the files replace it. Rows
+ * Writes a frozen memtable to files, one table or pack of small tables after the other. Queries read the memtable until the files replace it. Rows
  * that a delete hides during the flush are hidden in the files too. A table that is dropped during the flush leaves no file.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { pushAll } from '../../domain/collections/push-all.js'
-import { tableKey } from '../../domain/table-name.js'
+import { sharedTableOf, tableKey } from '../../domain/table-name.js'
+import type { TimeSpan } from '../../domain/time-range.js'
 import { touchesSpan } from '../../domain/tombstone.js'
 import { finishWith } from '../../domain/work/steps.js'
 import type { Memtable } from '../../memtable/memtable.js'
-import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
-import { type FileEntry, shareColumns } from '../../registry/file-entry.js'
-import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
+import type { HiddenRows } from '../../memtable/memtable-table.js'
+import { asOnePacking, type FileEntry, hasRowsOf, internLists } from '../../registry/file-entry.js'
+import { putTombstone, type TombstoneChange, type TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { TableState } from '../table-state.js'
-import { clipSpan, spansOverlap } from '../time-span.js'
+import { idsOf, joinRemoved } from '../tables.js'
+import { clipSpan, hullOf, unionSpans } from '../time-span.js'
+import { addFiles, type DroppedRows, findDropped } from './add-files.js'
 import type { FileChange } from './file-change.js'
 import type { WriteContext } from './files-writer.js'
+import { type FlushedTable, joinTables, packMemtable } from './pack-memtable.js'
 import { listSeries } from './series-list.js'
 import { type Encoder, withEncoder } from './with-encoder.js'
 
@@ -44,7 +47,7 @@ export function joinFlushes(flushes: readonly FlushResult[]): FlushResult {
     removed: [],
     begin: () => flushes.flatMap((flush) => flush.begin() ?? []),
     undo: () => added.map(({ id, sha256 }) => ({ kind: 'remove-file', id, sha256 })),
-    finish: () => flushes.flatMap((flush) => flush.finish()),
+    finish: () => joinRemoved(flushes.map((flush) => flush.finish())),
   }
 }
 
@@ -58,20 +61,24 @@ export async function flushMemtable(
   isLeftOut: (rows: RowsOfTable) => boolean = () => false,
   unregistered: readonly FileEntry[] = [],
 ): Promise<FlushResult> {
-  const { tables, files, filesWriter } = parts
-  /** By table key: the rows that were hidden when the flush began to write the table. */
-  const left = new Map<string, readonly HiddenRows[]>()
+  const { tables, files, filesWriter, generations, options } = parts
+  /** The rows that were hidden when the flush began to write each table. */
+  const left = new Map<TableState, readonly HiddenRows[]>()
+  const isAlive = ({ key }: TableState): boolean => memtable.tables.has(key)
   const records = [String(memtable.firstSequence), String(memtable.lastSequence)] as const
   const flushTables = async (context: WriteContext, encoder: Encoder): Promise<FileEntry[]> => {
     const written: FileEntry[][] = []
     const begun: BegunTable[] = []
     let begunBytes = 0
-    for (const [key, rows] of [...memtable.tables]) {
-      const table = tables.get(key)
-      if (table === undefined || !memtable.tables.has(key)) continue
-      if (rows.span !== null && isLeftOut({ ...rows.span, table: table.name })) continue
-      left.set(key, rows.hidden)
-      begun.push(await beginTable(context, encoder, parts, { memtable, table, rows, unregistered }))
+    const all = Array.from(memtable.tables, ([key, rows]) => ({ table: tables.get(key)!, rows }))
+    const wanted = all.filter(
+      ({ table, rows: { span } }) => span === null || !isLeftOut({ table: table.name, ...span }),
+    )
+    for (const planned of await finishWith(packMemtable(options, wanted), context.pause)) {
+      const pack = planned.filter(({ table }) => isAlive(table))
+      if (pack.length === 0) continue
+      for (const { table, rows } of pack) left.set(table, rows.hidden)
+      begun.push(await beginPack(context, encoder, parts, { memtable, pack, unregistered }))
       for (
         begunBytes += begun.at(-1)!.byteCount;
         begunBytes > BEGUN_BYTES_MAX;
@@ -81,29 +88,42 @@ export async function flushMemtable(
       }
     }
     for (const { place } of begun) written.push(await place())
-    return written.flat()
+    return options.sharingLimits() === null ? written.flat() : asOnePacking(written.flat())
   }
   const added = await filesWriter.write({ records }, (context) =>
     withEncoder(context, memtable.byteCount, (encoder) => flushTables(context, encoder)),
   )
-  // The table was dropped during the flush.
-  const alive = added.filter((file) => memtable.tables.has(tableKey(file.table)))
-  await files.remove(added.filter((file) => !memtable.tables.has(tableKey(file.table))))
+  const droppedIn = (some: readonly FileEntry[]): DroppedRows =>
+    findDropped(tables, [...left.keys()].every(isAlive) ? [] : some, (table) => memtable.tables.has(tableKey(table)))
+  const lost = new Set(droppedIn(added).files)
+  const alive = added.filter((file) => !lost.has(file))
+  await files.remove([...lost])
+  /** Those of each `begin`. The registry may have them although it has failed. */
+  const recorded: TombstoneEntry[] = []
   return {
     tables: [...memtable.tables.keys()],
     flushedSequence: memtable.lastSequence,
     added: alive,
     removed: [],
-    begin: () => lateTombstones(parts, memtable, alive, left).map(putTombstone),
+    begin() {
+      pushAll(recorded, droppedIn(alive).tombstones)
+      return [...recorded, ...lateTombstones(memtable, alive, left)].map(putTombstone)
+    },
     undo: () => [],
-    finish: () => finishFlush(parts, memtable, alive, lateTombstones(parts, memtable, alive, left)),
+    finish() {
+      const dropped = addFiles(parts, alive, droppedIn(alive))
+      tables.putTombstones(lateTombstones(memtable, alive, left))
+      files.disk.trust(alive.filter((file) => tables.has(file)))
+      generations.forgetOldest(memtable)
+      const replaced = recorded.map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
+      return joinRemoved([dropped, { removed: [], tombstones: replaced }])
+    },
   }
 }
 
-interface FlushedTable {
+interface FlushedPack {
   readonly memtable: Memtable
-  readonly table: TableState
-  readonly rows: MemtableTable
+  readonly pack: readonly FlushedTable[]
   readonly unregistered: readonly FileEntry[]
 }
 
@@ -113,18 +133,32 @@ interface BegunTable {
   readonly place: () => Promise<FileEntry[]>
 }
 
-async function beginTable(
+async function beginPack(
   { origin, pause, nextFile, newFiles }: WriteContext,
   encoder: Encoder,
   { options }: StorageParts,
-  { memtable, table: { name: table, key, files }, rows, unregistered }: FlushedTable,
+  { memtable, pack, unregistered }: FlushedPack,
 ): Promise<BegunTable> {
-  const olderFiles = [...files, ...unregistered.filter((file) => tableKey(file.table) === key)]
+  const table = pack.length === 1 ? pack[0].table.name : sharedTableOf(pack[0].table.name)
+  const seriesTable = options.seriesTableOf(table.database)
+  // Before the first pause, in which a shard group may be dropped.
+  const allGroups = [...options.shardGroupsOf(table.database, table.retentionPolicy)]
+  const lateSpans = unionSpans(pack.flatMap((each) => findLate(each, unregistered)))
+  const all = pack.map(({ rows }) => rows)
+  const rows =
+    pack.length === 1
+      ? all[0]
+      : await finishWith(
+          joinTables(
+            all,
+            all.map(({ hidden }) => hidden),
+            seriesTable,
+          ),
+          pause,
+        )
   const { chunks, slots, hidden, span, byteCount } = rows
-  const shardGroups = options
-    .shardGroupsOf(table.database, table.retentionPolicy)
-    .filter((group) => span !== null && clipSpan(span, group) !== null)
-  const series = await finishWith(listSeries(rows.series(), options.seriesTableOf(table.database)), pause)
+  const shardGroups = allGroups.filter((group) => span !== null && clipSpan(span, group) !== null)
+  const series = await finishWith(listSeries(rows.series(), seriesTable), pause)
   const notes = { table, origin }
   // A file takes memory for each of its columns, however few rows it has.
   const fileBytes = COLUMN_BYTES * (rows.fields.length + 2) * Math.min(shardGroups.length, rows.rowCount)
@@ -135,7 +169,7 @@ async function beginTable(
       await pause()
       const { id, path, absolute } = nextFile(table, bucketStartNs)
       await newFiles.placeBytes(absolute, pieces)
-      const late = rows.late && clipSpan(rows.late, { startNs: written.minNs, endNs: written.maxNs + 1n })
+      const range = { startNs: written.minNs, endNs: written.maxNs + 1n }
       entries.push({
         id,
         table,
@@ -145,9 +179,8 @@ async function beginTable(
         minSequence: memtable.firstSequence,
         maxSequence: memtable.lastSequence,
         origin: 0,
-        late: late !== null && olderFiles.some((older) => spansOverlap(older, late)) ? late : null,
-        ...written,
-        columns: shareColumns(written.columns),
+        late: hullOf(lateSpans.flatMap((late) => clipSpan(late, range) ?? [])),
+        ...internLists(written),
       })
     }
     return entries
@@ -155,51 +188,29 @@ async function beginTable(
   return { byteCount: byteCount + fileBytes, place }
 }
 
-function finishFlush(
-  { tables, generations, files }: StorageParts,
-  memtable: Memtable,
-  added: readonly FileEntry[],
-  late: readonly TombstoneEntry[],
-): readonly FileEntry[] {
-  const lost: FileEntry[] = []
-  for (const [key, ofTable] of groupBy(added, (file) => tableKey(file.table))) {
-    // A dropped table took its rows out of the memtable.
-    if (!memtable.tables.has(key)) {
-      pushAll(lost, ofTable)
-      continue
-    }
-    tables.get(key)?.replaceFiles([], ofTable)
-    files.disk.trust(ofTable)
-  }
-  for (const [key, ofTable] of groupBy(late, ({ table }) => tableKey(table))) {
-    tables.get(key)?.putTombstones(ofTable)
-  }
-  generations.forgetOldest(memtable)
-  files.retire(lost)
-  return lost
+/** The times at which the table's rows may repeat points of its older files. */
+function findLate({ table, rows: { late } }: FlushedTable, unregistered: readonly FileEntry[]): TimeSpan[] {
+  if (late === null) return []
+  const range = { startNs: late.minNs, endNs: late.maxNs + 1n }
+  const older = [...table.filesIn(range), ...unregistered.filter((file) => hasRowsOf(file, table.name))]
+  return older.flatMap((file) => clipSpan(table.rowsIn(file), range) ?? [])
 }
 
 /** Deletes after the flush began to write the table: their rows are in the files, and have to be hidden there. */
 function lateTombstones(
-  { tables }: StorageParts,
   memtable: Memtable,
   added: readonly FileEntry[],
-  left: ReadonlyMap<string, readonly HiddenRows[]>,
+  left: ReadonlyMap<TableState, readonly HiddenRows[]>,
 ): TombstoneEntry[] {
   const late: TombstoneEntry[] = []
-  for (const [key, files] of groupBy(added, (file) => tableKey(file.table))) {
-    const hidden = memtable.tables.get(key)?.hidden ?? []
-    const leftOut = left.get(key) ?? []
+  for (const [table, leftOut] of left) {
+    const hidden = memtable.tables.get(table.key)?.hidden ?? []
     for (const { tombstone } of hidden.filter((rows) => !leftOut.includes(rows))) {
-      const ids = files.filter((file) => touchesSpan(tombstone, file)).map(({ id }) => id)
-      if (ids.length === 0) continue
-      const known = tables.get(key)?.tombstones.find(({ id }) => id === tombstone.id)
-      late.push({ ...tombstone, fileIds: new Set([...(known?.fileIds ?? []), ...ids]) })
+      const touched = added.filter((file) => hasRowsOf(file, table.name) && touchesSpan(tombstone, table.rowsIn(file)))
+      if (touched.length === 0) continue
+      const known = table.tombstones.find(({ id }) => id === tombstone.id)
+      late.push({ ...tombstone, fileIds: new Set([...(known?.fileIds ?? []), ...idsOf(touched)]) })
     }
   }
   return late
-}
-
-function putTombstone(tombstone: TombstoneEntry): TombstoneChange {
-  return { kind: 'put-tombstone', tombstone }
 }

@@ -4,62 +4,109 @@
  * the new file must be the sum of theirs.
  */
 
-import type { CompactionPlan } from '../../compaction/plan-compaction.js'
+import { bySequence, type CompactionPlan } from '../../compaction/plan-compaction.js'
+import type { FileRun, MergeOutput } from '../../compaction/plan-outputs.js'
 import { assert } from '../../domain/errors.js'
-import { ALL_TIME } from '../../domain/time-range.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { ALL_TIME, earlier, type TimeSpan } from '../../domain/time-range.js'
+import type { Tombstone } from '../../domain/tombstone.js'
+import { shortHash } from '../../parquet/column-metadata.js'
+import { type FileEntry, internLists, rowsIn } from '../../registry/file-entry.js'
 import type { FileReader } from '../blocks/file-reader.js'
 import { type FileSource, selectSources } from '../source-set.js'
-import { clipSpan, hullOf, spansOverlap, unionSpans } from '../time-span.js'
+import { hullOf, spansOverlap, unionSpans } from '../time-span.js'
 import type { WriteContext } from './files-writer.js'
-import { withEncoder } from './with-encoder.js'
+import { type Encoder, withEncoder } from './with-encoder.js'
 
 /** The cost of a column besides its values, counted in values. */
 const VALUES_PER_COLUMN = 50
 
 export interface MergeInputs {
-  readonly plan: CompactionPlan
-  readonly sourceOf: (file: FileEntry) => FileSource
-  /** Older files of the table that are not merged. */
-  readonly olderFiles: readonly FileEntry[]
+  readonly pathOf: (file: FileEntry) => string
+  readonly hiddenIn: (file: FileEntry, measurement: string) => readonly Tombstone[]
   readonly reader: FileReader
 }
 
-/** Returns null when no row remains. */
-export async function mergeFiles(context: WriteContext, inputs: MergeInputs): Promise<FileEntry | null> {
-  const { plan, sourceOf, olderFiles, reader } = inputs
-  const [first] = plan
-  const sources = plan.map(sourceOf)
-  const job = {
-    files: sources.map(({ file: { byteCount, rowCount, columns }, path, hidden }) => {
-      return { path, byteCount, rowCount, columns, hidden }
-    }),
-    notes: { table: first.table, origin: context.origin },
-    valueBytes: await measureValues(plan, reader),
-    decodedBytesMax: context.mergeBytesMax,
+/** Leaves out the files in which no row remains. */
+export async function mergeFiles(
+  context: WriteContext,
+  outputs: readonly MergeOutput[],
+  inputs: MergeInputs,
+): Promise<FileEntry[]> {
+  const valueBytes: number[] = []
+  for (const output of outputs) valueBytes.push(await measureValues(filesOf(output), inputs.reader))
+  return await withEncoder(
+    context,
+    valueBytes.reduce((sum, each) => sum + each, 0),
+    async (encoder) => {
+      const merged: FileEntry[] = []
+      for (const [i, output] of outputs.entries()) {
+        await context.pause()
+        const file = await writeOutput(context, encoder, { valueBytes: valueBytes[i], ...output }, inputs)
+        if (file !== null) merged.push(file)
+      }
+      return merged
+    },
+  )
+}
+
+async function writeOutput(
+  context: WriteContext,
+  encoder: Encoder,
+  output: MergeOutput & { readonly valueBytes: number },
+  { pathOf, hiddenIn }: MergeInputs,
+): Promise<FileEntry | null> {
+  const { runs, position, valueBytes } = output
+  const { bucketStartNs, maxSequence, copyOrder } = position
+  const plan = filesOf(output)
+  const table = { ...position.table, measurement: runs.length === 1 ? runs[0].measurement : '' }
+  const taken = new Map(plan.map((file) => [file, new Map<string, readonly Tombstone[]>()]))
+  let rowCount = 0
+  for (const { measurement, files } of runs) {
+    for (const file of files) {
+      taken.get(file)!.set(measurement, hiddenIn(file, measurement))
+      rowCount += rowsIn(file, measurement).rowCount
+    }
   }
-  const place = context.nextFile(first.table, first.bucketStartNs)
-  const written = await withEncoder(context, job.valueBytes, (encoder) => encoder.merge(job, place.absolute))
+  const files = Array.from(taken, ([file, members]) => ({
+    path: pathOf(file),
+    byteCount: file.byteCount,
+    rowCount: file.rowCount,
+    columns: file.columns,
+    members,
+  }))
+  const notes = { table, origin: { merged: plan.map(shortHash) } }
+  const place = context.nextFile(table, bucketStartNs)
+  const written = await encoder.merge(
+    { files, notes, valueBytes, decodedBytesMax: context.mergeBytesMax },
+    place.absolute,
+  )
+  const mayLose = ({ measurement, files: own }: FileRun): boolean => {
+    const sources = own.map(
+      (file): FileSource => ({ kind: 'file', file, path: '', hidden: hiddenIn(file, measurement) }),
+    )
+    return selectSources(sources, ALL_TIME).dirtySpans.length > 0 || sources.some(({ hidden }) => hidden.length > 0)
+  }
+  assert(written?.rowCount === rowCount || runs.some(mayLose), 'a merge without duplicates and deletes keeps every row')
   if (written === null) return null
-  const { maxSequence, copyOrder } = plan[plan.length - 1]
-  const rowCount = plan.reduce((sum, file) => sum + file.rowCount, 0)
   assert(written.rowCount <= rowCount, 'a merge makes no rows')
-  const mayLose =
-    selectSources(sources, ALL_TIME).dirtySpans.length > 0 || sources.some(({ hidden }) => hidden.length > 0)
-  assert(mayLose || written.rowCount === rowCount, 'a merge without duplicates and deletes keeps every row')
   return {
     id: place.id,
-    table: first.table,
+    table,
     path: place.path,
-    bucketStartNs: first.bucketStartNs,
-    level: Math.max(...plan.map(({ level }) => level)) + 1,
-    minSequence: plan[0].minSequence,
+    bucketStartNs,
+    level: plan.reduce((max, { level }) => Math.max(max, level), 0) + 1,
+    minSequence: plan.map(({ minSequence }) => minSequence).reduce(earlier),
     maxSequence,
     ...(copyOrder !== undefined && { copyOrder }),
-    origin: first.origin,
-    late: lateSpan(plan, olderFiles),
-    ...written,
+    origin: plan[0].origin,
+    late: hullOf(unionSpans(runs.flatMap(lateSpans))),
+    ...internLists(written),
   }
+}
+
+/** Oldest first. */
+function filesOf({ runs }: MergeOutput): FileEntry[] {
+  return [...new Set(runs.flatMap(({ files }) => files))].sort(bySequence)
 }
 
 /** Every row of the new file has each column, and repeated values take next to no room in a page. */
@@ -74,9 +121,7 @@ async function measureValues(plan: CompactionPlan, reader: FileReader): Promise<
 }
 
 /** The times at which rows of the new file may repeat points of older files. Points that the new file itself repeats are in `repeats`. */
-function lateSpan(plan: CompactionPlan, olderFiles: readonly FileEntry[]): FileEntry['late'] {
-  const spans = plan.map(({ late }) => late).filter((late) => late !== null)
-  const late = unionSpans(spans).filter((span) => olderFiles.some((older) => spansOverlap(older, span)))
-  const hull = hullOf(late)
-  return hull && clipSpan(hull, ALL_TIME)
+function lateSpans({ measurement, files, olderFiles }: FileRun): TimeSpan[] {
+  const spans = files.flatMap(({ late }) => late ?? [])
+  return spans.filter((span) => olderFiles.some((older) => spansOverlap(rowsIn(older, measurement), span)))
 }

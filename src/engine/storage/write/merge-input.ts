@@ -3,7 +3,7 @@
 import { type ColumnType, isValid } from '../../domain/columns/column.js'
 import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
 import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
-import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { MEASUREMENT_COLUMN, SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { Codecs } from '../../parquet/open-codecs.js'
 import { readRowGroups, type StoredRowGroup, type WordColumn } from '../../parquet/row-group-reader.js'
 import type { FileColumn } from '../../registry/file-entry.js'
@@ -14,7 +14,8 @@ export interface MergedFile {
   readonly byteCount: number
   readonly rowCount: number
   readonly columns: readonly FileColumn[]
-  readonly hidden: readonly Tombstone[]
+  /** The measurements that the merge takes from it, with the deletes of each. */
+  readonly members: ReadonlyMap<string, readonly Tombstone[]>
 }
 
 /** What all inputs of a merge share. */
@@ -53,7 +54,7 @@ export class MergeInput {
   /** Goes to the first row of the next row group. */
   advance(): void {
     const next = this.#groups.next()
-    this.group = next.done ? null : new InputGroup(next.value, this.#columns, this.#file.hidden, this.#room)
+    this.group = next.done ? null : new InputGroup(next.value, this.#columns, this.#file, this.#room)
     this.row = 0
   }
 }
@@ -71,14 +72,13 @@ export class InputGroup {
   readonly #columns: readonly (FileColumn | undefined)[]
   readonly #room: MergeRoom
   readonly #decoded: (WordColumn | undefined)[]
+  /** The measurement of each row. */
+  readonly #measurements: WordColumn
+  /** By their start in the texts of that column. */
+  readonly #names = new Map<number, string>()
   #keptBytes = 0
 
-  constructor(
-    stored: StoredRowGroup,
-    columns: readonly (FileColumn | undefined)[],
-    hidden: readonly Tombstone[],
-    room: MergeRoom,
-  ) {
+  constructor(stored: StoredRowGroup, columns: readonly (FileColumn | undefined)[], file: MergedFile, room: MergeRoom) {
     this.#stored = stored
     this.#columns = columns
     this.#room = room
@@ -86,16 +86,39 @@ export class InputGroup {
     this.rowCount = stored.rowCount
     this.series = stored.decode(SERIES_COLUMN, 'unsigned').halves
     this.times = stored.decode(TIME_COLUMN, 'time').halves
-    this.isVisible = findVisible(this.series, this.times, hidden)
+    const [[name, hidden]] = file.members
+    const isShared = file.columns[0]?.kind === 'measurement'
+    const isNamed = isShared || room.columns[0]?.kind === 'measurement'
+    this.#measurements = isShared
+      ? stored.decode(MEASUREMENT_COLUMN.column, 'string')
+      : repeatText(name, isNamed ? this.rowCount : 0)
+    const hiddenAt = isShared ? (row: number) => file.members.get(this.measurementOf(row)) : () => hidden
+    this.isVisible =
+      isShared || hidden.length > 0
+        ? findVisible(this.series, this.times, hiddenAt)
+        : new Uint8Array(this.rowCount).fill(1)
     this.textBytes = new Uint32Array(this.rowCount)
     for (const [index, column] of columns.entries()) {
       if (column?.type !== 'string') continue
-      addLengths(this.column(index)!.halves, column.kind === 'tag' ? TAG_BYTES_SHIFT : 0, this.textBytes)
+      addLengths(this.column(index)!.halves, column.kind === 'field' ? 0 : TAG_BYTES_SHIFT, this.textBytes)
     }
+  }
+
+  /** Only if this file or the new one is shared. */
+  measurementOf(row: number): string {
+    const { halves, texts } = this.#measurements
+    const start = halves[2 * row]
+    if (!this.#names.has(start))
+      this.#names.set(
+        start,
+        Buffer.from(texts.buffer, texts.byteOffset + start, halves[2 * row + 1] - start).toString(),
+      )
+    return this.#names.get(start)!
   }
 
   /** Null when the file lacks it. */
   column(index: number): WordColumn | null {
+    if (this.#room.columns[index].kind === 'measurement') return this.#measurements
     const stored = this.#columns[index]
     return stored === undefined ? null : (this.#decoded[index] ?? this.#decode(index, stored.column, stored.type))
   }
@@ -123,15 +146,30 @@ export function hasValue(column: WordColumn | null, row: number): boolean {
   return column !== null && isValid(column.validity, row)
 }
 
-function findVisible(series: Int32Array, times: Int32Array, hidden: readonly Tombstone[]): Uint8Array {
+function repeatText(text: string, rowCount: number): WordColumn {
+  const texts = Buffer.from(text)
+  const halves = new Int32Array(2 * rowCount)
+  for (let row = 0; row < rowCount; row++) halves[2 * row + 1] = texts.length
+  return { halves, validity: null, texts }
+}
+
+/** `hiddenAt` returns undefined for a row whose measurement the merge does not take. */
+function findVisible(
+  series: Int32Array,
+  times: Int32Array,
+  hiddenAt: (row: number) => readonly Tombstone[] | undefined,
+): Uint8Array {
   const rowCount = series.length / 2
   const isVisible = new Uint8Array(rowCount)
-  if (hidden.length === 0) return isVisible.fill(1)
+
   const ids = new BigUint64Array(series.buffer, series.byteOffset, rowCount)
   const timestamps = new BigInt64Array(times.buffer, times.byteOffset, rowCount)
   const timeOf = (row: number): bigint => timestamps[row]
   for (let from = 0, to = 0; from < rowCount; from = to) {
     while (to < rowCount && series[2 * to] === series[2 * from] && series[2 * to + 1] === series[2 * from + 1]) to++
+    const hidden = hiddenAt(from)
+    if (hidden?.length === 0) isVisible.fill(1, from, to)
+    if (!hidden?.length) continue
     for (const run of cutHidden({ from, to }, timeOf, hiddenRanges(hidden, ids[from]))) {
       isVisible.fill(1, run.from, run.to)
     }

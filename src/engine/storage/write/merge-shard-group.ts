@@ -3,25 +3,21 @@
  * merge do not come back.
  */
 
-import {
-  bySequence,
-  type CompactionLimits,
-  type CompactionPlan,
-  compactionLimitsFor,
-  planCompaction,
-  weighHidden,
-} from '../../compaction/plan-compaction.js'
-import { shortHash } from '../../parquet/column-metadata.js'
-import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import type { CompactionPlan } from '../../compaction/plan-compaction.js'
+import { type MergeOutput, planOutputs } from '../../compaction/plan-outputs.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
+import { asOnePacking, type FileEntry, hasRowsOf } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
-import type { TombstoneChange, TombstoneEntry } from '../../registry/tombstone-entry.js'
-import type { OpenedFiles } from '../cold/cold-reads.js'
-import type { FileSource } from '../source-set.js'
+import { putTombstone, type TombstoneChange, type TombstoneEntry } from '../../registry/tombstone-entry.js'
 import type { StorageParts } from '../storage-parts.js'
-import { filesByShardGroup, type TableState } from '../table-state.js'
+import type { TableState } from '../table-state.js'
+import { idsOf, joinRemoved, type RemovedFiles, type Tables } from '../tables.js'
+import { addFiles, findDropped } from './add-files.js'
 import type { FileChange } from './file-change.js'
 import { mergeFiles } from './merge-files.js'
 import { moveTombstones } from './move-tombstones.js'
+import { columnsOf } from './pack-memtable.js'
+import { type IsShardGroupAtRest, NO_SHARING, plannedMerges, type ShardGroupMerge } from './plan-merges.js'
 
 /** The result of one merge, with its inputs. */
 export interface MergeChange {
@@ -29,18 +25,11 @@ export interface MergeChange {
   readonly change: FileChange
 }
 
-export type IsShardGroupAtRest = (table: TableState, bucketStartNs: bigint) => boolean
-
-export interface ShardGroupFiles {
-  readonly table: TableState
-  readonly bucketStartNs: bigint
-  /** All files of the table in this shard group. */
-  readonly files: readonly FileEntry[]
-}
-
-export interface ShardGroupMerge extends ShardGroupFiles {
-  readonly plan: CompactionPlan
-}
+/** By measurement: the tables of a merge, and the tombstones whose rows it leaves out. */
+export type MergedTables = ReadonlyMap<
+  string,
+  { readonly table: TableState; readonly applied: readonly TombstoneEntry[] }
+>
 
 /**
  * Makes the next merge. Returns null when no shard group needs one. `isAtRest` tells whether a shard group no longer gets
@@ -52,110 +41,93 @@ export async function mergeNext(
   isWanted: (merge: ShardGroupMerge) => boolean = () => true,
 ): Promise<MergeChange | null> {
   for (const merge of plannedMerges(parts, isAtRest)) {
-    if (!isWanted(merge)) continue
-    const { table, files, plan } = merge
-    // Damage since the last hash would get into the new file, and have a valid hash there.
-    const change = await parts.files.withRehashed(plan, (opened) => mergeShardGroup(parts, table, files, plan, opened))
-    return { merge, change }
+    if (isWanted(merge)) return { merge, change: await mergeShardGroup(parts, merge) }
   }
   return null
 }
 
-/** The next merge of each shard group that needs one. */
-export function* plannedMerges(
-  { tables, options }: Pick<StorageParts, 'tables' | 'options'>,
-  isAtRest: IsShardGroupAtRest,
-): Generator<ShardGroupMerge> {
-  // While the bucket is away, merges of cold files would keep those of local files waiting.
-  const isAway = options.cold?.requests.isAway ?? false
-  const isFaulty = (file: FileEntry): boolean => options.fileFaults.isFaulty(file) || (isAway && isCold(file))
-  for (const { table, bucketStartNs, files } of mergeCandidates(tables)) {
-    const hiddenCount = (file: FileEntry): number => weighHidden(file, table.hiddenIn(file.id))
-    const plan = planCompaction(files, isAtRest(table, bucketStartNs), limitsOf(options, table), hiddenCount, isFaulty)
-    if (plan !== null) yield { table, bucketStartNs, files, plan }
-  }
-}
-
-export function limitsOf({ seriesCountOf, nowMs }: StorageParts['options'], { name }: TableState): CompactionLimits {
-  return compactionLimitsFor(seriesCountOf(name.database, name.measurement), nowMs())
-}
-
-/** The files of every table, by shard group. */
-export function* shardGroupsOf(tables: ReadonlyMap<string, TableState>): Generator<ShardGroupFiles> {
-  for (const table of tables.values()) {
-    for (const [bucketStartNs, files] of filesByShardGroup(table.files)) yield { table, bucketStartNs, files }
-  }
-}
-
-/** A single file without deletes needs no merge. Most of a long history is like that, and the background asks every second. */
-function* mergeCandidates(tables: ReadonlyMap<string, TableState>): Generator<ShardGroupFiles> {
-  for (const table of tables.values()) {
-    const groups = table.tombstones.length > 0 ? filesByShardGroup(table.files) : table.crowdedShardGroups
-    for (const [bucketStartNs, files] of groups) yield { table, bucketStartNs, files }
-  }
-}
-
-/** `files` are those of one shard group, and `plan` some neighbours among them. */
-async function mergeShardGroup(
-  parts: StorageParts,
-  table: TableState,
-  files: readonly FileEntry[],
-  plan: CompactionPlan,
-  opened: OpenedFiles,
-): Promise<FileChange> {
-  const older = files.filter((file) => bySequence(file, plan[0]) < 0)
-  const { tombstones } = table
-  const sourceOf = (file: FileEntry): FileSource => ({
-    kind: 'file',
-    file,
-    path: opened.pathOf(file),
-    hidden: table.hiddenIn(file.id),
-  })
-  const inputs = { plan, sourceOf, olderFiles: older, reader: parts.fileReader }
-  const merged = await parts.filesWriter.write(
-    { merged: plan.map(shortHash) },
-    (context) => mergeFiles(context, inputs),
-    'merge',
+async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Promise<FileChange> {
+  const { tables, files, filesWriter, fileReader: reader } = parts
+  const members = mergedTablesOf(tables, merge.plan)
+  const planning = outputsOf(parts, merge)
+  const hiddenIn = ({ id }: FileEntry, measurement: string) =>
+    members.get(measurement)!.applied.filter(({ fileIds }) => fileIds.has(id))
+  // Damage since the last hash would get into the new files, and have a valid hash there.
+  const merged = await files.withRehashed(merge.plan, ({ pathOf }) =>
+    filesWriter.write(
+      { merged: [] },
+      async (context) =>
+        await mergeFiles(context, await finishWith(planning, context.pause), { pathOf, hiddenIn, reader }),
+      'merge',
+    ),
   )
-  if (merged !== null) parts.files.disk.trust([merged])
-  return mergeChange(parts, table, plan, merged, tombstones)
+  files.disk.trust(merged)
+  return mergeChange(parts, merge.plan, merge.table.measurement === '' ? asOnePacking(merged) : merged, members)
 }
 
-/** `applied`: the tombstones whose rows the merge has left out. */
+export function mergedTablesOf(tables: Tables, plan: CompactionPlan): MergedTables {
+  return new Map(tables.membersOf(plan).map((table) => [table.name.measurement, { table, applied: table.tombstones }]))
+}
+
+/** Takes the list of files at once, not at the first step. */
+export function outputsOf({ tables, options }: StorageParts, merge: ShardGroupMerge): Steps<MergeOutput[]> {
+  const { table, bucketStartNs, plan, isAtRest } = merge
+  const isRepacking = table.measurement === ''
+  const files = isRepacking ? [...tables.groupOf(merge)!.files] : tables.find(table)!.filesOfGroup(bucketStartNs)
+  return planOutputs(files, plan, {
+    isAtRest,
+    limits: (isRepacking ? options.sharingLimits() : null) ?? NO_SHARING,
+    columnsOf(measurement) {
+      const member = { ...table, measurement }
+      return columnsOf(options.tagKeysOf(member), options.fieldsOf({ table: member, bucketStartNs }))
+    },
+  })
+}
+
 export function mergeChange(
-  { tables, files }: StorageParts,
-  table: TableState,
-  plan: readonly FileEntry[],
-  merged: FileEntry | null,
-  applied: readonly TombstoneEntry[],
+  parts: StorageParts,
+  plan: CompactionPlan,
+  added: readonly FileEntry[],
+  members: MergedTables,
 ): FileChange {
-  const added = merged === null ? [] : [merged]
-  const removedIds = new Set(plan.map(({ id }) => id))
-  const appliedIds = new Set(applied.map(({ id }) => id))
-  const carriedTo = (tombstone: TombstoneEntry): number[] =>
-    appliedIds.has(tombstone.id) ? [] : added.map(({ id }) => id)
-  // False when the files were dropped or have expired during the merge.
-  const isAlive = (): boolean => tables.get(table.key) === table && plan.every((file) => table.files.includes(file))
+  const { tables, files } = parts
+  const removedIds = idsOf(plan)
+  const all = Array.from(members.values(), ({ table }) => table)
+  const isAlive = (table: TableState): boolean => tables.get(table.key) === table
+  const isNew = ({ id, table }: TombstoneEntry): boolean =>
+    !members.get(table.measurement)!.applied.some((each) => each.id === id)
+  const moved = ({ name, tombstones }: TableState) =>
+    moveTombstones(tombstones, removedIds, (tombstone) =>
+      isNew(tombstone) ? [...idsOf(added.filter((file) => hasRowsOf(file, name)))] : [],
+    )
+  // A copy from another node may replace only some inputs. Its tombstone would hide the rows of the others too.
+  const canMove = (table: TableState): boolean =>
+    table.tombstones.every((tombstone) => {
+      if (!plan.some(({ id }) => tombstone.fileIds.has(id)) || !isNew(tombstone)) return true
+      return table.filesIn(tombstone.range).every(({ id }) => !removedIds.has(id) || tombstone.fileIds.has(id))
+    })
   const begin = (): readonly TombstoneChange[] | null => {
-    if (isAlive()) return moveTombstones(table.tombstones, removedIds, carriedTo).changes
+    // Otherwise files were dropped or have expired during the merge.
+    if (plan.every((file) => tables.has(file)) && all.every((table) => isAlive(table) && canMove(table))) {
+      return all.flatMap((table) => moved(table).changes)
+    }
     files.retire(added)
     return null
   }
   const undo = (): readonly MetaChange[] => [
     ...added.map(({ id, sha256 }) => ({ kind: 'remove-file', id, sha256 }) as const),
     ...plan.map((file) => ({ kind: 'put-file', file }) as const),
-    ...table.tombstones
-      .filter(({ fileIds }) => plan.some(({ id }) => fileIds.has(id)))
-      .map((tombstone) => ({ kind: 'put-tombstone', tombstone }) as const),
+    ...all
+      .flatMap(({ tombstones }) => tombstones.filter(({ fileIds }) => plan.some(({ id }) => fileIds.has(id))))
+      .map(putTombstone),
   ]
-  const finish = (): readonly FileEntry[] => {
-    const isStillAlive = isAlive()
-    if (isStillAlive) {
-      table.replaceFiles(plan, added)
-      table.tombstones = moveTombstones(table.tombstones, removedIds, carriedTo).tombstones
-    }
-    files.retire(isStillAlive ? plan : added)
-    return isStillAlive ? [] : added
+  const finish = (): RemovedFiles => {
+    for (const table of all) table.tombstones = moved(table).tombstones
+    // A drop since `begin` may have removed some inputs, and put its tombstone on others.
+    const { removed, tombstones } = tables.removeFiles(plan.filter((file) => tables.has(file)))
+    files.retire(removed)
+    const dropped = findDropped(tables, added, ({ measurement }) => isAlive(members.get(measurement)!.table))
+    return joinRemoved([{ removed: [], tombstones }, addFiles(parts, added, dropped)])
   }
   return { added, removed: plan, begin, undo, finish }
 }

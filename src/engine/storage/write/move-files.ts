@@ -1,10 +1,3 @@
-/**
- * Records that files are in another place: in the bucket, or on the local disk again. A file keeps its id and its tombstones.
- * Running queries keep the entry that they saw, and the old place stays until the last of them has ended.
- */
-
-import { groupBy } from '../../domain/collections/group-by.js'
-import { tableKey } from '../../domain/table-name.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/registry.js'
 import type { StorageParts } from '../storage-parts.js'
@@ -30,8 +23,7 @@ export function moveFiles(
   let moves = all
   /** Returns the new entries of the moves that it gives up. */
   const keep = (isKept: (file: FileEntry) => boolean): FileEntry[] => {
-    const isAlive = ({ from }: FileMove): boolean =>
-      (tables.get(tableKey(from.table))?.files.includes(from) ?? false) && isKept(from)
+    const isAlive = ({ from }: FileMove): boolean => tables.has(from) && isKept(from)
     const lost = moves.filter((move) => !isAlive(move)).map(({ to }) => to)
     moves = moves.filter(({ to }) => !lost.includes(to))
     files.retire(lost)
@@ -50,14 +42,13 @@ export function moveFiles(
     undo: () => moves.flatMap(({ from, to }) => [{ kind: 'put-file', file: from } as const, ...garbageOf(to)]),
     finish: () => {
       const lost = keep(() => true)
-      for (const [key, ofTable] of groupBy(moves, ({ from }) => tableKey(from.table))) {
-        tables.get(key)!.replaceFiles(
-          ofTable.map(({ from }) => from),
-          ofTable.map(({ to }) => to),
-        )
-      }
-      files.retire(moves.map(({ from }) => from))
-      return lost
+      const left = moves.map(({ from }) => from)
+      tables.replaceFiles(
+        left,
+        moves.map(({ to }) => to),
+      )
+      files.retire(left)
+      return { removed: lost, tombstones: [] }
     },
   }
 }

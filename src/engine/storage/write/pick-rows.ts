@@ -78,8 +78,8 @@ function pickRun(input: MergeInput, next: MergeInput | undefined, picking: Picki
   const { groups, sources, rows, links } = picking
   for (let source = -1; input.row < group.rowCount; input.row++) {
     const { row } = input
-    if (next !== undefined && compareInputs(input, next) > 0) return
     if (group.isVisible[row] === 0) continue
+    if (next !== undefined && compareInputs(input, next) > 0) return
     const last = rows.length - 1
     const order = last < 0 ? 1 : comparePoints(group, row, groups[sources[last]], rows[last])
     assert(order >= 0, 'the rows of a file are sorted')

@@ -26,6 +26,13 @@ export interface FilePlan {
 const ROWS_PER_STEP = 65_536
 const STAMPED_ROWS_PER_STEP = 2048
 
+/** The rows of the file that the places `[from, to)` make. */
+export function countRows(links: ArrayLike<number>, from: number, to: number): number {
+  let count = 0
+  for (let i = from; i < to; i++) if (links[i] !== LINK.sameRow) count++
+  return count
+}
+
 /** Overwrites `sorted`. */
 export function* planFile(rows: SlottedRows, { words, times }: RowKeys, sorted: Uint32Array): Steps<FilePlan> {
   const hasStamps = rows.slots.fields.some(isStampField)

@@ -37,6 +37,9 @@ export function* listSeries(series: readonly number[], table: ListedTable): Step
   return { ordinals, ids, keyStarts, keys }
 }
 
-export function tagsOfRank({ keys, keyStarts }: SeriesList, rank: number): readonly Tag[] {
-  return decodeSeriesKey(keys.subarray(keyStarts[rank], keyStarts[rank + 1])).tags
+export function keyOfRank(
+  { keys, keyStarts }: SeriesList,
+  rank: number,
+): { readonly measurement: string; readonly tags: readonly Tag[] } {
+  return decodeSeriesKey(keys.subarray(keyStarts[rank], keyStarts[rank + 1]))
 }

@@ -127,7 +127,7 @@ export class BucketUpkeep {
         if (found.etag === etag || this.#checked.has(key + found.etag) || readBytes > AUDIT_BYTES_MAX) continue
         readBytes += file.byteCount
       }
-      if (!storage.filesOf(file.table).includes(file)) continue
+      if (!storage.has(file)) continue
       await storage.files.check(file).then(() => this.#checked.add(key + found?.etag), unlessDamage)
     }
     const keys = [...files.map(({ cold }) => cold!.key), ...(await registry.garbage()).map(({ key }) => key)]
@@ -142,9 +142,10 @@ export class BucketUpkeep {
   /** Changes with the cold files and their tombstones. */
   #content(): string {
     const hash = createHash('sha256')
-    for (const { files, tombstones } of this.#state.storage.tables()) {
+    for (const { files, sharedFiles, tombstones } of this.#state.storage.tables()) {
       const ids = files.filter(isCold).map(({ id }) => id)
-      if (ids.length > 0) hash.update(`${ids} ${tombstones.map(({ id }) => id)};`)
+      if (ids.length > 0 || (tombstones.length > 0 && sharedFiles.some(isCold)))
+        hash.update(`${ids} ${tombstones.map(({ id }) => id)};`)
     }
     return hash.digest('hex')
   }

@@ -121,7 +121,7 @@ export class FileMover {
     copy: (file: FileEntry) => Promise<FileMove>,
   ): Promise<readonly FileEntry[]> {
     const { storage, commits, registry } = this.#state
-    const files = wanted.filter((file) => storage.filesOf(file.table).includes(file) && this.mayMove(file))
+    const files = wanted.filter((file) => storage.has(file) && this.mayMove(file))
     const moves: FileMove[] = []
     const errors: unknown[] = []
     const unpin = storage.files.pin(files)

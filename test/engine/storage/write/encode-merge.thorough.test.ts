@@ -44,7 +44,13 @@ async function writeFile(rows: string, fields: Fields, hidden: readonly Tombston
     `COPY (SELECT make_timestamp_ns(t) AS time, hash(s) AS _series, CASE WHEN s % 3 > 0 THEN 'h' || s END AS host, ${values} ` +
       `FROM (${rows}) ORDER BY 2, 1, i) TO '${file}' (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 2048, DICTIONARY_SIZE_LIMIT 64)`,
   )
-  return { path: file, byteCount: statSync(file).size, rowCount: (await readRows(file)).length, columns, hidden }
+  return {
+    path: file,
+    byteCount: statSync(file).size,
+    rowCount: (await readRows(file)).length,
+    columns,
+    members: new Map([[TABLE.measurement, hidden]]),
+  }
 }
 
 /** Without the nulls. */

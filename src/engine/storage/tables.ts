@@ -1,0 +1,241 @@
+/**
+ * All tables with their files and tombstones. A shared file belongs to the shared table of its policy, so that whatever lists, checks or
+ * moves files sees it once. Its members refer to it, and each has its own tombstones for it.
+ */
+
+import { bySequence } from '../compaction/plan-compaction.js'
+import type { Bucket } from '../domain/bucket.js'
+import { groupBy } from '../domain/collections/group-by.js'
+import { pushAll } from '../domain/collections/push-all.js'
+import { sharedTableOf, type TableName, type TableScope, tableKey } from '../domain/table-name.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import { coversSpan, type Tombstone } from '../domain/tombstone.js'
+import { type FileEntry, isShared, measurementsIn } from '../registry/file-entry.js'
+import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
+import { TableState } from './table-state.js'
+
+/** The files of all tables of a policy in one shard group. `table` is the shared table. */
+export interface FileGroup extends Bucket {
+  readonly files: Set<FileEntry>
+  /** No file of the group has had a later position. */
+  latest: FileEntry
+  /** Grows when a file comes or goes, and when rows of one are hidden. */
+  revision: number
+}
+
+/** What has left the tables. The registry must record it. */
+export interface RemovedFiles {
+  readonly removed: readonly FileEntry[]
+  readonly tombstones: readonly TombstoneChange[]
+}
+
+interface Policy {
+  /** By measurement. */
+  readonly tables: Map<string, TableState>
+  readonly groups: Map<bigint, FileGroup>
+}
+
+export class Tables {
+  readonly #byKey = new Map<string, TableState>()
+  readonly #databases = new Map<string, Map<string, Policy>>()
+  /** How many of a shared file's first members are known to have left it. */
+  readonly #leftCounts = new WeakMap<FileEntry, number>()
+  #nextTombstoneId = 1
+
+  constructor(files: readonly FileEntry[], tombstones: readonly TombstoneEntry[]) {
+    this.replaceFiles([], files)
+    this.putTombstones(tombstones)
+    for (const { id } of tombstones) this.#nextTombstoneId = Math.max(this.#nextTombstoneId, id + 1)
+  }
+
+  /** By `tableKey`. */
+  get(key: string): TableState | undefined {
+    return this.#byKey.get(key)
+  }
+
+  find(name: TableName): TableState | undefined {
+    return this.#policyOf(name)?.tables.get(name.measurement)
+  }
+
+  open(name: TableName): TableState {
+    return this.find(name) ?? this.#add(name)
+  }
+
+  /** Includes the shared tables. */
+  values(): IterableIterator<TableState> {
+    return this.#byKey.values()
+  }
+
+  /** Without a measurement, it includes the shared tables. */
+  within({ database, retentionPolicy, measurement }: TableScope): TableState[] {
+    return pick(this.#databases.get(database), retentionPolicy).flatMap(({ tables }) => pick(tables, measurement))
+  }
+
+  /** The tables with rows in these files, each once. */
+  membersOf(files: readonly FileEntry[]): TableState[] {
+    const members = new Set<TableState | undefined>()
+    for (const file of files) {
+      const tables = this.#policyOf(file.table)?.tables
+      for (const measurement of measurementsIn(file)) members.add(tables?.get(measurement))
+    }
+    return [...members].filter((table) => table !== undefined)
+  }
+
+  *groups(): Generator<FileGroup> {
+    for (const policies of this.#databases.values()) for (const { groups } of policies.values()) yield* groups.values()
+  }
+
+  groupOf({ table, bucketStartNs }: Bucket): FileGroup | undefined {
+    return this.#policyOf(table)?.groups.get(bucketStartNs)
+  }
+
+  has(file: FileEntry): boolean {
+    return this.groupOf(file)?.files.has(file) ?? false
+  }
+
+  /** The tombstones of all members. */
+  hiddenIn(file: FileEntry): TombstoneEntry[] {
+    const tables = this.#policyOf(file.table)?.tables
+    const hidden: TombstoneEntry[] = []
+    for (const measurement of measurementsIn(file)) pushAll(hidden, tables?.get(measurement)?.hiddenIn(file.id) ?? [])
+    return hidden
+  }
+
+  /** Leaves the tombstones as they are. The tables must have the removed files. */
+  replaceFiles(removed: readonly FileEntry[], added: readonly FileEntry[]): void {
+    const gone = new Set(removed)
+    for (const [table, changed] of groupBy([...removed, ...added], (file) => this.open(file.table))) {
+      table.files = [...table.files, ...changed].filter((file) => !gone.has(file)).sort(bySequence)
+    }
+    for (const file of added) this.#link(file)
+    for (const { sharedFiles } of this.membersOf(removed.filter(isShared))) {
+      let count = 0
+      for (const file of sharedFiles) if (!gone.has(file)) sharedFiles[count++] = file
+      sharedFiles.length = count
+    }
+    for (const file of removed) {
+      const group = this.groupOf(file)!
+      group.revision++
+      group.files.delete(file)
+      if (group.files.size === 0) this.#policyOf(file.table)!.groups.delete(file.bucketStartNs)
+    }
+  }
+
+  /** Removes the files with their tombstones. */
+  removeFiles(removed: readonly FileEntry[]): RemovedFiles {
+    const ids = idsOf(removed)
+    this.replaceFiles(removed, [])
+    return { removed, tombstones: this.membersOf(removed).flatMap((table) => table.dropTombstones(ids)) }
+  }
+
+  nextTombstoneId(): number {
+    return this.#nextTombstoneId++
+  }
+
+  /** Returns a tombstone for all rows of a table in shared files. It does not apply yet. */
+  tombstoneOfAll(table: TableName, files: readonly FileEntry[]): TombstoneEntry {
+    return { id: this.nextTombstoneId(), table, range: ALL_TIME, seriesIds: null, fileIds: idsOf(files) }
+  }
+
+  /** For files that have just changed. They replace the tombstones with the same id. */
+  putTombstones(tombstones: readonly TombstoneEntry[]): void {
+    for (const [table, own] of groupBy(tombstones, (each) => this.open(each.table))) table.putTombstones(own)
+  }
+
+  /** Applies the tombstone to the files that its table has now. Removes the files in which no row remains. */
+  hide(table: TableState, tombstone: Tombstone): RemovedFiles {
+    const isCovered = (file: FileEntry): boolean => tombstone.seriesIds === null && coversSpan(tombstone, file)
+    const covered = this.removeFiles(table.files.filter(isCovered))
+    const touched = table.name.measurement === '' ? [] : table.filesIn(tombstone.range)
+    if (touched.length === 0) return covered
+    const added = table.addTombstone({ ...tombstone, fileIds: idsOf(touched) })
+    for (const file of touched) this.groupOf(file)!.revision++
+    const deserted = this.removeFiles(touched.filter((file) => isShared(file) && this.#isDeserted(file)))
+    return joinRemoved([covered, { removed: [], tombstones: added }, deserted])
+  }
+
+  /** Removes the tables with their files. A table that still has rows in shared files begins anew, with a tombstone for these. */
+  drop(dropped: readonly TableState[]): RemovedFiles {
+    const tombstones = dropped
+      .flatMap((table) => table.tombstones)
+      .map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
+    const removed = dropped.flatMap(({ files }) => files)
+    this.replaceFiles(removed, [])
+    const all: RemovedFiles[] = [{ removed, tombstones }]
+    for (const table of dropped) {
+      const { name, sharedFiles } = table
+      this.forget(table)
+      if (sharedFiles.length === 0) continue
+      const next = this.open(name)
+      pushAll(next.sharedFiles, sharedFiles)
+      all.push(this.hide(next, this.tombstoneOfAll(name, sharedFiles)))
+    }
+    return joinRemoved(all)
+  }
+
+  forget({ key, name: { database, retentionPolicy, measurement } }: TableState): void {
+    const policies = this.#databases.get(database)!
+    const { tables } = policies.get(retentionPolicy)!
+    this.#byKey.delete(key)
+    tables.delete(measurement)
+    if (tables.size === 0) policies.delete(retentionPolicy)
+    if (policies.size === 0) this.#databases.delete(database)
+  }
+
+  #policyOf({ database, retentionPolicy }: TableName): Policy | undefined {
+    return this.#databases.get(database)?.get(retentionPolicy)
+  }
+
+  #add(name: TableName): TableState {
+    const table = new TableState(name, tableKey(name))
+    const policies = this.#databases.get(name.database) ?? new Map<string, Policy>()
+    const policy = policies.get(name.retentionPolicy) ?? { tables: new Map(), groups: new Map() }
+    this.#databases.set(name.database, policies.set(name.retentionPolicy, policy))
+    this.#byKey.set(table.key, table)
+    policy.tables.set(name.measurement, table)
+    return table
+  }
+
+  #link(file: FileEntry): void {
+    const { table, bucketStartNs, members } = file
+    const { tables, groups } = this.#policyOf(table)!
+    const group = groups.get(bucketStartNs) ?? {
+      table: sharedTableOf(table),
+      bucketStartNs,
+      files: new Set(),
+      latest: file,
+      revision: 0,
+    }
+    groups.set(bucketStartNs, group)
+    group.files.add(file)
+    group.revision++
+    if (bySequence(file, group.latest) > 0) group.latest = file
+    for (const measurement of members?.names ?? []) {
+      const member = tables.get(measurement) ?? this.#add({ ...table, measurement })
+      member.sharedFiles.push(file)
+    }
+  }
+
+  #isDeserted(file: FileEntry): boolean {
+    const { tables } = this.#policyOf(file.table)!
+    const names = measurementsIn(file)
+    let count = this.#leftCounts.get(file) ?? 0
+    while (count < names.length && tables.get(names[count])!.hasLeft(file)) count++
+    this.#leftCounts.set(file, count)
+    return count === names.length
+  }
+}
+
+export function joinRemoved(all: readonly RemovedFiles[]): RemovedFiles {
+  return { removed: all.flatMap(({ removed }) => removed), tombstones: all.flatMap(({ tombstones }) => tombstones) }
+}
+
+export function idsOf(files: readonly FileEntry[]): ReadonlySet<number> {
+  return new Set(files.map(({ id }) => id))
+}
+
+/** The empty name picks all. */
+function pick<T>(byName: ReadonlyMap<string, T> | undefined, name: string): T[] {
+  if (name === '') return [...(byName?.values() ?? [])]
+  return byName?.has(name) ? [byName.get(name)!] : []
+}

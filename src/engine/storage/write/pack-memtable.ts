@@ -1,0 +1,107 @@
+/** Groups the tables of a memtable by the files that they will share, and joins the rows of each group for the encoder. */
+
+import { packTables, type SchemaColumn, type SmallTable, weighRows } from '../../compaction/pack-tables.js'
+import { groupBy } from '../../domain/collections/group-by.js'
+import { pushAll } from '../../domain/collections/push-all.js'
+import type { Field } from '../../domain/points/shape.js'
+import { sharedTableOf, tableKey } from '../../domain/table-name.js'
+import { isInside, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { hidesSeries } from '../../domain/tombstone.js'
+import type { Steps } from '../../domain/work/steps.js'
+import { type HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
+import { NewestTimes } from '../../memtable/newest-times.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
+import { firstAfter } from '../../metadata/shard-groups.js'
+import type { StorageOptions } from '../storage-parts.js'
+import type { TableState } from '../table-state.js'
+
+export interface FlushedTable {
+  readonly table: TableState
+  readonly rows: MemtableTable
+}
+
+/** A list with one table gets files of its own. */
+export function* packMemtable(options: StorageOptions, tables: readonly FlushedTable[]): Steps<FlushedTable[][]> {
+  const limits = options.sharingLimits()
+  if (limits === null) return tables.map((each) => [each])
+  const packs: FlushedTable[][] = []
+  for (const ofPolicy of groupBy(tables, ({ table }) => tableKey(sharedTableOf(table.name))).values()) {
+    const { database, retentionPolicy } = ofPolicy[0].table.name
+    const small: (FlushedTable & SmallTable)[] = []
+    for (const { table, rows } of ofPolicy) {
+      const rowCount = countPeak(rows, options.shardGroupsOf(database, retentionPolicy), limits.tableRowsMax)
+      const byteCount = rows.chunks.reduce((sum, chunk) => sum + 4 * chunk.starts[chunk.rowCount], 0)
+      const weight = weighRows(rowCount, (byteCount * rowCount) / rows.rowCount)
+      if (weight >= limits.tableRowsMax) packs.push([{ table, rows }])
+      else
+        small.push({
+          table,
+          rows,
+          weight,
+          measurement: table.name.measurement,
+          columns: columnsOf(options.tagKeysOf(table.name), rows.fields),
+        })
+      yield null
+    }
+    pushAll(packs, yield* packTables(small, limits))
+  }
+  return packs
+}
+
+export function columnsOf(tagKeys: readonly string[], fields: readonly Field[]): SchemaColumn[] {
+  return [
+    ...tagKeys.map((name) => ({ kind: 'tag', name, type: 'string' }) as const),
+    ...fields.map(({ name, type }) => ({ kind: 'field', name, type }) as const),
+  ]
+}
+
+/** The most rows that the table has in one shard group. It stops counting at `countMax`. */
+function countPeak({ chunks, span, rowCount }: MemtableTable, groups: readonly TimeRange[], countMax: number): number {
+  if (span === null || firstAfter(groups, span.minNs) === firstAfter(groups, span.maxNs)) return rowCount
+  const counts = new Map<number, number>()
+  let peak = 0
+  for (const { timestamps, rowCount: end } of chunks) {
+    for (let from = 0, to = 1; from < end && peak < countMax; from = to++) {
+      const index = firstAfter(groups, timestamps[from]) - 1
+      while (to < end && index >= 0 && isInside(groups[index], timestamps[to])) to++
+      counts.set(index, (counts.get(index) ?? 0) + to - from)
+      peak = Math.max(peak, counts.get(index)!)
+    }
+  }
+  return peak
+}
+
+/**
+ * Copies the rows of several tables into one, whose series then have different measurements. `hidden` has the deletes of each. They
+ * apply only to that table's series in the result.
+ */
+export function* joinTables(
+  tables: readonly MemtableTable[],
+  hidden: readonly (readonly HiddenRows[])[],
+  seriesTable: SeriesTable,
+): Steps<MemtableTable> {
+  const joined = new MemtableTable(new NewestTimes(TIMESTAMP_NS_MIN), 0)
+  const allHidden: HiddenRows[] = []
+  for (const [i, rows] of tables.entries()) {
+    for (const { tombstone, rowCount } of hidden[i]) {
+      const ids = rows.series().map((series) => seriesTable.idOf(series))
+      const seriesIds = new Set(ids.filter((id) => hidesSeries(tombstone, id)))
+      allHidden.push({ tombstone: { ...tombstone, seriesIds }, rowCount: joined.rowCount + rowCount })
+    }
+    for (const { rowCount, series, timestamps, shapes, shapeOfRow, starts, words } of rows.chunks) {
+      joined.append({
+        measurement: '',
+        rowCount,
+        series,
+        timestamps: timestamps.subarray(0, rowCount),
+        shapes,
+        shapeOfRow,
+        starts,
+        words,
+      })
+      yield null
+    }
+  }
+  joined.hidden = allHidden
+  return joined
+}

@@ -1,0 +1,107 @@
+/** Finds the merges that are due: of the shared files in a shard group, and of each table's own files there. */
+
+import { type CompactionVerdict, explainCompaction } from '../../compaction/explain-compaction.js'
+import { SHARING_LIMITS, type SharingLimits } from '../../compaction/pack-tables.js'
+import {
+  type CompactionPlan,
+  compactionLimitsFor,
+  planCompaction,
+  weighHidden,
+} from '../../compaction/plan-compaction.js'
+import { planSharing } from '../../compaction/plan-sharing.js'
+import type { Bucket } from '../../domain/bucket.js'
+import { type FileEntry, isCold, isShared } from '../../registry/file-entry.js'
+import type { StorageParts } from '../storage-parts.js'
+import { filesByShardGroup } from '../table-state.js'
+import type { FileGroup, Tables } from '../tables.js'
+
+export type IsShardGroupAtRest = (bucket: Bucket) => boolean
+
+/** `table` is the shared table of a policy for its shared files. */
+export interface ShardGroupFiles extends Bucket {
+  readonly files: readonly FileEntry[]
+}
+
+export interface ShardGroupMerge extends Bucket {
+  readonly plan: CompactionPlan
+  readonly isAtRest: boolean
+}
+
+type PlanParts = Pick<StorageParts, 'tables' | 'options'>
+
+/** No table is small, so a merge takes shared files apart. */
+export const NO_SHARING: SharingLimits = { ...SHARING_LIMITS, tableRowsMax: 0 }
+
+/** The background asks every second, and a plan looks at each member of each file. The key has all that the plans depend on. */
+const knownPlans = new WeakMap<
+  FileGroup,
+  { readonly key: string; readonly plans: Map<boolean, CompactionPlan | null> }
+>()
+
+/** The next merge of each shard group that needs one. */
+export function* plannedMerges(parts: PlanParts, isGroupAtRest: IsShardGroupAtRest): Generator<ShardGroupMerge> {
+  for (const candidate of mergeCandidates(parts)) {
+    const isAtRest = isGroupAtRest(candidate)
+    const plan = planMerge(parts, candidate, isAtRest)
+    if (plan !== null) yield { table: candidate.table, bucketStartNs: candidate.bucketStartNs, plan, isAtRest }
+  }
+}
+
+export function explainMerge(parts: PlanParts, group: ShardGroupFiles, isAtRest: boolean): CompactionVerdict {
+  const { tables, options } = parts
+  const planAt = (rests: boolean): CompactionPlan | null => planMerge(parts, group, rests)
+  return explainCompaction(
+    group.files,
+    isAtRest,
+    planAt,
+    (file) => tables.hiddenIn(file).length,
+    options.fileFaults.isFaulty,
+  )
+}
+
+/** The files of every table, by shard group. Each file is in one list. */
+export function* shardGroupsOf(tables: Tables): Generator<ShardGroupFiles> {
+  for (const { name: table, files: all } of tables.values()) {
+    for (const [bucketStartNs, files] of filesByShardGroup(all)) yield { table, bucketStartNs, files }
+  }
+}
+
+/** A table's single file without deletes needs no merge. Most of a long history is like that. */
+function* mergeCandidates({ tables, options }: PlanParts): Generator<Bucket> {
+  const isSharing = options.sharingLimits() !== null
+  for (const group of tables.groups()) if (isSharing || tables.find(group.table)?.files.length) yield group
+  for (const table of tables.values()) {
+    if (table.files.length === 0 || table.name.measurement === '') continue
+    const groups = table.tombstones.length > 0 ? filesByShardGroup(table.files) : table.crowdedShardGroups
+    for (const [bucketStartNs, files] of groups) {
+      if (files.length > 1 || table.hiddenIn(files[0].id).length > 0) yield { table: table.name, bucketStartNs }
+    }
+  }
+}
+
+function planMerge({ tables, options }: PlanParts, bucket: Bucket, isAtRest: boolean): CompactionPlan | null {
+  const { database, measurement } = bucket.table
+  // While the bucket is away, merges of cold files would keep those of local files waiting.
+  const isAway = options.cold?.requests.isAway ?? false
+  const isFaulty = (file: FileEntry): boolean => options.fileFaults.isFaulty(file) || (isAway && isCold(file))
+  const hiddenCount = (file: FileEntry): number => weighHidden(file, tables.hiddenIn(file))
+  const limits = compactionLimitsFor(options.seriesCountOf(database, measurement), options.nowMs())
+  if (measurement !== '') {
+    const files = tables.find(bucket.table)!.filesOfGroup(bucket.bucketStartNs)
+    return planCompaction(files, isAtRest, limits, hiddenCount, (file) => isShared(file) || isFaulty(file))
+  }
+  const group = tables.groupOf(bucket)!
+  const sharing = options.sharingLimits() ?? NO_SHARING
+  let key = `${group.revision} ${sharing.tableRowsMax}`
+  for (const file of group.files) {
+    if (isFaulty(file) || (file.cold !== undefined && file.cold.sinceMs > limits.coldSinceMsMax)) key += ` ${file.id}`
+  }
+  if (knownPlans.get(group)?.key !== key) knownPlans.set(group, { key, plans: new Map() })
+  const { plans } = knownPlans.get(group)!
+  if (!plans.has(isAtRest))
+    plans.set(
+      isAtRest,
+      planSharing([...group.files], { isAtRest, limits: { ...limits, ...sharing }, hiddenCount, isFaulty }),
+    )
+  return plans.get(isAtRest)!
+}
