@@ -1,6 +1,7 @@
 /** The flags of `npm run bench`. */
 import { parseArgs } from 'node:util'
 import type { LoadShape } from './devops-load.js'
+import { DIMENSIONS, type DimensionName } from './loads/dimensions.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 
 const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'busy'] as const
@@ -14,6 +15,7 @@ const PARTS = [
   'slow-reader',
   'growth',
   'churn',
+  'forms',
   'shapes',
   'restart',
   'writes',
@@ -36,6 +38,7 @@ const PARTS = [
   'damage',
   'idle',
 ] as const
+const DIMENSION_NAMES = Object.keys(DIMENSIONS) as DimensionName[]
 const LOADS = ['tsbs' as const, ...(Object.keys(REAL_LOADS) as RealLoadName[])]
 
 export type Part = (typeof PARTS)[number]
@@ -43,6 +46,7 @@ export type Part = (typeof PARTS)[number]
 export type BenchOptions = {
   parts: ReadonlySet<Part>
   loads: readonly (typeof LOADS)[number][]
+  dimensions: readonly DimensionName[]
   seed: number
   /** Multiplies the days of the real loads. */
   scale: number
@@ -88,7 +92,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          repeated (queries); disk; restart; slow-reader (memory for a large result);
                          victoria (queries beside VictoriaMetrics)
                        on request, with data of their own:
-                         growth (of reads, with rows and fields); shapes (tz, top, max-select-point and the start,
+                         growth (of reads, with rows and fields); forms (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
                          version (time of --version); backup; import; backfill;
@@ -100,7 +104,9 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          views (a materialized view over the load home; --scale multiplies its days and the writes);
                          rollups (a year of means, fill(prior), and the load fleet; --scale multiplies the rows);
                          repairs (a spike in the load home, and a renamed host; --scale multiplies the values);
+                         shapes (each operation at two sizes of each dimension; --scale multiplies both);
                          and with three nodes: cluster, join, damage, idle
+  --dimension NAME     only this one of shapes; may be repeated: ${DIMENSION_NAMES.join(', ')}
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)
   --hours N            hours in tsbs, a row each ten seconds (12)
@@ -132,6 +138,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     options: {
       only: { type: 'string', multiple: true },
       load: { type: 'string', multiple: true },
+      dimension: { type: 'string', multiple: true },
       scale: { type: 'string' },
       'busy-seconds': { type: 'string' },
       'trickle-minutes': { type: 'string', default: '20' },
@@ -163,6 +170,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
   const seed = parsePositive('seed', values.seed)
   return {
     parts: new Set(parseNames('only', values.only, PARTS) ?? DEFAULT_PARTS),
+    dimensions: parseNames('dimension', values.dimension, DIMENSION_NAMES) ?? DIMENSION_NAMES,
     loads: parseNames('load', values.load, LOADS) ?? LOADS,
     seed,
     scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),

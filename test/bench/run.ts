@@ -17,6 +17,7 @@ import { measureChurn } from './measure-churn.js'
 import { measureClickHouse } from './measure-clickhouse.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
+import { measureForms } from './measure-forms.js'
 import { measureGrowth } from './measure-growth.js'
 import { measureDamage, measureJoins } from './measure-healing.js'
 import { measureHistory } from './measure-history.js'
@@ -31,7 +32,7 @@ import { measureFresh, measureRecent, measureRepeated } from './measure-queries.
 import { measureRepairs } from './measure-repairs.js'
 import { measureRestart } from './measure-restart.js'
 import { measureRollups } from './measure-rollups.js'
-import { measureShapes } from './measure-shapes.js'
+import { measureShape } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
 import { measureTier } from './measure-tier.js'
@@ -176,9 +177,14 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     announce('series that come and go')
     measured.churn = await measureChurn(withoutStallProbe(kinds.at(-1)!), run)
   }
-  if (has('shapes') && !run.isSelfComparison) {
+  for (const dimension of has('shapes') ? run.dimensions : []) {
+    announce(`ten times the ${dimension}`)
+    const result = await measureShape(kinds.map(withoutStallProbe), dimension, { repository: REPOSITORY, ...run })
+    measured.shapes = [...(measured.shapes ?? []), result]
+  }
+  if (has('forms') && !run.isSelfComparison) {
     announce('queries that need all rows, and the start')
-    measured.shapes = await measureShapes(kinds.at(-1)!, workDir)
+    measured.forms = await measureForms(kinds.at(-1)!, workDir)
   }
   if (has('sql') && !run.isSelfComparison) {
     announce('SQL beside PostgreSQL')

@@ -6,6 +6,7 @@ import type { ChurnResult } from '../measure-churn.js'
 import type { ClickHouseResult } from '../measure-clickhouse.js'
 import type { ClusterResult } from '../measure-cluster.js'
 import type { DiskResult } from '../measure-disk.js'
+import type { FormResult } from '../measure-forms.js'
 import type { GrowthResult } from '../measure-growth.js'
 import type { DamageResult, JoinResult } from '../measure-healing.js'
 import type { HistoryResult } from '../measure-history.js'
@@ -35,13 +36,14 @@ import { repairRows } from './repair-rows.js'
 import {
   churnRows,
   diskRows,
+  formRows,
   growthRows,
   pointRows,
   restartRows,
-  shapeRows,
   slowReaderRows,
   versionRows,
 } from './server-rows.js'
+import { shapeRows } from './shape-rows.js'
 import { sqlRows } from './sql-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
@@ -64,6 +66,7 @@ export type Measurements = {
   growth?: GrowthResult[]
   churn?: ChurnResult
   shapes?: ShapeResult[]
+  forms?: FormResult[]
   sql?: SqlResult
   inputs?: InputResult[]
   clickhouse?: ClickHouseResult
@@ -99,7 +102,8 @@ export function renderReport(measured: Measurements): string {
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
     ...churnRows(measured.churn),
-    ...shapeRows(measured.shapes),
+    ...(measured.shapes ?? []).flatMap(shapeRows),
+    ...formRows(measured.forms),
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),
     ...clickhouseRows(measured.clickhouse),

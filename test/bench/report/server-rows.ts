@@ -1,10 +1,10 @@
 /** The rows for single points, unusual reads, disk space and starts. */
 import type { ChurnResult } from '../measure-churn.js'
 import type { DiskResult } from '../measure-disk.js'
+import type { FormResult } from '../measure-forms.js'
 import type { GrowthResult } from '../measure-growth.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { RestartResult } from '../measure-restart.js'
-import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { VersionResult } from '../measure-version.js'
 import { atMost, faster, hundredth, limited, mebibytes, type Row, rate, ratioOf, shorter, tenth, whole } from './row.js'
@@ -61,7 +61,7 @@ export function growthRows(results: GrowthResult[] = []): Row[] {
   ])
 }
 
-export function shapeRows(results: ShapeResult[] = []): Row[] {
+export function formRows(results: FormResult[] = []): Row[] {
   return results.map(({ what, ms, plainMs, factorMax }) =>
     limited(
       `${what}: ${whole(ms)} ms, as a multiple of the plain ${whole(plainMs)} ms`,

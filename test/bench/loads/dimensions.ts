@@ -1,0 +1,60 @@
+/** Loads that grow in one dimension, while the others stay small. */
+import { SeededRandom } from '../seeded-random.js'
+import { DAY_S, timestampOf } from './load.js'
+
+export type Dimension = {
+  /** The smaller of the two sizes. The other is ten times as large. */
+  size: number
+  lines(size: number): Iterable<string>
+  /** Further databases get the same lines. */
+  databaseCount?(size: number): number
+  /** They run after the flush. */
+  deletes?(size: number): Iterable<string>
+}
+
+export const START_S = 1_700_100_000
+
+export const DIMENSIONS = {
+  measurements: { size: 2000, lines: (size) => metrics(size, 1, 2) },
+  series: { size: 20, lines: (size) => metrics(1000, size, 3) },
+  fields: { size: 200, lines: (size) => sparse(size, 20_000, 10) },
+  'field-sets': { size: 10_000, lines: (size) => sparse(40, size, 30) },
+  'shard-groups': { size: 26, lines: (size) => weeks(200, size) },
+  databases: { size: 20, lines: () => metrics(5, 2, 10), databaseCount: (size) => size },
+  deletes: {
+    size: 100,
+    lines: () => metrics(1, 10, 2000),
+    *deletes(size) {
+      for (let i = 0; i < size; i++)
+        yield `DELETE FROM metric_0 WHERE host = 'h${i % 10}' AND time = ${START_S + 15 * i}s`
+    },
+  },
+} satisfies Record<string, Dimension>
+
+export type DimensionName = keyof typeof DIMENSIONS
+
+/** One host after the other reports all its metrics, as with Prometheus. */
+function* metrics(measurementCount: number, hostCount: number, roundCount: number): Generator<string> {
+  for (let round = 0; round < roundCount; round++) {
+    const time = timestampOf(START_S + 15 * round)
+    for (let host = 0; host < hostCount; host++) {
+      for (let i = 0; i < measurementCount; i++) yield `metric_${i},host=h${host} value=${round + 1} ${time}`
+    }
+  }
+}
+
+/** Each row has a random choice of the fields, as from an MQTT bridge. */
+function* sparse(fieldCount: number, rowCount: number, valueCount: number): Generator<string> {
+  const random = new SeededRandom(1)
+  for (let row = 0; row < rowCount; row++) {
+    const values = random.sample(valueCount, fieldCount).map((field) => `signal_${field}=${(row + field) % 100}`)
+    yield `plc,host=h${row % 20} ${values.join()} ${timestampOf(START_S + Math.floor(row / 20))}`
+  }
+}
+
+function* weeks(measurementCount: number, weekCount: number): Generator<string> {
+  for (let week = weekCount - 1; week >= 0; week--) {
+    const time = timestampOf(START_S - 7 * DAY_S * week)
+    for (let i = 0; i < measurementCount; i++) yield `item_${i},host=h${i} value=${week},a=1,b=2,c=3,d=4 ${time}`
+  }
+}
