@@ -11,6 +11,8 @@ const SELECT_VALUES_MAX = 2_000_000
 const STEP_VALUES_MAX = 8_000_000
 /** Each run takes two queries and a write. */
 const STEP_RUNS_MAX = 100
+/** Each step stores the whole waiting list. So of a long list it takes this share, which keeps the total work linear. */
+const STEP_SHARE_MIN = 1 / 8
 
 export interface Step {
   /** To compute. */
@@ -29,14 +31,16 @@ export function planStep(
   const runs: BucketRun[] = []
   const taken: BucketRun[] = []
   let room = STEP_VALUES_MAX
-  for (const run of runsOf(waiting).sort((a, b) => Number(b.range.endNs - a.range.endNs))) {
+  const all = runsOf(waiting).sort((a, b) => Number(b.range.endNs - a.range.endNs))
+  const runCountMax = Math.max(STEP_RUNS_MAX, all.length * STEP_SHARE_MIN)
+  for (const run of all) {
     const { measurement } = run
     const whole = workOf(run, window, bounds)
     if (whole === null) {
       taken.push(run)
       continue
     }
-    if (room <= 0 || runs.length === STEP_RUNS_MAX) continue
+    if (room <= 0 || runs.length >= runCountMax) continue
     let range = whole
     let counts = valueCounts({ measurement, range })
     while (sum(counts) > STEP_VALUES_MAX || counts.some((count) => count > SELECT_VALUES_MAX)) {
