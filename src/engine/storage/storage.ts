@@ -19,6 +19,7 @@ import type { TombstoneEntry } from '../registry/tombstone-entry.js'
 import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
 import { type CachedPiece, FileReader } from './blocks/file-reader.js'
 import { findVisibleSeries } from './blocks/visible-series.js'
+import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
@@ -355,12 +356,16 @@ export class Storage {
 
   #makeParts(options: StorageOptions, tables: Tables, firstFileId: number): StorageParts {
     const { dataDir, duckdb, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
-    const files = new StoredFiles({
+    const emptied = new EmptiedFolders(options.nowMs)
+    const files: StoredFiles = new StoredFiles({
       dataDir,
       monotonicMs,
       faults: fileFaults,
       isMember,
-      onRemoved,
+      onRemoved(file) {
+        emptied.noteRemoved(files.pathOf(file))
+        onRemoved(file)
+      },
       log,
       forget: (file) => this.#cache.forget(file),
       cold: options.cold,
@@ -383,6 +388,7 @@ export class Storage {
       filesWriter: new FilesWriter({
         pathOf: (file) => files.pathOf(file),
         pause: ofBackground,
+        removeEmptyFolders: () => emptied.removeSome(),
         isFlushBehind: () => this.#parts.generations.isCatchingUp,
         monotonicMs,
         firstFileId,

@@ -52,11 +52,11 @@ export function testPace(signal: AbortSignal = new AbortController().signal): By
   return new BytePace({ bytesPerSecond: null, progress: NO_PROGRESS, signal })
 }
 
-export async function openTestRepository(): Promise<TestRepository> {
+export async function openTestRepository(options: Parameters<typeof openTestEngine>[0] = {}): Promise<TestRepository> {
   const folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-backup-'))
   // A set is called by its second: each backup of a test is a minute after the one before.
   let nowNs = 1_700_000_000_000_000_000n
-  const source = await openTestEngine({ nowNs: () => nowNs })
+  const source = await openTestEngine({ nowNs: () => nowNs, ...options })
   const store = new DirectoryStore(path.join(folder, 'repo'))
   return {
     source,

@@ -21,6 +21,8 @@ export interface FilesWriterOptions {
   readonly monotonicMs: () => number
   /** Whether the next memtable is likely to wait for this flush. */
   readonly isFlushBehind: () => boolean
+  /** Called before a write, while no other one runs. */
+  readonly removeEmptyFolders: () => Promise<void>
 }
 
 /** The names of a file that will be written. */
@@ -56,6 +58,8 @@ export class FilesWriter {
   readonly #stopped = new Set<WriteKind>()
   #prepare: Preparation = async () => {}
   #isAwaited = false
+  #runningCount = 0
+  #removingFolders: Promise<void> = Promise.resolve()
   #prepared: Promise<void> = Promise.resolve()
 
   constructor(options: FilesWriterOptions) {
@@ -90,7 +94,9 @@ export class FilesWriter {
       const relative = filePath(table, bucketStartNs, id)
       return { id, path: relative, absolute: pathOf({ path: relative }) }
     }
+    if (this.#runningCount++ === 0) this.#removingFolders = this.#options.removeEmptyFolders()
     try {
+      await this.#removingFolders
       const result = await work({
         kind,
         pause,
@@ -108,6 +114,8 @@ export class FilesWriter {
     } catch (error) {
       await newFiles.discard()
       throw error
+    } finally {
+      this.#runningCount--
     }
   }
 
