@@ -94,11 +94,13 @@ async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
   const { toEngineOptions } = await import('../daemon/engine-options.js')
   const flags = new Map([['data.dir', resolve(dataDir)] as const])
   const { values } = readConfig({ flags, configFile: null, profile: process.env['HYPERBYTE_PROFILE'] ?? null })
-  const { tier, ...options } = toEngineOptions(values, STDERR_LOG)
+  const { tier, layout, ...options } = toEngineOptions(values, STDERR_LOG)
   // A command reads cold files, and moves none by itself: the directory may not be the one that the configuration means.
   return {
     ...options,
     isFeedSpared: true,
+    // Only a server switches the layout.
+    ...(layout && { newLayout: layout }),
     ...(tier && { tier: { ...tier, timing: { roundMs: NEVER_MS } } }),
   }
 }

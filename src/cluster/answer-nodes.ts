@@ -198,7 +198,14 @@ export class NodeAnswers implements NodeRequests {
     // The new node calls each of them until it knows the members.
     const others = [...peers.addresses].filter(([each]) => !core.isRemovedForGood(each))
     const addresses: [NodeId, string][] = [...others, [identity.node, this.#parts.address]]
-    return { kind: 'member', cluster: identity.cluster, node: id, addresses, storage }
+    return {
+      kind: 'member',
+      cluster: identity.cluster,
+      node: id,
+      addresses,
+      storage,
+      layout: this.#parts.replica.layout,
+    }
   }
 
   leave(): Promise<void> {

@@ -206,6 +206,7 @@ export class ClusterNode implements Agreement {
     const identity = { cluster: randomUUID(), node: FIRST_NODE }
     const index = replica.appliedIndex + 1
     await replica.applyChange({ kind: 'raise-level', level: PROTOCOL_VERSION, instance: replica.instanceId }, index)
+    await replica.beginLayout()
     const members = { voters: [FIRST_NODE], learners: [] }
     // Other nodes receive the existing metadata as a snapshot.
     await this.#store!.saveIdentity(identity, new Map(), { index, term: 0, members, data: replica.readState() })
@@ -250,6 +251,7 @@ export class ClusterNode implements Agreement {
     if (found === 'founder') await this.#found(replica)
     else if (found !== null) {
       const identity = { cluster: found.cluster, node: found.node }
+      await replica.beginLayout(found.layout ?? null)
       await this.#store!.saveIdentity(identity, new Map(found.addresses), null)
       log.info('joined the cluster', identity)
       await this.#begin(replica, identity)

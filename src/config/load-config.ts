@@ -407,6 +407,9 @@ function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>,
   if (values['tier.url'] !== '' && values['storage.engine'] === 'clickhouse') {
     faults.push('tier.url needs storage.engine = "parquet"; with ClickHouse, use ClickHouse\'s own S3 disks')
   }
+  if (values['data.layout'] !== 'auto' && values['storage.engine'] === 'clickhouse') {
+    faults.push('data.layout needs storage.engine = "parquet"; with ClickHouse, remove the setting')
+  }
   checkCluster(values, faults)
   const parts = MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
   if (parts > values['memory.limit'] && origins['memory.limit'].kind !== 'default') {

@@ -341,6 +341,12 @@ export const OPTIONS = {
     scope: 'start',
     text: 'Directory of the WAL, for a disk of its own. The next start moves the WAL there. Empty: the data directory.',
   }),
+  'data.layout': option<'auto' | 'shared' | 'per-measurement'>({
+    parser: choice(['auto', 'shared', 'per-measurement']),
+    default: 'auto',
+    scope: 'start',
+    text: "Whether small measurements share Parquet files. A change renames the folders at the next start, and merges then convert the files. auto: a directory keeps its layout, a new member takes the leader's, and any other new directory is shared.",
+  }),
   'data.compression': option<'zstd' | 'snappy'>({
     parser: choice(['zstd', 'snappy']),
     default: 'zstd',

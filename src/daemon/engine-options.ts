@@ -42,6 +42,8 @@ export function toEngineOptions(
     isScramWanted: values['postgres.bind-address'] !== null,
     durability: values['data.durability'],
     compression: { codec: values['data.compression'], level: values['data.compression-level'] },
+    newLayout: 'shared',
+    ...(values['data.layout'] !== 'auto' && { layout: values['data.layout'] }),
     bootId: readBootId(),
     flushBytesMax: values['data.cache-snapshot-memory-size'],
     scrubIntervalMs: values['data.scrub-interval'],

@@ -33,6 +33,7 @@ export { makePrivateDirectory, type PrivateModes, privateModesIn } from './domai
 export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
+export type { Layout } from './domain/layout.js'
 export type { PastRestore } from './domain/past-restore.js'
 export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'

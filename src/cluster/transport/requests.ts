@@ -1,7 +1,7 @@
 /** The requests and responses between nodes. */
 
 import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
-import type { Bucket, DayDigests, ErrorCode, HeldBuckets, LogPiece } from '../../engine/index.js'
+import type { Bucket, DayDigests, ErrorCode, HeldBuckets, Layout, LogPiece } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
@@ -136,6 +136,8 @@ export type JoinAnswer =
       readonly addresses: [NodeId, string][]
       /** Absent: `parquet`. */
       readonly storage?: StorageEngine
+      /** See `Replica.layout`. An older leader sends none. */
+      readonly layout?: Layout | null
     }
   /** Redirects to the leader. */
   | { readonly kind: 'elsewhere'; readonly address: string }

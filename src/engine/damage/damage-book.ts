@@ -5,7 +5,7 @@
  */
 
 import type { MetaChange, Registry } from '../registry/registry.js'
-import { type Damage, type FoundDamage, fileKey, lossKey } from './damage.js'
+import { type Damage, type FoundDamage, fileKey, isFileDamage, lossKey } from './damage.js'
 
 /** So many accepted losses of WAL records are remembered. Without them, a WAL that still has the gap would report it again. */
 const ACCEPTED_COUNT_MAX = 100
@@ -100,6 +100,19 @@ export class DamageBook {
     const closed = this.list().filter(isOver)
     for (const damage of closed) this.#entries.delete(lossKey(damage))
     await this.#apply(closed.map(removeDamage))
+  }
+
+  /** Gives the damaged files their new paths. Returns the changes that the registry must record. */
+  movePaths(pathFor: (old: string) => string): MetaChange[] {
+    return this.list()
+      .filter(isFileDamage)
+      .flatMap((old) => {
+        const path = pathFor(old.path)
+        if (path === old.path) return []
+        const entry = { damage: { ...old, path, text: old.text.replace(old.path, path) }, isAccepted: false }
+        this.#entries.set(lossKey(old), entry)
+        return this.#put(entry)
+      })
   }
 
   #isKnown(key: string, found: FoundDamage): boolean {

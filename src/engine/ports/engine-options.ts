@@ -1,6 +1,7 @@
 /** What an engine gets from its host. It never reads an environment variable or a clock itself. */
 
 import type { SharingLimits } from '../compaction/pack-tables.js'
+import type { Layout } from '../domain/layout.js'
 import type { Compression } from '../parquet/compression.js'
 import type { SystemMemory } from '../query/memory-guard.js'
 import type { ReadLimits } from '../storage/plan/read-limits.js'
@@ -15,6 +16,10 @@ export interface EngineOptions {
   readonly dataDir: string
   /** The directory for the WAL, which is moved there; '' = the data directory. Absent: the WAL stays where it is. */
   readonly walPath?: string
+  /** The layout that the directory switches to. Absent: it keeps its own. */
+  readonly layout?: Layout
+  /** The layout of a new directory without `layout`. Absent: `per-measurement`. */
+  readonly newLayout?: Layout
   /** Of new files. Absent: `DEFAULT_COMPRESSION`. */
   readonly compression?: Compression
   readonly nowNs: () => bigint
@@ -47,7 +52,7 @@ export interface EngineOptions {
   readonly readLimits?: Partial<ReadLimits>
   /** Replaces the size of the rows from which a thread encodes a flush or merge. */
   readonly threadBytesMin?: number
-  /** Replaces the sizes up to which tables share files. */
+  /** Replaces the sizes up to which tables share files. Without `layout`, they then share files in any directory. */
   readonly sharingLimits?: SharingLimits
   /** Replaces the number of values that a repair reads at once. */
   readonly repairPieceSize?: number

@@ -9,6 +9,7 @@ import type { TombstoneEntry } from '../registry/tombstone-entry.js'
 import type { EngineState } from '../state/engine-state.js'
 import { changesOfFiles } from '../state/file-commits.js'
 import { databaseOfTypesKey } from '../state/stored-facts.js'
+import { settleLayout } from './settle-layout.js'
 
 /** Returns the registered files. */
 export async function loadState(state: EngineState): Promise<readonly FileEntry[]> {
@@ -25,7 +26,7 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   const [registered] = await Promise.all([registry.allFiles(), loadSeriesAndTypes(state)])
   checkTier(state, registered)
   await loadShardGroups(state)
-  const files = await withoutDropped(state, registered)
+  const files = await settleLayout(state, await withoutDropped(state, registered))
   // Files from an older version, which did not number groups, have none yet.
   for (const file of files) state.openShardGroup(file)
   state.storage = state.makeStorage(files, await loadTombstones(state, files))

@@ -26,6 +26,10 @@ const FEATURES = [
   'repairs',
   /** A listed repair has journals. A program that does not know them would never drop them. */
   'journals',
+  /** The layout is `shared`. A program that does not know shared files would leave their rows out of its answers. */
+  'shared-layout',
+  /** The layout is `per-measurement`, but shared files or their folders may be left. */
+  'shared-files',
   /** The WAL is in segment files. A program that does not know them would begin an empty WAL. Backups do not have this feature. */
   'segments',
 ] as const

@@ -121,6 +121,8 @@ export class LocalBuckets implements ReplicaBuckets {
     let copies: readonly FileEntry[] = []
     const announce = async (announced: readonly FileEntry[]): Promise<void> => {
       copies = announced
+      if (state.layout.feature === null && copies.some(isShared))
+        await state.commits.takeTurn(() => state.layout.store('shared-files'))
       const notes = announced.map(({ id, sha256 }): MetaChange => ({ kind: 'remove-file', id, sha256 }))
       if (notes.length > 0) await registry.apply(notes)
     }

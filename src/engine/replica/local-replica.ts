@@ -1,8 +1,9 @@
 /** The engine's side of the cluster, see replica.ts. */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { Layout } from '../domain/layout.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import { FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
+import { FIRST_LEVEL, type MetaCommand, type MetaState, SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
 import type { TypeClaim } from '../metadata/type-claims.js'
 import { storeRecord } from '../mutations/apply-record.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
@@ -76,6 +77,16 @@ export class LocalReplica implements Replica {
 
   get level(): number {
     return this.#parts.state.meta.level ?? FIRST_LEVEL
+  }
+
+  get layout(): Layout | null {
+    return this.level >= SHARED_FILES_LEVEL ? this.#parts.state.layout.chosen : null
+  }
+
+  async beginLayout(inherited?: Layout | null): Promise<void> {
+    const { options, layout, commits } = this.#parts.state
+    const wanted = inherited === null ? null : (options.layout ?? inherited ?? options.newLayout)
+    if (this.isEmpty) await commits.takeTurn(() => layout.begin(wanted ?? 'per-measurement'))
   }
 
   get logEnd(): bigint {

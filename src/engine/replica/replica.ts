@@ -1,6 +1,7 @@
 /** What the cluster reads from an engine and brings to it: records of logs, and changes that the nodes agreed on. */
 
 import type { Bucket } from '../domain/bucket.js'
+import type { Layout } from '../domain/layout.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { FieldTypeEntry } from '../metadata/field-types.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
@@ -109,6 +110,10 @@ export interface Replica {
   fulfilledClaims(): readonly string[]
   /** True while the database has neither databases nor users, and nothing was ever written to it. */
   readonly isEmpty: boolean
+  /** The layout that a new member inherits. Null while the cluster may have nodes that cannot read shared files. */
+  readonly layout: Layout | null
+  /** Gives an empty node its layout when it enters a cluster. `inherited` is the leader's `layout`; the first node has no leader. */
+  beginLayout(inherited?: Layout | null): Promise<void>
   /** No record that is here has a higher stamp. */
   readonly clock: bigint
   /** In milliseconds since 1970. */

@@ -34,6 +34,7 @@ import { THREAD_BYTES_MIN } from '../storage/write/with-encoder.js'
 import { ObjectRequests } from '../tier/object-requests.js'
 import type { Wal } from '../wal/wal.js'
 import type { DatabaseRuntime } from './database-runtime.js'
+import { DirectoryLayout } from './directory-layout.js'
 import { EngineMetadata } from './engine-metadata.js'
 import { FeedHistory } from './feed/feed-history.js'
 import { FileCommits } from './file-commits.js'
@@ -61,6 +62,7 @@ export class EngineState extends EngineMetadata implements FileState {
   readonly commits: FileCommits
   readonly damages: DamageBook
   readonly fileDamages: FileDamages
+  readonly layout: DirectoryLayout = new DirectoryLayout(this)
   readonly feed = new FeedHistory(this)
   readonly changedBuckets = new ChangedBuckets(this)
   readonly received = new ReceivedPositions()
@@ -199,7 +201,8 @@ export class EngineState extends EngineMetadata implements FileState {
         onRemoved: (file) => this.commits.noteGone(file),
         seriesTableOf: (database) => this.runtime(database).seriesTable,
         seriesCountOf: (database, measurement) => this.runtime(database).seriesIndex.seriesCount(measurement),
-        sharingLimits: () => this.options.sharingLimits ?? null,
+        sharingLimits: () => this.layout.sharingLimits,
+        folderLayout: () => this.layout.folders,
         tagKeysOf: ({ database, measurement }) => this.runtimes.get(database)?.seriesIndex.tagKeys(measurement) ?? [],
         fieldsOf: (bucket) => this.fieldsOf(bucket),
         shardGroupsOf: (database, retentionPolicy) => this.shardGroups.ofPolicy(database, retentionPolicy),

@@ -4,11 +4,13 @@ import type { DamageBook } from '../damage/damage-book.js'
 import type { FileDamages } from '../damage/file-damages.js'
 import type { Duckdbs } from '../duckdb/open-duckdbs.js'
 import type { Storage } from '../storage/storage.js'
+import type { DirectoryLayout } from './directory-layout.js'
 import type { Metadata } from './engine-metadata.js'
 import type { FileCommits } from './file-commits.js'
 
 export interface FileState extends Metadata {
   readonly storage: Storage
+  readonly layout: DirectoryLayout
   readonly commits: FileCommits
   readonly duckdbs: Duckdbs
   /** Stored points that are lost or unreadable. */

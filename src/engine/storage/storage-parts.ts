@@ -4,6 +4,7 @@
 
 import type { SharingLimits } from '../compaction/pack-tables.js'
 import type { Bucket } from '../domain/bucket.js'
+import type { Layout } from '../domain/layout.js'
 import type { Field } from '../domain/points/shape.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
@@ -46,6 +47,8 @@ export interface StorageOptions {
   readonly shardGroupsOf: (database: string, retentionPolicy: string) => readonly TimeRange[]
   /** Null while each table gets files of its own. */
   readonly sharingLimits: () => SharingLimits | null
+  /** The layout that names the folders of new files. Absent: `per-measurement`. */
+  readonly folderLayout?: () => Layout
   readonly tagKeysOf: (table: TableName) => readonly string[]
   readonly fieldsOf: (bucket: Bucket) => readonly Field[]
   readonly fileFaults: FileFaults

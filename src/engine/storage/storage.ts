@@ -387,6 +387,7 @@ export class Storage {
       fileReader,
       filesWriter: new FilesWriter({
         pathOf: (file) => files.pathOf(file),
+        folderLayout: () => this.#parts.options.folderLayout?.(),
         pause: ofBackground,
         removeEmptyFolders: () => emptied.removeSome(),
         isFlushBehind: () => this.#parts.generations.isCatchingUp,

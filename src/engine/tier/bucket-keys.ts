@@ -1,5 +1,6 @@
 /** The keys in the bucket, relative to its prefix. docs/formats/tier.md describes the objects. */
 
+import { posix } from 'node:path'
 import type { FileEntry } from '../registry/file-entry.js'
 
 export function tokenKeyOf(owner: string): string {
@@ -19,12 +20,18 @@ export function catalogKeyOf(owner: string): string {
  * since 1970: a key is deleted one period after its upload at the earliest.
  */
 export function objectKeyOf(owner: string, file: FileEntry, period: number): string {
-  return `${objectPrefixOf(owner, file)}${period}`
+  return `${owner}/data/${stemOf(file)}${period}`
 }
 
-/** The start of all keys that a file may have. The hash keeps it apart from an earlier file with the same path. */
-export function objectPrefixOf(owner: string, { path, sha256 }: FileEntry): string {
-  return `${owner}/data/${path}.${sha256.slice(0, 16)}.`
+/** Returns the keys that are those of one of the files. The folders do not count, because a switch of the layout renames them. */
+export function keysOfFiles(keys: readonly string[], files: readonly FileEntry[]): string[] {
+  const stems = new Set(files.map((file) => posix.basename(stemOf(file))))
+  return keys.filter((key) => stems.has(posix.basename(key).replace(/\d+$/, '')))
+}
+
+/** The hash keeps a file apart from an earlier one with the same path. */
+function stemOf({ path, sha256 }: FileEntry): string {
+  return `${path}.${sha256.slice(0, 16)}.`
 }
 
 export function indexKeyOf(objectKey: string): string {

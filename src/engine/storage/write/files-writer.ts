@@ -1,6 +1,7 @@
 /** Writes the files of flushes and merges. Each file gets a number that no file had before. */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import type { Layout } from '../../domain/layout.js'
 import type { TableName } from '../../domain/table-name.js'
 import type { FileOrigin } from '../../parquet/column-metadata.js'
 import type { Compression } from '../../parquet/compression.js'
@@ -11,6 +12,7 @@ import type { WriteKind } from './lease-thread.js'
 
 export interface FilesWriterOptions {
   readonly pathOf: (file: Pick<FileEntry, 'path'>) => string
+  readonly folderLayout: () => Layout | undefined
   readonly firstFileId: number
   /** A thread encodes a flush or merge whose rows take so many bytes. */
   readonly threadBytesMin: number
@@ -91,7 +93,7 @@ export class FilesWriter {
     const newFiles = new NewFiles()
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
       const id = this.#nextFileId++
-      const relative = filePath(table, bucketStartNs, id)
+      const relative = filePath(table, bucketStartNs, id, this.#options.folderLayout())
       return { id, path: relative, absolute: pathOf({ path: relative }) }
     }
     if (this.#runningCount++ === 0) this.#removingFolders = this.#options.removeEmptyFolders()

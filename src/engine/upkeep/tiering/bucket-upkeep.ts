@@ -12,14 +12,7 @@ import { encodeRegistry } from '../../registry/registry-dump.js'
 import type { FileState } from '../../state/file-state.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
-import {
-  catalogKeyOf,
-  heartbeatKeyOf,
-  indexKeyOf,
-  objectPrefixOf,
-  ownerOf,
-  tokenKeyOf,
-} from '../../tier/bucket-keys.js'
+import { catalogKeyOf, heartbeatKeyOf, indexKeyOf, keysOfFiles, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { TierTiming } from '../../tier/tier-options.js'
 
 const DELETES_AT_A_TIME = 8
@@ -83,8 +76,8 @@ export class BucketUpkeep {
       const needed = new Set([...coldFilesOf(this.#state), ...storage.files.leaving()].map(({ cold }) => cold?.key))
       // A repair of the registry may have lost the change that made a file cold. Its object is the only copy then.
       const faulty = [...storage.tables()].flatMap(({ files }) => files.filter(this.#state.fileDamages.isFaulty))
-      const prefixes = new Set(faulty.map((file) => objectPrefixOf(ownerOf(notes[0].key), file)))
-      for (const { key } of notes) if (prefixes.has(key.replace(/\d+$/, ''))) needed.add(key)
+      const noted = notes.map(({ key }) => key)
+      for (const key of keysOfFiles(noted, faulty)) needed.add(key)
       const fresh = notes.filter(({ key, sinceMs }) => sinceMs === null && !needed.has(key))
       await commits.record(fresh.map(({ key }) => ({ kind: 'put-garbage', key, sinceMs: nowMs })))
       // The catalog may be from the moment between a drop and its record.
