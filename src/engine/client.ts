@@ -14,6 +14,7 @@ export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-co
 export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './domain/points/spell-line.js'
 export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js'
+export { SHARED_LABEL } from './domain/table-name.js'
 export {
   ALL_TIME,
   earlier,

@@ -1,6 +1,7 @@
 /** Explains why the files of one measurement and shard group are merged or not. Pure. */
 
 import type { DebugBucket } from '../../client/documents/debug-documents.js'
+import { SHARED_LABEL } from '../../engine/client.js'
 import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
 
 export function explainBucket(bucket: DebugBucket): string {
@@ -14,13 +15,23 @@ const WHY = {
   due: (bucket) => `due: ${describePlan(bucket)}`,
   early: (bucket) => `only on request: ${describePlan(bucket)}, but it still receives writes (${describeRest(bucket)})`,
   single: () => 'not needed: one file',
-  large: ({ files }) => `not possible: any two of its ${files} files together are larger than a file may be`,
+  large: ({ files, measurement }) =>
+    measurement === SHARED_LABEL
+      ? `not needed: its ${files} files are full, or have conflicting columns`
+      : `not possible: any two of its ${files} files together are larger than a file may be`,
   cold: () => 'not now: a cold file is merged at most once a day, for deleted rows or for enough other files',
   damaged: () => 'not possible: files are missing or damaged (hyperbyte debug damage)',
 } as const satisfies Record<DebugBucket['verdict'], (bucket: DebugBucket) => string>
 
-function describePlan({ reason, merge_files: count, merge_bytes: bytes, hidden_files: hidden }: DebugBucket): string {
+function describePlan({
+  measurement,
+  reason,
+  merge_files: count,
+  merge_bytes: bytes,
+  hidden_files: hidden,
+}: DebugBucket): string {
   const size = formatBytes(bytes)
+  if (measurement === SHARED_LABEL) return `${count === 1 ? '1 file is' : `${count} files are`} repacked, ${size}`
   switch (reason) {
     case 'level':
       return `${count} files of one level make one of the next, ${size}`

@@ -11,6 +11,7 @@ import type { SnakeNames } from './read-shape.js'
 export interface DebugTable {
   readonly database: string
   readonly retention_policy: string
+  /** `(shared)` for shared files and their merges. */
   readonly measurement: string
 }
 
@@ -35,6 +36,8 @@ export interface DebugFile extends DebugTable {
   readonly hidden: number
   /** The key of its object in the bucket. Absent: the file is local. */
   readonly cold?: string
+  /** The members of a shared file. */
+  readonly measurements?: readonly string[]
 }
 
 /** The folder of one data directory in the bucket. */
@@ -56,7 +59,7 @@ export interface DebugMerge extends DebugTable {
 
 /** A finished merge; `bytes` is the size of the files that it read. */
 export interface DebugDoneMerge extends DebugMerge {
-  /** Null when all rows were deleted, so that there is no new file. */
+  /** The first new file. Null when all rows were deleted. */
   readonly written_file: string | null
   readonly written_bytes: number
   readonly elapsed_s: number
@@ -231,6 +234,8 @@ export interface DebugDamage {
   readonly path: string | null
   /** Hash of the file as it was written. Backups store the file under this name. */
   readonly sha256: string | null
+  /** The members of a shared file. */
+  readonly measurements?: readonly string[]
   /** These two are null for files. `last_sequence` is also null when the end of the loss is unknown. */
   readonly first_sequence: string | null
   readonly last_sequence: string | null

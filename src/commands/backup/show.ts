@@ -23,7 +23,7 @@ const COLUMNS: readonly TableColumn[] = [
 export default class BackupShow extends BaseCommand {
   static override summary = 'Show the contents of a backup set'
   static override description =
-    `Shows when and how the set was made, and the files, rows and bytes of each measurement. Rows include those in the WAL. An overwritten, repaired or deleted point counts once per stored copy; \`restore\` counts the points that remain.
+    `Shows when and how the set was made, and the files, rows and bytes of each measurement. A shared file counts for each of its measurements. Rows include those in the WAL. An overwritten, repaired or deleted point counts once per stored copy; \`restore\` counts the points that remain.
 
 EXIT CODES
   0 done   6 no such repository or set   7 a set of a newer format   8 the set's manifest is damaged`

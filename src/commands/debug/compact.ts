@@ -34,7 +34,7 @@ const REASON = {
 export default class DebugCompact extends BaseCommand {
   static override summary = 'Show which files would be compacted, and compact them with --yes'
   static override description =
-    `A compaction merges several Parquet files of one measurement and shard group into one. The column BUCKET shows the start of the shard group.
+    `A compaction merges several Parquet files of one measurement and shard group into one. The table (shared) stands for the files that small measurements share. The column BUCKET shows the start of the shard group.
 
 The command shows the next merge of each shard group that needs one. With --yes it first writes rows in memory to files, which frees the disk space of the WAL, and then merges until no chosen shard group needs it. --since and --until choose a shard group when a file to be merged has rows in that time.
 

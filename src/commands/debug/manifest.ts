@@ -38,6 +38,7 @@ function renderFiles(files: readonly DebugFile[], options: ListOptions): string 
     file.min_time,
     file.max_time,
     [
+      ...(file.measurements ? [`${file.measurements.length} measurements`] : []),
       ...(file.cold ? ['cold'] : []),
       ...(file.late ? ['late'] : []),
       ...(file.hidden > 0 ? [`${file.hidden} deletes`] : []),

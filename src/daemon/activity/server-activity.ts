@@ -3,7 +3,7 @@
  * dashboards.
  */
 
-import type { EngineEvent, EngineLog } from '../../engine/index.js'
+import { type EngineEvent, type EngineLog, shownMeasurement } from '../../engine/index.js'
 import { EventRing } from './event-ring.js'
 import { JobRegistry } from './job-registry.js'
 import { LogRing } from './log-ring.js'
@@ -62,10 +62,10 @@ function describeFlush({ fileCount, rowCount, byteCount, elapsedMs }: Extract<En
 }
 
 function describeMerge(event: Extract<EngineEvent, { kind: 'merge' }>): string {
-  const { database, retentionPolicy, measurement } = event.table
-  const place = `${database}.${retentionPolicy}.${measurement}`
+  const { database, retentionPolicy } = event.table
+  const place = `${database}.${retentionPolicy}.${shownMeasurement(event.table)}`
   const sizes = `${bytes(event.inputByteCount)} → ${bytes(event.outputByteCount)}`
-  return `${place}: ${files(event.inputFileCount)} became 1, ${sizes}, ${seconds(event.elapsedMs)}`
+  return `${place}: ${files(event.inputFileCount)} became ${event.outputFileCount}, ${sizes}, ${seconds(event.elapsedMs)}`
 }
 
 function kindOf(fields: Record<string, unknown> = {}): string {

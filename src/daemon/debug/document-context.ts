@@ -2,7 +2,7 @@
 
 import type { RaftEntryDocument } from '../../client/documents/cluster-documents.js'
 import type { DebugParams } from '../../client/documents/debug-documents.js'
-import { type Engine, HyperbyteError, type TableName } from '../../engine/index.js'
+import { type Engine, type FileEntry, HyperbyteError, hasRowsOf } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { DiskFacts } from '../status/process-facts.js'
 import type { RunningFacts } from '../status/verdict-facts.js'
@@ -40,10 +40,10 @@ export function timeParam(params: DebugParams, name: string): bigint | null {
   throw new HyperbyteError('invalid', `${name}=${text} is not a time in nanoseconds`)
 }
 
-/** Selects tables by `db`, `rp` and `measurement`; an absent parameter selects all. */
-export function tableFilter({ db, rp, measurement }: DebugParams): (table: TableName) => boolean {
-  return (table) =>
-    (db === undefined || table.database === db) &&
-    (rp === undefined || table.retentionPolicy === rp) &&
-    (measurement === undefined || table.measurement === measurement)
+/** Selects files by `db`, `rp` and `measurement`; an absent parameter selects all. */
+export function fileFilter({ db, rp, measurement }: DebugParams): (file: FileEntry) => boolean {
+  return (file) =>
+    (db === undefined || file.table.database === db) &&
+    (rp === undefined || file.table.retentionPolicy === rp) &&
+    (measurement === undefined || hasRowsOf(file, { ...file.table, measurement }))
 }

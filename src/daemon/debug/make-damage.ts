@@ -4,22 +4,29 @@ import type { DebugDamage, DebugDocuments, DebugParams, DebugScrub } from '../..
 import {
   type Damage,
   type Engine,
+  type FileEntry,
   formatTime,
   HyperbyteError,
   isFileDamage,
   type ScrubProgress,
+  shownMeasurement,
 } from '../../engine/index.js'
-import { type DocumentContext, tableFilter } from './document-context.js'
+import type { DocumentContext } from './document-context.js'
 
 const NO_SCRUB: ScrubProgress = {
   ...{ intervalMs: 0, startedNs: null, finishedNs: null, isReading: false },
   ...{ readFileCount: 0, fileCount: 0, readByteCount: 0, byteCount: 0 },
 }
 
-export function makeDamage({ engine }: DocumentContext, params: DebugParams): DebugDocuments['damage'] {
-  const isWantedTable = tableFilter(params)
-  const isWanted = (damage: Damage): boolean => !isFileDamage(damage) || isWantedTable(damage.table)
-  return { damages: toDamages(engine, engine.damages.list().filter(isWanted)) }
+export function makeDamage(
+  { engine }: DocumentContext,
+  { db, rp, measurement }: DebugParams,
+): DebugDocuments['damage'] {
+  const isWanted = (damage: DebugDamage): boolean =>
+    (db === undefined || damage.database === db) &&
+    (rp === undefined || damage.retention_policy === rp) &&
+    (measurement === undefined || (damage.measurements ?? [damage.measurement]).includes(measurement))
+  return { damages: toDamages(engine, engine.damages.list()).filter((each) => each.path === null || isWanted(each)) }
 }
 
 /** Accepts the damages that `id` lists, such as `1,2,3`, and returns those that were open. */
@@ -79,13 +86,14 @@ export function countDamages(damages: readonly Damage[]): string {
 
 function toDamages({ observe }: Engine, damages: readonly Damage[]): DebugDamage[] {
   if (damages.length === 0) return []
-  const hashes = new Map(observe.inspection.files().map(({ file }) => [file.id, file.sha256]))
-  return damages.map((damage) => toDamage(damage, hashes))
+  const entries = new Map(observe.inspection.files().map(({ file }) => [file.id, file]))
+  return damages.map((damage) => toDamage(damage, entries))
 }
 
-function toDamage(damage: Damage, hashes: ReadonlyMap<number, string>): DebugDamage {
+function toDamage(damage: Damage, entries: ReadonlyMap<number, FileEntry>): DebugDamage {
   const { id, kind, foundNs, rowCount, text } = damage
   const file = isFileDamage(damage) ? damage : null
+  const entry = file && entries.get(file.fileId)
   const loss = damage.kind === 'lost-records' ? damage : null
   return {
     id,
@@ -95,9 +103,10 @@ function toDamage(damage: Damage, hashes: ReadonlyMap<number, string>): DebugDam
     text,
     database: file?.table.database ?? null,
     retention_policy: file?.table.retentionPolicy ?? null,
-    measurement: file?.table.measurement ?? null,
+    measurement: file && shownMeasurement(file.table),
+    ...(entry?.members && { measurements: entry.members.names }),
     path: file?.path ?? null,
-    sha256: file === null ? null : (hashes.get(file.fileId) ?? null),
+    sha256: entry?.sha256 ?? null,
     first_sequence: loss === null ? null : String(loss.firstSequence),
     last_sequence: loss === null || loss.lastSequence === null ? null : String(loss.lastSequence),
   }

@@ -24,7 +24,7 @@ import {
 import { PROGRAM_VERSION } from '../http/versions.js'
 import { diskFactsOf } from '../status/process-facts.js'
 import { verdictFactsOf } from '../status/verdict-facts.js'
-import { type DocumentContext, numberParam, tableFilter, timeParam } from './document-context.js'
+import { type DocumentContext, fileFilter, numberParam, timeParam } from './document-context.js'
 import { makeCardinality } from './make-cardinality.js'
 import { makeAccept, makeDamage, toScrub } from './make-damage.js'
 import { makeBuckets, makeCompact, makeCompaction, makeMerges, sum } from './make-merges.js'
@@ -203,6 +203,6 @@ function toRecord(record: Uint8Array, sequence: bigint, flushedSequence: bigint)
 }
 
 function isWanted(params: DebugParams): (facts: FileFacts) => boolean {
-  const isWantedTable = tableFilter(params)
-  return ({ file: { table } }) => isWantedTable(table)
+  const isWantedFile = fileFilter(params)
+  return ({ file }) => isWantedFile(file)
 }

@@ -22,7 +22,7 @@ import {
   reasonOf,
   type ShardGroupFacts,
 } from '../../engine/index.js'
-import { type DocumentContext, numberParam, tableFilter, timeParam } from './document-context.js'
+import { type DocumentContext, fileFilter, numberParam, timeParam } from './document-context.js'
 import type { MergeFailure, MergeJob } from './merge-jobs.js'
 import { toTable } from './table-documents.js'
 
@@ -65,13 +65,13 @@ export function makeCompaction({ mergeJobs }: DocumentContext, params: DebugPara
 }
 
 /** Selects merges by table, and by time: those that read a file with rows in `[start, end)`. */
-function isWantedMerge(params: DebugParams): (merge: Pick<PlannedMerge, 'table' | 'files'>) => boolean {
-  const isWantedTable = tableFilter(params)
+function isWantedMerge(params: DebugParams): (merge: Pick<PlannedMerge, 'files'>) => boolean {
+  const isWantedFile = fileFilter(params)
   const startNs = timeParam(params, 'start')
   const endNs = timeParam(params, 'end')
   const isInRange = ({ minNs, maxNs }: FileEntry) =>
     (startNs === null || maxNs >= startNs) && (endNs === null || minNs < endNs)
-  return ({ table, files }) => isWantedTable(table) && files.some(isInRange)
+  return ({ files }) => files.some((file) => isWantedFile(file) && isInRange(file))
 }
 
 function toMerge({ table, bucketStartNs, files, reason }: PlannedMerge): DebugMerge {

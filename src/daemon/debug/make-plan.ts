@@ -35,7 +35,8 @@ export async function makePlan(context: DocumentContext, params: DebugParams): P
         end: formatTime(range.endNs),
         series: seriesCount,
         memory_rows: memoryRowCount,
-        files: files.map((file) => toFile({ file, hiddenCount: 0 })),
+        // Each read of a regex would repeat all the members of a shared file.
+        files: files.map(({ members: _, ...file }) => toFile({ file, hiddenCount: 0 })),
         ...(store && { storage: store.key }),
       })) ?? null,
   }))

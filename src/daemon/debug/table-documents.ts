@@ -1,10 +1,10 @@
 /** Describes tables and files of the engine for documents. */
 
 import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
-import { type FileEntry, formatTime, type TableName } from '../../engine/index.js'
+import { type FileEntry, formatTime, shownMeasurement, type TableName } from '../../engine/index.js'
 
-export function toTable({ database, retentionPolicy, measurement }: TableName): DebugTable {
-  return { database, retention_policy: retentionPolicy, measurement }
+export function toTable(table: TableName): DebugTable {
+  return { database: table.database, retention_policy: table.retentionPolicy, measurement: shownMeasurement(table) }
 }
 
 export function toFile({ file, hiddenCount }: { readonly file: FileEntry; readonly hiddenCount: number }): DebugFile {
@@ -24,6 +24,7 @@ export function toFile({ file, hiddenCount }: { readonly file: FileEntry; readon
     sha256: file.sha256,
     late: file.late !== null,
     hidden: hiddenCount,
+    ...(file.members && { measurements: file.members.names }),
     ...(file.cold && { cold: file.cold.key }),
   }
 }

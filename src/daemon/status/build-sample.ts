@@ -19,6 +19,7 @@ import {
   type QueryInfo,
   type StatementInfo,
   type StorageInsight,
+  shownMeasurement,
 } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { ClientRecords } from '../clients/client-records.js'
@@ -220,6 +221,7 @@ function storageOf(storage: StorageInsight): StorageSample {
     isCompacting: storage.isMerging,
     mergeQueue: storage.mergeQueue.slice(0, MERGE_COUNT_MAX).map(({ table, bucketStartNs, ...group }) => ({
       ...table,
+      measurement: shownMeasurement(table),
       bucketStart: timeOfNs(bucketStartNs),
       ...group,
     })),

@@ -4,6 +4,8 @@ import type { FileFaults } from '../storage/files/stored-files.js'
 import { isFileDamage } from './damage.js'
 import type { DamageBook } from './damage-book.js'
 
+const NAMED_MEMBERS_MAX = 5
+
 export interface FaultyFile {
   readonly file: FileEntry
   readonly fault: FileFault
@@ -40,7 +42,7 @@ export class FileDamages implements FileFaults {
   async report(found: readonly FaultyFile[]): Promise<void> {
     const damages = found.map(({ file, fault }) => {
       const { id: fileId, table, path, rowCount } = file
-      return { ...fault, fileId, table, path, rowCount }
+      return { ...fault, text: fault.text + describeMembers(file), fileId, table, path, rowCount }
     })
     await this.#keep(this.#book.report(damages))
   }
@@ -54,4 +56,11 @@ export class FileDamages implements FileFaults {
   async #keep(kept: Promise<unknown>): Promise<void> {
     await kept.catch((error) => this.#logFault('save the list of damaged files', error))
   }
+}
+
+/** The path of a shared file names no measurement. */
+function describeMembers({ members }: FileEntry): string {
+  if (members === undefined) return ''
+  const more = members.names.length - NAMED_MEMBERS_MAX
+  return `; it has rows of ${members.names.slice(0, NAMED_MEMBERS_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

@@ -17,3 +17,10 @@ export type TableScope = TableName
 export function sharedTableOf({ database, retentionPolicy }: Omit<TableName, 'measurement'>): TableName {
   return { database, retentionPolicy, measurement: '' }
 }
+
+/** What output shows as the measurement of a shared table. */
+export const SHARED_LABEL = '(shared)'
+
+export function shownMeasurement({ measurement }: Pick<TableName, 'measurement'>): string {
+  return measurement || SHARED_LABEL
+}

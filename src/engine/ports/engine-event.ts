@@ -15,6 +15,7 @@ export type EngineEvent =
       readonly table: TableName
       readonly inputFileCount: number
       readonly inputByteCount: number
+      readonly outputFileCount: number
       readonly outputByteCount: number
       readonly elapsedMs: number
     }

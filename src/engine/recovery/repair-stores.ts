@@ -16,7 +16,7 @@ import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { hasStore, isNoSpace, unfinishedRepairOf } from '../leveldb/open-leveldb.js'
 import { hasDamagedLog, readLevelDb, type StoredEntry } from '../leveldb/read-leveldb.js'
-import { isDataFile } from '../parquet/file-path.js'
+import { inLayout, isDataFile } from '../parquet/file-path.js'
 import { raftDirectoryOf } from '../ports/agreement.js'
 import type { EngineLog } from '../ports/engine-options.js'
 import { addMissingDatabases } from '../registry/missing-databases.js'
@@ -212,8 +212,10 @@ async function* recordsOf({ items, records }: DirectoryFacts, flushedSequence: b
 async function findStrangers(dataDir: string): Promise<string[]> {
   const isFile = (key: Uint8Array) => Buffer.from(key).toString('latin1').startsWith('file\0')
   const { entries } = await readLevelDb(path.join(dataDir, 'meta'), isFile)
-  const known = new Set(entries.map((entry) => fileEntryOf(entry)?.path.toLowerCase()))
+  // The registry may have lost the paths of a new layout. The next start records them again.
+  const keyOf = (name = ''): string => inLayout(name.split(path.sep).join('/'), 'shared').toLowerCase()
+  const known = new Set(entries.map((entry) => keyOf(fileEntryOf(entry)?.path)))
   const data = dataFolderOf(dataDir)
   const names = existsSync(data) ? await readdir(data, { recursive: true }) : []
-  return names.filter((name) => isDataFile(name) && !known.has(name.split(path.sep).join('/').toLowerCase()))
+  return names.filter((name) => isDataFile(name) && !known.has(keyOf(name)))
 }

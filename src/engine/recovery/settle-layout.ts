@@ -14,10 +14,11 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { Layout } from '../domain/layout.js'
 import { SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
 import { inLayout, policyFolder } from '../parquet/file-path.js'
-import { type FileEntry, isShared } from '../registry/file-entry.js'
+import { type FileEntry, isCold, isShared } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { FileState } from '../state/file-state.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { adviseSharing } from './advise-sharing.js'
 
 /** Takes all registered files, and returns them with their new paths. The storage must not have them yet. */
 export async function settleLayout(state: FileState, files: readonly FileEntry[]): Promise<readonly FileEntry[]> {
@@ -25,7 +26,11 @@ export async function settleLayout(state: FileState, files: readonly FileEntry[]
   await layout.load()
   const wanted = await chooseLayout(state)
   const hasSharedFiles = files.some(isShared)
-  if (wanted === 'per-measurement' && layout.feature === null && !hasSharedFiles) return files
+  if (wanted === 'per-measurement' && layout.feature === null && !hasSharedFiles) {
+    const advice = options.layout === undefined ? adviseSharing(files.filter((file) => !isCold(file))) : null
+    if (advice !== null) options.log.info(`${advice.text}: ${advice.hint}`)
+    return files
+  }
   if (wanted !== layout.chosen && files.length > 0)
     options.log.info('switching the layout; merges convert the files in the background', { layout: wanted })
   await layout.store(wanted === 'shared' ? 'shared-layout' : 'shared-files')

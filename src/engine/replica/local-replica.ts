@@ -85,7 +85,8 @@ export class LocalReplica implements Replica {
 
   async beginLayout(inherited?: Layout | null): Promise<void> {
     const { options, layout, commits } = this.#parts.state
-    const wanted = inherited === null ? null : (options.layout ?? inherited ?? options.newLayout)
+    const isTooOld = inherited === undefined ? this.layout === null : inherited === null
+    const wanted = isTooOld ? null : (options.layout ?? inherited ?? options.newLayout)
     if (this.isEmpty) await commits.takeTurn(() => layout.begin(wanted ?? 'per-measurement'))
   }
 

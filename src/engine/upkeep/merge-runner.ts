@@ -137,6 +137,7 @@ export class MergeRunner {
       table,
       inputFileCount: files.length,
       inputByteCount: totalBytes(files),
+      outputFileCount: outputs.length,
       outputByteCount: totalBytes(outputs),
       elapsedMs,
     })

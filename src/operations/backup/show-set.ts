@@ -1,5 +1,6 @@
 /** Describes one set: its manifest, and its content by measurement. */
 
+import { bytesIn, decodeRegistry, fileEntryOf, rowsIn, shownMeasurement, tablesIn } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import { LogReader, wholeRecords, writtenRows } from './log-records.js'
 import { readOrigins } from './made-order.js'
@@ -12,6 +13,7 @@ export interface TableContent {
   readonly database: string
   readonly retentionPolicy: string
   readonly measurement: string
+  /** A shared file counts for each of its members, which divide its bytes by their rows. */
   readonly files: number
   /** In files and in the WAL. A point counts once for each time that it is stored. */
   readonly rows: number
@@ -47,7 +49,7 @@ export async function findSet(repository: Repository, id: string): Promise<SetEn
   })
 }
 
-async function tablesOf(repository: Repository, { files, log }: Manifest, warn: (text: string) => void) {
+async function tablesOf(repository: Repository, { files, registry, log }: Manifest, warn: (text: string) => void) {
   const tables = new Map<string, TableContent>()
   const add = ({ database, retentionPolicy, measurement, files, rows, bytes }: TableContent): void => {
     const key = JSON.stringify([database, retentionPolicy, measurement])
@@ -55,7 +57,21 @@ async function tablesOf(repository: Repository, { files, log }: Manifest, warn: 
     const sums = { files: known.files + files, rows: known.rows + rows, bytes: known.bytes + bytes }
     tables.set(key, { database, retentionPolicy, measurement, ...sums })
   }
-  for (const file of files) add({ ...file, files: 1, bytes: file.size })
+  const whole = new Map(files.map((file) => [file.id, file]))
+  const hasSharedFiles = files.some(({ measurement }) => measurement === '')
+  try {
+    for await (const entry of hasSharedFiles ? decodeRegistry(readSegments(repository, registry)) : []) {
+      const file = fileEntryOf(entry)
+      if (file === null || !whole.delete(file.id)) continue
+      for (const table of tablesIn(file)) {
+        const { measurement } = table
+        add({ files: 1, rows: rowsIn(file, measurement).rowCount, bytes: bytesIn(file, measurement), ...table })
+      }
+    }
+  } catch (error) {
+    warn(`the measurements in shared files are not all listed: ${(error as Error).message}`)
+  }
+  for (const file of whole.values()) add({ ...file, measurement: shownMeasurement(file), files: 1, bytes: file.size })
   const bounds = { flushedSequence: BigInt(log.flushedSequence), lastSequence: BigInt(log.lastSequence) }
   try {
     const records = new LogReader(bounds, null).read(wholeRecords(readSegments(repository, log)))

@@ -56,8 +56,9 @@ function diffShardGroup(
   const differing = [...onlyA, ...onlyB]
   if (differing.length === 0) return []
   const [{ database, retention_policy, measurement, bucket }] = differing
+  const names = new Set(differing.flatMap((file) => file.measurements ?? file.measurement))
   const isThere = ({ table }: DifferingDay): boolean =>
-    table.database === database && table.policy === retention_policy && table.measurement === measurement
+    table.database === database && table.policy === retention_policy && names.has(table.measurement)
   const ranges = days.filter(isThere).map(({ dayNs }) => dayOf(dayNs))
   return [
     {

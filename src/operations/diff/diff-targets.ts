@@ -159,7 +159,7 @@ class Diff {
     if (files === null) return null
     const isWanted = (file: DebugFile): boolean =>
       (databases === null || databases.includes(file.database)) &&
-      (measurement === null || file.measurement === measurement)
+      (measurement === null || (file.measurements ?? [file.measurement]).includes(measurement))
     const [a, b] = files
     return diffFiles({ a, b, days: this.#days, isWanted, window: this.#window })
   }

@@ -32,6 +32,7 @@ import {
   rewriteRegistry,
   type StoredDatabase,
   selectEntries,
+  shownMeasurement,
   storedDatabasesOf,
   syncPath,
   type TierOptions,
@@ -608,7 +609,7 @@ export function describeMissing({
   ...times
 }: ManifestFile): string {
   const [from, to] = [times.minTime, times.maxTime].map((ns) => formatTimeNs(BigInt(ns)))
-  return `${name} (${rows} rows of ${database}.${retentionPolicy}.${measurement}, ${from} to ${to})`
+  return `${name} (${rows} rows of ${database}.${retentionPolicy}.${shownMeasurement({ measurement })}, ${from} to ${to})`
 }
 
 function isSame(

@@ -16,10 +16,12 @@ import {
   isValid,
   later,
   type PointColumns,
+  rowsIn,
   type ScanRequest,
   type SeriesFrame,
   type TableName,
   type TimeRange,
+  tablesIn,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { Selection } from '../backup/repository/manifest.js'
@@ -78,14 +80,15 @@ export class StagedRows {
         const file = fileEntryOf(entry)
         if (file === null || missingIds.includes(file.id)) continue
         const mayRepeat = file.late !== null || file.repeats !== undefined || withDeletes.has(file.id)
-        const slice = { ...this.#sliceOf(file), mayRepeat }
-        const known = slices.get(keyOf(slice))
-        slices.set(keyOf(slice), known === undefined ? slice : join(known, slice))
+        for (const slice of this.#slicesOf(file, mayRepeat)) {
+          const known = slices.get(keyOf(slice))
+          slices.set(keyOf(slice), known === undefined ? slice : join(known, slice))
+        }
       }
     } finally {
       await checkpoint.release()
     }
-    // A cold file stays when deletes have removed all its rows, and its fields with them.
+    // A cold or shared file stays when deletes have removed all rows of a measurement, and its fields with them.
     return [...slices.values()].filter((slice) => this.typesOf(slice).size > 0)
   }
 
@@ -212,11 +215,15 @@ export class StagedRows {
   }
 
   /** A shard group keeps its bounds when the policy's shard duration changes, so they come from the group. */
-  #sliceOf({ table, bucketStartNs, minNs, maxNs, rowCount }: FileEntry): Omit<Slice, 'mayRepeat'> {
+  #slicesOf(file: FileEntry, mayRepeat: boolean): Slice[] {
+    const { table, bucketStartNs } = file
     const groups = this.#engine.catalog.shardGroups(table.database, table.retentionPolicy)
     const group = groups.find(({ startNs }) => startNs === bucketStartNs)
     assert(group !== undefined, 'a file belongs to a shard group')
-    return { ...table, startNs: group.startNs, endNs: group.endNs, minNs, maxNs, rowCount }
+    return tablesIn(file).map((member) => {
+      const { minNs, maxNs, rowCount } = rowsIn(file, member.measurement)
+      return { startNs: group.startNs, endNs: group.endNs, minNs, maxNs, rowCount, mayRepeat, ...member }
+    })
   }
 
   async *#frames({ database, retentionPolicy, measurement }: Slice, text: string): AsyncGenerator<SeriesFrame> {

@@ -3,6 +3,7 @@
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
 import { forecastOf, hasFiles } from '../../client/documents/server-sample.js'
 import { sectionsOfSample } from '../../client/sections/sections.js'
+import { SHARED_LABEL } from '../../engine/client.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   flexibleColumn,
@@ -155,7 +156,7 @@ function mergePage({ sample }: TopState, id: string): Table {
     ` policy        ${group.retentionPolicy}`,
     ` measurement   ${group.measurement}`,
     ` shard group   from ${group.bucketStart}`,
-    ` merge         ${group.fileCount} files, ${formatBytes(group.byteCount)}, into one`,
+    ` merge         ${group.fileCount} files, ${formatBytes(group.byteCount)}, ${group.measurement === SHARED_LABEL ? 'to be repacked' : 'into one'}`,
   ])
 }
 

@@ -11,7 +11,7 @@ import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js
 let folder: string
 let dataDir: string
 let server: ServedBin
-/** The only file of `m`, which has three rows. */
+/** The shared file with three rows of `m`, and one of `n`. The field of `other` has another type. */
 let file: string
 
 beforeAll(async () => {
@@ -20,10 +20,10 @@ beforeAll(async () => {
   dataDir = path.join(folder, 'data')
   server = await serveBin(['--data-dir', dataDir])
   await runHere(['db', 'create', 'd', '-H', server.url])
-  await runHere(['write', '-H', server.url, '-d', 'd', 'm v=1 1\nm v=2 2\nm v=3 3\nother v=1 1'])
+  await runHere(['write', '-H', server.url, '-d', 'd', 'm v=1 1\nm v=2 2\nm v=3 3\nn v=1 1\nother v=true 1'])
   await stopServed(server)
   const names = readdirSync(path.join(dataDir, 'data'), { recursive: true }).map(String)
-  file = path.join(dataDir, 'data', names.find((name) => name.includes('/m/') && name.endsWith('.parquet'))!)
+  file = path.join(dataDir, 'data', names.find((name) => name.includes('/shared.files/') && name.endsWith('.parquet'))!)
   await runHere(['backup', '--data-dir', dataDir, '--repo', path.join(folder, 'repo')])
 })
 
@@ -49,7 +49,12 @@ test('a server that misses a file says so until the file is back from a backup, 
   }
 
   const listed = await ask('debug', 'damage')
-  expect(listed.stdout).toMatch(/^ 1 .* 3 {2}the Parquet file .* is missing$/m)
+  expect(listed.stdout).toMatch(
+    /^ 1 .* d\.autogen\.\(shared\) +4 {2}the Parquet file .* is missing; it has rows of m, n$/m,
+  )
+  const damagesOf = async (name: string) =>
+    (await (await fetch(`${server.url}/api/v1/debug/damage?measurement=${name}`)).json()).damages
+  expect([await damagesOf('n'), await damagesOf('other')]).toMatchObject([[{ measurements: ['m', 'n'] }], []])
   const [, from, to] = /^ {2}mkdir -p \S+ && cp (\S+) (\S+)$/m.exec(listed.stderr) ?? []
   expect(to).toBe(file)
   cpSync(from, to)
@@ -61,7 +66,7 @@ test('a server that misses a file says so until the file is back from a backup, 
   await pollUntil(async () => (await ask('health')).exit === mismatch.code, complaint)
   expect((await ask('debug', 'damage', '--accept', '99', '--yes')).exit).toBe(missing.code)
   const refused = await ask('debug', 'damage', '--accept', 'all')
-  expect([refused.exit, refused.stderr]).toEqual([usage.code, expect.stringContaining('would give up 3 rows')])
+  expect([refused.exit, refused.stderr]).toEqual([usage.code, expect.stringContaining('would give up 4 rows')])
   expect((await ask('debug', 'damage', '--accept', 'all', '--yes')).stdout).toContain(path.join(dataDir, 'damaged'))
   expect((await ask('health')).exit).toBe(ok.code)
   expect((await ask('query', '-d', 'd', 'SELECT count(v) FROM m')).stdout).toMatch(/ 1\n$/)

@@ -24,6 +24,7 @@ describe('events', () => {
       kind: 'merge',
       table,
       inputFileCount: 4,
+      outputFileCount: 1,
       inputByteCount: 4096,
       outputByteCount: 1024,
       elapsedMs: 2500,

@@ -303,7 +303,7 @@ const WAYS_OUT = {
 function refusedError(refusal: DiskRefusal, cause?: unknown, isUnwritten = false): HyperbyteError {
   const text = `the disk refuses this change: ${REFUSAL_TEXTS[refusal]}`
   // These statements remove whole files before anything is recorded, so they need no space.
-  const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and free space`
+  const drops = `${isUnwritten ? '' : 'DROP MEASUREMENT, DROP SHARD, '}DROP RETENTION POLICY and DROP DATABASE remove whole files and free space${isUnwritten ? '' : '; a small measurement in shared files frees its space only after a merge'}`
   return new HyperbyteError('no-space', WAYS_OUT[refusal] === MAKE_ROOM ? `${text}. ${drops}` : text, { cause })
 }
 

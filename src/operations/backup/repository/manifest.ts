@@ -21,6 +21,7 @@ export interface ManifestFile {
   readonly rows: number
   readonly database: string
   readonly retentionPolicy: string
+  /** Empty for a shared file. Its entry in the registry lists the members. */
   readonly measurement: string
 }
 

@@ -13,6 +13,7 @@ import {
   makeDirectorySync,
   parseColumnMetadata,
   SERIES_COLUMN,
+  shownMeasurement,
   tableOfPath,
 } from '../../../engine/index.js'
 import type { Heading, Role } from './cell.js'
@@ -30,6 +31,8 @@ export interface ExportedColumns {
   /** Name of the column → tag key. */
   readonly tags: Readonly<Record<string, string>>
   readonly fields: Readonly<Record<string, { readonly name: string; readonly type: FieldType }>>
+  /** The column with the measurement of each row, in a shared data file. */
+  readonly measurementColumn?: string | undefined
   /** Columns without tags and values. */
   readonly skipped?: readonly string[]
 }
@@ -88,9 +91,11 @@ function noteOfDataFile(path: string, text: string): ExportedColumns | null {
   const stamps = notes.columns.filter(isStampField)
   const columnsOf = (wanted: 'tag' | 'field') =>
     notes.columns.filter((column) => column.kind === wanted && !stamps.includes(column))
+  const table = notes.table ?? tableOfPath(path)
   return {
     schema: SCHEMA,
-    measurement: (notes.table ?? tableOfPath(path))?.measurement ?? '',
+    measurement: table === null ? '' : shownMeasurement(table),
+    measurementColumn: notes.columns.find(({ kind }) => kind === 'measurement')?.column,
     tags: Object.fromEntries(columnsOf('tag').map(({ column, name }) => [column, name])),
     fields: Object.fromEntries(columnsOf('field').map(({ column, name, type }) => [column, { name, type }])),
     skipped: [SERIES_COLUMN, ...stamps.map(({ column }) => column)],
@@ -116,6 +121,7 @@ function noteBeside(stem: string): string {
 export function rolesIn(note: ExportedColumns, names: readonly string[]): readonly Role[] | null {
   const roles = names.map((name): Role | null => {
     if (name === 'time') return { kind: 'time', unit: 'ns' }
+    if (name === note.measurementColumn) return { kind: 'measurement' }
     if (note.skipped?.includes(name)) return { kind: 'skip' }
     if (Object.hasOwn(note.tags, name)) return { kind: 'tag', key: note.tags[name] }
     return Object.hasOwn(note.fields, name) ? { kind: 'field', ...note.fields[name] } : null

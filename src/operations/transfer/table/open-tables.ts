@@ -126,6 +126,8 @@ async function openTable(
       answers: ['--measurement NAME'],
     })
   }
+  if (told !== '' && note?.measurementColumn !== undefined)
+    throw new TableFault('a shared data file has several measurements; import it without --measurement')
   const isForeignParquet = format === 'parquet' && note === null
   const dataSet = isForeignParquet ? dataSetOf(path) : null
   const partitions = isForeignParquet ? partitionsOf(path) : new Map<string, string | null>()
@@ -143,6 +145,7 @@ async function openTable(
       ...common,
       partitions,
       isDataFile,
+      measurementColumn: note?.measurementColumn,
       rowsPerBlock: wishes.rowsPerBatch ?? ROWS_PER_BATCH_MAX,
     })
   }

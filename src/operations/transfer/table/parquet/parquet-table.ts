@@ -20,6 +20,7 @@ import { readBatches } from './parquet-batches.js'
 import { listColumns, makeExact, type ParquetColumn, partitionColumn } from './parquet-columns.js'
 import { ParquetReader, type ParquetReaderOptions } from './parquet-reader.js'
 import { fieldTypeOf, fitsIntegerSql, isInstantType, isNumberType, roundedSql, valueSql } from './parquet-sql.js'
+import { splitMeasurements } from './split-measurements.js'
 
 export interface ParquetTableOptions extends ParquetReaderOptions, TableColumnsOptions {
   readonly measurement: string
@@ -31,6 +32,8 @@ export interface ParquetTableOptions extends ParquetReaderOptions, TableColumnsO
   readonly isNamed: (name: string) => boolean
   readonly isMark: IsMark | null
   readonly isDataFile: boolean
+  /** Only a shared data file has one. */
+  readonly measurementColumn: string | undefined
   readonly rowsPerBlock: number
 }
 
@@ -47,6 +50,9 @@ export class ParquetTable implements PointTable {
   /** Index of a column → one of its values that a float would round. */
   readonly #rounded = new Map<number, string>()
   #lost = new LostCells()
+  /** The index of the measurement column; -1 = there is none. */
+  #measurementIndex = -1
+  measurements: readonly string[]
   rowCount = 0
   isLocal = false
   readonly remarks: string[] = []
@@ -54,6 +60,7 @@ export class ParquetTable implements PointTable {
 
   constructor(options: ParquetTableOptions) {
     this.#options = options
+    this.measurements = [options.measurement]
     this.#reader = new ParquetReader(options)
   }
 
@@ -88,6 +95,11 @@ export class ParquetTable implements PointTable {
     }
     this.#columns = columns
     if (this.rowCount === 0) return
+    this.#measurementIndex = listed.findIndex(({ name }) => name === this.#options.measurementColumn)
+    if (this.#measurementIndex >= 0)
+      this.measurements = (await this.#rows([`DISTINCT ${listed[this.#measurementIndex].text}`], 'ORDER BY 1')).map(
+        String,
+      )
     await this.#surveyTimes(roles.otherTimes, signal)
     await this.#surveyFields(fields)
   }
@@ -183,6 +195,7 @@ export class ParquetTable implements PointTable {
     if (this.rowCount === 0) return
     const { measurement, dedupColumn, isMark, rowsPerBlock, time } = this.#options
     const columns = this.#columns
+    const isShared = this.#measurementIndex >= 0
     const mapping = {
       measurement,
       columns,
@@ -190,7 +203,7 @@ export class ParquetTable implements PointTable {
       format: this.#format,
       zone: time.zone,
       timeCell: timeCellOf(time),
-      tags: this.#layout.tags,
+      tags: isShared ? [{ index: this.#measurementIndex, key: '' }, ...this.#layout.tags] : this.#layout.tags,
       fields: this.#fields,
       rank:
         dedupColumn === ''
@@ -207,7 +220,8 @@ export class ParquetTable implements PointTable {
     this.#lost = new LostCells()
     for await (const batch of readBatches(this.#reader, mapping, refuse, this.#lost)) {
       signal.throwIfAborted()
-      if (batch.rowCount > 0) yield batch
+      if (isShared) yield* splitMeasurements(batch)
+      else if (batch.rowCount > 0) yield batch
     }
   }
 
@@ -215,16 +229,13 @@ export class ParquetTable implements PointTable {
     return this.#lost.warnings
   }
 
-  get measurements(): readonly string[] {
-    return [this.#options.measurement]
-  }
-
   describe(): readonly ColumnFate[] {
     const { times, tags } = this.#layout
     return this.#columns.map(({ name: column, type, isNested }, at) => {
       const tag = tags.find(({ index }) => index === at)
       const field = this.#fields.find(({ index }) => index === at)
-      const other = times.includes(at) ? 'time' : tag === undefined ? 'skip' : `tag ${tag.key}`
+      const plain = at === this.#measurementIndex ? 'measurement' : 'skip'
+      const other = times.includes(at) ? 'time' : tag === undefined ? plain : `tag ${tag.key}`
       const role = field === undefined ? other : `field ${field.name} ${field.type}`
       return { column, type, role, name: field?.name ?? tag?.key ?? '', isLabel: field?.type === 'string' && !isNested }
     })
