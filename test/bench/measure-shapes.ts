@@ -80,7 +80,7 @@ class Operations {
     )
     await this.#repeat('narrow deletes', (i) => `DROP SERIES FROM probe WHERE id = '${i}'`)
     if (this.#kind.compact !== undefined) await this.#operate()
-    await this.#server.kill()
+    await this.#server.stop()
     rmSync(this.#folder, { recursive: true })
     return { load, costs: this.#costs, peakBytes: this.#server.usage().peakRssBytes }
   }
