@@ -1,16 +1,16 @@
 /** The registry of a simulated engine: the changes of the real one on plain values. A batch is on disk as a whole or not at all. */
 
 import type { Feature } from '../../src/engine/registry/directory-format.js'
-import { printJson } from '../../src/engine/registry/json-with-bigint.js'
-import { EntryParser, type StoredTypes } from '../../src/engine/registry/parse-entries.js'
 import type { LateWritesDone, MetaChange, Registry } from '../../src/engine/registry/registry.js'
 import type { TombstoneEntry } from '../../src/engine/registry/tombstone-entry.js'
+import { printTypes, type TypesEntry, TypesParser, typesKey } from '../../src/engine/registry/types-entry.js'
 import type { ModelDisk } from './model-disk.js'
 import type { ModelFile } from './model-storage.js'
 
 type Reads = Pick<
   Registry,
   | 'flushedSequence'
+  | 'deletedSequence'
   | 'metaState'
   | 'positions'
   | 'appliedIndex'
@@ -38,7 +38,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   readonly #damages = new Map<number, unknown>()
   #lastDamageId = 0
   readonly #shardGroups = new Map<number, unknown>()
-  readonly #types = new Map<string, unknown>()
+  readonly #types = new Map<string, string>()
   readonly #series = new Map<string, Map<string, Uint8Array>>()
   #lastGroupId = 0
   #flushed = 0n
@@ -90,7 +90,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
         this.#shardGroups.delete(change.id)
         return
       case 'put-types':
-        this.#types.set(change.key, change.types)
+        this.#types.set(typesKey(change.table, change.run.startNs), printTypes(change))
         return
       case 'remove-types':
         this.#types.delete(change.key)
@@ -129,6 +129,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
       case 'remove-damage':
         this.#damages.delete(change.id)
         return
+      case 'set-deleted':
       case 'forget-removed':
         return
       default:
@@ -144,6 +145,11 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
 
   async flushedSequence(): Promise<bigint> {
     return this.#flushed
+  }
+
+  /** The WAL of a cluster has no deletes. */
+  async deletedSequence(): Promise<bigint> {
+    return 0n
   }
 
   async metaState(): Promise<unknown> {
@@ -189,9 +195,9 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
     return { groups: [...this.#shardGroups.values()], lastId: this.#lastGroupId }
   }
 
-  async *types(): AsyncGenerator<readonly StoredTypes[]> {
-    const parser = new EntryParser()
-    yield Array.from(this.#types, ([key, types]) => parser.types(key, printJson(types)))
+  async *types(): AsyncGenerator<readonly TypesEntry[]> {
+    const parser = new TypesParser()
+    yield Array.from(this.#types, ([key, types]) => parser.parse(key, types))
   }
 
   async *series(): AsyncGenerator<{ database: string; keys: readonly Uint8Array[] }> {

@@ -6,11 +6,14 @@
  * there still apply to new points, but queries and SHOW statements do not see them.
  */
 
-import { Interner } from '../domain/collections/interner.js'
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
+import { groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
+import { type TypeSets, uniteSchemas } from './schemas.js'
+import { type GroupSpan, type RunChanges, TableTypes } from './table-types.js'
+import { TypeTotals } from './type-totals.js'
 
-/** One measurement in one shard group. The registry stores its types under one key. */
+/** One measurement in one shard group. */
 export interface TypeScope {
   readonly retentionPolicy: string
   /** Start and end of the shard group. */
@@ -19,7 +22,7 @@ export interface TypeScope {
   readonly measurement: string
 }
 
-/** The type of one field in one shard group, as the registry stores it. */
+/** The type of one field in one shard group. */
 export interface FieldTypeEntry extends TypeScope {
   readonly field: string
   readonly type: FieldType
@@ -27,47 +30,40 @@ export interface FieldTypeEntry extends TypeScope {
   readonly isDormant?: boolean
 }
 
-export interface ShardGroupTypes {
-  readonly startNs: bigint
-  readonly endNs: bigint
-  readonly measurements: ReadonlyMap<string, ReadonlyMap<string, FieldType>>
+export interface ShardGroupTypes extends GroupSpan {
+  /** A live view. It includes dormant measurements. */
+  readonly measurements: Pick<ReadonlyMap<string, Schema>, 'get' | 'has'> & { keys(): Iterable<string> }
 }
 
-interface MutableShardGroup extends ShardGroupTypes {
-  readonly measurements: Map<string, Map<string, FieldType>>
-  readonly dormant: Set<string>
-  /** Measurements whose types have changed since `takeChanged`. */
-  readonly changed: Set<string>
-}
-
-type Fields = ReadonlyMap<string, FieldType>
-type TypeSets = ReadonlyMap<string, ReadonlySet<FieldType>>
-
-const ONLY_TYPE: TypeSets = new Map(FIELD_TYPE_PRECEDENCE.map((type) => [type, new Set([type])]))
-
-/** Most shard groups of a measurement have the same fields. They share one map, which is copied on write. */
-const schemas = new Interner<Map<string, FieldType>>()
-const sharedSchemas = new WeakSet<Fields>()
-/** The registry gives equal entries as one list. */
-const loadedSchemas = new WeakMap<object, Map<string, FieldType>>()
-
-/** The types of a scope at one moment. */
+/** The types of a scope. They are valid until the next change. */
 export interface ScopeTypes extends TypeScope {
-  readonly fields: Fields
+  readonly fields: Schema
   readonly isDormant: boolean
 }
 
+export interface TypeChanges extends RunChanges {
+  readonly retentionPolicy: string
+  readonly measurement: string
+}
+
+interface Policy {
+  readonly name: string
+  /** By measurement. A table without runs stays until the registry knows of that. */
+  readonly tables: Map<string, TableTypes>
+  /** By start. */
+  readonly groups: Map<bigint, ShardGroupTypes>
+  /** The answer of `measurementsOf`; null after a change. */
+  names: readonly string[] | null
+}
+
 export class FieldTypes {
-  /** How many pairs of measurement and shard group are dormant. */
-  dormantCount = 0
-  /** By policy, then by start. */
-  readonly #policies = new Map<string, Map<bigint, MutableShardGroup>>()
-  /** The answers of `typesIn` for single shard groups. */
-  readonly #typeSets = new WeakMap<Fields, TypeSets>()
-  /** By measurement. Most of its shard groups have the same fields, and then share one answer. */
-  readonly #lastTypeSets = new Map<string, TypeSets>()
-  /** The answers of `measurementsOf`, by policy. Every change of a policy removes its answer. */
-  readonly #names = new Map<string, readonly string[]>()
+  readonly totals = new TypeTotals()
+  readonly #policies = new Map<string, Policy>()
+
+  /** 0 when no measurement is dormant anywhere. */
+  get dormantCount(): number {
+    return this.totals.dormantCount
+  }
 
   /** The policies that have types. */
   policies(): string[] {
@@ -76,207 +72,213 @@ export class FieldTypes {
 
   /** undefined when no point was ever stored there. */
   shardGroup(retentionPolicy: string, startNs: bigint): ShardGroupTypes | undefined {
-    return this.#policies.get(retentionPolicy)?.get(startNs)
+    return this.#policies.get(retentionPolicy)?.groups.get(startNs)
   }
 
   /** Every type each field has in the shard groups that `range` touches. An answer never changes afterwards. */
   typesIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeSets {
-    const found: TypeSets[] = []
-    for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
-      if (!intersects(group, range) || group.dormant.has(measurement)) continue
-      const fields = group.measurements.get(measurement)
-      const types = fields && (this.#typeSets.get(fields) ?? this.#makeTypeSets(measurement, fields))
-      if (types && types !== found.at(-1)) found.push(types)
-    }
-    return uniteTypes(found)
+    const runs = this.#runsIn(retentionPolicy, measurement, range)
+    return uniteSchemas(runs.filter(hasRows).map(({ fields }) => fields))
   }
 
-  #makeTypeSets(measurement: string, fields: Fields): TypeSets {
-    const made = new Map([...fields].map(([field, type]) => [field, ONLY_TYPE.get(type)!]))
-    const last = this.#lastTypeSets.get(measurement)
-    const isSame = last?.size === made.size && [...made].every(([field, types]) => last.get(field) === types)
-    const typeSets = isSame ? last : made
-    this.#typeSets.set(fields, typeSets)
-    this.#lastTypeSets.set(measurement, typeSets)
-    return typeSets
+  /** The shard groups that `range` touches and that have rows of the measurement, ascending. */
+  groupsWithRows(retentionPolicy: string, measurement: string, range: TimeRange): TimeRange[] {
+    return this.#runsIn(retentionPolicy, measurement, range)
+      .filter(hasRows)
+      .flatMap((run) => groupsOfRun(run, range))
   }
 
-  /** How many of the shard groups that `range` touches have rows of the measurement. */
-  shardGroupCount(retentionPolicy: string, measurement: string, range: TimeRange): number {
-    let count = 0
-    for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
-      if (intersects(group, range) && group.measurements.has(measurement) && !group.dormant.has(measurement)) count++
-    }
-    return count
+  /** The same with the shard groups in which it is dormant. */
+  groupsIn(retentionPolicy: string, measurement: string, range: TimeRange): readonly ShardGroupTypes[] {
+    const spans = this.#runsIn(retentionPolicy, measurement, range).flatMap((run) => groupsOfRun(run, range))
+    return spans.map(({ startNs }) => this.shardGroup(retentionPolicy, startNs)!)
   }
 
   /** Measurements of the shard groups that `range` touches, in any order. */
   measurementsIn(retentionPolicy: string, range: TimeRange): Set<string> {
-    const names = new Set<string>()
-    for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
-      if (!intersects(group, range)) continue
-      for (const name of group.measurements.keys()) names.add(name)
-    }
-    return names
+    const tables = this.#policies.get(retentionPolicy)?.tables ?? []
+    return new Set(namesWhere(tables, ({ runs }) => runs.some((run) => intersects(run, range))))
   }
 
   /** Measurements with rows, sorted. */
   measurementsOf(retentionPolicy: string): readonly string[] {
-    return getOrSet(this.#names, retentionPolicy, () => {
-      const names = new Set<string>()
-      for (const group of this.#policies.get(retentionPolicy)?.values() ?? []) {
-        for (const name of group.measurements.keys()) if (!group.dormant.has(name)) names.add(name)
+    const policy = this.#policies.get(retentionPolicy)
+    if (policy === undefined) return []
+    return (policy.names ??= namesWhere(policy.tables, ({ runs }) => runs.some(hasRows)).sort())
+  }
+
+  /** Returns undefined when the scope has no types. */
+  typesOf({ retentionPolicy, startNs, measurement }: Omit<TypeScope, 'endNs'>): ScopeTypes | undefined {
+    const run = this.#policies.get(retentionPolicy)?.tables.get(measurement)?.runOf(startNs)
+    if (run === undefined) return undefined
+    const { groupNs, fields, isDormant } = run
+    return { retentionPolicy, startNs, endNs: startNs + groupNs, measurement, fields, isDormant }
+  }
+
+  *scopes(): Generator<ScopeTypes> {
+    for (const { name: retentionPolicy, tables } of this.#policies.values()) {
+      for (const [measurement, { runs }] of tables) {
+        for (const run of runs) {
+          const { fields, isDormant } = run
+          for (const group of groupsOfRun(run)) yield { retentionPolicy, measurement, fields, isDormant, ...group }
+        }
       }
-      return [...names].sort()
-    })
+    }
   }
 
-  /** Shard groups that `range` touches and that have types of the measurement, dormant or not. */
-  groupsIn(retentionPolicy: string, measurement: string, range: TimeRange): readonly ShardGroupTypes[] {
-    const groups = [...(this.#policies.get(retentionPolicy)?.values() ?? [])]
-    return groups.filter((group) => intersects(group, range) && group.measurements.has(measurement))
+  *entries(): Generator<FieldTypeEntry> {
+    for (const scope of this.scopes()) yield* entriesOf(scope)
   }
 
-  setDormant(retentionPolicy: string, startNs: bigint, measurement: string, isDormant: boolean): void {
-    const group = this.#policies.get(retentionPolicy)?.get(startNs)
-    if (group === undefined || group.dormant.has(measurement) === isDormant) return
-    this.dormantCount += isDormant ? 1 : -1
-    if (isDormant) group.dormant.add(measurement)
-    else group.dormant.delete(measurement)
-    group.changed.add(measurement)
-    this.#names.delete(retentionPolicy)
-  }
-
-  /** Adds what the registry has of one measurement in one shard group. That is no change. */
-  load(range: TimeRange, entries: readonly Omit<FieldTypeEntry, 'startNs' | 'endNs'>[]): void {
-    const [{ retentionPolicy, measurement, isDormant }] = entries
-    const group = this.#groupOf(retentionPolicy, range)
-    const fields = loadedSchemas.get(entries) ?? share(new Map(entries.map(({ field, type }) => [field, type])))
-    loadedSchemas.set(entries, fields)
-    group.measurements.set(measurement, fields)
-    this.#names.delete(retentionPolicy)
-    if (!isDormant) return
-    group.dormant.add(measurement)
-    this.dormantCount++
+  /** Adds runs that the registry has. That is no change. */
+  load(stored: Iterable<{ readonly table: Omit<TypeScope, keyof TimeRange>; readonly run: TypeRun }>): void {
+    const spans = new Set<string>()
+    for (const { table, run } of stored) {
+      const policy = this.#openPolicy(table.retentionPolicy)
+      this.#openTable(policy, table.measurement).load(run)
+      const span = `${run.startNs} ${run.endNs} ${run.groupNs} ${policy.name}`
+      if (!spans.has(span)) for (const group of groupsOfRun(run)) openGroup(policy, group)
+      spans.add(span)
+    }
   }
 
   /**
    * Adds types. Of two types of a field, the first by precedence stays, so that the nodes of a cluster agree: below
    * `AGREED_TYPES_LEVEL` they may give it two types at once. Otherwise the second one is refused before. Returns whether anything is new.
    */
-  record(entries: Iterable<FieldTypeEntry>): boolean {
+  record(entries: readonly FieldTypeEntry[]): boolean {
     let isChanged = false
-    const begun: (readonly [MutableShardGroup, string])[] = []
-    for (const entry of entries) {
-      const group = this.#groupOf(entry.retentionPolicy, entry)
-      let fields = group.measurements.get(entry.measurement)
-      const known = fields?.get(entry.field)
-      if (known === undefined || isBefore(entry.type, known)) {
-        if (fields === undefined) begun.push([group, entry.measurement])
-        if (fields === undefined || sharedSchemas.has(fields))
-          group.measurements.set(entry.measurement, (fields = new Map(fields)))
-        fields.set(entry.field, entry.type)
-        this.#typeSets.delete(fields)
-        group.changed.add(entry.measurement)
-        this.#names.delete(entry.retentionPolicy)
-        isChanged = true
+    for (let i = 0; i < entries.length; ) {
+      const scope = entries[i]
+      const policy = this.#openPolicy(scope.retentionPolicy)
+      const group = openGroup(policy, scope)
+      const stored = group.measurements.get(scope.measurement)
+      let added: Map<string, FieldType> | undefined
+      let isDormant = false
+      for (; i < entries.length && isSameScope(entries[i], scope); i++) {
+        const { field, type } = entries[i]
+        const known = added?.get(field) ?? stored?.get(field)
+        if (known === undefined || isBefore(type, known)) (added ??= new Map()).set(field, type)
+        isDormant ||= entries[i].isDormant === true
       }
-      if (entry.isDormant) this.setDormant(entry.retentionPolicy, entry.startNs, entry.measurement, true)
+      if (added !== undefined) this.#openTable(policy, scope.measurement).addFields(group, added)
+      if (isDormant) this.setDormant(policy.name, group.startNs, scope.measurement, true)
+      isChanged ||= added !== undefined
     }
-    // A map that grows field by field is shared at the next flush, so that it is not copied each time.
-    for (const [{ measurements }, name] of begun) measurements.set(name, share(measurements.get(name)!))
     return isChanged
   }
 
-  *entries(): Generator<FieldTypeEntry> {
-    for (const [retentionPolicy, groups] of this.#policies) {
-      for (const group of groups.values()) {
-        for (const measurement of group.measurements.keys())
-          yield* entriesOf(snapshotOf(retentionPolicy, group, measurement))
-      }
-    }
+  /** Does nothing when the measurement has no types there. */
+  setDormant(retentionPolicy: string, startNs: bigint, measurement: string, isDormant: boolean): void {
+    const policy = this.#policies.get(retentionPolicy)
+    const group = policy?.groups.get(startNs)
+    if (policy && group && policy.tables.get(measurement)?.setDormant(group, isDormant)) policy.names = null
   }
 
-  *scopes(): Generator<TypeScope> {
-    for (const [retentionPolicy, groups] of this.#policies) {
-      for (const { startNs, endNs, measurements } of groups.values()) {
-        for (const measurement of measurements.keys()) yield { retentionPolicy, startNs, endNs, measurement }
-      }
+  /** Returns what has changed since the last call for these measurements (null = all), in one policy or in all (''). */
+  takeChanges(retentionPolicy: string, measurements: ReadonlySet<string> | null, isJoining: boolean): TypeChanges[] {
+    const taken: TypeChanges[] = []
+    for (const policy of this.#pick(retentionPolicy)) {
+      this.#change(policy, measurements ?? policy.tables.keys(), (table, measurement) => {
+        const changes = table.takeChanges(isJoining)
+        if (changes !== null) taken.push({ retentionPolicy: policy.name, measurement, ...changes })
+      })
     }
+    return taken
   }
 
-  /** Returns undefined when the scope has no types. */
-  typesOf({ retentionPolicy, startNs, measurement }: Omit<TypeScope, 'endNs'>): ScopeTypes | undefined {
-    const group = this.#policies.get(retentionPolicy)?.get(startNs)
-    return group?.measurements.has(measurement) ? snapshotOf(retentionPolicy, group, measurement) : undefined
-  }
-
-  /** Returns all types of these measurements in the shard groups where they have changed since the last call. */
-  takeChanged(measurements: ReadonlySet<string>): ScopeTypes[] {
-    const changed: ScopeTypes[] = []
-    for (const [retentionPolicy, groups] of this.#policies) {
-      for (const group of groups.values()) {
-        for (const measurement of group.changed) {
-          if (!measurements.has(measurement)) continue
-          group.changed.delete(measurement)
-          if (group.measurements.has(measurement)) changed.push(snapshotOf(retentionPolicy, group, measurement))
-        }
+  /** Splits all runs into single shard groups, and yields each table when it is done. */
+  *splitRuns(): Generator<Omit<TypeScope, keyof TimeRange>> {
+    for (const { name: retentionPolicy, tables } of this.#policies.values()) {
+      for (const [measurement, table] of tables) {
+        table.split()
+        yield { retentionPolicy, measurement }
       }
     }
-    return changed
   }
 
   /** Removes the measurement from one policy, or from all (''), for DROP MEASUREMENT. */
   removeMeasurement(measurement: string, retentionPolicy = ''): void {
-    this.#lastTypeSets.delete(measurement)
-    this.#names.clear()
-    for (const [policy, groups] of this.#policies) {
-      if (retentionPolicy !== '' && policy !== retentionPolicy) continue
-      for (const [startNs, group] of groups) {
-        this.setDormant(policy, startNs, measurement, false)
-        group.measurements.delete(measurement)
-        group.changed.delete(measurement)
-      }
-    }
+    for (const policy of this.#pick(retentionPolicy)) this.#change(policy, [measurement], (table) => table.clear())
   }
 
   /** Removes the measurement from one shard group. */
-  removeFrom(retentionPolicy: string, startNs: bigint, measurement: string): void {
-    const group = this.#policies.get(retentionPolicy)?.get(startNs)
-    this.setDormant(retentionPolicy, startNs, measurement, false)
-    group?.measurements.delete(measurement)
-    group?.changed.delete(measurement)
-    this.#names.delete(retentionPolicy)
+  removeFrom(retentionPolicy: string, group: ShardGroupTypes, measurement: string): void {
+    for (const policy of this.#pick(retentionPolicy))
+      this.#change(policy, [measurement], (table) => table.remove(group))
   }
 
+  /** Removes one policy, or all (''). */
   removePolicy(retentionPolicy: string): void {
-    for (const { dormant } of this.#policies.get(retentionPolicy)?.values() ?? []) this.dormantCount -= dormant.size
-    this.#policies.delete(retentionPolicy)
-    this.#names.delete(retentionPolicy)
+    for (const policy of this.#pick(retentionPolicy)) {
+      policy.groups.clear()
+      this.#change(policy, policy.tables.keys(), (table) => table.clear())
+    }
   }
 
   /** Removes the shard groups that are completely inside the range. */
   removeIn(retentionPolicy: string, range: TimeRange): void {
-    const groups = this.#policies.get(retentionPolicy)
-    for (const [startNs, group] of groups ?? []) {
+    const policy = this.#policies.get(retentionPolicy)
+    if (policy === undefined) return
+    for (const group of policy.groups.values()) {
       if (!isWithin(group, range)) continue
-      this.dormantCount -= group.dormant.size
-      groups!.delete(startNs)
-      this.#names.delete(retentionPolicy)
+      policy.groups.delete(group.startNs)
+      this.#change(policy, group.measurements.keys(), (table) => table.remove(group))
     }
   }
 
-  #groupOf(retentionPolicy: string, { startNs, endNs }: TimeRange): MutableShardGroup {
-    const groups = getOrSet(this.#policies, retentionPolicy, () => new Map<bigint, MutableShardGroup>())
-    const make = () => ({
-      startNs,
-      endNs,
-      measurements: new Map(),
-      dormant: new Set<string>(),
-      changed: new Set<string>(),
-    })
-    return getOrSet(groups, startNs, make)
+  /** Changes these tables, and forgets the empty ones. */
+  #change(policy: Policy, measurements: Iterable<string>, change: (table: TableTypes, name: string) => void): void {
+    for (const measurement of measurements) {
+      const table = policy.tables.get(measurement)
+      if (table === undefined) continue
+      change(table, measurement)
+      if (table.isEmpty) policy.tables.delete(measurement)
+    }
+    policy.names = null
+    if (policy.tables.size === 0 && policy.groups.size === 0) this.#policies.delete(policy.name)
   }
+
+  #pick(retentionPolicy: string): Policy[] {
+    return [...this.#policies.values()].filter(({ name }) => retentionPolicy === '' || name === retentionPolicy)
+  }
+
+  #runsIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeRun[] {
+    const runs = this.#policies.get(retentionPolicy)?.tables.get(measurement)?.runs ?? []
+    return runs.filter((run) => intersects(run, range))
+  }
+
+  #openPolicy(name: string): Policy {
+    return getOrSet(this.#policies, name, () => ({ name, tables: new Map(), groups: new Map(), names: null }))
+  }
+
+  #openTable(policy: Policy, measurement: string): TableTypes {
+    policy.names = null
+    return getOrSet(policy.tables, measurement, () => new TableTypes(this.totals))
+  }
+}
+
+function openGroup({ groups, tables }: Policy, { startNs, endNs }: TimeRange): ShardGroupTypes {
+  return getOrSet(groups, startNs, () => {
+    const get = (measurement: string) => tables.get(measurement)?.runOf(startNs)?.fields
+    const has = (measurement: string) => get(measurement) !== undefined
+    const keys = () => [...tables.keys()].filter(has)
+    return { startNs, endNs, groupNs: endNs - startNs, measurements: { get, has, keys } }
+  })
+}
+
+function namesWhere(tables: Iterable<[string, TableTypes]>, isMeant: (table: TableTypes) => boolean): string[] {
+  const names: string[] = []
+  for (const [name, table] of tables) if (isMeant(table)) names.push(name)
+  return names
+}
+
+function hasRows({ isDormant }: TypeRun): boolean {
+  return !isDormant
+}
+
+function isSameScope(a: TypeScope, b: TypeScope): boolean {
+  return a.measurement === b.measurement && a.startNs === b.startNs && a.retentionPolicy === b.retentionPolicy
 }
 
 export function entriesOf({
@@ -297,35 +299,6 @@ export function entriesOf({
     type,
     ...state,
   }))
-}
-
-function snapshotOf(
-  retentionPolicy: string,
-  { startNs, endNs, measurements, dormant }: MutableShardGroup,
-  measurement: string,
-): ScopeTypes {
-  const fields = share(measurements.get(measurement)!)
-  measurements.set(measurement, fields)
-  return { retentionPolicy, startNs, endNs, measurement, fields, isDormant: dormant.has(measurement) }
-}
-
-function share(fields: Map<string, FieldType>): Map<string, FieldType> {
-  if (sharedSchemas.has(fields)) return fields
-  const shared = schemas.intern(JSON.stringify([...fields]), fields)
-  sharedSchemas.add(shared)
-  return shared
-}
-
-function uniteTypes(groups: readonly TypeSets[]): TypeSets {
-  if (groups.length === 1) return groups[0]
-  const united = new Map<string, ReadonlySet<FieldType>>()
-  for (const fields of groups) {
-    for (const [field, types] of fields) {
-      const known = united.get(field) ?? types
-      united.set(field, known === types ? types : new Set([...known, ...types]))
-    }
-  }
-  return united
 }
 
 function isBefore(type: FieldType, other: FieldType): boolean {

@@ -22,7 +22,7 @@ import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
-import { forgetDatabase, forgetSeries, forgetTypes } from '../state/stored-facts.js'
+import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
 import type { RowDeletions } from './row-deletions.js'
@@ -242,7 +242,7 @@ export class MetadataChanges {
   #forgetPolicy(runtime: DatabaseRuntime, retentionPolicy: string, more: readonly MetaChange[]): () => Promise<void> {
     const { name: database, fieldTypes } = runtime
     const measurements = this.#isIndexMirrored ? [] : fieldTypes.measurementsOf(retentionPolicy)
-    const facts = [...more, ...forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy)]
+    const facts = [...more]
     fieldTypes.removePolicy(retentionPolicy)
     const removal = this.#state.storage.drop({ database, retentionPolicy, measurement: '' })
     const shared: string[] = []
@@ -250,20 +250,24 @@ export class MetadataChanges {
       if (this.#isStored(database, measurement)) shared.push(measurement)
       else pushAll(facts, forgetSeries(runtime, measurement))
     }
-    return () => this.#deletions.recordDrop(runtime, shared, removal, facts)
+    return () =>
+      this.#deletions.recordDrop(runtime, shared, removal, () => [
+        ...facts,
+        ...takeTypeChanges(runtime, retentionPolicy, null),
+      ])
   }
 
   /** `retentionPolicy` '' = all policies. */
   async #forgetMeasurement(name: TableName): Promise<void> {
     const { database, retentionPolicy, measurement } = name
     const runtime = this.#state.runtime(database)
-    const isMeant = (each: Omit<TableName, 'database'>): boolean =>
-      each.measurement === measurement && (retentionPolicy === '' || each.retentionPolicy === retentionPolicy)
-    const facts = [...this.#state.changedBuckets.noteRange(name, ALL_TIME, 'deleted'), ...forgetTypes(runtime, isMeant)]
+    const notes = this.#state.changedBuckets.noteRange(name, ALL_TIME, 'deleted')
     runtime.fieldTypes.removeMeasurement(measurement, retentionPolicy)
     const removal = this.#state.storage.drop(name)
-    if (this.#isStored(database, measurement)) await this.#deletions.recordDrop(runtime, [measurement], removal, facts)
-    else await this.#state.commits.recordRemoval(removal, [...facts, ...forgetSeries(runtime, measurement)])
+    const isStored = this.#isStored(database, measurement)
+    const series = isStored ? [] : forgetSeries(runtime, measurement)
+    const facts = () => [...notes, ...series, ...takeTypeChanges(runtime, retentionPolicy, new Set([measurement]))]
+    await this.#deletions.recordDrop(runtime, isStored ? [measurement] : [], removal, facts)
   }
 
   /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */

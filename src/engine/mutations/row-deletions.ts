@@ -20,7 +20,7 @@ import type { RowDeletion } from '../query/catalog.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
-import { forgetStored, forgetTypes, rememberTypes } from '../state/stored-facts.js'
+import { forgetStored, takeTypeChanges } from '../state/stored-facts.js'
 import type { FileRemoval } from '../storage/write/file-change.js'
 import type { RowsOfTable } from '../storage/write/flush-memtable.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
@@ -105,7 +105,7 @@ export class RowDeletions {
         .find((one) => isDrop && measurement === '' && isWithin(one, range))
       const shardGroupId = group?.id ?? 0
       const record = { kind: 'delete', database, retentionPolicy, measurement, range, series, shardGroupId } as const
-      await this.#hide(runtime, record, isDrop && measurement !== '')
+      await this.#hide(runtime, record, { isFreeing: isDrop && measurement !== '' })
     })
   }
 
@@ -125,6 +125,17 @@ export class RowDeletions {
     })
   }
 
+  /**
+   * Whether a replay has to repeat a delete that the registry shows already. The records before it may have brought back rows, field
+   * types or a shard group that it has removed.
+   */
+  isUndone(record: DeleteRecord): boolean {
+    const { database, measurement, range } = record
+    if (measurement === '' || isFreeingTypes(record)) return true
+    const { reader } = this.#state.storage
+    return this.#tablesOf(database, measurement).some((table) => reader.hasRowsInMemory(table, range))
+  }
+
   /** `noted`: for the change feed, which takes the record of a shard group for expiry. */
   async #log(record: DeleteRecord, noted: RemovedRows | null = null): Promise<void> {
     const runtime = this.#state.runtime(record.database)
@@ -133,17 +144,19 @@ export class RowDeletions {
       if (this.#state.runtimes.get(record.database) !== runtime) return
       // Without a pause, so that both records are written together.
       if (noted !== null) void this.#state.feed.logRemoval(noted)
-      await this.#state.wal.append(encodeRecord(record, runtime.seriesTable))
+      const sequence = await this.#state.wal.append(encodeRecord(record, runtime.seriesTable))
       // Hide without a pause after the WAL has the record: this delete must not hide rows that the WAL gets later.
-      await this.#hide(runtime, record)
+      await this.#hide(runtime, record, { sequence })
     })
   }
 
+  /** `sequence`: the place of a new record in the WAL. */
   async #hide(
     runtime: DatabaseRuntime,
     record: DeleteRecord,
-    isFreeing = record.series === null && freesTypes(record),
+    { isFreeing = isFreeingTypes(record), sequence = 0n } = {},
   ): Promise<void> {
+    const { commits, registry } = this.#state
     const { database, retentionPolicy, measurement, range, series } = record
     const seriesIds =
       series === null ? null : new Set(Array.from(series, (ordinal) => runtime.seriesTable.idOf(ordinal)))
@@ -156,13 +169,19 @@ export class RowDeletions {
         this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range, 'deleted'),
       )
     }
-    if (isFreeing) changes.push(freeTypes(runtime, record))
+    const retyped = new Set(record.shardGroupId === 0 ? [] : measurements)
+    if (isFreeing && freeTypes(runtime, record)) retyped.add(measurement)
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
     for (const name of measurements) {
       gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))
-      changes.push(await this.#hideTypes(runtime, name, range))
+      if (await this.#hideTypes(runtime, name, range)) retyped.add(name)
     }
-    await this.#state.commits.recordInTurn(removal, [...changes.flat(), ...forgetGone(runtime, gone)])
+    if (sequence > 0n) {
+      commits.deletedSequence = sequence
+      changes.push([commits.deletesDone(await registry.flushedSequence())])
+    }
+    changes.push(takeTypeChanges(runtime, '', retyped), forgetGone(runtime, gone))
+    await commits.recordInTurn(removal, changes.flat())
   }
 
   /** Records a drop, together with the series of these measurements that it has left without a row. */
@@ -170,12 +189,12 @@ export class RowDeletions {
     runtime: DatabaseRuntime,
     measurements: readonly string[],
     removal: FileRemoval,
-    facts: readonly MetaChange[],
+    facts: () => readonly MetaChange[],
   ): Promise<void> {
     return this.#state.commits.takeTurn(async () => {
       const gone: Uint32Array[] = []
       for (const name of measurements) gone.push(await this.#removeGone(runtime, name, null, false))
-      await this.#state.commits.recordInTurn(removal, [...facts, ...forgetGone(runtime, gone)])
+      await this.#state.commits.recordInTurn(removal, [...facts(), ...forgetGone(runtime, gone)])
     })
   }
 
@@ -187,7 +206,8 @@ export class RowDeletions {
       const runtime = this.#state.runtimes.get(table.database)
       if (runtime === undefined) continue
       const gone = await this.#removeGone(runtime, table.measurement, null, false)
-      pushAll(changes, await this.#hideTypes(runtime, table.measurement, ALL_TIME))
+      if (await this.#hideTypes(runtime, table.measurement, ALL_TIME))
+        this.#state.commits.owe(takeTypeChanges(runtime, '', new Set([table.measurement])))
       pushAll(changes, forgetGone(runtime, [gone]))
     }
     return changes
@@ -200,9 +220,8 @@ export class RowDeletions {
   #forgetShardGroup(runtime: DatabaseRuntime, { retentionPolicy, range, shardGroupId }: DeleteRecord): MetaChange[] {
     const { shardGroups } = this.#state
     const { unsaved } = shardGroups
-    const types = forgetTypes(runtime, (entry) => entry.retentionPolicy === retentionPolicy && isWithin(entry, range))
     runtime.fieldTypes.removeIn(retentionPolicy, range)
-    const groups = this.#state.forgetShardGroups(
+    return this.#state.forgetShardGroups(
       (group) =>
         group.id === shardGroupId ||
         (unsaved.includes(group) &&
@@ -210,7 +229,6 @@ export class RowDeletions {
           group.retentionPolicy === retentionPolicy &&
           isWithin(group, range)),
     )
-    return [...types, ...groups]
   }
 
   /** Removes those of the series (null = all) that have lost their last row from the index. `isTotal`: they have lost all older rows. */
@@ -244,25 +262,23 @@ export class RowDeletions {
     return await finishWith(seriesIndex.removeSeries(measurement, candidates, keepers), pause)
   }
 
-  /** Hides field types of shard groups without a row from SHOW statements. They still apply to later writes. */
-  async #hideTypes(runtime: DatabaseRuntime, measurement: string, range: TimeRange): Promise<readonly MetaChange[]> {
-    const { fieldTypes, name: database } = runtime
+  /** Hides field types of shard groups without a row from SHOW statements. They still apply to later writes. Returns whether there were any. */
+  async #hideTypes(runtime: DatabaseRuntime, measurement: string, range: TimeRange): Promise<boolean> {
+    const { fieldTypes, seriesIndex, name: database } = runtime
     const { storage } = this.#state
-    const changes: MetaChange[] = []
+    let isChanged = false
     for (const table of this.#tablesOf(database, measurement)) {
       const { retentionPolicy } = table
-      for (const group of fieldTypes.groupsIn(retentionPolicy, measurement, range)) {
-        if (await this.#hasRowsInFiles(table, group.startNs)) continue
+      for (const group of fieldTypes.groupsWithRows(retentionPolicy, measurement, range)) {
+        await storage.pause()
+        if (seriesIndex.seriesCount(measurement) > 0 && (await this.#hasRowsInFiles(table, group.startNs))) continue
         // No pause from here on: a row that came in between would not show the types again.
         if (storage.reader.hasRowsInMemory(table, group)) continue
         fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
-        pushAll(
-          changes,
-          rememberTypes(runtime, [{ retentionPolicy, measurement, startNs: group.startNs, endNs: group.endNs }]),
-        )
+        isChanged = true
       }
     }
-    return changes
+    return isChanged
   }
 
   async #hasRowsInFiles(table: TableName, bucketStartNs: bigint): Promise<boolean> {
@@ -290,16 +306,15 @@ export class RowDeletions {
   }
 }
 
-/** Removes the types of the measurement from the shard groups that the delete has emptied. */
-function freeTypes(runtime: DatabaseRuntime, { retentionPolicy, measurement, range }: DeleteRecord): MetaChange[] {
+function isFreeingTypes(record: DeleteRecord): boolean {
+  return record.series === null && freesTypes(record)
+}
+
+/** Removes the types of the measurement from the shard groups that the delete has emptied. Returns whether there were any. */
+function freeTypes(runtime: DatabaseRuntime, { retentionPolicy, measurement, range }: DeleteRecord): boolean {
   const groups = runtime.fieldTypes.groupsIn(retentionPolicy, measurement, range).filter((one) => isWithin(one, range))
-  if (groups.length === 0) return []
-  const changes = forgetTypes(
-    runtime,
-    (entry) => entry.retentionPolicy === retentionPolicy && entry.measurement === measurement && isWithin(entry, range),
-  )
-  for (const { startNs } of groups) runtime.fieldTypes.removeFrom(retentionPolicy, startNs, measurement)
-  return changes
+  for (const group of groups) runtime.fieldTypes.removeFrom(retentionPolicy, group, measurement)
+  return groups.length > 0
 }
 
 /** Call it in the moment of the record: a flush may have told the registry of a series that has come back since. */

@@ -1,14 +1,15 @@
 /** Loads metadata, series, field types and files from the registry, at the start. */
 
+import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
+import { typesKey } from '../registry/types-entry.js'
 import type { EngineState } from '../state/engine-state.js'
 import { changesOfFiles } from '../state/file-commits.js'
-import { databaseOfTypesKey } from '../state/stored-facts.js'
 import { settleLayout } from './settle-layout.js'
 
 /** Returns the registered files. */
@@ -58,10 +59,10 @@ async function loadSeriesAndTypes(state: EngineState): Promise<void> {
     }
   }
   for await (const entries of registry.types()) {
-    for (const { key, range, fields } of entries) {
-      const runtime = state.runtimes.get(databaseOfTypesKey(key))
-      if (runtime === undefined) left.push({ kind: 'remove-types', key })
-      else runtime.fieldTypes.load(range, fields)
+    for (const [database, own] of groupBy(entries, ({ table }) => table.database)) {
+      const runtime = state.runtimes.get(database)
+      if (runtime !== undefined) runtime.fieldTypes.load(own)
+      else for (const { table, run } of own) left.push({ kind: 'remove-types', key: typesKey(table, run.startNs) })
     }
   }
   await state.commits.record(left)

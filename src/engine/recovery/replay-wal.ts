@@ -1,6 +1,6 @@
 /**
  * Replays the WAL at a start: puts the rows that are not in files yet into memtables. They fitted in memory before, so a start
- * flushes only when it has less memory now. A long replay logs its progress.
+ * flushes only when it has less memory now. It skips the deletes that have ended and reach no replayed row. A long replay logs its progress.
  */
 
 import { isNoSpace } from '../leveldb/open-leveldb.js'
@@ -36,6 +36,8 @@ export async function replayLog(
   let rows = 0
   const flushedSequence = await registry.flushedSequence()
   let lastSequence = flushedSequence
+  let deletedSequence = await registry.deletedSequence()
+  let lastDelete = 0n
   /** The WAL has records that a later replay must not see again: drops, rows without a database, gaps. */
   let isOutdated = false
   let hasRoom = true
@@ -43,6 +45,8 @@ export async function replayLog(
   const keysOf = keysInTurn(state)
   // On a full disk the rows stay in memory: a start must not fail because the disk is full.
   const flush = async (): Promise<void> => {
+    // The new files will have rows that later deletes must hide.
+    deletedSequence = 0n
     await flusher.flushAll().catch((error) => {
       hasRoom = false
       state.logFault('flush to Parquet during the replay of the WAL; the rows stay in memory', error)
@@ -81,7 +85,9 @@ export async function replayLog(
     if (received !== null) state.received.note(received.origin, written.sequence, sequence)
     const timeNs = written.timeNs ?? 0n
     state.clock.hear(timeNs)
-    const stored = await applyRecord({ state, changes, deletions }, record, { sequence, timeNs })
+    if (record.kind === 'delete') lastDelete = sequence
+    const isDone = record.kind === 'delete' && sequence <= deletedSequence && !deletions.isUndone(record)
+    const stored = isDone ? 0 : await applyRecord({ state, changes, deletions }, record, { sequence, timeNs })
     isOutdated ||= stored === null
     if (record.kind === 'points' && stored !== null) {
       // A record does not say whether a view has written it. After a loss, a view may have computed it from the lost rows.
@@ -112,6 +118,8 @@ export async function replayLog(
     await registry.apply(state.flushedTo(lastSequence))
     await wal.truncate(lastSequence)
   }
+  state.commits.deletedSequence = lastDelete
+  if (lastDelete !== deletedSequence) state.commits.owe([state.commits.deletesDone(await registry.flushedSequence())])
   if (hasRoom) await pending.clear()
 }
 

@@ -6,6 +6,7 @@
  * the registry with the wanted layout. So it finishes or reverts a switch that a crash has interrupted.
  */
 
+import { splitTypeRuns } from '../state/stored-facts.js'
 import { existsSync } from 'node:fs'
 import { readdir, realpath, rename, rmdir, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -41,7 +42,10 @@ export async function settleLayout(state: FileState, files: readonly FileEntry[]
   layout.folders = wanted === 'shared' || files.some(keepsFolder) ? 'shared' : 'per-measurement'
   await renameFolders(state, files)
   const settled = await recordPaths(state, files)
-  if (isLeaving && !hasSharedFiles) await layout.store(null)
+  if (isLeaving && !hasSharedFiles) {
+for (const runtime of state.runtimes.values()) for (const changes of splitTypeRuns(runtime)) await state.commits.record(changes)
+await layout.store(null)
+}
   return settled
 }
 

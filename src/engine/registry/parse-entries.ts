@@ -1,34 +1,16 @@
 /**
- * Parses the entries that grow with history: one for each file, and one for the field types of each measurement and shard group. Most of
- * such an entry is the same from week to week. That part is parsed once, and the results share it.
+ * Parses the entries of files. Most of an entry is the same from week to week. That part is parsed once, and the results share it.
  *
  * The patterns cannot match inside a JSON string, because its quotes are escaped.
  */
 
-import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
-import type { TimeRange } from '../domain/time-range.js'
 import type { FileColumn, FileEntry } from './file-entry.js'
 import { parseJson } from './json-with-bigint.js'
-
-/** The field types of one measurement in one shard group. */
-export interface StoredTypes {
-  readonly key: string
-  readonly range: TimeRange
-  /** Never empty. */
-  readonly fields: readonly {
-    readonly retentionPolicy: string
-    readonly measurement: string
-    readonly field: string
-    readonly type: FieldType
-    readonly isDormant?: boolean
-  }[]
-}
 
 const TABLE = /(?<="table":)\{.*?"\}(?=,"path":)/s
 const COLUMNS = /(?<="columns":)\[.*?"type":"[a-z]+"\}\]/s
 const NAMES = /(?<="members":\{"names":)\[.*?"\](?=,"rows":")/s
-const RANGE = /"startNs":\{"\$bigint":"(-?\d+)"\},"endNs":\{"\$bigint":"(-?\d+)"\},/
 
 export class EntryParser {
   readonly #parsed = new Map<string, unknown>()
@@ -50,17 +32,6 @@ export class EntryParser {
     file.table = this.#shared(table[0])
     file.columns = this.#shared(columns[0])
     return file as FileEntry
-  }
-
-  /** Each field of the stored list has the range of the shard group. */
-  types(key: string, text: string): StoredTypes {
-    const found = RANGE.exec(text)
-    if (found === null) {
-      const fields = parseJson(text) as (TimeRange & StoredTypes['fields'][number])[]
-      return { key, range: { startNs: fields[0].startNs, endNs: fields[0].endNs }, fields }
-    }
-    const range = { startNs: BigInt(found[1]), endNs: BigInt(found[2]) }
-    return { key, range, fields: this.#shared(text.replaceAll(found[0], '')) }
   }
 
   #shared<T>(text: string): T {

@@ -8,6 +8,7 @@
  *   | 'revision'                       | decimal, the number of changes so far |
  *   | 'instance'                       | 32 hex digits, made once: identifies this database, unless 'meta' has an `instance` |
  *   | 'flushed'                        | WAL sequence, decimal |
+ *   | 'deleted'                        | JSON, DeletesDone; a restored registry has none |
  *   | 'starts'                         | decimal, how often the database was opened |
  *   | 'meta'                           | JSON, MetaState |
  *   | 'file' 00 id as 8 hex digits     | JSON, FileEntry |
@@ -15,7 +16,7 @@
  *   | 'tombstone' 00 id as 8 hex digits | JSON, TombstoneEntry |
  *   | 'last-shard-group'               | decimal, the highest number that a shard group ever had |
  *   | 'shard-group' 00 id as 8 hex digits | JSON, ShardGroup |
- *   | 'types' 00 shard group's key     | JSON, the types of one measurement's fields in one shard group |
+ *   | 'types' 00 table and start       | JSON, a run of field types, see types-entry.ts |
  *   | 'cq' 00 database 00 name         | JSON, the last run of a continuous query |     both percent-encoded
  *   | 'views'                          | JSON, StoredChanges of each materialized view |
  *   | 'backups'                        | JSON, notes of the last backups, newest first |
@@ -50,10 +51,13 @@ import { checkLevelDb } from '../leveldb/read-leveldb.js'
 import { type Feature, FORMAT_WITH_FEATURES, formatOf, parseFeatures } from './directory-format.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson, printJson } from './json-with-bigint.js'
-import { EntryParser, type StoredTypes } from './parse-entries.js'
+import { EntryParser } from './parse-entries.js'
 import type { TombstoneChange, TombstoneEntry } from './tombstone-entry.js'
+import { printTypes, type TypesEntry, TypesParser, typesKey } from './types-entry.js'
 
 const SEPARATOR = '\0'
+/** These keys describe the directory's own WAL. A restored directory has another one. */
+const KEYS_OF_WAL = ['feed', 'deleted']
 /** Keys that one read from LevelDB fetches. */
 const READ_AHEAD = 1000
 const READ_AHEAD_BYTES = 2 ** 19
@@ -70,6 +74,15 @@ export interface StoredDigest {
 export interface LateWritesDone {
   readonly index: number
   readonly stamp: bigint
+}
+
+/**
+ * The files and tombstones show all deletes of the WAL up to `sequence`. This holds only while `flushed` equals `flushedSequence`:
+ * a flush during a replay writes rows that these deletes have not reached yet.
+ */
+export interface DeletesDone {
+  readonly sequence: bigint
+  readonly flushedSequence: bigint
 }
 
 /** Which positions of the change feed are valid, see changes/feed-history.ts. */
@@ -119,6 +132,7 @@ export type MetaChange =
   | { readonly kind: 'put-shard-group'; readonly id: number; readonly group: unknown; readonly lastId: number }
   | { readonly kind: 'remove-shard-group'; readonly id: number }
   | { readonly kind: 'set-flushed'; readonly sequence: bigint }
+  | { readonly kind: 'set-deleted'; readonly done: DeletesDone }
   | { readonly kind: 'set-starts'; readonly count: number }
   | { readonly kind: 'set-meta'; readonly state: unknown }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
@@ -131,7 +145,7 @@ export type MetaChange =
   | { readonly kind: 'forget-cluster' }
   | { readonly kind: 'put-digest'; readonly key: string; readonly digest: StoredDigest }
   | { readonly kind: 'remove-digest'; readonly key: string }
-  | { readonly kind: 'put-types'; readonly key: string; readonly types: unknown }
+  | ({ readonly kind: 'put-types' } & TypesEntry)
   | { readonly kind: 'remove-types'; readonly key: string }
   /** `keys` are read during the write, and once more when the write is repeated. */
   | { readonly kind: 'put-series'; readonly database: string; readonly keys: Iterable<Uint8Array> }
@@ -255,7 +269,7 @@ export class Registry {
       for await (const { key, value } of entries) {
         // Last, because a store without it is not complete.
         if (bytesText(key) === 'format') format = { type: 'put', key, value }
-        else if (bytesText(key) !== 'feed') batch.push({ type: 'put', key, value })
+        else if (!KEYS_OF_WAL.includes(bytesText(key))) batch.push({ type: 'put', key, value })
         if (batch.length < READ_AHEAD) continue
         await write(batch)
         batch = []
@@ -306,6 +320,12 @@ export class Registry {
   async flushedSequence(): Promise<bigint> {
     this.#flushedSequence ??= BigInt((await this.#text('flushed')) ?? '0')
     return this.#flushedSequence
+  }
+
+  /** The last delete of the WAL that the files and tombstones are known to show; 0 = none. */
+  async deletedSequence(): Promise<bigint> {
+    const done = parseJson((await this.#text('deleted')) ?? 'null') as DeletesDone | null
+    return done?.flushedSequence === (await this.flushedSequence()) ? done.sequence : 0n
   }
 
   /** How often the database was opened; 0 = unknown. */
@@ -408,10 +428,10 @@ export class Registry {
   }
 
   /** Some hundred at a time. */
-  async *types(): AsyncGenerator<readonly StoredTypes[]> {
-    const parser = new EntryParser()
+  async *types(): AsyncGenerator<readonly TypesEntry[]> {
+    const parser = new TypesParser()
     for await (const entries of this.#texts('types')) {
-      yield entries.map(([key, value]) => parser.types(key.slice('types\0'.length), value))
+      yield entries.map(([key, value]) => parser.parse(key.slice('types\0'.length), value))
     }
   }
 
@@ -674,6 +694,8 @@ function operationOf(
       return { type: 'del', key: shardGroupKey(change.id) }
     case 'set-flushed':
       return { type: 'put', key: keyBytes('flushed'), value: textBytes(String(change.sequence)) }
+    case 'set-deleted':
+      return { type: 'put', key: keyBytes('deleted'), value: textBytes(printJson(change.done)) }
     case 'set-starts':
       return { type: 'put', key: keyBytes('starts'), value: textBytes(String(change.count)) }
     case 'set-meta':
@@ -705,7 +727,11 @@ function operationOf(
     case 'remove-digest':
       return { type: 'del', key: keyBytes(`digest\0${change.key}`) }
     case 'put-types':
-      return { type: 'put', key: keyBytes(`types\0${change.key}`), value: textBytes(printJson(change.types)) }
+      return {
+        type: 'put',
+        key: keyBytes(`types\0${typesKey(change.table, change.run.startNs)}`),
+        value: textBytes(printTypes(change)),
+      }
     case 'remove-types':
       return { type: 'del', key: keyBytes(`types\0${change.key}`) }
     case 'set-clock-note':

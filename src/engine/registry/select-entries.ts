@@ -3,9 +3,12 @@
  * It removes the entries of everything outside the selection, and keeps entries with unknown keys unchanged.
  */
 
+import { bytesText } from '../domain/collections/bytes-text.js'
+import { groupsOfRun } from '../domain/type-run.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson, printJson } from './json-with-bigint.js'
 import type { RegistryEntry } from './registry.js'
+import { printTypes, TypesParser, typesKey } from './types-entry.js'
 
 export interface RegistrySelection {
   /** Returns the new name of a database; null leaves it out. */
@@ -14,7 +17,7 @@ export interface RegistrySelection {
   readonly policyName: (database: string, name: string) => string | null
   /** Whether a file of a selected policy is selected. The file has the old names. */
   readonly isFileIn: (file: FileEntry) => boolean
-  /** Whether the shard group `[startNs, endNs)` and its field types are selected. */
+  /** Whether the shard group `[startNs, endNs)` and its field types are selected. The selected times are one range. */
   readonly isTimeIn: (startNs: bigint, endNs: bigint) => boolean
   readonly hasUsers: boolean
 }
@@ -103,16 +106,16 @@ function selectTombstone({ key, value }: RegistryEntry, selection: RegistrySelec
 }
 
 function selectTypes({ key, value }: RegistryEntry, selection: RegistrySelection): RegistryEntry | null {
-  const names = JSON.parse(Buffer.from(key).subarray('types\0'.length).toString()) as string[]
-  const [database, retentionPolicy, ...rest] = names
-  const table = renameTable({ database, retentionPolicy }, selection)
+  const entry = new TypesParser().parse(bytesText(key).slice('types\0'.length), bytesText(value))
+  const table = renameTable(entry.table, selection)
   if (table === null) return null
-  const types = parse(value) as { retentionPolicy: string; startNs: bigint; endNs: bigint }[]
-  const selectedTypes = types.filter(({ startNs, endNs }) => selection.isTimeIn(startNs, endNs))
-  if (selectedTypes.length === 0) return null
-  const renamed = selectedTypes.map((type) => ({ ...type, retentionPolicy: table.retentionPolicy }))
-  const newKey = Buffer.from(`types\0${JSON.stringify([table.database, table.retentionPolicy, ...rest])}`)
-  return { key: newKey, value: print(renamed) }
+  const groups = groupsOfRun(entry.run).filter(({ startNs, endNs }) => selection.isTimeIn(startNs, endNs))
+  if (groups.length === 0) return null
+  const run = { ...entry.run, startNs: groups[0].startNs, endNs: groups.at(-1)!.endNs }
+  return {
+    key: Buffer.from(`types\0${typesKey(table, run.startNs)}`),
+    value: Buffer.from(printTypes({ ...entry, table, run })),
+  }
 }
 
 /** The properties that a selection changes. All others stay as they are. */

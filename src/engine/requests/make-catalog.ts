@@ -53,7 +53,7 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     tableFacts: (table, range) => ({
       shardGroupCount: state
         .runtime(table.database)
-        .fieldTypes.shardGroupCount(table.retentionPolicy, table.measurement, range),
+        .fieldTypes.groupsWithRows(table.retentionPolicy, table.measurement, range).length,
       ...rows.sourceCounts(table, range),
     }),
     shardGroups: (database, retentionPolicy) => state.shardGroups.ofPolicy(database, retentionPolicy),

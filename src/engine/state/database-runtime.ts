@@ -8,11 +8,18 @@ import { type Limits, SeriesLimits } from '../metadata/series/series-limits.js'
 import { SeriesOrigins } from '../metadata/series/series-origins.js'
 import { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
 
+/** What all databases of a directory share. */
+export interface RuntimeParts {
+  readonly holds: SeriesHolds
+  readonly format: { readonly hasTypeRuns: boolean }
+}
+
 export class DatabaseRuntime {
   readonly name: string
   readonly seriesTable: MemorySeriesTable
   readonly seriesIndex: TagSeriesIndex
   readonly holds: SeriesHolds
+  readonly format: RuntimeParts['format']
   readonly limits: SeriesLimits
   readonly warnings: LimitWarnings
   readonly fieldTypes = new FieldTypes()
@@ -22,11 +29,12 @@ export class DatabaseRuntime {
   /** One bit per ordinal: the registry has the series' key. */
   #stored = new Uint32Array(32)
 
-  constructor(name: string, seriesTable: MemorySeriesTable, holds: SeriesHolds, limits: Limits) {
+  constructor(name: string, seriesTable: MemorySeriesTable, { holds, format }: RuntimeParts, limits: Limits) {
     this.name = name
     this.seriesTable = seriesTable
     this.seriesIndex = new TagSeriesIndex(seriesTable)
     this.holds = holds
+    this.format = format
     this.limits = new SeriesLimits(seriesTable, this.seriesIndex, limits)
     this.warnings = new LimitWarnings(this, limits)
   }

@@ -33,7 +33,7 @@ export class DirectoryLayout {
   }
 
   async load(): Promise<void> {
-    this.#feature = (await this.#state.registry.features()).find(isLayoutFeature) ?? null
+    this.#use((await this.#state.registry.features()).find(isLayoutFeature) ?? null)
   }
 
   /** In a running engine, call it in a turn of the commits, because other parts change the features too. */
@@ -42,7 +42,12 @@ export class DirectoryLayout {
     const { registry } = this.#state
     const others = (await registry.features()).filter((each) => !isLayoutFeature(each))
     await registry.apply([{ kind: 'set-features', features: feature === null ? others : [...others, feature] }])
+    this.#use(feature)
+  }
+
+  #use(feature: LayoutFeature | null): void {
     this.#feature = feature
+    this.#state.format.hasTypeRuns = feature === 'shared-layout'
   }
 
   /** Gives a directory without files its layout. */

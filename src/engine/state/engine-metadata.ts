@@ -29,6 +29,8 @@ export class EngineMetadata {
   /** As `runtimes`, and with dropped databases until no work holds their series. */
   readonly latestRuntimes = new Map<string, DatabaseRuntime>()
   readonly holds = new SeriesHolds()
+  /** Whether an entry of field types may cover several shard groups. The layout decides that. */
+  readonly format = { hasTypeRuns: false }
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()
   /** Made at the first start. */
@@ -88,7 +90,7 @@ export class EngineMetadata {
     const { maxSeriesPerDatabase, maxMeasurementsPerDatabase = 0, maxValuesPerTag } = this.options
     // A query of a dropped database of this name may still run. In a new table, its ordinals would mean other series.
     const seriesTable = this.latestRuntimes.get(name)?.seriesTable ?? new MemorySeriesTable()
-    const runtime = new DatabaseRuntime(name, seriesTable, this.holds, {
+    const runtime = new DatabaseRuntime(name, seriesTable, this, {
       seriesCountMax: maxSeriesPerDatabase,
       measurementCountMax: maxMeasurementsPerDatabase,
       valuesPerTagMax: maxValuesPerTag,

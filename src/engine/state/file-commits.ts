@@ -21,6 +21,8 @@ export class FileCommits {
   readonly #parts: CommitParts
   /** Called after each drop, delete and expiry. */
   onRemoval: () => void = () => {}
+  /** The WAL's last delete that is recorded or owed. It is 0 until the replay has ended. */
+  deletedSequence = 0n
   readonly #turns = new SerialQueue()
   /** Changes that are in force already but that the registry does not have yet. */
   #owed: readonly MetaChange[] = []
@@ -36,6 +38,11 @@ export class FileCommits {
   owe(changes: readonly MetaChange[]): void {
     this.#noteRemoved(changes)
     this.#owed = [...this.#owed, ...changes]
+  }
+
+  /** The change that lets the next replay skip the finished deletes. */
+  deletesDone(flushedSequence: bigint): MetaChange {
+    return { kind: 'set-deleted', done: { sequence: this.deletedSequence, flushedSequence } }
   }
 
   /** Call it when a file has left the disk. One that has only moved does not count: that would erase the note of its later removal. */
@@ -65,12 +72,13 @@ export class FileCommits {
     const tombstones = change.begin()
     if (tombstones === null) return
     const further = more()
+    // `more` returns series and field types only once, so they must neither get lost nor be overtaken.
+    this.owe(further.filter(isFact))
+    const notes = further.filter((each) => !isFact(each))
     try {
-      await this.record([...changesOfFiles(change.added, change.removed), ...tombstones, ...further])
+      await this.record([...changesOfFiles(change.added, change.removed), ...tombstones, ...notes])
     } catch (error) {
-      // `more` returns new series and field types only once, so they must not get lost.
-      const facts = further.filter(({ kind }) => kind === 'put-series' || kind === 'put-types')
-      this.owe([...change.undo(), ...facts])
+      this.owe(change.undo())
       throw error
     }
     const dropped = change.finish()
@@ -116,6 +124,10 @@ export class FileCommits {
     }
     this.#owed = this.#owed.slice(owedCount)
   }
+}
+
+function isFact({ kind }: MetaChange): boolean {
+  return kind === 'put-series' || kind === 'put-types' || kind === 'remove-types'
 }
 
 export function changesOfFiles(added: readonly FileEntry[], removed: readonly FileEntry[]): MetaChange[] {

@@ -8,7 +8,7 @@ import type { RowRemoval } from '../metadata/row-removals.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from './database-runtime.js'
-import { rememberTypes } from './stored-facts.js'
+import { takeTypeChanges } from './stored-facts.js'
 
 export interface LateRows {
   readonly retentionPolicy: string
@@ -34,6 +34,8 @@ export function leaveOutLate(runtime: DatabaseRuntime, late: LateRows): LeftRows
   const isChanged = fieldTypes.record(newTypes.map((entry) => (isKnown(entry) ? entry : { ...entry, isDormant: true })))
   return {
     batch: leaveOutRemoved(kept, removals, seriesTable),
-    changes: isChanged ? rememberTypes(runtime, newTypes) : [],
+    changes: isChanged
+      ? takeTypeChanges(runtime, retentionPolicy, new Set(newTypes.map(({ measurement }) => measurement)))
+      : [],
   }
 }

@@ -4,8 +4,8 @@
  */
 
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
-import { entriesOf, type FieldTypeEntry, type ScopeTypes, type TypeScope } from '../metadata/field-types.js'
 import type { MetaChange } from '../registry/registry.js'
+import { typesKey } from '../registry/types-entry.js'
 import type { DatabaseRuntime } from './database-runtime.js'
 
 /** Series in one change of the registry: a few milliseconds of the event loop. */
@@ -48,36 +48,33 @@ export function rememberMeasurements(runtime: DatabaseRuntime, measurements: Rea
       fresh.push(ordinal)
     }
   }
-  const types = putTypes(database, runtime.fieldTypes.takeChanged(measurements))
+  const types = takeTypeChanges(runtime, '', measurements)
   return fresh.length === 0 ? types : [{ kind: 'put-series', database, keys: keysOf(runtime, fresh) }, ...types]
 }
 
-/** The current types in these scopes. A scope may be named more than once. */
-export function rememberTypes({ name, fieldTypes }: DatabaseRuntime, scopes: readonly TypeScope[]): MetaChange[] {
-  const distinct = new Map(scopes.map((scope) => [typesKey(name, scope), scope]))
-  return putTypes(
-    name,
-    [...distinct.values()].flatMap((scope) => fieldTypes.typesOf(scope) ?? []),
-  )
-}
-
-function putTypes(database: string, scopes: readonly ScopeTypes[]): MetaChange[] {
-  return scopes.map((scope) => new PutTypes(typesKey(database, scope), scope))
-}
-
-/** Makes the entries only when the registry writes them. A flush of a long history has millions. */
-class PutTypes {
-  readonly kind = 'put-types'
-  readonly key: string
-  readonly #scope: ScopeTypes
-
-  constructor(key: string, scope: ScopeTypes) {
-    this.key = key
-    this.#scope = scope
+/**
+ * The changes of the field types of these measurements (null = all), in one policy or in all (''). Each builds on the earlier ones, so
+ * pass them to the commits without a pause.
+ */
+export function takeTypeChanges(
+  { name: database, fieldTypes, format: { hasTypeRuns } }: DatabaseRuntime,
+  policy: string,
+  measurements: ReadonlySet<string> | null,
+): MetaChange[] {
+  const changes: MetaChange[] = []
+  const form = hasTypeRuns ? 'run' : 'list'
+  for (const { removedStartsNs, added, ...names } of fieldTypes.takeChanges(policy, measurements, hasTypeRuns)) {
+    const table = { database, ...names }
+    for (const startNs of removedStartsNs) changes.push({ kind: 'remove-types', key: typesKey(table, startNs) })
+    for (const run of added) changes.push({ kind: 'put-types', table, run, form })
   }
+  return changes
+}
 
-  get types(): readonly FieldTypeEntry[] {
-    return entriesOf(this.#scope)
+/** Gives each shard group its own entries again, as earlier releases need them. Yields the changes of one table at a time. */
+export function* splitTypeRuns(runtime: DatabaseRuntime): Generator<MetaChange[]> {
+  for (const { retentionPolicy, measurement } of runtime.fieldTypes.splitRuns()) {
+    yield takeTypeChanges(runtime, retentionPolicy, new Set([measurement]))
   }
 }
 
@@ -120,27 +117,10 @@ function keysOf(
   }
 }
 
-/** Removes the types that `isForgotten` chooses from the registry. The caller removes them from memory. */
-export function forgetTypes(runtime: DatabaseRuntime, isForgotten: (scope: TypeScope) => boolean): MetaChange[] {
-  const changes: MetaChange[] = []
-  for (const scope of runtime.fieldTypes.scopes()) {
-    if (isForgotten(scope)) changes.push({ kind: 'remove-types', key: typesKey(runtime.name, scope) })
-  }
-  return changes
-}
-
 export function forgetDatabase(runtime: DatabaseRuntime): MetaChange[] {
-  const types = forgetTypes(runtime, () => true)
+  runtime.fieldTypes.removePolicy('')
   return [
-    ...types,
+    ...takeTypeChanges(runtime, '', null),
     ...[...runtime.seriesIndex.measurements()].flatMap((measurement) => forgetSeries(runtime, measurement)),
   ]
-}
-
-export function databaseOfTypesKey(key: string): string {
-  return (JSON.parse(key) as string[])[0]
-}
-
-function typesKey(database: string, { retentionPolicy, measurement, startNs }: TypeScope): string {
-  return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
 }

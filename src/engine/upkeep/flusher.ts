@@ -267,10 +267,13 @@ export class Flusher {
   }
 
   async #record(flushed: FlushResult): Promise<void> {
-    await this.#storeManySeries(flushed.added)
-    await this.#state.commits.applyChange(flushed, () => [
-      ...this.#newFacts(flushed.added),
-      ...this.#state.flushedTo(flushed.flushedSequence),
+    const { commits } = this.#state
+    const { added, flushedSequence } = flushed
+    await this.#storeManySeries(added)
+    await commits.applyChange(flushed, () => [
+      ...this.#newFacts(added),
+      ...this.#state.flushedTo(flushedSequence),
+      ...(commits.deletedSequence > flushedSequence ? [commits.deletesDone(flushedSequence)] : []),
     ])
   }
 

@@ -138,7 +138,7 @@ test('forgetting a measurement, a policy or old shard groups forgets their types
   expect([...store.types.entries()]).toEqual([])
   store.write('m v=1 1\n')
   const copy = new FieldTypes()
-  copy.record(store.types.entries())
+  copy.record([...store.types.entries()])
   expect([...copy.entries()]).toEqual([...store.types.entries()])
   store.types.removePolicy('autogen')
   expect([...store.types.entries()]).toEqual([])

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
 import { parseJson, printJson } from '../../../src/engine/registry/json-with-bigint.js'
 import { EntryParser } from '../../../src/engine/registry/parse-entries.js'
+import { printTypes, TypesParser, typesKey } from '../../../src/engine/registry/types-entry.js'
 
 const PIECES = ['"', '\\', '"}', ']', ',"path":', '"table":{', '"columns":[', '"type":"float"}]', '\n', 'é', '$bigint']
 const RANGE = '"startNs":{"$bigint":"1"},"endNs":{"$bigint":"2"},'
@@ -28,19 +29,22 @@ test('a file entry comes back as it was, whatever its names', () => {
 })
 
 test('field types come back as they were, whatever their names', () => {
-  const parser = new EntryParser()
+  const parser = new TypesParser()
   fc.assert(
     fc.property(NAMES, NAMES, fc.bigInt(-9n, 9n), (measurement, field, startNs) => {
       const range = { startNs, endNs: startNs + 1n }
-      const entries = [field, 'v'].map((name) => ({
+      const entries = [field, `${field}v`].map((name) => ({
         retentionPolicy: field,
         ...range,
         measurement,
         field: name,
         type: 'float',
       }))
-      const stored = parser.types('key', printJson(entries))
-      expect(stored.fields.map((each) => ({ ...each, ...stored.range }))).toEqual(entries)
+      const key = typesKey({ database: 'db', retentionPolicy: field, measurement }, startNs)
+      const stored = parser.parse(key, printJson(entries))
+      expect(printTypes(stored)).toBe(printJson(entries))
+      const joined = { ...stored, form: 'run', run: { ...stored.run, endNs: 20n, isDormant: true } } as const
+      expect(parser.parse(key, printTypes(joined))).toEqual(joined)
     }),
     { seed: 1, numRuns: 300 },
   )

@@ -1,0 +1,153 @@
+/**
+ * The field types of one measurement in one policy, as runs of shard groups. A change splits its shard group off a run, and `takeChanges`
+ * joins equal neighbours again. The registry has one key for each run.
+ */
+
+import { groupStartAt, groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
+import { isSameSchema, isSharedSchema, shareSchema, withFields } from './schemas.js'
+import { firstAfter } from './shard-groups.js'
+import type { TypeTotals } from './type-totals.js'
+
+export type GroupSpan = Pick<TypeRun, 'startNs' | 'endNs' | 'groupNs'>
+
+interface Run extends TypeRun {
+  readonly isStored: boolean
+}
+
+/** The registry must apply the removals first. */
+export interface RunChanges {
+  readonly removedStartsNs: readonly bigint[]
+  readonly added: readonly TypeRun[]
+}
+
+export class TableTypes {
+  readonly #totals: TypeTotals
+  #runs: Run[] = []
+  /** The starts of stored runs that have been replaced. Null while nothing has changed. */
+  #outdated: bigint[] | null = null
+
+  constructor(totals: TypeTotals) {
+    this.#totals = totals
+  }
+
+  /** Ascending. */
+  get runs(): readonly TypeRun[] {
+    return this.#runs
+  }
+
+  /** Neither memory nor the registry has a run. */
+  get isEmpty(): boolean {
+    return this.#runs.length === 0 && !this.#outdated?.length
+  }
+
+  /** The run with the shard group that begins at this time. */
+  runOf(startNs: bigint): TypeRun | undefined {
+    const index = this.#indexAfter(startNs)
+    if (index === 0) return undefined
+    const run = this.#runs[index - 1]
+    return startNs < run.endNs && groupStartAt(run, startNs) === startNs ? run : undefined
+  }
+
+  load(run: TypeRun): void {
+    this.#insert(this.#indexAfter(run.startNs), makeRun(run, shareSchema(run.fields), run.isDormant, true))
+  }
+
+  /** Takes ownership of `added`. */
+  addFields(group: GroupSpan, added: Schema): void {
+    const old = this.runOf(group.startNs)
+    const index = this.remove(group)
+    // A schema that grows field by field is shared at the next flush, so that it is not copied each time.
+    const fields = old === undefined ? this.#shareWithNeighbour(index, added) : withFields(old.fields, added)
+    this.#insert(index, makeRun(group, fields, old?.isDormant ?? false))
+  }
+
+  /** Returns whether that is a change. */
+  setDormant(group: GroupSpan, isDormant: boolean): boolean {
+    const old = this.runOf(group.startNs)
+    if (old === undefined || old.isDormant === isDormant) return false
+    this.#insert(this.remove(group), makeRun(group, old.fields, isDormant))
+    return true
+  }
+
+  /** Returns the index at which a run of this shard group belongs. */
+  remove({ startNs }: GroupSpan): number {
+    this.#outdated ??= []
+    let index = this.#indexAfter(startNs)
+    if (index === 0 || this.#runs[index - 1].endNs <= startNs) return index
+    const [run] = this.#runs.splice(--index, 1)
+    this.#retire(run)
+    const { groupNs, fields, isDormant } = run
+    const cutNs = groupStartAt(run, startNs)
+    // Two nodes may have given their shard groups different bounds. A group that only overlaps this one stays.
+    const before = { startNs: run.startNs, endNs: cutNs === startNs ? cutNs : cutNs + groupNs, groupNs }
+    const after = { startNs: cutNs + groupNs, endNs: run.endNs, groupNs }
+    if (before.startNs < before.endNs) this.#insert(index++, makeRun(before, fields, isDormant))
+    if (after.startNs < after.endNs) this.#insert(index, makeRun(after, fields, isDormant))
+    return index
+  }
+
+  clear(): void {
+    this.#outdated ??= []
+    for (const run of this.#runs.splice(0)) this.#retire(run)
+  }
+
+  split(): void {
+    const singles = this.#runs.flatMap((run) => groupsOfRun(run).map((group) => ({ ...run, ...group, isStored: false })))
+    this.clear()
+    for (const run of singles) this.#insert(this.#runs.length, run)
+  }
+
+  /** Returns what has changed since the last call, or null. */
+  takeChanges(isJoining: boolean): RunChanges | null {
+    const removedStartsNs = this.#outdated
+    if (removedStartsNs === null) return null
+    const runs: Run[] = []
+    const added: Run[] = []
+    for (let from = 0, to = 1; from < this.#runs.length; from = to++) {
+      while (isJoining && to < this.#runs.length && continues(this.#runs[to - 1], this.#runs[to])) to++
+      let run = this.#runs[from]
+      if (!run.isStored || to > from + 1) {
+        run = makeRun({ ...run, endNs: this.#runs[to - 1].endNs }, shareSchema(run.fields), run.isDormant, true)
+        this.#totals.add(run)
+        for (let i = from; i < to; i++) this.#retire(this.#runs[i])
+        added.push(run)
+      }
+      runs.push(run)
+    }
+    // A copy has no spare capacity.
+    this.#runs = runs.slice()
+    this.#outdated = null
+    return { removedStartsNs, added }
+  }
+
+  #shareWithNeighbour(index: number, schema: Schema): Schema {
+    const near = this.#runs.at(Math.max(0, index - 1))?.fields
+    return near !== undefined && isSharedSchema(near) && isSameSchema(near, schema) ? near : shareSchema(schema)
+  }
+
+  #insert(index: number, run: Run): void {
+    if (this.#runs.length === 0) this.#runs = [run]
+    else this.#runs.splice(index, 0, run)
+    this.#totals.add(run)
+  }
+
+  #retire(run: Run): void {
+    if (run.isStored) this.#outdated!.push(run.startNs)
+    this.#totals.remove(run)
+  }
+
+  /** The index of the first run that begins after this time. Most writes go to the last run. */
+  #indexAfter(timeNs: bigint): number {
+    const runs = this.#runs
+    return runs.length === 0 || runs[runs.length - 1].startNs <= timeNs ? runs.length : firstAfter(runs, timeNs)
+  }
+}
+
+function makeRun({ startNs, endNs, groupNs }: GroupSpan, fields: Schema, isDormant: boolean, isStored = false): Run {
+  return { startNs, endNs, groupNs, fields, isDormant, isStored }
+}
+
+function continues(run: TypeRun, next: TypeRun): boolean {
+  const isAdjacent = run.endNs === next.startNs && run.groupNs === next.groupNs
+  return isAdjacent && run.isDormant === next.isDormant && isSameSchema(run.fields, next.fields)
+}

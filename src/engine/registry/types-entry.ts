@@ -1,0 +1,83 @@
+/**
+ * The registry's entry for a run of field types. The key has the table and the start of the run. The value has one of two forms:
+ *
+ *   list   one shard group, with an object for each field; all releases read it
+ *   run    any number of shard groups; it needs the feature `shared-layout` or `shared-files`
+ */
+
+import type { FieldType } from '../domain/field-type.js'
+import type { TableName } from '../domain/table-name.js'
+import type { Schema, TypeRun } from '../domain/type-run.js'
+import { parseJson, printJson } from './json-with-bigint.js'
+
+export interface TypesEntry {
+  readonly table: TableName
+  readonly run: TypeRun
+  readonly form: 'list' | 'run'
+}
+
+interface ListedField {
+  readonly endNs: bigint
+  readonly field: string
+  readonly type: FieldType
+  readonly isDormant?: boolean
+}
+
+/** Neither pattern can match inside a JSON string, because its quotes are escaped. */
+const LIST_RANGE = /"startNs":\{"\$bigint":"-?\d+"\},"endNs":\{"\$bigint":"(-?\d+)"\},/
+const RUN_HEAD = /^\{"endNs":"(-?\d+)","groupNs":"(\d+)",/
+
+/** Entries are sorted by measurement, so equal ones are close together. */
+const PARSED_COUNT_MAX = 256
+
+export function typesKey({ database, retentionPolicy, measurement }: TableName, startNs: bigint): string {
+  return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
+}
+
+export function printTypes({ table: { retentionPolicy, measurement }, run, form }: TypesEntry): string {
+  const { startNs, endNs, groupNs, fields } = run
+  const isDormant = run.isDormant || undefined
+  if (form === 'run' || endNs - startNs > groupNs) {
+    return JSON.stringify({ endNs: String(endNs), groupNs: String(groupNs), isDormant, fields: [...fields] })
+  }
+  return printJson(
+    Array.from(fields, ([field, type]) => ({ retentionPolicy, startNs, endNs, measurement, field, type, isDormant })),
+  )
+}
+
+/** Entries that differ only in their times are parsed once, and share their schema. */
+export class TypesParser {
+  readonly #parsed = new Map<string, Pick<TypeRun, 'fields' | 'isDormant'>>()
+
+  parse(key: string, text: string): TypesEntry {
+    const [database, retentionPolicy, measurement, start] = JSON.parse(key) as string[]
+    const table = { database, retentionPolicy, measurement }
+    const startNs = BigInt(start)
+    const head = RUN_HEAD.exec(text)
+    if (head !== null) {
+      const content = this.#contentOf(text.replace(head[0], '{'), parseRun)
+      return { table, form: 'run', run: { startNs, endNs: BigInt(head[1]), groupNs: BigInt(head[2]), ...content } }
+    }
+    const range = LIST_RANGE.exec(text)
+    const endNs = range === null ? (parseJson(text) as ListedField[])[0].endNs : BigInt(range[1])
+    const content = this.#contentOf(range === null ? text : text.replaceAll(range[0], ''), parseList)
+    return { table, form: 'list', run: { startNs, endNs, groupNs: endNs - startNs, ...content } }
+  }
+
+  #contentOf(text: string, parse: typeof parseList) {
+    if (this.#parsed.size === PARSED_COUNT_MAX) this.#parsed.clear()
+    let content = this.#parsed.get(text)
+    if (content === undefined) this.#parsed.set(text, (content = parse(text)))
+    return content
+  }
+}
+
+function parseRun(text: string): { fields: Schema; isDormant: boolean } {
+  const { fields, isDormant = false } = JSON.parse(text)
+  return { fields: new Map(fields), isDormant }
+}
+
+function parseList(text: string): { fields: Schema; isDormant: boolean } {
+  const list = JSON.parse(text) as ListedField[]
+  return { fields: new Map(list.map(({ field, type }) => [field, type])), isDormant: list[0].isDormant ?? false }
+}
