@@ -92,7 +92,9 @@ export class TableTypes {
   }
 
   split(): void {
-    const singles = this.#runs.flatMap((run) => groupsOfRun(run).map((group) => ({ ...run, ...group, isStored: false })))
+    const singles = this.#runs.flatMap((run) =>
+      groupsOfRun(run).map((group) => ({ ...run, ...group, isStored: false })),
+    )
     this.clear()
     for (const run of singles) this.#insert(this.#runs.length, run)
   }

@@ -6,7 +6,6 @@
  * the registry with the wanted layout. So it finishes or reverts a switch that a crash has interrupted.
  */
 
-import { splitTypeRuns } from '../state/stored-facts.js'
 import { existsSync } from 'node:fs'
 import { readdir, realpath, rename, rmdir, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -18,6 +17,7 @@ import { inLayout, policyFolder } from '../parquet/file-path.js'
 import { type FileEntry, isCold, isShared } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { FileState } from '../state/file-state.js'
+import { splitTypeRuns } from '../state/stored-facts.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { adviseSharing } from './advise-sharing.js'
 
@@ -43,9 +43,10 @@ export async function settleLayout(state: FileState, files: readonly FileEntry[]
   await renameFolders(state, files)
   const settled = await recordPaths(state, files)
   if (isLeaving && !hasSharedFiles) {
-for (const runtime of state.runtimes.values()) for (const changes of splitTypeRuns(runtime)) await state.commits.record(changes)
-await layout.store(null)
-}
+    for (const runtime of state.runtimes.values())
+      for (const changes of splitTypeRuns(runtime)) await state.commits.record(changes)
+    await layout.store(null)
+  }
   return settled
 }
 

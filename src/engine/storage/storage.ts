@@ -301,15 +301,9 @@ export class Storage {
 
   /** Those of one measurement's series that have rows in the copy which its tombstones do not hide. */
   async visibleSeriesIn(copy: FileEntry, hidden: readonly Tombstone[], ids: ReadonlySet<bigint>): Promise<Set<bigint>> {
-    const { fileReader, files, options } = this.#parts
+    const { files } = this.#parts
     const found = new Set<bigint>()
-    await findVisibleSeries(
-      fileReader,
-      options.background,
-      { kind: 'file', file: copy, path: files.pathOf(copy), hidden },
-      ids,
-      found,
-    )
+    await findVisibleSeries(this.#parts, { kind: 'file', file: copy, path: files.pathOf(copy), hidden }, ids, found)
     return found
   }
 

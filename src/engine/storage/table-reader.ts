@@ -169,15 +169,15 @@ export class TableReader implements Scanner {
     const found = new Set<bigint>()
     if (table === undefined || candidates.size === 0) return found
     const files = table.filesIn(ALL_TIME)
-    const sources = files.map((file) => this.#fileSource(table, file))
-    await this.#parts.files.withAcquired(files, async () => {
+    await this.#withPinned(files, async () => {
       // Begins with the newest file, because it has the series that are still written to.
-      for (const source of sources.reverse()) {
+      for (const file of files.toReversed()) {
         if (found.size === candidates.size) break
+        const source = this.#fileSource(table, file)
         if (isCold(source.file)) {
           const visible = await this.#coldSeries(source, (id) => candidates.has(id) && !found.has(id))
           for (const id of visible ?? candidates) found.add(id)
-        } else await findVisibleSeries(this.#parts.fileReader, this.#parts.options.duckdb, source, candidates, found)
+        } else await findVisibleSeries(this.#parts, source, candidates, found)
       }
     })
     return found
@@ -188,17 +188,28 @@ export class TableReader implements Scanner {
     const table = this.#parts.tables.find(name)
     const files = table?.filesOfGroup(bucketStartNs) ?? []
     if (table === undefined || files.length === 0) return false
-    const { fileReader, options } = this.#parts
-    return await this.#parts.files.withAcquired(files, async () => {
+    return await this.#withPinned(files, async () => {
       for (const source of files.map((file) => this.#fileSource(table, file))) {
         const isOwn = source.member === undefined ? () => true : this.#seriesTest(name)
         const hasRows = isCold(source.file)
           ? source.hidden.length === 0 || (await this.#coldSeries(source, isOwn))?.length !== 0
-          : await hasVisibleRows(fileReader, options.duckdb, source, isOwn)
+          : await hasVisibleRows(this.#parts, source, isOwn)
         if (hasRows) return true
       }
       return false
     })
+  }
+
+  /** The block reader verifies only the files that `read` opens. */
+  async #withPinned<T>(files: readonly FileEntry[], read: () => Promise<T>): Promise<T> {
+    const release = this.#parts.files.pin(files)
+    try {
+      return await read()
+    } catch (error) {
+      throw await this.#parts.files.explain(files, error)
+    } finally {
+      release()
+    }
   }
 
   /** Whether an id is that of a known series of the measurement. Every series with a visible row is known. */

@@ -268,10 +268,10 @@ export class Flusher {
 
   async #record(flushed: FlushResult): Promise<void> {
     const { commits } = this.#state
-    const { added, flushedSequence } = flushed
-    await this.#storeManySeries(added)
+    const { flushedSequence } = flushed
+    await this.#storeManySeries(flushed.added)
     await commits.applyChange(flushed, () => [
-      ...this.#newFacts(added),
+      ...this.#newFacts(flushed.added),
       ...this.#state.flushedTo(flushedSequence),
       ...(commits.deletedSequence > flushedSequence ? [commits.deletesDone(flushedSequence)] : []),
     ])

@@ -1,5 +1,7 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ALL_TIME } from '../../../src/engine/domain/time-range.js'
+import type { TypeRun } from '../../../src/engine/domain/type-run.js'
 import { FieldTypes } from '../../../src/engine/metadata/field-types.js'
 
 const GROUP = { retentionPolicy: 'rp', measurement: 'm', startNs: 0n, endNs: 10n }
@@ -17,4 +19,47 @@ test('a query sees every change of types since the query before it', () => {
   expect(seen()).toEqual(['a string'])
   types.removeMeasurement('m')
   expect(seen()).toEqual([])
+})
+
+test('runs keep the types of each shard group through any changes, in memory and in the registry', () => {
+  // The last two groups overlap others.
+  const starts = fc.constantFrom(-20n, -10n, 0n, 10n, 20n, 30n, -5n, 15n)
+  const action = fc.constantFrom('a', 'a', 'a', 'a', 'b', 'hide', 'show', 'expire', 'join', 'join', 'split')
+  const listOf = (types: FieldTypes) =>
+    Array.from(
+      types.scopes(),
+      ({ startNs, fields, isDormant }) => `${startNs} ${[...fields.keys()].sort()} ${isDormant}`,
+    ).sort()
+  const property = fc.property(fc.array(fc.tuple(action, starts), { minLength: 30 }), (steps) => {
+    const types = new FieldTypes()
+    const model = new Map<bigint, { fields: Set<string>; isDormant: boolean }>()
+    const stored = new Map<bigint, TypeRun>()
+    for (const [kind, startNs] of steps) {
+      const range = { startNs, endNs: startNs + 10n }
+      const known = model.get(startNs) ?? { fields: new Set(), isDormant: false }
+      if (kind === 'a' || kind === 'b') {
+        types.record([{ ...GROUP, ...range, field: kind, type: 'float' }])
+        model.set(startNs, { ...known, fields: known.fields.add(kind) })
+      } else if (kind === 'hide' || kind === 'show') {
+        known.isDormant = kind === 'hide'
+        types.setDormant('rp', startNs, 'm', known.isDormant)
+      } else if (kind === 'expire') {
+        types.removeIn('rp', range)
+        model.delete(startNs)
+      } else {
+        if (kind === 'split') Array.from(types.splitRuns())
+        for (const { removedStartsNs, added } of types.takeChanges('', null, kind === 'join')) {
+          for (const each of removedStartsNs) stored.delete(each)
+          for (const run of added) stored.set(run.startNs, run)
+        }
+        const loaded = new FieldTypes()
+        loaded.load(Array.from(stored.values(), (run) => ({ table: GROUP, run })))
+        expect(listOf(loaded)).toEqual(listOf(types))
+        expect(types.totals).toEqual(loaded.totals)
+      }
+      const expected = Array.from(model, ([at, { fields, isDormant }]) => `${at} ${[...fields].sort()} ${isDormant}`)
+      expect(listOf(types)).toEqual(expected.sort())
+    }
+  })
+  fc.assert(property, { seed: 1, numRuns: 100 })
 })

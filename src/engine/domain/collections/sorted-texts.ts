@@ -1,5 +1,5 @@
 /**
- * A growing set of distinct strings, for reading in bytewise order. `add` only appends to an array. The next `view` sorts the
+ * A set of distinct strings, for reading in bytewise order. `add` only appends to an array. The next `view` sorts the
  * new strings and merges them in.
  */
 
@@ -8,14 +8,22 @@ import { compareBytewise, sortBytewise } from './compare-bytewise.js'
 export class SortedTexts {
   #sorted: readonly string[] = []
   #added: string[] = []
+  readonly #removed = new Set<string>()
 
   get length(): number {
-    return this.#sorted.length + this.#added.length
+    return this.#sorted.length + this.#added.length - this.#removed.size
   }
 
   /** The caller knows that `text` is not in the set yet. */
   add(text: string): void {
-    this.#added.push(text)
+    if (!this.#removed.delete(text)) this.#added.push(text)
+  }
+
+  /** The caller knows that `text` is in the set. */
+  remove(text: string): void {
+    this.#removed.add(text)
+    // Frees the strings, also if the set is never read.
+    if (this.#removed.size > this.length) this.view()
   }
 
   /** A later change makes a new array; this one keeps its content. */
@@ -24,6 +32,10 @@ export class SortedTexts {
       const added = sortBytewise(this.#added)
       this.#sorted = this.#sorted.length === 0 ? added : mergeSorted(this.#sorted, added)
       this.#added = []
+    }
+    if (this.#removed.size > 0) {
+      this.#sorted = this.#sorted.filter((text) => !this.#removed.has(text))
+      this.#removed.clear()
     }
     return this.#sorted
   }

@@ -253,11 +253,23 @@ export class MemorySeriesTable implements SeriesTable {
     if (ordinal === this.capacity) this.#resize(2 * ordinal)
     this.#keys.set(ordinal, key, id)
     this.#states[ordinal] = NAMED
-    this.#measurements[ordinal] = this.#measurementNumber(decodeMeasurement(key.subarray(0, measurementEnd(key))))
+    this.#measurements[ordinal] = this.#measurementOfKey(key, ordinal - 1)
     occupy(this.#slots, lowBits(id), ordinal)
     this.#firstFree = ordinal + 1
     this.#count++
     return ordinal
+  }
+
+  /** New series mostly come measurement by measurement, and comparing bytes with a neighbour is faster than decoding them. */
+  #measurementOfKey(key: Uint8Array, neighbour: number): number {
+    const end = measurementEnd(key)
+    if (end < key.length && neighbour >= 0 && this.#isUsed(neighbour)) {
+      const other = this.keyOf(neighbour)
+      let same = 0
+      while (same <= end && other[same] === key[same]) same++
+      if (same > end) return this.#measurements[neighbour]
+    }
+    return this.#measurementNumber(decodeMeasurement(key.subarray(0, end)))
   }
 
   #measurementNumber(name: string): number {

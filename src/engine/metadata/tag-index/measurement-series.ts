@@ -2,6 +2,8 @@
  * The series of one measurement. Their local numbers start at 0, in order of arrival. The index has two directions: from
  * a series to its tags (segments), and from a segment to its series. `add` reads the bytes of the canonical key once.
  * Series are sorted by key only when a caller needs the order.
+ *
+ * A removed series keeps its local number and its postings. `remaining` and `list` take it out of a set.
  */
 
 import { sortBytewise } from '../../domain/collections/compare-bytewise.js'
@@ -11,6 +13,7 @@ import { measurementEnd } from '../series/series-key.js'
 import type { Tag } from '../series/series-table.js'
 import { PostingLists } from './posting-lists.js'
 import { SeriesOrder } from './series-order.js'
+import { ALL_SERIES, isAll, listMembers, NO_SERIES, type SeriesSet, setOf, subtract, union } from './series-set.js'
 import { TagPostings } from './tag-postings.js'
 import { HASH_START, hashByte, TagSegments } from './tag-segments.js'
 
@@ -24,28 +27,37 @@ export class MeasurementSeries {
   readonly name: string
   readonly #ordinals = new Uint32List()
   /** Segment numbers of series 0, then of series 1, and so on. `#tagEnds` has the end of each series. */
-  readonly #tags = new Uint32List(8)
+  readonly #tags = new Uint32List()
   readonly #tagEnds = new Uint32List()
   readonly #segments = new TagSegments()
   readonly #postings = new PostingLists()
   readonly #byKey = new Map<string, TagPostings>()
   /** By segment number. */
-  readonly #keys: TagPostings[] = []
-  readonly #order = new SeriesOrder(this)
+  #keys: TagPostings[] = []
+  #order: SeriesOrder | null = null
+  #removed = NO_SERIES
+  /** The series that remain after removals, in three forms. Null until it is needed, and after each change. */
+  #rest: { readonly locals: Uint32Array; ordinals?: Uint32Array; sorted?: Uint32Array } | null = null
   #tagKeys: readonly string[] | null = null
 
   constructor(name: string) {
     this.name = name
   }
 
+  /** Includes removed series. */
   get count(): number {
     return this.#ordinals.length
+  }
+
+  get remainingCount(): number {
+    return this.count - this.#removed.members.length
   }
 
   /** `key` is the canonical series key; returns the local number. */
   add(ordinal: number, key: Uint8Array): number {
     const local = this.#ordinals.length
     this.#ordinals.push(ordinal)
+    this.#rest = null
     let start = measurementEnd(key) + 1
     while (start < key.length) {
       let hash = HASH_START
@@ -62,7 +74,37 @@ export class MeasurementSeries {
     return local
   }
 
-  /** By local number. */
+  /** `locals` are ascending, and not removed yet. */
+  remove(locals: Uint32Array): void {
+    this.#removed = union(this.#removed, setOf(locals))
+    this.#rest = null
+    this.#tagKeys = null
+    for (const local of locals) {
+      for (let i = this.#tagStart(local); i < this.#tagEnds.at(local); i++) {
+        this.#keys[this.#tags.at(i)].removeSeries(this.#tags.at(i))
+      }
+    }
+  }
+
+  remaining(set: SeriesSet): SeriesSet {
+    return this.#removed === NO_SERIES ? set : subtract(set, this.#removed)
+  }
+
+  /** The local numbers of the set's remaining series. The caller must not change them. */
+  list(set: SeriesSet): Uint32Array {
+    if (this.#removed === NO_SERIES || !isAll(set)) return listMembers(this.remaining(set), this.count)
+    return (this.#rest ??= { locals: listMembers(this.remaining(set), this.count) }).locals
+  }
+
+  /** In order of arrival. */
+  remainingOrdinals(): Uint32Array {
+    const ordinals = this.ordinals()
+    if (this.#removed === NO_SERIES) return ordinals
+    const locals = this.list(ALL_SERIES)
+    return (this.#rest!.ordinals ??= locals.map((local) => ordinals[local]))
+  }
+
+  /** By local number. The ordinal of a removed series may belong to another one by now. */
   ordinals(): Uint32Array {
     return this.#ordinals.view()
   }
@@ -86,10 +128,15 @@ export class MeasurementSeries {
     return ''
   }
 
-  /** Sorted bytewise. */
+  /** Sorted bytewise. Cached plans recognise their measurement by this array, so no other one may share it. */
   tagKeys(): readonly string[] {
-    this.#tagKeys ??= sortBytewise([...this.#byKey.keys()])
+    this.#tagKeys ??= this.allTagKeys().filter((key) => this.#byKey.get(key)!.valueCount > 0)
     return this.#tagKeys
+  }
+
+  /** Includes the keys of removed series. */
+  allTagKeys(): string[] {
+    return sortBytewise([...this.#byKey.keys()])
   }
 
   postingsOf(key: string): TagPostings | undefined {
@@ -108,12 +155,15 @@ export class MeasurementSeries {
       gains.set(this.#keys[number], gains.get(this.#keys[number])! + 1)
     }
     const ranked = [...gains].sort(([a, gainOfA], [b, gainOfB]) => gainOfB - gainOfA || b.valueCount - a.valueCount)
-    return ranked[0]?.[0].key ?? null
+    return ranked.find(([{ valueCount }]) => valueCount > 0)?.[0].key ?? null
   }
 
   /** Converts local numbers (ascending, distinct) to ordinals, sorted by series key. */
-  inOrder(locals: Uint32Array): Steps<Uint32Array> {
-    return this.#order.sort(locals)
+  *inOrder(locals: Uint32Array): Steps<Uint32Array> {
+    const rest = this.#rest
+    this.#order ??= new SeriesOrder(this)
+    if (rest?.locals !== locals) return yield* this.#order.sort(locals)
+    return (rest.sorted ??= yield* this.#order.sort(locals))
   }
 
   #tagStart(local: number): number {
@@ -122,19 +172,23 @@ export class MeasurementSeries {
 
   #addTag(local: number, number: number): void {
     if (number === this.#keys.length) this.#addSegment(number)
-    this.#postings.add(number, local)
+    else if (this.#keys[number].valueCount === 0) this.#tagKeys = null
+    this.#keys[number].addSeries(number, local)
     this.#tags.push(number)
   }
 
   #addSegment(number: number): void {
-    const key = this.#segments.keyOf(number)
-    let postings = this.#byKey.get(key)
-    if (postings === undefined) {
-      postings = new TagPostings(key, this.#segments, this.#postings)
-      this.#byKey.set(key, postings)
-      this.#tagKeys = null
-    }
+    const isSameKey = number > 0 && this.#segments.haveSameKey(number, number - 1)
+    const postings = isSameKey ? this.#keys[number - 1] : this.#openKey(this.#segments.keyOf(number))
+    if (postings.valueCount === 0) this.#tagKeys = null
     postings.addSegment(number)
-    this.#keys.push(postings)
+    // A push to an empty array reserves room for 17 entries.
+    if (number === 0) this.#keys = [postings]
+    else this.#keys.push(postings)
+  }
+
+  #openKey(key: string): TagPostings {
+    if (!this.#byKey.has(key)) this.#byKey.set(key, new TagPostings(key, this.#segments, this.#postings))
+    return this.#byKey.get(key)!
   }
 }

@@ -123,15 +123,15 @@ function* sortAll(series: MeasurementSeries): Steps<Int32Array> {
   let order = countUp(count)
   const hasLaterTag = new Uint8Array(count)
   const ranks = new Uint32Array(count)
-  for (const key of [...series.tagKeys()].reverse()) {
+  for (const key of series.allTagKeys().reverse()) {
     const postings = series.postingsOf(key)!
     yield* postings.sortValues()
     ranks.fill(0)
     postings.writeRanks(ranks)
-    const { valueCount } = postings
+    const { segmentCount } = postings
     yield null
-    placeMissing(ranks, hasLaterTag, valueCount + 1)
-    order = countingSort(order, ranks, valueCount + 2)
+    placeMissing(ranks, hasLaterTag, segmentCount + 1)
+    order = countingSort(order, ranks, segmentCount + 2)
     yield null
   }
   return order

@@ -1,4 +1,4 @@
-/** For one tag key of a measurement: the series of each value, as sets. */
+/** For one tag key of a measurement: the series of each value, as sets. The sets include removed series, but the values do not. */
 
 import { Uint32List } from '../../domain/collections/uint32-list.js'
 import type { CompiledRegex } from '../../domain/compile-regex.js'
@@ -19,14 +19,22 @@ export class TagPostings {
   readonly #postings: PostingLists
   /** Segment numbers of this key, one for each value. */
   readonly #numbers = new Uint32List()
-  readonly #order: ValueOrder
-  readonly #tests = new ValueTests()
+  // Most keys of a small measurement never need these.
+  #madeOrder: ValueOrder | null = null
+  #tests: ValueTests | null = null
+  /** By segment number: how many of its series are removed. */
+  #removedCounts: Map<number, number> | null = null
+  /** The values that have only removed series. */
+  #goneCount = 0
 
   constructor(key: string, segments: TagSegments, postings: PostingLists) {
     this.key = key
     this.#segments = segments
     this.#postings = postings
-    this.#order = new ValueOrder(this.#numbers, (number) => segments.valueOf(number))
+  }
+
+  get #order(): ValueOrder {
+    return (this.#madeOrder ??= new ValueOrder(this.#numbers, (number) => this.#segments.valueOf(number)))
   }
 
   /** Adds a new segment of this key. */
@@ -34,13 +42,34 @@ export class TagPostings {
     this.#numbers.push(number)
   }
 
+  addSeries(number: number, local: number): void {
+    if (this.#isGone(number)) this.#goneCount--
+    this.#postings.add(number, local)
+  }
+
+  /** Counts one series of the segment as removed. */
+  removeSeries(number: number): void {
+    this.#removedCounts ??= new Map()
+    this.#removedCounts.set(number, (this.#removedCounts.get(number) ?? 0) + 1)
+    if (this.#removedCounts.get(number) === this.#postings.memberCount(number)) this.#goneCount++
+  }
+
+  #isGone(number: number): boolean {
+    return this.#goneCount > 0 && (this.#removedCounts!.get(number) ?? -1) === this.#postings.memberCount(number)
+  }
+
   get valueCount(): number {
+    return this.#numbers.length - this.#goneCount
+  }
+
+  /** Includes the values of removed series. */
+  get segmentCount(): number {
     return this.#numbers.length
   }
 
-  /** Sorted bytewise; the same array until a value is added. */
+  /** Sorted bytewise. */
   values(): Steps<readonly string[]> {
-    return this.#order.values()
+    return this.#goneCount === 0 ? this.#order.values() : this.#valuesWhere((number) => !this.#isGone(number))
   }
 
   /** Sorts the values in steps, so that methods that need their order are fast afterwards. */
@@ -50,11 +79,20 @@ export class TagPostings {
 
   /** Tests all values in steps, so that `membersMatching` is fast afterwards. */
   testValues(regex: CompiledRegex): Steps<Uint8Array> {
-    return this.#tests.run(regex, this.valueCount, (i) => this.#segments.valueOf(this.#numbers.at(i)))
+    this.#tests ??= new ValueTests()
+    return this.#tests.run(regex, this.segmentCount, (i) => this.#segments.valueOf(this.#numbers.at(i)))
   }
 
   has(value: string): boolean {
-    return this.#find(value) >= 0
+    const number = this.#find(value)
+    return number >= 0 && !this.#isGone(number)
+  }
+
+  *hasMatching(regex: CompiledRegex): Steps<boolean> {
+    const matches = yield* this.testValues(regex)
+    for (let i = matches.indexOf(1); i >= 0; i = matches.indexOf(1, i + 1))
+      if (!this.#isGone(this.#numbers.at(i))) return true
+    return false
   }
 
   /** Empty for an unknown value. */
@@ -98,13 +136,17 @@ export class TagPostings {
   }
 
   /** The values that occur among the marked series, sorted bytewise. */
-  *valuesAmong(marks: Uint32Array): Steps<readonly string[]> {
+  valuesAmong(marks: Uint32Array): Steps<readonly string[]> {
+    return this.#valuesWhere((number) => this.#postings.hasMarked(marks, number))
+  }
+
+  *#valuesWhere(isMeant: (number: number) => boolean): Steps<readonly string[]> {
     yield* this.#order.update()
     const numbers = this.#order.segments()
     const values: string[] = []
     for (let i = 0; i < numbers.length; i++) {
       if (i % VALUES_PER_STEP === VALUES_PER_STEP - 1) yield null
-      if (this.#postings.hasMarked(marks, numbers[i])) values.push(this.#segments.valueOf(numbers[i]))
+      if (isMeant(numbers[i])) values.push(this.#segments.valueOf(numbers[i]))
     }
     return values
   }

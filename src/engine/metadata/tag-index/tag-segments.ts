@@ -10,8 +10,8 @@
 import { Uint32List } from '../../domain/collections/uint32-list.js'
 import { decodeTagPart } from '../series/series-key.js'
 
-const SLOT_COUNT_MIN = 16
-const BYTES_MIN = 128
+const SLOT_COUNT_MIN = 8
+const BYTES_MIN = 32
 const EQUALS = 0x3d
 const BACKSLASH = 0x5c
 
@@ -28,17 +28,20 @@ export function hashByte(hash: number, byte: number): number {
 export class TagSegments {
   #bytes = new Uint8Array(BYTES_MIN)
   #byteCount = 0
-  /** By segment number: the end of the segment, its hash, and the start of its value. */
-  readonly #ends = new Uint32List(8)
-  readonly #hashes = new Uint32List(8)
-  readonly #valueStarts = new Uint32List(8)
+  /** Two words for each segment: its end and its hash. */
+  readonly #entries = new Uint32List()
   readonly #values: string[] = []
   #slots = new Uint32Array(SLOT_COUNT_MIN)
   /** Segments without a free slot near their hash. */
-  readonly #crowded = new Map<string, number>()
+  #crowded: Map<string, number> | null = null
 
   get count(): number {
-    return this.#ends.length
+    return this.#entries.length >>> 1
+  }
+
+  /** The length of all segments together. */
+  get byteCount(): number {
+    return this.#byteCount
   }
 
   /** Returns the number of the segment `source[start, end)`, and adds a new one. The caller has computed `hash`. */
@@ -55,17 +58,34 @@ export class TagSegments {
   }
 
   keyOf(number: number): string {
-    return decodeTagPart(this.#bytes.subarray(this.#startOf(number), this.#valueStarts.at(number) - 1))
+    return decodeTagPart(this.#bytes.subarray(this.#startOf(number), this.#valueStartOf(number) - 1))
   }
 
   valueOf(number: number): string {
     return (this.#values[number] ??= decodeTagPart(
-      this.#bytes.subarray(this.#valueStarts.at(number), this.#ends.at(number)),
+      this.#bytes.subarray(this.#valueStartOf(number), this.#endOf(number)),
     ))
   }
 
+  /** Compares bytes, which is much faster than `keyOf`. */
+  haveSameKey(a: number, b: number): boolean {
+    const bytes = this.#bytes
+    const end = this.#valueStartOf(a)
+    for (let i = this.#startOf(a), k = this.#startOf(b); i < end; i++, k++) if (bytes[i] !== bytes[k]) return false
+    return true
+  }
+
+  #endOf(number: number): number {
+    return this.#entries.at(2 * number)
+  }
+
+  #valueStartOf(number: number): number {
+    const start = this.#startOf(number)
+    return start + valueOffset(this.#bytes, start, this.#endOf(number))
+  }
+
   #startOf(number: number): number {
-    return number === 0 ? 0 : this.#ends.at(number - 1)
+    return number === 0 ? 0 : this.#endOf(number - 1)
   }
 
   #find(source: Uint8Array, start: number, end: number, hash: number): number {
@@ -74,16 +94,16 @@ export class TagSegments {
     for (let probe = 0; probe < PROBE_COUNT_MAX; probe++) {
       const number = this.#slots[slot] - 1
       if (number < 0) return -1
-      if (this.#hashes.at(number) === hash >>> 0 && this.#isSame(number, source, start, end)) return number
+      if (this.#entries.at(2 * number + 1) === hash >>> 0 && this.#isSame(number, source, start, end)) return number
       slot = (slot + 1) & mask
     }
-    return this.#crowded.get(latin1(source, start, end)) ?? -1
+    return this.#crowded?.get(latin1(source, start, end)) ?? -1
   }
 
   #isSame(number: number, source: Uint8Array, start: number, end: number): boolean {
     const offset = this.#startOf(number)
     const length = end - start
-    if (this.#ends.at(number) - offset !== length) return false
+    if (this.#endOf(number) - offset !== length) return false
     const bytes = this.#bytes
     for (let i = 0; i < length; i++) if (bytes[offset + i] !== source[start + i]) return false
     return true
@@ -93,10 +113,9 @@ export class TagSegments {
     const number = this.count
     this.#makeRoomFor(end - start)
     this.#bytes.set(source.subarray(start, end), this.#byteCount)
-    this.#valueStarts.push(this.#byteCount + valueOffset(source, start, end))
     this.#byteCount += end - start
-    this.#ends.push(this.#byteCount)
-    this.#hashes.push(hash >>> 0)
+    this.#entries.push(this.#byteCount)
+    this.#entries.push(hash >>> 0)
     if (this.count * 2 > this.#slots.length) this.#growSlots()
     else this.#occupy(number)
     return number
@@ -112,13 +131,13 @@ export class TagSegments {
 
   #growSlots(): void {
     this.#slots = new Uint32Array(this.#slots.length * 2)
-    this.#crowded.clear()
+    this.#crowded = null
     for (let number = 0; number < this.count; number++) this.#occupy(number)
   }
 
   #occupy(number: number): void {
     const mask = this.#slots.length - 1
-    let slot = slotOf(this.#hashes.at(number), mask)
+    let slot = slotOf(this.#entries.at(2 * number + 1), mask)
     for (let probe = 0; probe < PROBE_COUNT_MAX; probe++) {
       if (this.#slots[slot] === 0) {
         this.#slots[slot] = number + 1
@@ -126,7 +145,8 @@ export class TagSegments {
       }
       slot = (slot + 1) & mask
     }
-    this.#crowded.set(latin1(this.#bytes, this.#startOf(number), this.#ends.at(number)), number)
+    this.#crowded ??= new Map()
+    this.#crowded.set(latin1(this.#bytes, this.#startOf(number), this.#endOf(number)), number)
   }
 }
 

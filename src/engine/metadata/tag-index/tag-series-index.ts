@@ -16,14 +16,19 @@ import { foldCondition, tagNamesIn } from './fold-condition.js'
 import { type MatchedPart, matchSeries, testRegexes } from './match-series.js'
 import { MeasurementSeries } from './measurement-series.js'
 import type { IsField, Keepers, SeriesIndex, SeriesSelection } from './series-index.js'
-import { marksOf } from './series-marks.js'
-import { ALL_SERIES, isAll, listMembers, NO_SERIES, type SeriesSet, union } from './series-set.js'
+import { isMarked, marksOf } from './series-marks.js'
+import { ALL_SERIES, complementOf, isAll, NO_SERIES, type SeriesSet, union } from './series-set.js'
 import type { TagPostings } from './tag-postings.js'
 
 /** For up to this many series, reading the tags of each is faster: it takes about a microsecond. */
 const NARROW_COUNT_MAX = 1000
 
 const SERIES_PER_STEP = 1024
+
+/** A measurement's index is built again when more than this share of its series is removed. */
+const REMOVED_SHARE_MAX = 1 / 4
+/** Marking so many series as removed takes about 20 ms, in one step. */
+const MARKED_COUNT_MAX = 65_536
 
 const ALL_PART: MatchedPart = { set: ALL_SERIES, residual: null }
 
@@ -34,7 +39,7 @@ const keepNone: Keepers = () => () => false
 export class TagSeriesIndex implements SeriesIndex {
   readonly #table: SeriesTable
   readonly #measurements = new Map<string, MeasurementSeries>()
-  #names = new SortedTexts()
+  readonly #names = new SortedTexts()
   /** By ordinal: 1 + its local number within the measurement; 0 = not in the index. */
   #locals = new Uint32Array(64)
   #count = 0
@@ -72,38 +77,50 @@ export class TagSeriesIndex implements SeriesIndex {
   removeMeasurement(measurement: string): void {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return
-    for (const ordinal of series.ordinals()) this.#locals[ordinal] = 0
-    this.#count -= series.count
+    for (const ordinal of series.remainingOrdinals()) this.#locals[ordinal] = 0
+    this.#count -= series.remainingCount
     this.#measurements.delete(measurement)
-    this.#names = new SortedTexts()
-    for (const name of this.#measurements.keys()) this.#names.add(name)
+    this.#names.remove(measurement)
   }
 
   /**
-   * Builds a new index of the remaining series, because posting lists can only grow. This takes about a microsecond for
-   * each series. Until the last step the old index stays in use.
+   * Posting lists can only grow, so it marks a few series as removed. For many, it builds a new index of the remaining ones, which takes
+   * about a microsecond for each. Until the last step the old index stays in use.
    */
   *removeSeries(measurement: string, ordinals: Uint32Array, keepers: Keepers = keepNone): Steps<Uint32Array> {
     for (;;) {
       const series = this.#measurements.get(measurement)
       if (series === undefined) return NO_ORDINALS
-      const isLeaving = new Uint8Array(series.count)
       const indexed = series.ordinals()
-      for (const ordinal of ordinals) {
-        const local = this.#locals[ordinal] - 1
-        if (indexed[local] === ordinal) isLeaving[local] = 1
-      }
-      if (!isLeaving.includes(1)) return NO_ORDINALS
+      const own = keepNumbers(ordinals, (ordinal) => indexed[this.#locals[ordinal] - 1] === ordinal)
+      if (own.length === 0) return NO_ORDINALS
+      const removedCount = series.count - series.remainingCount
+      const isFew = own.length <= MARKED_COUNT_MAX && removedCount + own.length <= series.count * REMOVED_SHARE_MAX
+      if (isFew) return this.#markRemoved(series, own, keepers())
+      const isLeaving = new Uint8Array(series.count)
+      for (const ordinal of own) isLeaving[this.#locals[ordinal] - 1] = 1
+      const isUnchanged = () =>
+        this.#measurements.get(measurement) === series && series.count - series.remainingCount === removedCount
       const remaining = new MeasurementSeries(measurement)
+      const isRemoved = marksOf(complementOf(series.remaining(ALL_SERIES)), series.count)
       // `series.count` grows when series arrive meanwhile. They come last.
-      for (let local = 0; local < series.count; ) {
+      for (let local = 0; local < series.count && isUnchanged(); ) {
         for (const ordinal of series.ordinals().subarray(local, local + SERIES_PER_STEP)) {
-          if (isLeaving[local++] !== 1) remaining.add(ordinal, this.#table.keyOf(ordinal))
+          if (isLeaving[local] !== 1 && !isMarked(isRemoved, local)) remaining.add(ordinal, this.#table.keyOf(ordinal))
+          local++
         }
         yield null
       }
-      if (this.#measurements.get(measurement) === series) return this.#replace(series, remaining, isLeaving, keepers())
+      if (isUnchanged()) return this.#replace(series, remaining, isLeaving, keepers())
     }
+  }
+
+  #markRemoved(series: MeasurementSeries, leaving: Uint32Array, isKept: (ordinal: number) => boolean): Uint32Array {
+    const removed = keepNumbers(Uint32Array.from(new Set(leaving)), (ordinal) => !isKept(ordinal))
+    series.remove(removed.map((ordinal) => this.#locals[ordinal] - 1).sort())
+    for (const ordinal of removed) this.#locals[ordinal] = 0
+    this.#count -= removed.length
+    return removed
   }
 
   /** `isLeaving`: by local number of `series`. Returns the ordinals of the removed series. */
@@ -134,11 +151,11 @@ export class TagSeriesIndex implements SeriesIndex {
   }
 
   ordinalsOf(measurement: string): Uint32Array {
-    return this.#measurements.get(measurement)?.ordinals() ?? NO_ORDINALS
+    return this.#measurements.get(measurement)?.remainingOrdinals() ?? NO_ORDINALS
   }
 
   seriesCount(measurement: string): number {
-    return this.#measurements.get(measurement)?.count ?? 0
+    return this.#measurements.get(measurement)?.remainingCount ?? 0
   }
 
   tagKeys(measurement: string): readonly string[] {
@@ -167,7 +184,7 @@ export class TagSeriesIndex implements SeriesIndex {
   *hasTagValueMatching(measurement: string, key: string, regex: CompiledRegex): Steps<boolean> {
     const postings = this.#measurements.get(measurement)?.postingsOf(key)
     if (postings === undefined) return false
-    return (yield* postings.testValues(regex)).includes(1)
+    return yield* postings.hasMatching(regex)
   }
 
   tagReader(measurement: string, key: string): (ordinal: number) => string {
@@ -194,7 +211,7 @@ export class TagSeriesIndex implements SeriesIndex {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return NO_ORDINALS
     const set = unionOf(yield* matchInSteps(series, condition, isField))
-    return yield* series.inOrder(listMembers(set, series.count))
+    return yield* series.inOrder(series.list(set))
   }
 
   *testTags(measurement: string, condition: Expr | null, isField: IsField): Steps<void> {
@@ -206,16 +223,17 @@ export class TagSeriesIndex implements SeriesIndex {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return NO_ORDINALS
     const parts = condition === null ? [ALL_PART] : matchSeries(series, condition, isField)
-    if (parts.some(({ set, residual }) => residual !== null && listMembers(set, series.count).length > 0)) return null
+    if (parts.some(({ set, residual }) => residual !== null && series.list(set).length > 0)) return null
     const ordinals = series.ordinals()
-    return listMembers(unionOf(parts), series.count).map((local) => ordinals[local])
+    return series.list(unionOf(parts)).map((local) => ordinals[local])
   }
 
   *tagKeysMatching(measurement: string, condition: Expr | null, isField: IsField): Steps<readonly string[]> {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return []
-    const set = unionOf(yield* matchInSteps(series, condition, isField))
-    if (isAll(set)) return series.tagKeys()
+    const matched = unionOf(yield* matchInSteps(series, condition, isField))
+    if (isAll(matched)) return series.tagKeys()
+    const set = series.remaining(matched)
     if (isNarrow(set)) return keysAmong(series, set.members)
     const marks = marksOf(set, series.count)
     return series.tagKeys().filter((key) => series.postingsOf(key)!.hasMarked(marks))
@@ -229,7 +247,7 @@ export class TagSeriesIndex implements SeriesIndex {
   ): Steps<readonly (readonly string[])[]> {
     const series = this.#measurements.get(measurement)
     if (series === undefined) return keys.map(() => [])
-    const set = unionOf(yield* matchInSteps(series, condition, isField))
+    const set = series.remaining(unionOf(yield* matchInSteps(series, condition, isField)))
     const marks = marksOf(set, series.count)
     const values: (readonly string[])[] = []
     for (const key of keys) {
@@ -296,7 +314,7 @@ interface ChosenPart {
 
 /** Lists the members now: a complement would also contain series that arrive later. */
 function fixed(series: MeasurementSeries, { set, residual }: MatchedPart): ChosenPart {
-  return { members: listMembers(set, series.count), residual }
+  return { members: series.list(set), residual }
 }
 
 function* selectionsOf(

@@ -1,71 +1,91 @@
 /**
- * Finds the series of a file that are still visible after deletes, and whether there are any. The list of the file's
- * series is enough for this, without reading rows. Only series of which some times are hidden need a read.
+ * Finds the series of a local file that are still visible after deletes, and whether there are any. It decodes the series of as few row
+ * groups as it can, and their times only for a series of which some times are hidden. The file must be pinned.
  */
 
 import { ALL_TIME, isInside } from '../../domain/time-range.js'
-import { coversSpan, hidesSeries, touchesSpan } from '../../domain/tombstone.js'
-import type { Duckdb } from '../../duckdb/duckdb.js'
+import { coversSpan, hiddenRanges, hidesSeries, touchesSpan } from '../../domain/tombstone.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
 import { type FileSource, spanOf } from '../source-set.js'
-import { compileRelation } from '../sql/compile-relation.js'
-import type { FileReader } from './file-reader.js'
-import { searchIds } from './series-runs.js'
+import type { BlockPlace } from './block-loader.js'
+import { firstRowFrom, timeReader } from './block-times.js'
+import { blocksOf, type FileReader } from './file-reader.js'
+import { findSeries, searchIds } from './series-runs.js'
 
 /** A search in the list takes as long as about this many steps through it. */
 const SEARCH_STEPS = 16
 
-/**
- * Adds those of `candidates` that have visible rows in the file to `found`. Skips series that are in `found` already.
- */
+interface Access {
+  readonly fileReader: FileReader
+  readonly pause: () => Promise<void>
+}
+
+/** Adds those of `candidates` that have visible rows in the file to `found`. Skips series that are in `found` already. */
 export async function findVisibleSeries(
-  reader: FileReader,
-  duckdb: Duckdb,
+  access: Access,
   source: FileSource,
   candidates: ReadonlySet<bigint>,
   found: Set<bigint>,
 ): Promise<void> {
   const { file } = source
-  const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, spanOf(source)))
-  const whole = hidden.filter((tombstone) => coversSpan(tombstone, spanOf(source)))
-  const unsure: bigint[] = []
-  for (const id of membersAmong((await reader.seriesIds(file)).ids, candidates)) {
-    if (found.has(id) || whole.some((tombstone) => hidesSeries(tombstone, id))) continue
-    if (hidden.some((tombstone) => hidesSeries(tombstone, id))) unsure.push(id)
-    else found.add(id)
+  const layout = await access.fileReader.layout(file)
+  const isFew = candidates.size < layout.groupStarts.length
+  const blocks = isFew ? new Set([...candidates].flatMap((id) => blocksOf(layout, id, ALL_TIME))) : allBlocks(layout)
+  const isVisible = visibilityIn(access, source)
+  for (const block of blocks) {
+    const place = { file, layout, block }
+    for (const id of membersAmong((await access.fileReader.seriesOf(place)).ids, candidates)) {
+      if (!found.has(id) && (source.hidden.length === 0 || (await isVisible(place, id)))) found.add(id)
+    }
+    if (found.size === candidates.size) return
+    await access.pause()
   }
-  if (unsure.length > 0) for (const id of await seriesWithRows(duckdb, source, unsure)) found.add(id)
-}
-
-/** Reads the file, and returns those of `ids` that have visible rows. */
-export async function seriesWithRows(duckdb: Duckdb, source: FileSource, ids: readonly bigint[]): Promise<bigint[]> {
-  const found: bigint[] = []
-  const set = { sources: [source], dirtySpans: [] }
-  const sql = `SELECT DISTINCT _series FROM (${compileRelation(set, [], ALL_TIME, `_series IN (${ids.join(', ')})`)})`
-  for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned'], null)) {
-    for (let row = 0; row < rowCount; row++) found.push((columns[0].values as BigUint64Array)[row])
-  }
-  return found
 }
 
 /** Whether the table has a row in the file that is not hidden. `isOwn` knows its series. */
 export async function hasVisibleRows(
-  reader: FileReader,
-  duckdb: Duckdb,
+  access: Access,
   source: FileSource,
   isOwn: (id: bigint) => boolean,
 ): Promise<boolean> {
+  const { file, hidden } = source
+  const { minNs, maxNs } = spanOf(source)
+  if ([minNs, maxNs].some((timeNs) => !hidden.some(({ range }) => isInside(range, timeNs)))) return true
+  const layout = await access.fileReader.layout(file)
+  const isVisible = visibilityIn(access, source)
+  for (const block of allBlocks(layout)) {
+    const place = { file, layout, block }
+    for (const id of (await access.fileReader.seriesOf(place)).ids)
+      if (isOwn(id) && (await isVisible(place, id))) return true
+    await access.pause()
+  }
+  return false
+}
+
+/** Returns a test for whether a series of a row group has a visible row there. */
+function visibilityIn({ fileReader, pause }: Access, source: FileSource) {
   const span = spanOf(source)
   const hidden = source.hidden.filter((tombstone) => touchesSpan(tombstone, span))
-  if ([span.minNs, span.maxNs].some((timeNs) => !hidden.some(({ range }) => isInside(range, timeNs)))) return true
-  if (hidden.every(({ seriesIds }) => seriesIds !== null)) {
-    const { ids } = await reader.seriesIds(source.file)
-    if (ids.some((id) => !hidden.some((tombstone) => hidesSeries(tombstone, id)) && isOwn(id))) return true
-    if (hidden.every((tombstone) => coversSpan(tombstone, span))) return false
+  hidden.sort((a, b) => (a.range.startNs < b.range.startNs ? -1 : 1))
+  const whole = hidden.filter((tombstone) => coversSpan(tombstone, span))
+  return async (place: BlockPlace, id: bigint): Promise<boolean> => {
+    if (whole.some((tombstone) => hidesSeries(tombstone, id))) return false
+    const ranges = hiddenRanges(hidden, id)
+    if (ranges.length === 0) return true
+    await pause()
+    const { series, times } = await fileReader.block(place, [])
+    const timeOf = timeReader(times)
+    let { from, to } = findSeries(series, id)!
+    for (const { startNs, endNs } of ranges) {
+      if (from === to || timeOf(from) < startNs) break
+      from = firstRowFrom(times, from, to, endNs)
+    }
+    return from < to
   }
-  const set = { sources: [source], dirtySpans: [] }
-  const sql = `SELECT _series FROM (${compileRelation(set, [], ALL_TIME, '')}) LIMIT 1`
-  for await (const { rowCount } of duckdb.stream(sql, [], ['unsigned'], null)) if (rowCount > 0) return true
-  return false
+}
+
+function allBlocks({ groupStarts }: FileLayout): number[] {
+  return Array.from({ length: groupStarts.length - 1 }, (_, block) => block)
 }
 
 function membersAmong(ids: BigUint64Array, candidates: ReadonlySet<bigint>): bigint[] {

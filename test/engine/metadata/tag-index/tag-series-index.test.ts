@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest'
+import fc from 'fast-check'
+import { expect, test, vi } from 'vitest'
+import { compileRegex } from '../../../../src/engine/domain/compile-regex.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'
 import type { Expr } from '../../../../src/engine/influxql/ast.js'
 import { MemorySeriesTable } from '../../../../src/engine/metadata/series/memory-series-table.js'
@@ -231,4 +233,58 @@ test('series are chosen by tags alone, or not at all', () => {
   expect(chosen(op(tag('host'), '=', one))).toBeNull()
   expect(chosen(op(op(tag('host'), '=', text('nobody')), 'AND', op(tag('f'), '=', one)))).toEqual([])
   expect(chosen(op(op(tag('host'), '=', text('a')), 'OR', op(tag('f'), '=', one)))).toBeNull()
+})
+
+function answersOf(index: TagSeriesIndex) {
+  const keys = ['host', 'rare', 'region']
+  const conditions = [
+    null,
+    op(tag('region'), '=', text('r1')),
+    op(tag('rare'), '=', text('')),
+    op(tag('host'), '!~', regex('1')),
+  ]
+  return {
+    counts: [index.count, index.seriesCount('m')],
+    ordinals: [...index.ordinalsOf('m').toSorted()],
+    keys: index.tagKeys('m'),
+    values: keys.map((key) => [finish(index.tagValues('m', key)), index.tagValueCount('m', key)]),
+    rare: [index.hasTagValue('m', 'rare', 'x0'), finish(index.hasTagValueMatching('m', 'rare', compileRegex('x.')))],
+    matches: conditions.map((condition) => [
+      [...finish(index.seriesMatching('m', condition, isField))],
+      finish(index.select('m', condition, isField)).map(({ series }) => [...series]),
+      [...index.seriesByTags('m', condition, isField)!.toSorted()],
+      finish(index.tagKeysMatching('m', condition, isField)),
+      finish(index.tagValuesMatching('m', keys, condition, isField)),
+    ]),
+  }
+}
+
+test('after any removals and returns of series, the index answers like a new one', () => {
+  const table = new MemorySeriesTable()
+  const all = Array.from({ length: 70 }, (_, i) =>
+    table.internKey(Buffer.from(`m,host=h${i >> 1}${i < 2 ? `,rare=x${i}` : ''},region=r${i % 2}`)),
+  )
+  const indexOf = (ordinals: Iterable<number>) => {
+    const index = new TagSeriesIndex(table)
+    for (const ordinal of ordinals) index.add(ordinal)
+    return index
+  }
+  const step = fc.tuple(fc.boolean(), fc.array(fc.oneof(fc.nat(3), fc.nat(69))))
+  const property = fc.property(fc.array(step, { minLength: 10 }), (steps) => {
+    const [index, present] = [indexOf(all), new Set(all)]
+    for (const [isAdded, ordinals] of steps) {
+      for (const ordinal of ordinals) present[isAdded ? 'add' : 'delete'](ordinal)
+      if (isAdded) for (const ordinal of ordinals) index.add(ordinal)
+      else finish(index.removeSeries('m', Uint32Array.from(ordinals)))
+      expect(JSON.stringify(answersOf(index))).toBe(JSON.stringify(answersOf(indexOf(present))))
+    }
+  })
+  fc.assert(property, { seed: 1, numRuns: 25 })
+})
+
+test('the removal of a few series reads no other series', () => {
+  const { table, index } = openIndex()
+  const keyOf = vi.spyOn(table, 'keyOf')
+  expect([...finish(index.removeSeries('m', Uint32Array.of(0)))]).toEqual([0])
+  expect(keyOf).not.toHaveBeenCalled()
 })
