@@ -11,6 +11,7 @@ type Reads = Pick<
   Registry,
   | 'flushedSequence'
   | 'deletedSequence'
+  | 'startCount'
   | 'metaState'
   | 'positions'
   | 'appliedIndex'
@@ -150,6 +151,10 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   /** The WAL of a cluster has no deletes. */
   async deletedSequence(): Promise<bigint> {
     return 0n
+  }
+
+  async startCount(): Promise<number> {
+    return 0
   }
 
   async metaState(): Promise<unknown> {

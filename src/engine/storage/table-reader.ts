@@ -169,7 +169,7 @@ export class TableReader implements Scanner {
     const found = new Set<bigint>()
     if (table === undefined || candidates.size === 0) return found
     const files = table.filesIn(ALL_TIME)
-    await this.#withPinned(files, async () => {
+    await this.#parts.files.withPinned(files, async () => {
       // Begins with the newest file, because it has the series that are still written to.
       for (const file of files.toReversed()) {
         if (found.size === candidates.size) break
@@ -188,7 +188,7 @@ export class TableReader implements Scanner {
     const table = this.#parts.tables.find(name)
     const files = table?.filesOfGroup(bucketStartNs) ?? []
     if (table === undefined || files.length === 0) return false
-    return await this.#withPinned(files, async () => {
+    return await this.#parts.files.withPinned(files, async () => {
       for (const source of files.map((file) => this.#fileSource(table, file))) {
         const isOwn = source.member === undefined ? () => true : this.#seriesTest(name)
         const hasRows = isCold(source.file)
@@ -198,18 +198,6 @@ export class TableReader implements Scanner {
       }
       return false
     })
-  }
-
-  /** The block reader verifies only the files that `read` opens. */
-  async #withPinned<T>(files: readonly FileEntry[], read: () => Promise<T>): Promise<T> {
-    const release = this.#parts.files.pin(files)
-    try {
-      return await read()
-    } catch (error) {
-      throw await this.#parts.files.explain(files, error)
-    } finally {
-      release()
-    }
   }
 
   /** Whether an id is that of a known series of the measurement. Every series with a visible row is known. */

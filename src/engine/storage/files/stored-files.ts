@@ -74,29 +74,14 @@ export class StoredFiles {
     return this.disk.pathOf(file)
   }
 
-  /**
-   * Keeps the files on the local disk until the returned function is called. Throws `corrupt` for a missing or damaged file. Pins them
-   * before it first waits, so a merge cannot remove a file between its selection and this call.
-   */
-  async acquire(files: readonly FileEntry[], signal: EndSignal | null = null): Promise<() => void> {
-    const release = this.pin(files)
-    try {
-      await this.verify(files, signal)
-    } catch (error) {
-      release()
-      throw error
-    }
-    return release
-  }
-
-  /** The first half of `acquire`, for a reader that may need only some of the files. */
+  /** Keeps the files until the returned function is called. Call it without a pause after their selection, or a merge may remove one. */
   pin(files: readonly FileEntry[]): () => void {
     const places = files.map(placeOf)
     this.#pins.pin(places)
     return () => this.#pins.unpin(places)
   }
 
-  /** The second half of `acquire`. The bytes of a cold file are checked at each read instead. */
+  /** Throws `corrupt` for a missing or damaged file. The bytes of a cold file are checked at each read instead. */
   verify(files: readonly FileEntry[], signal: EndSignal | null = null): Promise<void> {
     return this.disk.verify(this.#local(files), signal)
   }
@@ -109,9 +94,9 @@ export class StoredFiles {
     return { pathOf: (file) => (isCold(file) ? cold! : this).pathOf(file), release: () => cold?.release() }
   }
 
-  /** Calls `work` with the files acquired. */
-  async withAcquired<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
-    const release = await this.acquire(files)
+  /** Calls `work` with the files pinned. It must verify those that it reads. */
+  async withPinned<T>(files: readonly FileEntry[], work: () => Promise<T>): Promise<T> {
+    const release = this.pin(files)
     try {
       return await work()
     } finally {
@@ -119,7 +104,7 @@ export class StoredFiles {
     }
   }
 
-  /** Like `withAcquired`, but hashes the files again, whatever is known about them. */
+  /** Like `withPinned`, but hashes the files again, whatever is known about them. */
   async withRehashed<T>(files: readonly FileEntry[], work: (opened: OpenedFiles) => Promise<T>): Promise<T> {
     const release = this.pin(files)
     try {
