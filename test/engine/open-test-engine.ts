@@ -36,6 +36,7 @@ export const BY_SQL = {
   fewEndLookups: 0,
   rowsPerLookupMin: Number.POSITIVE_INFINITY,
   locatedPlacesMax: 0,
+  sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
 export async function openTestEngine(options: Partial<EngineOptions> = {}, open = openEngine): Promise<TestEngine> {

@@ -6,7 +6,7 @@
 import { splitInteger } from './columns/halves-of.js'
 import { emptyPart } from './points/empty-part.js'
 import { copyWords, type MeasurementBatch } from './points/point-batch.js'
-import { type Shape, shapeOf } from './points/shape.js'
+import { prependField, type Shape, spellField } from './points/shape.js'
 
 export const STAMP_FIELD = { name: '', type: 'integer' } as const
 
@@ -33,9 +33,10 @@ export function withStamp(batch: MeasurementBatch, stamp: bigint): MeasurementBa
   return part
 }
 
+const SPELLED_STAMP = spellField(STAMP_FIELD)
 const STAMPED_SHAPES = new WeakMap<Shape, Shape>()
 
 function stampedShape(shape: Shape): Shape {
-  if (!STAMPED_SHAPES.has(shape)) STAMPED_SHAPES.set(shape, shapeOf([STAMP_FIELD, ...shape.fields]))
+  if (!STAMPED_SHAPES.has(shape)) STAMPED_SHAPES.set(shape, prependField(SPELLED_STAMP, shape))
   return STAMPED_SHAPES.get(shape)!
 }

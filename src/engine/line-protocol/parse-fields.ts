@@ -6,6 +6,7 @@
  */
 
 import type { FieldType } from '../domain/field-type.js'
+import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { BACKSLASH, COMMA, DOT, EQUALS, LOWER_I, LOWER_N, LOWER_U, MINUS, NINE, QUOTE, UPPER_N, ZERO } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
@@ -22,7 +23,7 @@ export interface FieldSpan {
 }
 
 /** Throws `LineFault`. */
-export function parseFields(body: Buffer, start: number, end: number, fieldCountMax: number): FieldSpan[] {
+export function parseFields(body: Buffer, start: number, end: number): FieldSpan[] {
   const fields: FieldSpan[] = []
   // Without backslashes and quotes the two passes agree: both stop at every comma and `=`.
   const section = body.subarray(start, end)
@@ -31,8 +32,7 @@ export function parseFields(body: Buffer, start: number, end: number, fieldCount
   while (pos < end) {
     const nameEnd = findNameEnd(body, pos, end)
     if (nameEnd > end - 2) throw invalidValue(body, pos, nameEnd)
-    if (fields.length === fieldCountMax)
-      throw new LineFault(`too many fields: more than ${fieldCountMax} in one request`)
+    if (fields.length === FIELD_COUNT_MAX) throw new LineFault(TOO_MANY_FIELDS)
     const valueEnd = findValueEnd(body, nameEnd + 1, end)
     const field = describeField(body, pos, nameEnd, valueEnd)
     if (!isChecked && !isValue(body, field)) throw invalidValue(body, pos, nameEnd)

@@ -1,6 +1,7 @@
 /** The exact parser. It follows every rule of InfluxDB, and makes objects and strings for that. */
 
-import { FIELD_COUNT_MAX, type FieldValue, TOO_MANY_FIELDS } from '../domain/points/batch-writer.js'
+import type { FieldValue } from '../domain/points/batch-writer.js'
+import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import { HASH, skipBlanks } from './bytes.js'
@@ -33,7 +34,7 @@ export function parseLine(context: LineContext, lineStart: number): number {
 function parsePoint(context: LineContext, start: number, end: number): void {
   const { body, batch, table, drops } = context
   const spans = scanPoint(body, start, end, SERIES_KEY_BYTES_MAX)
-  const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd, FIELD_COUNT_MAX)
+  const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd)
   const keyBytes = spans.keyEnd - start
   for (const { nameStart, nameEnd } of fields) {
     // InfluxDB refuses it only after a space or comma. After a tab it accepts a field without a name.

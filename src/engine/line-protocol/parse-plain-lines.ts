@@ -4,7 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer'
-import { type Field, NUMBERED_TYPES, type Shape, shapeOf } from '../domain/points/shape.js'
+import { joinFields, NUMBERED_TYPES, type Shape, type SpelledField, spellField } from '../domain/points/shape.js'
 import { openKernel } from '../kernel/kernel.js'
 import { NEWLINE } from './bytes.js'
 import type { LineContext } from './line-context.js'
@@ -34,6 +34,8 @@ const words = new Int32Array(kernel.memory.buffer)
 const view = new DataView(kernel.memory.buffer)
 /** By the number of the template. Null: its lines need the exact parser. */
 let shapes: (Shape | null | undefined)[] = []
+/** The key is a field of a template: the address of its name, plus its type. */
+const knownFields = new Map<number, SpelledField>()
 kernel.computePowers()
 kernel.clearTemplates(TEMPLATES, bytes.length)
 
@@ -53,6 +55,7 @@ export function parseLines(context: LineContext, start: number, stop: number): n
     if (kernel.areTemplatesFull()) {
       kernel.clearTemplates(TEMPLATES, bytes.length)
       shapes = []
+      knownFields.clear()
     }
     const { unitNs, unitsMax } = context.unit
     const rowsEnd = kernel.parseLines(pos - offset, linesEnd, FIELDS, ROWS, unitNs, unitsMax, context.nowNs)
@@ -98,13 +101,21 @@ function shapeAt(head: number): Shape | null {
 
 function readTemplate(template: number): Shape | null {
   const first = template + TEMPLATE.fields
-  const fields = Array.from(words.subarray(first, first + words[template + TEMPLATE.count]), (field): Field => {
-    const name = (field & ~TYPE_MASK) >>> 2
-    const start = 4 * (name + NAME.bytes)
-    const spelled = bytes.toString('utf8', start, start + words[name + NAME.length] - 1)
-    return { name: unescapeName(spelled), type: NUMBERED_TYPES[(field & TYPE_MASK) - 1] }
-  })
-  return fields.some(({ name }) => name === 'time') ? null : shapeOf(fields)
+  const fields = new Array<SpelledField>(words[template + TEMPLATE.count])
+  for (let i = 0; i < fields.length; i++) {
+    fields[i] = knownFields.get(words[first + i]) ?? learnField(words[first + i])
+    if (fields[i].name === 'time') return null
+  }
+  return joinFields(fields)
+}
+
+function learnField(key: number): SpelledField {
+  const name = (key & ~TYPE_MASK) >>> 2
+  const start = 4 * (name + NAME.bytes)
+  const escaped = bytes.toString('utf8', start, start + words[name + NAME.length] - 1)
+  const field = spellField({ name: unescapeName(escaped), type: NUMBERED_TYPES[(key & TYPE_MASK) - 1] })
+  knownFields.set(key, field)
+  return field
 }
 
 /** Returns the series of a key whose spelling is new, or -1 when the key is wrong. */

@@ -10,22 +10,19 @@
  * repeat a point of earlier memtables. Both are exact while rows arrive nearly in order of time, and otherwise too wide.
  */
 
-import { FieldSlots } from '../domain/points/field-slots.js'
+import { withRoom } from '../domain/collections/with-room.js'
 import { copyWords, type MeasurementBatch, type PackedRows } from '../domain/points/point-batch.js'
-import type { Field, Shape } from '../domain/points/shape.js'
+import { type Field, shapeOf } from '../domain/points/shape.js'
+import { fieldsAt, ShapeList } from '../domain/points/shape-list.js'
 import { ALL_TIME, type TimeSpan, widenSpan } from '../domain/time-range.js'
 import { subsumes, type Tombstone } from '../domain/tombstone.js'
-import type { NewestTimes } from './newest-times.js'
-import { SeriesNumbers, withRoom } from './series-numbers.js'
+import { SeriesNumbers } from './series-numbers.js'
 
-const CHUNK_ROWS_MIN = 64
+const CHUNK_ROWS_MIN = 16
 /** Only a single row can make a chunk larger. */
 const CHUNK_BYTES_MAX = 2 ** 21
 /** Time, series, link, shape and start. */
 const ROW_BYTES = 24
-/** About what `FieldSlots` takes for a field, and for each shape that has it. */
-const FIELD_BYTES = 256
-const SLOT_BYTES = 48
 /**
  * Links that `#insertByTime` follows to find the place of a row in its series. Rows in order of time need none, rows from
  * several connections a few. Beyond this number the table stops keeping the order, and readers sort.
@@ -40,7 +37,28 @@ export interface HiddenRows {
   readonly rowCount: number
 }
 
-export interface MemtableChunk extends PackedRows {
+export const NOTHING_HIDDEN: readonly HiddenRows[] = []
+
+/** What a flush asks of a table, whether it is indexed or small. */
+export interface TableContent {
+  readonly rowCount: number
+  /** The words of all values. */
+  readonly wordCount: number
+  readonly fields: readonly Field[]
+  readonly span: TimeSpan | null
+  readonly late: TimeSpan | null
+  readonly hidden: readonly HiddenRows[]
+  /** Returns the times of all rows, in pieces. */
+  times(): BigInt64Array[]
+  /** Returns all rows in order of arrival, also the hidden ones, without the name of their measurement. */
+  batches(): Iterable<MeasurementBatch>
+  /** Returns this table, or a copy of a small one. */
+  indexed(): MemtableTable
+}
+
+export interface MemtableChunk extends Pick<PackedRows, 'starts' | 'words'> {
+  /** Offsets in the table's `shapes`. */
+  readonly shapeOfRow: Uint32Array
   /** Index of the chunk's first row in the table. */
   readonly firstRow: number
   readonly capacity: number
@@ -53,11 +71,12 @@ export interface MemtableChunk extends PackedRows {
   readonly previous: Int32Array
 }
 
-export class MemtableTable {
-  readonly slots = new FieldSlots()
-  readonly fields: readonly Field[] = this.slots.fields
+export class MemtableTable implements TableContent {
+  readonly shapes = new ShapeList()
+  readonly fields: readonly Field[] = this.shapes.fields
   readonly chunks: MemtableChunk[] = []
   rowCount = 0
+  wordCount = 0
   byteCount = 0
   /** True while the links of every series go from newer to older. */
   isOrdered = true
@@ -66,22 +85,14 @@ export class MemtableTable {
   duplicates: TimeSpan | null = null
   late: TimeSpan | null = null
   /** In order of the deletes. The array is replaced, never changed in place, because running queries use it. */
-  hidden: readonly HiddenRows[] = []
+  hidden = NOTHING_HIDDEN
 
-  #wordCount = 0
   readonly #numbers = new SeriesNumbers()
   /**
    * Two rows for each series, or -1. The first is its newest row. The second is a finger: the row after which its last overtaken row was
    * linked. A request that was overtaken has more rows for that place.
    */
   #heads: Int32Array = new Int32Array(0)
-  readonly #newest: NewestTimes
-  readonly #generation: number
-
-  constructor(newest: NewestTimes, generation: number) {
-    this.#newest = newest
-    this.#generation = generation
-  }
 
   /** Row index of the newest row of a series, or -1. */
   newestRowOf(series: number): number {
@@ -114,7 +125,9 @@ export class MemtableTable {
 
   append(batch: MeasurementBatch): void {
     const { starts } = batch
-    const numbers = batch.shapes.map((shape) => this.#numberOf(shape))
+    const shapeBytes = this.shapes.byteCount
+    const numbers = batch.shapes.map((shape) => this.shapes.add(shape))
+    this.byteCount += this.shapes.byteCount - shapeBytes
     for (let from = 0, to = 0; from < batch.rowCount; from = to) {
       const chunk = this.#openChunk(batch, from)
       const freeWords = chunk.words.length - chunk.starts[chunk.rowCount]
@@ -125,17 +138,35 @@ export class MemtableTable {
       this.#widenSpan(chunk, chunk.rowCount, to - from)
       chunk.rowCount += to - from
       this.rowCount += to - from
-      this.#wordCount += starts[to] - starts[from]
+      this.wordCount += starts[to] - starts[from]
     }
   }
 
-  #numberOf(shape: Shape): number {
-    const [shapeCount, fieldCount] = [this.slots.shapes.length, this.fields.length]
-    const number = this.slots.add(shape)
-    if (number === shapeCount) {
-      this.byteCount += SLOT_BYTES * shape.fields.length + FIELD_BYTES * (this.fields.length - fieldCount)
+  times(): BigInt64Array[] {
+    return this.chunks.map(({ timestamps, rowCount }) => timestamps.subarray(0, rowCount))
+  }
+
+  *batches(): Generator<MeasurementBatch> {
+    for (const { rowCount, series, timestamps, shapeOfRow, starts, words } of this.chunks) {
+      const offsets = shapeOfRow.subarray(0, rowCount)
+      const indexes = new Map(Array.from(new Set(offsets), (offset, index) => [offset, index]))
+      yield {
+        measurement: '',
+        rowCount,
+        timestamps: timestamps.subarray(0, rowCount),
+        series: series.subarray(0, rowCount),
+        shapes: Array.from(indexes.keys(), (at) =>
+          shapeOf(Array.from(fieldsAt(this.shapes, at), (i) => this.fields[i])),
+        ),
+        shapeOfRow: offsets.map((offset) => indexes.get(offset)!),
+        starts: starts.subarray(0, rowCount + 1),
+        words: words.subarray(0, starts[rowCount]),
+      }
     }
-    return number
+  }
+
+  indexed(): this {
+    return this
   }
 
   /** Returns a chunk with room for the row `from`. */
@@ -146,19 +177,19 @@ export class MemtableTable {
       last && last.rowCount < last.capacity && last.starts[last.rowCount] + firstWords <= last.words.length
     if (hasRoom) return last
     const knownCount = this.rowCount + rowCount - from
-    const wordsPerRow = (this.#wordCount + starts[rowCount] - starts[from]) / knownCount
+    const wordsPerRow = (this.wordCount + starts[rowCount] - starts[from]) / knownCount
     const fittingCount = Math.ceil(CHUNK_BYTES_MAX / (ROW_BYTES + 4 * wordsPerRow))
     const capacity = Math.min(fittingCount, Math.max(CHUNK_ROWS_MIN, knownCount))
     const wordCount = Math.max(firstWords, Math.ceil(capacity * wordsPerRow))
-    const chunk = emptyChunk(this.rowCount, capacity, wordCount, this.slots.shapes)
+    const chunk = emptyChunk(this.rowCount, capacity, wordCount)
     this.byteCount += chunk.words.buffer.byteLength
     this.chunks.push(chunk)
     return chunk
   }
 
-  /** Links rows `[at, at + count)` of the chunk into their series, and finds late rows. */
+  /** Links rows `[at, at + count)` of the chunk into their series. */
   #linkRows(chunk: MemtableChunk, at: number, count: number): void {
-    const { series, previous, timestamps, timeHalves, firstRow } = chunk
+    const { series, previous, timeHalves, firstRow } = chunk
 
     for (let i = at; i < at + count; i++) {
       const ordinal = series[i]
@@ -173,7 +204,6 @@ export class MemtableTable {
       } else {
         this.#insertByTime(head, chunk, i)
       }
-      if (this.#newest.observe(ordinal, low, high, this.#generation)) this.late = widenSpan(this.late, timestamps[i])
     }
   }
 
@@ -247,7 +277,7 @@ function compareHalves(halves: Int32Array, a: number, b: number): number {
   return high !== 0 ? high : (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
 }
 
-function emptyChunk(firstRow: number, capacity: number, wordCount: number, shapes: readonly Shape[]): MemtableChunk {
+function emptyChunk(firstRow: number, capacity: number, wordCount: number): MemtableChunk {
   const buffer = new ArrayBuffer(ROW_BYTES * capacity + 4 + 4 * wordCount)
   return {
     firstRow,
@@ -257,14 +287,13 @@ function emptyChunk(firstRow: number, capacity: number, wordCount: number, shape
     timeHalves: new Int32Array(buffer, 0, 2 * capacity),
     series: new Uint32Array(buffer, 8 * capacity, capacity),
     previous: new Int32Array(buffer, 12 * capacity, capacity),
-    shapes,
     shapeOfRow: new Uint32Array(buffer, 16 * capacity, capacity),
     starts: new Uint32Array(buffer, 20 * capacity, capacity + 1),
     words: new Int32Array(buffer, ROW_BYTES * capacity + 4, wordCount),
   }
 }
 
-/** `numbers` has the table's index for each shape of the batch. */
+/** `numbers` has the table's offset for each shape of the batch. */
 function copyRows(batch: MeasurementBatch, from: number, to: number, numbers: number[], chunk: MemtableChunk): void {
   const start = chunk.starts[chunk.rowCount]
   const shift = start - batch.starts[from]

@@ -7,7 +7,11 @@
  * halves, because comparing BigInts from a BigInt64Array takes ten times as long.
  */
 
-import { SeriesNumbers, withRoom } from './series-numbers.js'
+import { withRoom } from '../domain/collections/with-room.js'
+import { halvesOf } from '../domain/columns/halves-of.js'
+import type { RowKeys } from '../domain/points/point-batch.js'
+import { type TimeSpan, widenSpan } from '../domain/time-range.js'
+import { SeriesNumbers } from './series-numbers.js'
 
 /** The words of a series: the two halves of each time, and the last generation with its rows. */
 const [NEWEST, EARLIER, GENERATION, SERIES_WORDS] = [0, 2, 4, 5]
@@ -50,6 +54,16 @@ export class NewestTimes {
       )
     }
     this.#words = this.#words.slice(0, SERIES_WORDS * this.#numbers.count)
+  }
+
+  /** Records the times of the rows, and returns `late` widened by those that are late. */
+  observeRows({ rowCount, series, timestamps }: RowKeys, generation: number, late: TimeSpan | null): TimeSpan | null {
+    const halves = halvesOf(timestamps)
+    for (let row = 0; row < rowCount; row++) {
+      if (this.observe(series[row], halves[2 * row], halves[2 * row + 1], generation))
+        late = widenSpan(late, timestamps[row])
+    }
+    return late
   }
 
   /**

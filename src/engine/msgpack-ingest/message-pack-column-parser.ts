@@ -4,7 +4,8 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { BatchWriter, FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/batch-writer.js'
+import { BatchWriter } from '../domain/points/batch-writer.js'
+import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { packColumns } from '../domain/points/pack-columns.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
 import { PointDrops } from '../domain/points/point-drops.js'

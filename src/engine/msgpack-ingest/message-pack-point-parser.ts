@@ -4,7 +4,8 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { BatchWriter, TOO_MANY_FIELDS, type ValuedField } from '../domain/points/batch-writer.js'
+import { BatchWriter, type ValuedField } from '../domain/points/batch-writer.js'
+import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
 import { PointDrops } from '../domain/points/point-drops.js'
 import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'

@@ -50,11 +50,19 @@ export function decodeChunk<T>(
   column: NumberColumn,
   readPage?: (page: Page) => T | null,
 ): T | null {
+  return decodePages(pageReader(chunk, unpack), column, readPage)
+}
+
+/** As `decodeChunk`. */
+export function decodePages<T>(
+  nextPage: () => UnpackedPage,
+  column: NumberColumn,
+  readPage?: (page: Page) => T | null,
+): T | null {
   const dictionary = placeAfter(KERNEL_START, HEADER_BYTES_MAX + 4 * HEADER_FIELD_COUNT)
   let at = dictionary
-  for (let position = 0, row = 0; row < column.values.length; ) {
-    const { isDictionary, bytes, rowCount, encoding, next } = unpackPage(chunk, position, unpack)
-    position = next
+  for (let row = 0; row < column.values.length; ) {
+    const { isDictionary, bytes, rowCount, encoding } = nextPage()
     if (isDictionary) {
       at = place(bytes, dictionary)
       continue
@@ -78,8 +86,14 @@ export interface UnpackedPage {
   readonly next: number
 }
 
+/** Returns a function that unpacks one page of the chunk after the other. */
+export function pageReader(chunk: Uint8Array, unpack: Unpack): () => UnpackedPage {
+  let page: UnpackedPage | undefined
+  return () => (page = unpackPage(chunk, page?.next ?? 0, unpack))
+}
+
 /** Uses the first `HEADER_BYTES_MAX` bytes of the kernel's memory, and a few more. */
-export function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): UnpackedPage {
+function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): UnpackedPage {
   const fields = place(chunk.subarray(position, position + HEADER_BYTES_MAX), KERNEL_START)
   const start = position + kernel.readPageHeader(KERNEL_START, fields) - KERNEL_START
   const header = new Int32Array(kernel.memory.buffer, fields, HEADER_FIELD_COUNT)

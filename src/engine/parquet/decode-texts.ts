@@ -5,7 +5,7 @@
 
 import { isValid } from '../domain/columns/column.js'
 import { KERNEL_START, place, placeValues } from '../kernel/kernel.js'
-import { decodePage, type NumberColumn, type UnpackedPage, unpackPage } from './decode-chunk.js'
+import { decodePage, type NumberColumn, pageReader, type UnpackedPage } from './decode-chunk.js'
 import { ENCODING } from './format.js'
 import type { Unpack } from './open-codecs.js'
 
@@ -50,9 +50,12 @@ export class PackedTexts {
 
 /** Throws when the chunk is something else than expected. */
 export function decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): TextColumn {
-  const { bytes, bounds, validity, textCount } = findTexts(chunk, unpack, rowCount)
-  const values = textCount * SHARING_ROWS_MIN <= rowCount ? shareTexts(bytes, bounds) : new PackedTexts(bytes, bounds)
-  return { type: 'string', values, validity }
+  const found = findTexts(pageReader(chunk, unpack), rowCount)
+  return { type: 'string', values: makeTexts(found), validity: found.validity }
+}
+
+export function makeTexts({ bytes, bounds, textCount }: FoundTexts): TextColumn['values'] {
+  return textCount * SHARING_ROWS_MIN <= bounds.length / 2 ? shareTexts(bytes, bounds) : new PackedTexts(bytes, bounds)
 }
 
 export interface FoundTexts {
@@ -65,18 +68,17 @@ export interface FoundTexts {
 }
 
 /** As `decodeTexts`, without making strings. */
-export function findTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): FoundTexts {
+export function findTexts(nextPage: () => UnpackedPage, rowCount: number): FoundTexts {
   const numbers = { values: new Int32Array(rowCount), validity: null as Uint32Array | null }
   const bounds = new Uint32Array(2 * rowCount)
   const pages: Buffer[] = []
   let dictionary: number[] = []
   let textCount = 0
-  for (let position = 0, row = 0, offset = 0; row < rowCount; offset += pages.at(-1)!.length) {
-    const page = unpackPage(chunk, position, unpack)
+  for (let row = 0, offset = 0; row < rowCount; offset += pages.at(-1)!.length) {
+    const page = nextPage()
     // A copy, because the next page overwrites this one.
     const bytes = Buffer.from(page.bytes)
     pages.push(bytes)
-    position = page.next
     if (page.isDictionary) {
       dictionary = findPlain(bytes, 0, offset)
       textCount += dictionary.length / 2

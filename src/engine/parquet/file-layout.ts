@@ -30,6 +30,8 @@ export interface ColumnChunks {
   readonly codecs: readonly number[]
   /** Of all chunks, before compression. */
   readonly unpackedByteCount: number
+  /** The rows that have a value. It may be too high for a file without statistics. */
+  readonly valueCount: number
   /** The smallest and the largest value of each chunk, as 64 bits; null when one is not known. */
   readonly bounds: { readonly min: readonly bigint[]; readonly max: readonly bigint[] } | null
 }
@@ -105,6 +107,7 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
   const min = new Array<bigint>(groupCount)
   const max = new Array<bigint>(groupCount)
   let unpackedByteCount = 0
+  let valueCount = 0
   let isDecoded = true
   let isBounded = true
   for (let group = 0; group < groupCount; group++) {
@@ -119,10 +122,19 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
     const isText = type === PHYSICAL_TYPE.byteArray && unpacked <= TEXT_BYTES_MAX
     const unknownEncodings = chunks.getInt32(at + 48, true) & ~(isText ? TEXT_ENCODINGS : NUMBER_ENCODINGS)
     unpackedByteCount += unpacked
+    valueCount += chunks.getUint32(at + 16, true) - chunks.getUint32(at + 20, true)
     isDecoded &&= isIn(KNOWN_CODECS, codecs[group]) && (isText || isIn(NUMBER_TYPES, type)) && unknownEncodings === 0
     isBounded &&= chunks.getInt32(at + 52, true) === 1
   }
-  return { isDecoded, offsets, byteCounts, codecs, unpackedByteCount, bounds: isBounded ? { min, max } : null }
+  return {
+    isDecoded,
+    offsets,
+    byteCounts,
+    codecs,
+    unpackedByteCount,
+    valueCount,
+    bounds: isBounded ? { min, max } : null,
+  }
 }
 
 function maskOf(numbers: readonly number[]): number {

@@ -1,22 +1,13 @@
 /**
  * Reads a whole Parquet file for a merge, one row group after the other. It decodes a column when it is asked for, as the two words for
- * each row that the encoder takes. The reads block: a merge has a thread of its own, or small files that were just hashed.
+ * each value that the encoder takes. The reads block: a merge has a thread of its own, or small files that were just hashed.
  */
 
 import { closeSync, openSync, readSync } from 'node:fs'
 import type { ColumnType } from '../domain/columns/column.js'
-import { halvesOf } from '../domain/columns/halves-of.js'
-import { decodeChunk } from './decode-chunk.js'
-import { findTexts } from './decode-texts.js'
+import { decodeWords, type WordColumn } from './decode-sparse.js'
 import { FileLayout, footerBytesOf, TAIL_BYTES } from './file-layout.js'
 import type { Codecs } from './open-codecs.js'
-
-export interface WordColumn {
-  /** Two words for each row: the bits of its value, or for a string its start and its end in `texts`. */
-  readonly halves: Int32Array
-  readonly validity: Uint32Array | null
-  readonly texts: Uint8Array
-}
 
 /** A row group before decompression. */
 export interface StoredRowGroup {
@@ -24,8 +15,6 @@ export interface StoredRowGroup {
   /** The file must have the column. */
   decode(column: string, type: ColumnType): WordColumn
 }
-
-export const NO_TEXTS = new Uint8Array(0)
 
 /** No file stays open between two row groups, because a merge may have thousands. */
 export function* readRowGroups(path: string, byteCount: number, { unpack }: Codecs): Generator<StoredRowGroup> {
@@ -44,29 +33,6 @@ export function* readRowGroups(path: string, byteCount: number, { unpack }: Code
     }
     yield { rowCount, decode }
   }
-}
-
-function decodeWords(
-  chunk: Uint8Array,
-  unpack: Codecs['unpack'][number],
-  type: ColumnType,
-  rowCount: number,
-): WordColumn {
-  if (type === 'string') {
-    const { bytes, bounds, validity } = findTexts(chunk, unpack, rowCount)
-    return { halves: new Int32Array(bounds.buffer), validity, texts: bytes }
-  }
-  const values = type === 'boolean' ? new Uint8Array(rowCount) : new BigInt64Array(rowCount)
-  const column = { values, validity: null }
-  decodeChunk(chunk, unpack, column)
-  const halves = values instanceof Uint8Array ? widen(values) : halvesOf(values)
-  return { halves, validity: column.validity, texts: NO_TEXTS }
-}
-
-function widen(booleans: Uint8Array): Int32Array {
-  const halves = new Int32Array(2 * booleans.length)
-  for (let row = 0; row < booleans.length; row++) halves[2 * row] = booleans[row]
-  return halves
 }
 
 function readRange(path: string, start: number, end: number): Buffer {

@@ -9,7 +9,7 @@ import type { TimeRange, TimeSpan } from '../domain/time-range.js'
 import { coversSpan, type Tombstone, touchesSpan } from '../domain/tombstone.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { Memtable } from '../memtable/memtable.js'
-import type { MemtableTable } from '../memtable/memtable-table.js'
+import { MemtableTable, type TableContent } from '../memtable/memtable-table.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import { hasVisibleRow, hasVisibleRowIn } from './blocks/read-memtable-series.js'
 import { Pins } from './pins.js'
@@ -61,11 +61,11 @@ export class Generations {
 
   /** Whether new rows take half as much memory as the memtable that is being flushed. */
   get isCatchingUp(): boolean {
-    return this.#frozen.length > 0 && this.byteCount >= 1.5 * this.#frozen[0].byteCount
+    return this.#frozen.length > 0 && this.byteCount >= 1.5 * this.#frozen[0].memoryByteCount
   }
 
   get byteCount(): number {
-    return this.#all().reduce((sum, { byteCount }) => sum + byteCount, 0)
+    return this.#all().reduce((sum, { memoryByteCount }) => sum + memoryByteCount, 0)
   }
 
   get rowCount(): number {
@@ -103,23 +103,21 @@ export class Generations {
       const rows = memtable.tables.get(key)
       if (rows === undefined || rows.span === null || !touchesSpan(tombstone, rows.span)) continue
       if (tombstone.seriesIds === null && coversSpan(tombstone, rows.span)) this.#dropRows(memtable, key)
-      else rows.hide(tombstone)
+      else memtable.hide(key, tombstone)
     }
   }
 
   rowCountOf(key: string): number {
-    return this.#rowsOf(key).reduce((sum, { rowCount }) => sum + rowCount, 0)
+    return this.#contentsOf(key).reduce((sum, { rowCount }) => sum + rowCount, 0)
   }
 
   spansOf(key: string): TimeSpan[] {
-    return this.#rowsOf(key).flatMap(({ span }) => span ?? [])
+    return this.#contentsOf(key).flatMap(({ span }) => span ?? [])
   }
 
   /** The times of the table's rows, in pieces of up to 65,536. */
   *timesOf(key: string): Generator<BigInt64Array> {
-    for (const { chunks } of this.#rowsOf(key)) {
-      for (const { timestamps, rowCount } of chunks) yield timestamps.subarray(0, rowCount)
-    }
+    for (const rows of this.#contentsOf(key)) yield* rows.times()
   }
 
   /** The table's rows in memory may repeat points of these files, which came from another node. */
@@ -169,6 +167,11 @@ export class Generations {
   }
 
   #rowsOf(key: string): MemtableTable[] {
+    return this.#all().flatMap((memtable) => memtable.indexed(key) ?? [])
+  }
+
+  /** As `#rowsOf`, but small tables stay small. */
+  #contentsOf(key: string): TableContent[] {
     return this.#all().flatMap((memtable) => memtable.tables.get(key) ?? [])
   }
 
@@ -192,7 +195,8 @@ export class Generations {
     return staged
   }
 
-  #dropStaged(rows: MemtableTable): void {
+  #dropStaged(rows: TableContent): void {
+    if (!(rows instanceof MemtableTable)) return
     const staged = this.#staged.get(rows)
     if (staged === undefined) return
     this.#staged.delete(rows)

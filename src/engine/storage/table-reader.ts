@@ -22,6 +22,8 @@ import { locateSeries } from './blocks/locate-series.js'
 import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
 import type { BlockContext } from './blocks/series-reader.js'
+import { aggregateSparse } from './blocks/sparse/aggregate-sparse.js'
+import { measureDensity } from './blocks/sparse/measure-density.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { FileNeeds } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
@@ -94,7 +96,8 @@ export class TableReader implements Scanner {
     const { readLimits } = this.#parts.options
     const pause = this.#pauseOf(signal)
     const groups = await surveyGroups(request.groups, pause)
-    const facts = this.#factsOf(request, this.#select(request.table, request.range), groups)
+    const density = request.fields.length < readLimits.sparseFieldsMin ? undefined : await this.#measureDensity(request)
+    const facts = { density, ...this.#factsOf(request, this.#select(request.table, request.range), groups) }
     if (request.window !== null && isListed(request.window)) {
       if (facts.sources.sourceCount === 0) return null
       const range = facts.sources.storedRange
@@ -103,7 +106,18 @@ export class TableReader implements Scanner {
       request = { ...request, range, bucketStarts }
     }
     if (!isWorthAggregating(request, facts, readLimits)) return null
-    return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read))
+    return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read, density))
+  }
+
+  async #measureDensity({ table, range, fields }: ScanRequest): Promise<number> {
+    const { set, release } = this.#open(table, range)
+    try {
+      return await measureDensity(this.#parts.fileReader, set, fields)
+    } catch (error) {
+      throw await this.#parts.files.explain(filesOf(set), error)
+    } finally {
+      release()
+    }
   }
 
   /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
@@ -311,10 +325,18 @@ export class TableReader implements Scanner {
     }
   }
 
-  async #aggregate(request: AggregateRequest, read: OpenRead): Promise<AsyncIterable<GroupAggregates>> {
+  async #aggregate(
+    request: AggregateRequest,
+    read: OpenRead,
+    density: number | undefined,
+  ): Promise<AsyncIterable<GroupAggregates>> {
     const { set, groups, signal } = read
-    const { plan, context } = await this.#plan(request, read, planAggregate)
+    const { plan, context } = await this.#plan(request, read, (_, facts, limits) =>
+      planAggregate(request, { density, ...facts }, limits),
+    )
     switch (plan.kind) {
+      case 'sparse':
+        return aggregateSparse(context, set, request, plan, this.#parts.options.queryMemory)
       case 'ends':
         return aggregateEnds(context, set, request)
       case 'kernel':
@@ -338,7 +360,7 @@ export class TableReader implements Scanner {
     const files = cold === null ? [] : coldFilesOf(set)
     const isLocating = needsPlaces(plan, facts, readLimits)
     // The other plans open only the files that they reach.
-    const isFetching = files.length > 0 && (isLocating || needsFooters(plan))
+    const isFetching = files.length > 0 && (isLocating || needsFooters(plan) || plan.kind === 'sparse')
     if (isFetching && !(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) {
       plan = planRead(request, { ...facts, isFetchTooLarge: true }, readLimits)
     } else if (isLocating) context = { ...context, places: await locateSeries(context, set, request) }

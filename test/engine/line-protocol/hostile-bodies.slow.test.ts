@@ -35,7 +35,9 @@ test('a line of megabytes is refused, or stored if it is one long string', () =>
 test('hundreds of thousands of fields in one line are refused', () => {
   const fields = Array.from({ length: 200_000 }, (_, i) => `f${i}=1`).join(',')
   const parsed = parse(`m ${fields} 1\nm a=1 1\n`)
-  expect(parsed.errors[0].slice(-80)).toMatch(/: too many fields: more than 65536 in one request$/)
+  expect(parsed.errors[0].slice(-80)).toMatch(
+    /: too many fields: a request may have 1048576, and 65536 of one measurement$/,
+  )
   expect(parsed.batch.rowCount).toBe(1)
 })
 

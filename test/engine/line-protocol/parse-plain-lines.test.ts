@@ -86,11 +86,14 @@ test('lines are read right while more names come than the kernel has room for', 
   expect(rows).toHaveLength(4000)
 })
 
-test('a request may have 65,536 fields, however often its lines repeat them', () => {
+test('a request may have 65,536 fields of a measurement, however often its lines repeat them', () => {
   const { parse } = after('')
   const fields = (from: number) => Array.from({ length: 2000 }, (_, i) => `f${from + i}=1`).join(',')
   const linesAt = (step: number) => Array.from({ length: 34 }, (_, i) => `m ${fields(i * step)} 1\n`).join('')
   expect(parse(linesAt(1)).batch.rowCount).toBe(34)
   const { batch, errors } = parse(linesAt(2000))
-  expect([batch.rowCount, errors[0].slice(-47)]).toEqual([32, 'too many fields: more than 65536 in one request'])
+  expect([batch.rowCount, errors[0].slice(-73)]).toEqual([
+    32,
+    'too many fields: a request may have 1048576, and 65536 of one measurement',
+  ])
 })

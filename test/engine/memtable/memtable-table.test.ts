@@ -2,10 +2,9 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
-import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 
 function tableOf(rows: readonly (readonly [series: number, time: number])[]): MemtableTable {
-  const table = new MemtableTable(new NewestTimes(0n), 0)
+  const table = new MemtableTable()
   for (const [series, time] of rows) {
     const writer = new BatchWriter()
     writer.addRow('m', series, BigInt(time), [{ name: 'v', type: 'float', value: 1 }])

@@ -15,7 +15,6 @@ import type { FieldColumn } from '../../../src/engine/domain/points/point-column
 import { ALL_TIME } from '../../../src/engine/domain/time-range.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
-import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 import type { SeriesId } from '../../../src/engine/metadata/series/series-id.js'
 import { DEFAULT_COMPRESSION } from '../../../src/engine/parquet/compression.js'
 import { decodeChunk, type NumberValues } from '../../../src/engine/parquet/decode-chunk.js'
@@ -95,7 +94,7 @@ async function encode(table: Table) {
   const given = [...values].map(
     ([name, list], i) => ({ name, ...columnOf(fields[i]?.type ?? 'float', list) }) as FieldColumn,
   )
-  const rows = new MemtableTable(new NewestTimes(0n), 0)
+  const rows = new MemtableTable()
   const backwards = Array.from(series, (_, row) => rowCount - 1 - row)
   rows.append(packColumns({ measurement: 'm', rowCount, series, timestamps, fields: given }, backwards)!)
   const seriesTable = {
@@ -106,7 +105,7 @@ async function encode(table: Table) {
   const source = {
     notes: { table: TABLE, origin: { merged: [] } },
     chunks: rows.chunks,
-    shapes: rows.slots.shapes,
+    shapes: rows.shapes,
     series: finish(listSeries(rows.series(), seriesTable)),
     hidden: [],
     shardGroups: [ALL_TIME],

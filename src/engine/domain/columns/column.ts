@@ -33,3 +33,10 @@ export function setValid(validity: Uint32Array, row: number): void {
 export function validityWordCount(rowCount: number): number {
   return (rowCount + 31) >>> 5
 }
+
+/** A column without its missing values. */
+export interface SparseColumn {
+  /** The row of each value, ascending. Null: every row has a value. */
+  readonly rows: Int32Array | null
+  readonly column: Column
+}

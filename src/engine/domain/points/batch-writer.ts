@@ -3,16 +3,12 @@
  * `cut` copies them to one part for each measurement, whose size is known by then. Call it before each pause.
  */
 
+import { withRoom } from '../collections/with-room.js'
 import { halvesOf } from '../columns/halves-of.js'
 import { emptyPart } from './empty-part.js'
-import { FieldSlots } from './field-slots.js'
+import { FieldLimit } from './field-limit.js'
 import { batchOf, bytesOf, copyWords, type MeasurementBatch, type PointBatch, wordCountOf } from './point-batch.js'
 import { type Field, type Shape, shapeOf } from './shape.js'
-
-/** Of all measurements of a request together. Each field costs about half a KiB of metadata. */
-export const FIELD_COUNT_MAX = 2 ** 16
-
-export const TOO_MANY_FIELDS = `too many fields: more than ${FIELD_COUNT_MAX} in one request`
 
 /** A number that is no float is a safe integer. */
 export type FieldValue = number | bigint | string | boolean
@@ -55,10 +51,7 @@ export class BatchWriter {
   #last: OpenPart | null = null
   #headEnd = 0
   #valueEnd = 0
-  /** Counts a field once for each shape that has it, until that is too many. Then `#fields` finds the exact number. */
-  #fieldCount = 0
-  /** By measurement. */
-  #fields: Map<string, FieldSlots> | null = null
+  readonly #limit = new FieldLimit(() => [...this.#parts, ...this.#open.values()])
 
   /** Returns false, and adds nothing, when the request would have too many fields. */
   addRow(measurement: string, series: number, timeNs: bigint, fields: readonly ValuedField[]): boolean {
@@ -103,7 +96,7 @@ export class BatchWriter {
     const number = part.shapes[0] === shape ? 0 : (part.numbers?.get(shape) ?? this.#addShape(part, shape))
     if (number < 0) return false
     const at = this.#headEnd
-    if (at + HEAD_WORDS > heads.length) heads = grown(heads, at + HEAD_WORDS)
+    if (at + HEAD_WORDS > heads.length) heads = withRoom(heads, at + HEAD_WORDS)
     heads[at] = part.index
     heads[at + 1] = number
     heads[at + 2] = series
@@ -144,7 +137,7 @@ export class BatchWriter {
     owner = this
     const start = this.#valueEnd
     this.#valueEnd += wordCount
-    if (this.#valueEnd > values.length) values = grown(values, this.#valueEnd)
+    if (this.#valueEnd > values.length) values = withRoom(values, this.#valueEnd)
     return start
   }
 
@@ -161,36 +154,11 @@ export class BatchWriter {
 
   /** Returns its index, or -1. */
   #addShape(part: OpenPart, shape: Shape): number {
-    if (this.#fields === null && this.#fieldCount + shape.fields.length <= FIELD_COUNT_MAX) {
-      this.#fieldCount += shape.fields.length
-    } else if (!this.#admitFields(part.measurement, shape)) return -1
+    if (!this.#limit.admit(part.measurement, shape)) return -1
     const number = part.shapes.push(shape) - 1
     if (number > 0) (part.numbers ??= new Map()).set(shape, number)
     return number
   }
-
-  #admitFields(measurement: string, shape: Shape): boolean {
-    if (this.#fields === null) {
-      this.#fields = new Map()
-      this.#fieldCount = 0
-      for (const part of [...this.#parts, ...this.#open.values()]) {
-        for (const earlier of part.shapes) this.#admitFields(part.measurement, earlier)
-      }
-    }
-    const known = this.#fields.get(measurement) ?? new FieldSlots()
-    const newCount = shape.fields.filter((field) => known.indexOf(field) < 0).length
-    if (this.#fieldCount + newCount > FIELD_COUNT_MAX) return false
-    this.#fieldCount += newCount
-    this.#fields.set(measurement, known)
-    if (newCount > 0) known.add(shape)
-    return true
-  }
-}
-
-function grown(words: Int32Array, wordCount: number): Int32Array {
-  const larger = new Int32Array(Math.max(wordCount, 2 * words.length))
-  larger.set(words)
-  return larger
 }
 
 function countRow(writers: { readonly client: string; rowCount: number }[], client: string): void {

@@ -3,10 +3,10 @@
  * values, so the columns come in slices of limited size and sparseness.
  */
 
-import { FieldSlots } from './field-slots.js'
 import type { MeasurementBatch } from './point-batch.js'
 import type { ColumnBatch, FieldColumn } from './point-columns.js'
 import { RowList } from './row-list.js'
+import { ShapeList } from './shape-list.js'
 
 /** 8 MiB. */
 const CELL_COUNT_MAX = 2 ** 20
@@ -18,23 +18,23 @@ const FREE_CELL_COUNT = 1024
 export function* columnSlices(part: MeasurementBatch, start = 0, rowCountMax = part.rowCount): Generator<ColumnBatch> {
   const { measurement, shapes, shapeOfRow } = part
   for (let end = start; start < part.rowCount; start = end) {
-    const slots = new FieldSlots()
-    const rows = new RowList()
+    const list = new ShapeList()
+    const rows = new RowList(list)
     const limit = Math.min(part.rowCount, start + rowCountMax)
-    for (let valueCount = 0; end < limit; end++) {
+    for (let valueCount = 0, offset = 0; end < limit; end++) {
       const shape = shapes[shapeOfRow[end]]
       valueCount += shape.fields.length
-      const cellCount = rows.rowCount * Math.max(slots.fields.length, shape.fields.length)
+      const cellCount = rows.rowCount * Math.max(list.fields.length, shape.fields.length)
       if (cellCount > Math.min(CELL_COUNT_MAX, FREE_CELL_COUNT + CELLS_PER_VALUE_MAX * valueCount)) break
-      if (shape !== rows.shapes.at(-1)) slots.add(shape)
-      rows.add(part, end)
+      if (end === start || shapeOfRow[end] !== shapeOfRow[end - 1]) offset = list.add(shape)
+      rows.add(part, end, offset)
     }
     yield {
       measurement,
       rowCount: rows.rowCount,
       series: part.series.subarray(start, end),
       timestamps: part.timestamps.subarray(start, end),
-      fields: slots.fields.map(({ name, type }, i) => ({ name, ...rows.read(type, slots.slots[i]) }) as FieldColumn),
+      fields: list.fields.map(({ name }, i) => ({ name, ...rows.read(i) }) as FieldColumn),
     }
   }
 }

@@ -35,6 +35,24 @@ export function shapeOf(fields: readonly Field[]): Shape {
   return parseShape(JSON.stringify(list))
 }
 
+/** A field with its part of a shape's text. */
+export interface SpelledField extends Field {
+  readonly text: string
+}
+
+export function spellField({ name, type }: Field): SpelledField {
+  return { name, type, text: `${JSON.stringify(name)},${NUMBERED_TYPES.indexOf(type) + 1}` }
+}
+
+/** As `shapeOf`, for a caller that remembers its shapes. The shape shares the fields, so it is cheap enough to make one for each row. */
+export function joinFields(fields: readonly SpelledField[]): Shape {
+  return makeShape(fields, `[${fields.map(({ text }) => text).join()}]`)
+}
+
+export function prependField(first: SpelledField, { fields, text }: Shape): Shape {
+  return makeShape([first, ...fields], `[${first.text},${text.slice(1)}`)
+}
+
 export function parseShape(text: string): Shape {
   return known.get(text) ?? addShape(text)
 }
@@ -47,8 +65,12 @@ function addShape(text: string): Shape {
     known.clear()
     knownCharacters = 0
   }
-  const shape = { fields, text, lastStringSlot: fields.findLastIndex(({ type }) => type === 'string') }
+  const shape = makeShape(fields, text)
   known.set(text, shape)
   knownCharacters += text.length + CHARACTERS_PER_SHAPE
   return shape
+}
+
+function makeShape(fields: readonly Field[], text: string): Shape {
+  return { fields, text, lastStringSlot: fields.findLastIndex(({ type }) => type === 'string') }
 }

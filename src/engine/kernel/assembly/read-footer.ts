@@ -9,7 +9,7 @@ let target: usize = 0
 
 /**
  * Writes each chunk to `chunks`, by row group: eight bytes for its first byte in the file, four each for its length after and before
- * packing, eight each for its number of rows, its smallest and its largest value, then four each for its type, its codec, a bit for each
+ * packing, for its rows and its nulls, eight each for its smallest and its largest value, then four each for its type, its codec, a bit for each
  * encoding, whether both bounds are known, and the place and the length of its column's name. Returns the end.
  */
 export function readFooter(footer: usize, chunks: usize): usize {
@@ -54,13 +54,13 @@ function readMetadata(): void {
       store<i32>(target, encodings, 48)
     } else if (field === 3) readName()
     else if (field === 4) store<i32>(target, readInteger() as i32, 44)
-    else if (field === 5) store<i64>(target, readInteger(), 16)
+    else if (field === 5) store<u32>(target, readInteger() as u32, 16)
     else if (field === 6) store<u32>(target, min(readInteger(), 0xffffffff) as u32, 12)
     else if (field === 7) store<u32>(target, readInteger() as u32, 8)
     // The chunk begins with its dictionary, if it has one.
     else if (field === 9) store<i64>(target, readInteger())
     else if (field === 11) store<i64>(target, readInteger())
-    else if (field === 12) readBounds()
+    else if (field === 12) readStatistics()
     else skipField()
   }
 }
@@ -76,11 +76,12 @@ function readName(): void {
   }
 }
 
-function readBounds(): void {
+function readStatistics(): void {
   let known: i32 = 0
   for (let field = nextField(0); field !== 0; field = nextField(field)) {
     if (field !== 5 && field !== 6) {
-      skipField()
+      if (field === 3) store<u32>(target, readInteger() as u32, 20)
+      else skipField()
       continue
     }
     const length = readLength()

@@ -1,12 +1,13 @@
 /** Reads columns of a row group of a file: most are decoded here. DuckDB reads chunks of long strings. */
 
-import type { ColumnType } from '../../domain/columns/column.js'
+import type { ColumnType, SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
 import { type CollectedColumn, ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues } from '../../parquet/decode-chunk.js'
+import { decodeSparse } from '../../parquet/decode-sparse.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
@@ -74,7 +75,12 @@ export class BlockLoader {
     const pieces: Piece[] = []
     for (const some of [ours, others]) {
       if (some.length === 0) continue
-      const loaded = await (some === ours ? this.#decode(place, some) : this.#collect(place, rowCount, some))
+      const loaded = await (some === ours
+        ? this.#decode(
+            place,
+            some.map(({ chunk }) => chunk!),
+          )
+        : this.#collect(place, rowCount, some))
       for (let i = 0; i < some.length; i++) pieces[some[i].index] = loaded[i]
     }
     return pieces
@@ -82,9 +88,24 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    const { content } = place.layout
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
-    if (chunk === null || this.#codecs === null) return undefined
+    return chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
+  }
+
+  async loadSparse(place: BlockPlace, { column, type }: StoredColumn): Promise<SparseColumn> {
+    const { layout, block } = place
+    const { offsets, byteCounts, codecs } = layout.column(column)
+    const chunk: ChunkRead<SparseColumn> = {
+      offset: offsets[block],
+      byteCount: byteCounts[block],
+      decode: (bytes, { unpack }) => decodeSparse(bytes, unpack[codecs[block]], type, rowCountOf(place)),
+    }
+    return this.#decodeAtOnce(place, chunk) ?? (await this.#decode(place, [chunk]))[0]
+  }
+
+  #decodeAtOnce<T>(place: BlockPlace, chunk: ChunkRead<T>): T | undefined {
+    const { content } = place.layout
+    if (this.#codecs === null) return undefined
     if (content !== null)
       return chunk.decode(content.subarray(chunk.offset, chunk.offset + chunk.byteCount), this.#codecs)
     const codecs = this.#codecs
@@ -92,10 +113,9 @@ export class BlockLoader {
     return source.readAtOnce(place.file, chunk.offset, chunk.byteCount, (bytes) => chunk.decode(bytes, codecs))
   }
 
-  async #decode({ file, layout: { content } }: BlockPlace, reads: readonly ColumnRead[]): Promise<Piece[]> {
+  async #decode<T>({ file, layout: { content } }: BlockPlace, chunks: readonly ChunkRead<T>[]): Promise<T[]> {
     const { files, pause } = this.#access
     this.#codecs ??= await openCodecs()
-    const chunks = reads.map(({ chunk }) => chunk!)
     if (content !== null) {
       return await decodeChunks(
         async (offset, byteCount) => content.subarray(offset, offset + byteCount),

@@ -5,6 +5,7 @@
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import type { SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
@@ -182,6 +183,11 @@ export class FileReader {
     const missing = stored.filter((field) => byField.get(field) === undefined)
     for (const [i, piece] of (await this.#loader.load(place, missing)).entries()) byField.set(missing[i], piece)
     return { series, times, columns: fields.map((field) => field && (byField.get(field) as CompactColumn)) }
+  }
+
+  /** The cache does not keep it, because an entry would take more memory than its few values. */
+  sparseColumn(place: BlockPlace, field: FileColumn): Promise<SparseColumn> {
+    return this.#loader.loadSparse(place, field)
   }
 
   /** Returns where the series of a block begin. */

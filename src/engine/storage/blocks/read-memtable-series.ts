@@ -3,7 +3,6 @@
  * the newest row.
  */
 
-import { indexByName } from '../../domain/collections/index-by-name.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
@@ -63,21 +62,27 @@ export function* copyMemtableRows(
   found: readonly number[],
   fields: readonly ScanField[],
 ): Steps<SeriesSegment> {
-  const list = new RowList()
+  const list = new RowList(rows.shapes)
+  const times = listRows(rows, found, list)
+  const columns = yield* mapColumnsInSteps(fields, found.length, ({ name, type }) => {
+    const index = rows.shapes.indexOf(name)
+    const column = index < 0 ? null : list.read(index)
+    return column === null ? missingColumn(type, found.length) : castColumn(column, type)
+  })
+  return { times, columns }
+}
+
+/** Adds the rows to the list, and returns their times. */
+export function listRows(rows: MemtableTable, found: readonly number[], list: RowList): BigInt64Array {
   const times = new BigInt64Array(found.length)
   let chunk = rows.chunks[0]
   for (let i = 0; i < found.length; i++) {
     if (!holds(chunk, found[i])) chunk = rows.chunkOf(found[i])
-    list.add(chunk, found[i] - chunk.firstRow)
-    times[i] = chunk.timestamps[found[i] - chunk.firstRow]
+    const row = found[i] - chunk.firstRow
+    list.add(chunk, row, chunk.shapeOfRow[row])
+    times[i] = chunk.timestamps[row]
   }
-  const indexOf = indexByName(rows.fields)
-  const columns = yield* mapColumnsInSteps(fields, found.length, ({ name, type }) => {
-    const index = indexOf(name)
-    const column = index < 0 ? null : list.read(rows.fields[index].type, rows.slots.slots[index])
-    return column === null ? missingColumn(type, found.length) : castColumn(column, type)
-  })
-  return { times, columns }
+  return times
 }
 
 function holds({ firstRow, rowCount }: MemtableChunk, row: number): boolean {

@@ -7,8 +7,9 @@
 
 import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
-import type { AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
+import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
+import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
 import { isPushable } from '../sql/aggregate-by-sql.js'
 import type { BlockEstimate } from './estimate-blocks.js'
 import type { GroupSurvey, MemoryFacts, SourceFacts } from './read-facts.js'
@@ -22,6 +23,8 @@ export interface ReadFacts {
   readonly blocks: BlockEstimate | null
   /** Known only after the footers of cold files have been fetched. */
   readonly isFetchTooLarge?: boolean
+  /** The share of the requested fields that a row has. It is measured only for aggregates of many fields. */
+  readonly density?: number | undefined
 }
 
 export interface BlocksPlan {
@@ -32,6 +35,15 @@ export interface BlocksPlan {
   readonly heldBytes: number
 }
 
+export interface SparsePlan {
+  readonly kind: 'sparse'
+  readonly buckets: Buckets
+  /** The memory for the rows of one span of time. */
+  readonly spanBytes: number
+  /** The part of the measurement's series that the request reads. */
+  readonly seriesShare: number
+}
+
 export type ScanPlan = { readonly reason: string } & (
   | BlocksPlan
   | { readonly kind: 'first-rows' }
@@ -40,6 +52,7 @@ export type ScanPlan = { readonly reason: string } & (
 )
 
 export type AggregatePlan = { readonly reason: string } & (
+  | SparsePlan
   | { readonly kind: 'ends' }
   | { readonly kind: 'kernel'; readonly buckets: Buckets }
   | { readonly kind: 'sql-aggregate' }
@@ -90,10 +103,15 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   if (facts.sources.hasMixedTypes) return { kind: 'sql-aggregate', reason: MIXED_TYPES }
   const isFirstNear = facts.sources.memtableRowsMax <= limits.firstInMemtableRowsMax
   const wantsEnds = calls.every((call) => call.function === 'last' || (call.function === 'first' && isFirstNear))
-  if (window === null && wantsEnds && canReadEnds(1, 1, facts, limits)) {
-    return { kind: 'ends', reason: 'only the first or last value of each series counts' }
-  }
+  const fitsEnds = window === null && wantsEnds && canReadEnds(1, 1, facts, limits)
   const buckets = bucketsOf(request, facts)
+  // `ends` fetches only the cold files that it reaches.
+  if (!(fitsEnds && facts.sources.hasColdFiles) && fitsSparse(request, buckets, facts, limits)) {
+    const spanBytes = Math.min(limits.sparseSpanBytesMax, facts.memory.freeBytes / 2)
+    const reason = 'there are many fields, and each row has few of them'
+    return { kind: 'sparse', buckets, spanBytes, seriesShare: facts.sources.share, reason }
+  }
+  if (fitsEnds) return { kind: 'ends', reason: 'only the first or last value of each series counts' }
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
   return { kind: 'kernel', buckets, reason: 'the functions are simple, and the data fits into the column cache' }
@@ -186,17 +204,32 @@ function canReadPeaks(request: ScanRequest, { groups, memory, blocks }: ReadFact
   )
 }
 
+function fitsSparse(request: AggregateRequest, buckets: Buckets, facts: ReadFacts, limits: ReadLimits): boolean {
+  const { calls, needsTimes, window } = request
+  const { density, groups, memory } = facts
+  if (density === undefined || density > limits.sparseDensityMax || groups.filter !== null || needsTimes) return false
+  if (window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return false
+  const totalsBytes = CELL_BYTES * buckets.count * request.groups.length * calls.length
+  if (totalsBytes + groups.seriesCount * limits.lookupBytes > memory.freeBytes) return false
+  return calls.every((call) => FOLDED_FUNCTIONS.includes(call.function) && !addsBackwards(request, call))
+}
+
+/** InfluxDB adds floats in the order of the result, and the last digits show that. */
+function addsBackwards({ fields, isDescending }: AggregateRequest, { field, function: name }: AggregateCall): boolean {
+  return isDescending && fields[field].type === 'float' && (name === 'sum' || name === 'mean')
+}
+
 function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits: ReadLimits): Objection {
-  const { calls, fields, needsTimes, isDescending } = request
+  const { calls, fields, needsTimes } = request
   if (groups.filter !== null) return 'there is a condition on fields'
   if (needsTimes) return 'the result has the time of the selected point'
   if (calls.length > limits.kernelCallsMax) return 'there are many calls'
-  for (const { field, function: name } of calls) {
+  for (const call of calls) {
+    const { field, function: name } = call
     const { type } = fields[field]
     if (!FOLDED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
     if (type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
-    // InfluxDB adds floats in the order of the result, and the last digits show that.
-    if (isDescending && type === 'float' && (name === 'sum' || name === 'mean')) return 'floats are added backwards'
+    if (addsBackwards(request, call)) return 'floats are added backwards'
   }
   return null
 }

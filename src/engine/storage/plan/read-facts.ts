@@ -2,6 +2,7 @@
 
 import type { TimeRange } from '../../domain/time-range.js'
 import type { ScanGroup, ScanRequest } from '../../query/scan.js'
+import { isCold } from '../../registry/file-entry.js'
 import { findFields } from '../blocks/find-fields.js'
 import {
   clipToSources,
@@ -36,6 +37,7 @@ export interface SourceFacts {
   readonly storedRange: TimeRange
   /** Whether a source has a requested field in two types. */
   readonly hasMixedTypes: boolean
+  readonly hasColdFiles: boolean
   readonly isRanked: boolean
 }
 
@@ -83,6 +85,7 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     memtableRowsMax: memtables.reduce((max, { rowCount }) => Math.max(max, rowCount), 0),
     storedRange: clipToSources(sources, range) ?? range,
     hasMixedTypes: sources.some((source) => findFields(storedFieldsOf(source), fields) === null),
+    hasColdFiles: files.some(({ file }) => isCold(file)),
     isRanked: isRanked(set),
   }
 }

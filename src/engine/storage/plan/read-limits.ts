@@ -27,6 +27,11 @@ export const READ_LIMITS = {
   decodesPerBlockMax: 8,
   /** A memtable links the rows of a series from the newest to the oldest. DuckDB finds the first of more rows sooner. */
   firstInMemtableRowsMax: 50_000,
+  /** From so many fields on, the plan measures which share of them a row has. Up to this share, reading only the values is faster. */
+  sparseFieldsMin: 65,
+  sparseDensityMax: 1 / 4,
+  /** The memory for the rows that `sparse` sorts at a time. */
+  sparseSpanBytesMax: 64 * 2 ** 20,
   kernelCallsMax: 64,
   /** Buckets times calls, of one group and of all groups. An empty bucket costs as much as a full one. */
   kernelGroupTotalsMax: 65_536,

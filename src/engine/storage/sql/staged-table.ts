@@ -85,15 +85,15 @@ export class StagedTable {
 }
 
 function vectorSlices(
-  { slots }: MemtableTable,
+  { shapes }: MemtableTable,
   { chunk, start, count }: { chunk: MemtableChunk; start: number; count: number },
   ids: BigUint64Array,
   types: readonly FieldType[],
 ): ColumnSlice[] {
-  const rows = new RowList()
-  for (let row = start; row < start + count; row++) rows.add(chunk, row)
+  const rows = new RowList(shapes)
+  for (let row = start; row < start + count; row++) rows.add(chunk, row, chunk.shapeOfRow[row])
   const series: Column = { type: 'unsigned', values: ids, validity: null }
   const time: Column = { type: 'time', values: chunk.timestamps, validity: null }
-  const fields = types.map((type, i) => ({ column: rows.read(type, slots.slots[i]), start: 0 }))
+  const fields = types.map((_, i) => ({ column: rows.read(i), start: 0 }))
   return [{ column: series, start: 0 }, { column: time, start }, ...fields]
 }

@@ -9,6 +9,7 @@ import { isStampField } from '../../domain/stamp-field.js'
 import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { FileNotes } from '../../parquet/column-metadata.js'
+import { NO_TEXTS } from '../../parquet/decode-sparse.js'
 import { type ChunkKind, type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.js'
 import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
 import {
@@ -19,7 +20,6 @@ import {
 } from '../../parquet/encode/parquet-encoder.js'
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
 import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
-import { NO_TEXTS } from '../../parquet/row-group-reader.js'
 import { MemberCounts } from '../../registry/file-members.js'
 import { type CountedPicks, collectPicks, countPicks } from './collect-picks.js'
 import { type InputGroup, keyOfColumn, type MergedFile, MergeInput } from './merge-input.js'
@@ -106,14 +106,14 @@ function widenByRepeats(span: TimeSpan | null, { groups, sources, rows, links }:
 function* encodePicks(picks: CountedPicks, columns: readonly MergedColumn[]): Steps<ChunkPages[]> {
   const read = (index: number) => picks.groups.map((group) => group.column(index))
   const encodeKey = (kind: ChunkKind, halvesOf: (group: InputGroup) => Int32Array): ChunkPages => {
-    const keys = picks.groups.map((group) => ({ halves: halvesOf(group), validity: null, texts: NO_TEXTS }))
-    return encodeChunk(kind, collectPicks(picks, keys, { apart: LINK.newStamp, isText: false, rivals: [] }))
+    const keys = picks.groups.map((group) => ({ halves: halvesOf(group), rows: null, texts: NO_TEXTS }))
+    return encodeChunk(kind, collectPicks(picks, keys, { isInEachRow: true, isText: false, rivals: [] }))
   }
   const chunks = [encodeKey('time', ({ times }) => times), encodeKey('series', ({ series }) => series)]
   for (const [index, column] of columns.entries()) {
     // Each row of a point has the tags, and its own stamp.
-    const apart = column.kind !== 'field' || isStampField(column) ? LINK.newStamp : LINK.newPoint
-    const rule = { apart, isText: column.type === 'string', rivals: column.rivals.map(read) }
+    const isInEachRow = column.kind !== 'field' || isStampField(column)
+    const rule = { isInEachRow, isText: column.type === 'string', rivals: column.rivals.map(read) }
     chunks.push(encodeChunk(column.type, collectPicks(picks, read(index), rule)))
     yield null
   }

@@ -1,7 +1,6 @@
 /** Encodes the visible rows of a memtable table as Parquet files, one for each shard group. Its input can be sent to a thread. */
 
-import { FieldSlots } from '../../domain/points/field-slots.js'
-import type { Shape } from '../../domain/points/shape.js'
+import type { NumberedShapes } from '../../domain/points/shape-list.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { HiddenRows } from '../../memtable/memtable-table.js'
@@ -15,15 +14,14 @@ import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
 import { type FileMembers, MemberCounts } from '../../registry/file-members.js'
 import { countRows, type FilePlan, planFile } from './plan-file.js'
 import { RowGroup } from './row-group.js'
-import { END, RANK, type RowChunk, type RowKeys, readKeys, SHAPE, type SlottedRows, START } from './row-keys.js'
+import { END, RANK, type RowChunk, type RowKeys, readKeys, SHAPE, type ShapedRows, START } from './row-keys.js'
 import { keyOfRank, type SeriesList } from './series-list.js'
 import { sortRows } from './sort-rows.js'
 
 export interface TableRows {
   readonly notes: FileNotes
   readonly chunks: readonly RowChunk[]
-  /** Those that the chunks name by their index. */
-  readonly shapes: readonly Shape[]
+  readonly shapes: NumberedShapes
   readonly series: SeriesList
   /** The rows that are left out. */
   readonly hidden: readonly HiddenRows[]
@@ -46,8 +44,7 @@ const KEPT_KEYS_MAX = 32_768
 
 export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedFile[]> {
   const { notes, chunks, series } = source
-  const rows = { chunks, slots: new FieldSlots() }
-  for (const shape of source.shapes) rows.slots.add(shape)
+  const rows = { chunks, shapes: source.shapes }
   const keys = yield* readKeys(chunks, series)
   const group = new RowGroup(rows, keys)
   const files: EncodedFile[] = []
@@ -72,7 +69,7 @@ function keyReader(series: SeriesList, fileCount: number): KeyReader {
 
 interface FileRows extends Pick<TableRows, 'notes'> {
   readonly keyOf: KeyReader
-  readonly rows: SlottedRows
+  readonly rows: ShapedRows
   readonly keys: RowKeys
   readonly group: RowGroup
   readonly plan: FilePlan
@@ -103,7 +100,7 @@ function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<Encoded
   const columns: EncodedColumn[] = [
     ...(names.members === null ? [] : [MEASUREMENT_COLUMN]),
     ...names.tagKeys.map((name) => ({ kind: 'tag', name, type: 'string' }) as const),
-    ...names.fields.map((index) => ({ kind: 'field', ...rows.slots.fields[index] }) as const),
+    ...names.fields.map((index) => ({ kind: 'field', ...rows.shapes.fields[index] }) as const),
   ]
   const written = { ...encoder.finish(columns, notes), ...(names.members && { members: names.members }) }
   return { pieces, written: plan.repeats === null ? written : { repeats: plan.repeats, ...written } }
@@ -128,7 +125,7 @@ function* findNames({ notes, rows, keyOf, keys, plan: { order, links } }: FileRo
   }
   return {
     tagKeys: [...tagKeys].sort(),
-    fields: fieldsOf(rows.slots, shapes),
+    fields: yield* fieldsOf(rows.shapes, shapes),
     wordCount: size.wordCount,
     members: members?.finish() ?? null,
   }
@@ -155,9 +152,16 @@ function scanSeries(
   return to
 }
 
-function fieldsOf(slots: FieldSlots, shapes: ReadonlySet<number>): number[] {
+function* fieldsOf({ numbers }: NumberedShapes, shapes: ReadonlySet<number>): Steps<number[]> {
   const fields = new Set<number>()
-  for (const shape of shapes) for (const field of slots.shapes[shape].fields) fields.add(slots.indexOf(field))
+  let valueCount = 0
+  for (const shape of shapes) {
+    for (let slot = 0; slot < numbers[shape]; slot++) fields.add(numbers[shape + 1 + slot])
+    valueCount += numbers[shape]
+    if (valueCount < STEP_VALUES) continue
+    valueCount = 0
+    yield null
+  }
   return [...fields].sort((a, b) => a - b)
 }
 
@@ -176,7 +180,7 @@ function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
     if (chunks.push(encodeChunk('string', group.tag(values))) % chunksPerStep === 0) yield null
   }
   for (const index of names.fields) {
-    if (chunks.push(encodeChunk(rows.slots.fields[index].type, group.field(index))) % chunksPerStep === 0) yield null
+    if (chunks.push(encodeChunk(rows.shapes.fields[index].type, group.field(index))) % chunksPerStep === 0) yield null
   }
   return chunks
 }

@@ -75,7 +75,10 @@ export async function flushMemtable(
       ({ table, rows: { span } }) => span === null || !isLeftOut({ table: table.name, ...span }),
     )
     for (const planned of await finishWith(packMemtable(options, wanted), context.pause)) {
-      const pack = planned.filter(({ table }) => isAlive(table))
+      // A delete replaces a small table.
+      const pack = planned.flatMap(({ table }) =>
+        isAlive(table) ? { table, rows: memtable.tables.get(table.key)! } : [],
+      )
       if (pack.length === 0) continue
       for (const { table, rows } of pack) left.set(table, rows.hidden)
       begun.push(await beginPack(context, encoder, parts, { memtable, pack, unregistered }))
@@ -147,7 +150,7 @@ async function beginPack(
   const all = pack.map(({ rows }) => rows)
   const rows =
     pack.length === 1
-      ? all[0]
+      ? all[0].indexed()
       : await finishWith(
           joinTables(
             all,
@@ -156,13 +159,13 @@ async function beginPack(
           ),
           pause,
         )
-  const { chunks, slots, hidden, span, byteCount } = rows
+  const { chunks, shapes, hidden, span, byteCount } = rows
   const shardGroups = allGroups.filter((group) => span !== null && clipSpan(span, group) !== null)
   const series = await finishWith(listSeries(rows.series(), seriesTable), pause)
   const notes = { table, origin }
   // A file takes memory for each of its columns, however few rows it has.
   const fileBytes = COLUMN_BYTES * (rows.fields.length + 2) * Math.min(shardGroups.length, rows.rowCount)
-  const encoded = await encoder.beginRows({ notes, chunks, shapes: slots.shapes, series, hidden, shardGroups })
+  const encoded = await encoder.beginRows({ notes, chunks, shapes, series, hidden, shardGroups })
   const place = async (): Promise<FileEntry[]> => {
     const entries: FileEntry[] = []
     for (const { bucketStartNs, pieces, written } of await encoded.files) {

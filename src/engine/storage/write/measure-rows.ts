@@ -5,7 +5,6 @@ import type { TableName } from '../../domain/table-name.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import { finishWith } from '../../domain/work/steps.js'
 import { MemtableTable } from '../../memtable/memtable-table.js'
-import { NewestTimes } from '../../memtable/newest-times.js'
 import { openCodecs } from '../../parquet/open-codecs.js'
 import { encodeRows } from './encode-rows.js'
 import type { WriteContext } from './files-writer.js'
@@ -17,12 +16,12 @@ export async function measureRows(
   { compression, pause }: Pick<WriteContext, 'compression' | 'pause'>,
 ): Promise<{ readonly dataBytes: number; readonly footerBytes: number }> {
   if (parts.length === 0) return { dataBytes: 0, footerBytes: 0 }
-  const rows = new MemtableTable(new NewestTimes(0n), 0)
+  const rows = new MemtableTable()
   for (const part of parts) rows.append(part)
   const source = {
     notes: { table, origin: { merged: [] } },
     chunks: rows.chunks,
-    shapes: rows.slots.shapes,
+    shapes: rows.shapes,
     series: await finishWith(listSeries(rows.series(), seriesTable), pause),
     hidden: [],
     shardGroups: [ALL_TIME],

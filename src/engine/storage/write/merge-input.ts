@@ -1,11 +1,12 @@
 /** One file of a merge: the row that comes next, and the decoded columns of its row group. It skips rows that a delete hides. */
 
-import { type ColumnType, isValid } from '../../domain/columns/column.js'
+import type { ColumnType } from '../../domain/columns/column.js'
 import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
+import type { WordColumn } from '../../parquet/decode-sparse.js'
 import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
 import { MEASUREMENT_COLUMN, SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { Codecs } from '../../parquet/open-codecs.js'
-import { readRowGroups, type StoredRowGroup, type WordColumn } from '../../parquet/row-group-reader.js'
+import { readRowGroups, type StoredRowGroup } from '../../parquet/row-group-reader.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { cutHidden } from '../blocks/visible-runs.js'
 
@@ -29,6 +30,8 @@ export interface MergeRoom {
 
 /** A tag is stored once for many rows, so its bytes hardly count against the size of a row group. */
 const TAG_BYTES_SHIFT = 4
+/** About what the objects of a decoded column take. */
+const COLUMN_BYTES = 400
 
 export class MergeInput {
   /** Among the inputs, oldest first. */
@@ -100,7 +103,7 @@ export class InputGroup {
     this.textBytes = new Uint32Array(this.rowCount)
     for (const [index, column] of columns.entries()) {
       if (column?.type !== 'string') continue
-      addLengths(this.column(index)!.halves, column.kind === 'field' ? 0 : TAG_BYTES_SHIFT, this.textBytes)
+      addLengths(this.column(index)!, column.kind === 'field' ? 0 : TAG_BYTES_SHIFT, this.textBytes)
     }
   }
 
@@ -130,7 +133,7 @@ export class InputGroup {
 
   #decode(index: number, name: string, type: ColumnType): WordColumn {
     const column = this.#stored.decode(name, type)
-    const byteCount = column.halves.byteLength + column.texts.length
+    const byteCount = COLUMN_BYTES + column.halves.byteLength + (column.rows?.byteLength ?? 0) + column.texts.length
     if (byteCount > this.#room.freeBytes) return column
     this.#room.freeBytes -= byteCount
     this.#keptBytes += byteCount
@@ -142,15 +145,11 @@ export function keyOfColumn({ kind, type, name }: EncodedColumn): string {
   return `${kind} ${type} ${name}`
 }
 
-export function hasValue(column: WordColumn | null, row: number): boolean {
-  return column !== null && isValid(column.validity, row)
-}
-
 function repeatText(text: string, rowCount: number): WordColumn {
   const texts = Buffer.from(text)
   const halves = new Int32Array(2 * rowCount)
   for (let row = 0; row < rowCount; row++) halves[2 * row + 1] = texts.length
-  return { halves, validity: null, texts }
+  return { halves, rows: null, texts }
 }
 
 /** `hiddenAt` returns undefined for a row whose measurement the merge does not take. */
@@ -177,6 +176,7 @@ function findVisible(
   return isVisible
 }
 
-function addLengths(bounds: Int32Array, shift: number, sums: Uint32Array): void {
-  for (let row = 0; row < sums.length; row++) sums[row] += (bounds[2 * row + 1] - bounds[2 * row]) >>> shift
+function addLengths({ halves, rows }: WordColumn, shift: number, sums: Uint32Array): void {
+  for (let i = 0; 2 * i < halves.length; i++)
+    sums[rows === null ? i : rows[i]] += (halves[2 * i + 1] - halves[2 * i]) >>> shift
 }

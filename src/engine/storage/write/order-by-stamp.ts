@@ -4,8 +4,10 @@
  * stamp of its record. plan-file.ts does the same for a flush.
  */
 
-import type { WordColumn } from '../../parquet/row-group-reader.js'
-import { hasValue } from './merge-input.js'
+import { dropReplaced } from '../../domain/columns/found-values.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
+import { numberRows } from './keep-newest.js'
+import { PickIndex } from './pick-index.js'
 import type { Picks } from './pick-rows.js'
 import { LINK } from './plan-file.js'
 
@@ -16,23 +18,22 @@ import { LINK } from './plan-file.js'
 export function orderByStamp(picks: Picks, stamp: number, fields: readonly number[]): Picks {
   const { groups, sources, rows, links } = picks
   if (!links.includes(LINK.sameRow)) return picks
-  const stamps = groups.map((group) => group.column(stamp))
-  const stampOf = (pick: number): bigint => readStamp(stamps[sources[pick]], rows[pick])
+  const index = new PickIndex(picks)
+  const stamps = readStamps(picks, index, stamp)
   const points: number[][] = []
   for (const [pick, link] of links.entries()) {
     if (link === LINK.newPoint) points.push([pick])
     else points.at(-1)!.push(pick)
   }
   const contested = points.filter(({ length }) => length > 1)
-  for (const point of contested) point.sort((a, b) => Number(stampOf(a) - stampOf(b)))
+  for (const point of contested) point.sort((a, b) => Number(stamps[a] - stamps[b]))
   const wins = new Uint8Array(rows.length)
+  const { pointOf } = numberRows(links)
   for (const field of fields) {
     const columns = groups.map((group) => group.column(field))
-    const hasField = (pick: number): boolean => hasValue(columns[sources[pick]], rows[pick])
-    for (const point of contested) {
-      const winner = point.findLast(hasField)
-      if (winner !== undefined) wins[winner] = 1
-    }
+    const found = index.find(columns)
+    dropReplaced(found, pointOf, stamps)
+    for (let i = 0; i < found.count; i++) wins[found.rows[i]] = 1
   }
   const ordered: Picks = { groups, sources: [], rows: [], links: [] }
   for (const point of points) {
@@ -41,14 +42,23 @@ export function orderByStamp(picks: Picks, stamp: number, fields: readonly numbe
       if (point.length > 1 && wins[pick] === 0) continue
       ordered.sources.push(sources[pick])
       ordered.rows.push(rows[pick])
-      ordered.links.push(before < 0 ? LINK.newPoint : stampOf(before) === stampOf(pick) ? LINK.sameRow : LINK.newStamp)
+      ordered.links.push(before < 0 ? LINK.newPoint : stamps[before] === stamps[pick] ? LINK.sameRow : LINK.newStamp)
       before = pick
     }
   }
   return ordered
 }
 
-function readStamp(column: WordColumn | null, row: number): bigint {
-  if (!hasValue(column, row)) return 0n
-  return (BigInt(column!.halves[2 * row + 1]) << 32n) | BigInt(column!.halves[2 * row] >>> 0)
+/** Returns the stamp of each pick, or 0. */
+function readStamps({ groups, sources }: Picks, index: PickIndex, stamp: number): BigInt64Array {
+  const stamps = new BigInt64Array(sources.length)
+  const target = halvesOf(stamps)
+  const columns = groups.map((group) => group.column(stamp))
+  const { rows, places, count } = index.find(columns)
+  for (const pick of rows.subarray(0, count)) {
+    const { halves } = columns[sources[pick]]!
+    target[2 * pick] = halves[2 * places[pick]]
+    target[2 * pick + 1] = halves[2 * places[pick] + 1]
+  }
+  return stamps
 }

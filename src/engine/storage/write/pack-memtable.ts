@@ -5,11 +5,10 @@ import { groupBy } from '../../domain/collections/group-by.js'
 import { pushAll } from '../../domain/collections/push-all.js'
 import type { Field } from '../../domain/points/shape.js'
 import { sharedTableOf, tableKey } from '../../domain/table-name.js'
-import { isInside, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { isInside, type TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { type HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
-import { NewestTimes } from '../../memtable/newest-times.js'
+import { type HiddenRows, MemtableTable, type TableContent } from '../../memtable/memtable-table.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
 import type { StorageOptions } from '../storage-parts.js'
@@ -17,7 +16,7 @@ import type { TableState } from '../table-state.js'
 
 export interface FlushedTable {
   readonly table: TableState
-  readonly rows: MemtableTable
+  readonly rows: TableContent
 }
 
 /** A list with one table gets files of its own. */
@@ -30,8 +29,7 @@ export function* packMemtable(options: StorageOptions, tables: readonly FlushedT
     const small: (FlushedTable & SmallTable)[] = []
     for (const { table, rows } of ofPolicy) {
       const rowCount = countPeak(rows, options.shardGroupsOf(database, retentionPolicy), limits.tableRowsMax)
-      const byteCount = rows.chunks.reduce((sum, chunk) => sum + 4 * chunk.starts[chunk.rowCount], 0)
-      const weight = weighRows(rowCount, (byteCount * rowCount) / rows.rowCount)
+      const weight = weighRows(rowCount, (4 * rows.wordCount * rowCount) / rows.rowCount)
       if (weight >= limits.tableRowsMax) packs.push([{ table, rows }])
       else
         small.push({
@@ -56,11 +54,13 @@ export function columnsOf(tagKeys: readonly string[], fields: readonly Field[]):
 }
 
 /** The most rows that the table has in one shard group. It stops counting at `countMax`. */
-function countPeak({ chunks, span, rowCount }: MemtableTable, groups: readonly TimeRange[], countMax: number): number {
+function countPeak(rows: TableContent, groups: readonly TimeRange[], countMax: number): number {
+  const { span, rowCount } = rows
   if (span === null || firstAfter(groups, span.minNs) === firstAfter(groups, span.maxNs)) return rowCount
   const counts = new Map<number, number>()
   let peak = 0
-  for (const { timestamps, rowCount: end } of chunks) {
+  for (const timestamps of rows.times()) {
+    const end = timestamps.length
     for (let from = 0, to = 1; from < end && peak < countMax; from = to++) {
       const index = firstAfter(groups, timestamps[from]) - 1
       while (to < end && index >= 0 && isInside(groups[index], timestamps[to])) to++
@@ -76,29 +76,23 @@ function countPeak({ chunks, span, rowCount }: MemtableTable, groups: readonly T
  * apply only to that table's series in the result.
  */
 export function* joinTables(
-  tables: readonly MemtableTable[],
+  tables: readonly TableContent[],
   hidden: readonly (readonly HiddenRows[])[],
   seriesTable: SeriesTable,
 ): Steps<MemtableTable> {
-  const joined = new MemtableTable(new NewestTimes(TIMESTAMP_NS_MIN), 0)
+  const joined = new MemtableTable()
   const allHidden: HiddenRows[] = []
   for (const [i, rows] of tables.entries()) {
     for (const { tombstone, rowCount } of hidden[i]) {
-      const ids = rows.series().map((series) => seriesTable.idOf(series))
+      const ids = rows
+        .indexed()
+        .series()
+        .map((series) => seriesTable.idOf(series))
       const seriesIds = new Set(ids.filter((id) => hidesSeries(tombstone, id)))
       allHidden.push({ tombstone: { ...tombstone, seriesIds }, rowCount: joined.rowCount + rowCount })
     }
-    for (const { rowCount, series, timestamps, shapes, shapeOfRow, starts, words } of rows.chunks) {
-      joined.append({
-        measurement: '',
-        rowCount,
-        series,
-        timestamps: timestamps.subarray(0, rowCount),
-        shapes,
-        shapeOfRow,
-        starts,
-        words,
-      })
+    for (const batch of rows.batches()) {
+      joined.append(batch)
       yield null
     }
   }

@@ -3,11 +3,11 @@
  * field. In a cluster it has one for each stamp that still has a value, see order-by-stamp.ts.
  */
 
-import type { Shape } from '../../domain/points/shape.js'
+import { fieldsAt } from '../../domain/points/shape-list.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { CHUNK, compareTimes, RANK, type RowKeys, SHAPE, type SlottedRows, START } from './row-keys.js'
+import { CHUNK, compareTimes, RANK, type RowKeys, SHAPE, type ShapedRows, START } from './row-keys.js'
 
 /** How a row relates to the one before it. */
 export const LINK = { newPoint: 0, newStamp: 1, sameRow: 2 } as const
@@ -34,8 +34,8 @@ export function countRows(links: ArrayLike<number>, from: number, to: number): n
 }
 
 /** Overwrites `sorted`. */
-export function* planFile(rows: SlottedRows, { words, times }: RowKeys, sorted: Uint32Array): Steps<FilePlan> {
-  const hasStamps = rows.slots.fields.some(isStampField)
+export function* planFile(rows: ShapedRows, { words, times }: RowKeys, sorted: Uint32Array): Steps<FilePlan> {
+  const hasStamps = rows.shapes.fields.some(isStampField)
   const links = new Uint8Array(sorted.length)
   let rowCount = 0
   for (let from = 0; from < sorted.length; from += ROWS_PER_STEP) {
@@ -79,26 +79,27 @@ function linkPoints(words: Int32Array, sorted: Uint32Array, from: number, to: nu
 interface StampedRow {
   readonly key: number
   readonly stamp: bigint
-  readonly shape: Shape
+  /** Indexes of the table's fields. */
+  readonly fields: Int32Array
 }
 
 /** Sorts the rows of one point by stamp, and leaves out those whose values have all been replaced. */
-function keepWinners(rows: SlottedRows, keys: Int32Array, point: Uint32Array): StampedRow[] {
+function keepWinners(rows: ShapedRows, keys: Int32Array, point: Uint32Array): StampedRow[] {
   const stamped = Array.from(point, (key) => stampedRow(rows, keys, key))
   stamped.sort((a, b) => Number(a.stamp - b.stamp))
   const seen = new Set<number>()
-  const isLeft = ({ shape }: StampedRow): boolean => {
+  const isLeft = ({ fields }: StampedRow): boolean => {
     const { size } = seen
-    for (const field of shape.fields) if (!isStampField(field)) seen.add(rows.slots.indexOf(field))
+    for (const field of fields) if (!isStampField(rows.shapes.fields[field])) seen.add(field)
     return seen.size > size
   }
   return stamped.reverse().filter(isLeft).reverse()
 }
 
-function stampedRow({ chunks, slots }: SlottedRows, keys: Int32Array, key: number): StampedRow {
+function stampedRow({ chunks, shapes }: ShapedRows, keys: Int32Array, key: number): StampedRow {
   const { words } = chunks[keys[key + CHUNK]]
-  const shape = slots.shapes[keys[key + SHAPE]]
-  const slot = shape.fields.findIndex(isStampField)
+  const fields = fieldsAt(shapes, keys[key + SHAPE])
+  const slot = fields.findIndex((field) => isStampField(shapes.fields[field]))
   const at = keys[key + START] + 2 * slot
-  return { key, shape, stamp: slot < 0 ? 0n : (BigInt(words[at + 1]) << 32n) | BigInt(words[at] >>> 0) }
+  return { key, fields, stamp: slot < 0 ? 0n : (BigInt(words[at + 1]) << 32n) | BigInt(words[at] >>> 0) }
 }

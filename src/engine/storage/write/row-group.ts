@@ -3,11 +3,12 @@
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
 import { setValid, validityWordCount } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
+import { FieldIndex } from '../../domain/points/field-index.js'
 import { copyWords } from '../../domain/points/point-batch.js'
-import type { Shape } from '../../domain/points/shape.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import type { ChunkValues } from '../../parquet/encode/encode-chunk.js'
 import { ROW_GROUP_TEXT_BYTES } from '../../parquet/encode/row-group-size.js'
+import { keepNewest, numberRows, type RowNumbers } from './keep-newest.js'
 import { type FilePlan, LINK } from './plan-file.js'
 import {
   CHUNK,
@@ -16,7 +17,7 @@ import {
   type RowChunk,
   type RowKeys,
   SHAPE,
-  type SlottedRows,
+  type ShapedRows,
   START,
   TIME_HIGH,
   TIME_LOW,
@@ -37,17 +38,21 @@ export class RowGroup {
   /** Of the file. */
   rowCount = 0
   runs: SeriesRun[] = []
-  readonly #rows: SlottedRows
+  readonly #rows: ShapedRows
   readonly #keys: RowKeys
   #order: Uint32Array = new Uint32Array(0)
   #links: Uint8Array = new Uint8Array(0)
   /** A copy of the rows' values, because each column passes over all of them. */
   #words = new Int32Array(0)
-  /** For each row: its first word, and the index of its shape in `#shapes`. */
-  #places = new Int32Array(0)
-  #shapes: Shape[] = []
+  /** The first word and the shape of each row. */
+  readonly #starts: number[] = []
+  readonly #shapes: number[] = []
+  #index!: FieldIndex
+  /** Whether all rows have one shape, and each is a point of its own. */
+  #isDense = false
+  #numbers: RowNumbers | null = null
 
-  constructor(rows: SlottedRows, keys: RowKeys) {
+  constructor(rows: ShapedRows, keys: RowKeys) {
     this.#rows = rows
     this.#keys = keys
   }
@@ -55,18 +60,19 @@ export class RowGroup {
   /** Takes about `rowCountMax` rows from `start` on, and returns their end. The rows of a point stay together. */
   take({ order, links }: FilePlan, start: number, rowCountMax: number): number {
     const { words } = this.#keys
-    const { chunks, slots } = this.#rows
+    const { chunks, shapes } = this.#rows
     const size = { rowCount: 0, wordCount: 0 }
     this.runs = []
-    const end = findEnd(words, order, links, slots.shapes, start, rowCountMax, this.runs, size)
+    const end = findEnd(words, order, links, shapes.numbers, start, rowCountMax, this.runs, size)
     this.rowCount = size.rowCount
     this.#order = order.subarray(start, end)
     this.#links = links.subarray(start, end)
     if (this.#words.length < size.wordCount) this.#words = new Int32Array(Math.ceil(1.25 * size.wordCount))
-    if (this.#places.length < 2 * (end - start)) this.#places = new Int32Array(3 * (end - start))
-    const numbers = new Map<number, number>()
-    copyRows(chunks, words, this.#order, numbers, this.#places, this.#words)
-    this.#shapes = Array.from(numbers.keys(), (shape) => slots.shapes[shape])
+    this.#starts.length = this.#shapes.length = end - start
+    copyRows(chunks, words, this.#order, this.#shapes, this.#starts, this.#words)
+    this.#index = new FieldIndex(shapes, this.#shapes, this.#starts)
+    this.#isDense = this.#shapes.every((shape, i, all) => shape === all[0] && links[start + i] === LINK.newPoint)
+    this.#numbers = null
     if (halves.length < 2 * size.rowCount) {
       halves = new Int32Array(4 * size.rowCount)
       validity = new Uint32Array(validityWordCount(2 * size.rowCount))
@@ -109,18 +115,23 @@ export class RowGroup {
 
   /** `index` is that of a field of the table. */
   field(index: number): ChunkValues {
-    const { fields, slots } = this.#rows.slots
-    const offsets = this.#shapes.map((shape) => 2 * (slots[index].get(shape) ?? -1))
-    const isText = fields[index].type === 'string'
-    const isDense = offsets.length === 1 && offsets[0] >= 0 && this.rowCount === this.#links.length && !isText
-    if (isDense) return this.#chunk(copyAll(this.#words, this.#places, offsets[0], this.rowCount, halves))
+    const field = this.#rows.shapes.fields[index]
+    const offset = this.#isDense ? this.#index.offsetOf(index) : -1
+    const count = offset < 0 ? this.#locateNewest(index) : this.rowCount
+    if (field.type === 'string') {
+      if (offset >= 0) for (let row = 0; row < count; row++) halves[2 * row] = this.#starts[row] + offset
+      copyTexts(this.#words, count, halves)
+    } else if (offset < 0) copyLocated(this.#words, count, halves)
+    else copyAll(this.#words, this.#starts, offset, halves)
+    return this.#chunk(count)
+  }
+
+  #locateNewest(index: number): number {
+    this.#numbers ??= numberRows(this.#links)
     validity.fill(0, 0, validityWordCount(this.rowCount))
     // Each row of a point keeps its stamp.
-    const apart = isStampField(fields[index]) ? LINK.newStamp : LINK.newPoint
-    const count = locateNewest(this.#places, offsets, this.#links, apart, halves, validity)
-    if (isText) copyTexts(this.#words, count, halves)
-    else copyLocated(this.#words, count, halves)
-    return this.#chunk(count)
+    const isInEachRow = isStampField(this.#rows.shapes.fields[index])
+    return keepNewest(this.#index.find(index), this.#numbers, isInEachRow, halves, validity)
   }
 
   #chunk(valueCount: number): ChunkValues {
@@ -133,7 +144,7 @@ function findEnd(
   keys: Int32Array,
   order: Uint32Array,
   links: Uint8Array,
-  shapes: readonly Shape[],
+  shapeNumbers: Int32Array,
   start: number,
   rowCountMax: number,
   runs: SeriesRun[],
@@ -146,7 +157,7 @@ function findEnd(
     if (links[end] === LINK.newPoint && isFull) break
     const key = order[end]
     size.wordCount += keys[key + END] - keys[key + START]
-    slotCount += shapes[keys[key + SHAPE]].fields.length
+    slotCount += shapeNumbers[keys[key + SHAPE]]
     if (links[end] !== LINK.sameRow) size.rowCount++
     if (keys[key + RANK] !== run.rank) runs.push((run = { rank: keys[key + RANK], end: 0 }))
     run.end = size.rowCount
@@ -154,23 +165,19 @@ function findEnd(
   return end
 }
 
-/** `numbers` gets an index for each shape of the table that these rows have. */
+/** Fills `shapes`, `starts` and `target`. */
 function copyRows(
   chunks: readonly RowChunk[],
   keys: Int32Array,
   order: Uint32Array,
-  numbers: Map<number, number>,
-  places: Int32Array,
+  shapes: number[],
+  starts: number[],
   target: Int32Array,
 ): void {
-  for (let i = 0, at = 0, shape = -1, number = 0; i < order.length; i++) {
+  for (let i = 0, at = 0; i < order.length; i++) {
     const key = order[i]
-    if (keys[key + SHAPE] !== shape) {
-      shape = keys[key + SHAPE]
-      number = numbers.get(shape) ?? numbers.set(shape, numbers.size).size - 1
-    }
-    places[2 * i] = at
-    places[2 * i + 1] = number
+    shapes[i] = keys[key + SHAPE]
+    starts[i] = at
     copyWords(chunks[keys[key + CHUNK]].words, keys[key + START], keys[key + END], target, at)
     at += keys[key + END] - keys[key + START]
   }
@@ -191,41 +198,12 @@ function repeat(target: Int32Array, from: number, to: number, low: number, high:
   }
 }
 
-function copyAll(words: Int32Array, places: Int32Array, offset: number, count: number, target: Int32Array): number {
-  for (let at = 0; at < 2 * count; at += 2) {
-    const from = places[at] + offset
-    target[at] = words[from]
-    target[at + 1] = words[from + 1]
+function copyAll(words: Int32Array, starts: readonly number[], offset: number, target: Int32Array): void {
+  for (let row = 0; row < starts.length; row++) {
+    const from = starts[row] + offset
+    target[2 * row] = words[from]
+    target[2 * row + 1] = words[from + 1]
   }
-  return count
-}
-
-/**
- * Writes the first word of each value that counts to every other place of `target`, and returns their number. A value replaces the one
- * before it, unless a link up to `apart` lies between them. `offsets` has the field's word in each shape; negative: it has none.
- */
-function locateNewest(
-  places: Int32Array,
-  offsets: readonly number[],
-  links: Uint8Array,
-  apart: number,
-  target: Int32Array,
-  valid: Uint32Array,
-): number {
-  let count = 0
-  let holder = -1
-  for (let i = 0, row = -1; i < links.length; i++) {
-    if (links[i] !== LINK.sameRow) row++
-    if (links[i] <= apart) holder = -1
-    const offset = offsets[places[2 * i + 1]]
-    if (offset < 0) continue
-    if (holder < 0) count++
-    else valid[holder >>> 5] &= ~(1 << (holder & 31))
-    valid[row >>> 5] |= 1 << (row & 31)
-    target[2 * count - 2] = places[2 * i] + offset
-    holder = row
-  }
-  return count
 }
 
 function copyLocated(words: Int32Array, count: number, target: Int32Array): void {

@@ -3,18 +3,18 @@
  * series lie far apart in the table. This list has all that a flush asks about a row in one place, so only its values miss the cache.
  */
 
-import type { FieldSlots } from '../../domain/points/field-slots.js'
+import type { NumberedShapes } from '../../domain/points/shape-list.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import { SeriesNumbers } from '../../memtable/series-numbers.js'
 import type { SeriesList } from './series-list.js'
 
 /** What a flush reads of a chunk. */
-export type RowChunk = Omit<MemtableChunk, 'capacity' | 'timestamps' | 'previous' | 'shapes'>
+export type RowChunk = Omit<MemtableChunk, 'capacity' | 'timestamps' | 'previous'>
 
-export interface SlottedRows {
+export interface ShapedRows {
   readonly chunks: readonly RowChunk[]
-  readonly slots: FieldSlots
+  readonly shapes: NumberedShapes
 }
 
 /** The words of a key. A key is named by the index of its first word. `start` and `end` are those of the row's values in its chunk. */

@@ -73,7 +73,8 @@ function merge(files: readonly MergedFile[], decodedBytesMax = 2 ** 27) {
 /** Each value belongs to the last row that has its field, by stamp and then by file. Rows of one stamp are joined. */
 async function expectedRows(files: readonly MergedFile[]): Promise<Row[]> {
   const points = new Map<string, Row[]>()
-  for (const { path, hidden } of files) {
+  for (const { path, members } of files) {
+    const hidden = members.get(TABLE.measurement)!
     for (const row of await readRows(path)) {
       const hides = ({ range, seriesIds }: Tombstone) =>
         isInside(range, row.time) && (seriesIds?.has(row._series) ?? true)
@@ -187,7 +188,7 @@ test('the rows of a point stay in one row group, and a merged file can be merged
   const files = [await writeFile(rowsOf(13_000), [['a', 'integer', 'i']])]
   const { written, file } = merge([...files, await writeFile(rowsOf(13_000), [['b', 'integer', '-i']])])
   const again = merge([
-    { path: file, hidden: [], ...written! },
+    { path: file, members: new Map([[TABLE.measurement, []]]), ...written! },
     await writeFile(rowsOf(1), [['a', 'integer', '7::BIGINT']]),
   ])
   expect(parquetMetadata(again.bytes.buffer).row_groups.map(({ num_rows }) => num_rows)).toEqual([12_288n, 712n])

@@ -1,0 +1,90 @@
+/**
+ * An inverted index over packed rows: from a field to the shapes that have it, and from a shape to its rows. It finds the values of a
+ * field without visiting the rows that lack it. A counting sort groups the postings by field, and the rows of a shape are
+ * a linked list.
+ */
+
+import { FoundValues } from '../columns/found-values.js'
+import type { NumberedShapes } from './shape-list.js'
+
+/** The words of a posting: the first row of its shape, and the value's offset in such a row. */
+const [FIRST_ROW, OFFSET, POSTING_WORDS] = [0, 1, 2]
+
+/** All indexes share it, because a column is read without a pause. */
+const found = new FoundValues()
+
+export class FieldIndex {
+  readonly #starts: readonly number[]
+  /** `| for each row: the next one of its shape, or -1 | for each field: its first posting | the end of the postings | postings |` */
+  readonly #words: Int32Array
+  readonly #fieldCount: number
+
+  /** The lists have the shape and the first word of each row. */
+  constructor({ fields, numbers }: NumberedShapes, shapes: readonly number[], starts: readonly number[]) {
+    const rowCount = shapes.length
+    const firstRows = new Map<number, number>()
+    let postingCount = 0
+    for (let row = 0; row < rowCount; row++) {
+      if ((row > 0 && shapes[row] === shapes[row - 1]) || firstRows.has(shapes[row])) continue
+      firstRows.set(shapes[row], row)
+      postingCount += numbers[shapes[row]]
+    }
+    this.#starts = starts
+    this.#fieldCount = fields.length
+    this.#words = new Int32Array(rowCount + fields.length + 1 + POSTING_WORDS * postingCount)
+    linkRows(shapes, firstRows, this.#words)
+    placePostings(numbers, firstRows, this.#words, rowCount, rowCount + fields.length + 1)
+  }
+
+  /** Returns the offset of the field's value in the rows, which must all have one shape, or -1. */
+  offsetOf(field: number): number {
+    const end = this.#firstPosting(field + 1)
+    return end === this.#firstPosting(field) ? -1 : this.#words[end - POSTING_WORDS + OFFSET]
+  }
+
+  /** A place is the first word of a value. The result is valid until the next call on any index. */
+  find(field: number): FoundValues {
+    const words = this.#words
+    const starts = this.#starts
+    found.clear(starts.length)
+    for (let at = this.#firstPosting(field), end = this.#firstPosting(field + 1); at < end; at += POSTING_WORDS) {
+      const offset = words[at + OFFSET]
+      for (let row = words[at + FIRST_ROW]; row >= 0; row = words[row]) found.mark(row, starts[row] + offset)
+    }
+    return found.sort()
+  }
+
+  /** A table may get further fields while a query reads it. */
+  #firstPosting(field: number): number {
+    return this.#words[this.#starts.length + Math.min(field, this.#fieldCount)]
+  }
+}
+
+function linkRows(shapes: readonly number[], firstRows: ReadonlyMap<number, number>, links: Int32Array): void {
+  for (let row = 0; row < shapes.length; row++) {
+    const sibling = row > 0 && shapes[row] === shapes[row - 1] ? row - 1 : firstRows.get(shapes[row])!
+    links[row] = sibling < row ? links[sibling] : -1
+    if (sibling < row) links[sibling] = row
+  }
+}
+
+/** Of two equal fields of a shape, the later one gets the later posting, and so counts. */
+function placePostings(
+  numbers: Int32Array,
+  firstRows: ReadonlyMap<number, number>,
+  words: Int32Array,
+  fieldsAt: number,
+  postingsAt: number,
+): void {
+  for (const shape of firstRows.keys()) {
+    for (let slot = 0; slot < numbers[shape]; slot++) words[fieldsAt + numbers[shape + 1 + slot]] += POSTING_WORDS
+  }
+  for (let at = fieldsAt, end = postingsAt; at < postingsAt; at++) words[at] = end += words[at]
+  for (const [shape, row] of firstRows) {
+    for (let slot = numbers[shape] - 1; slot >= 0; slot--) {
+      const at = (words[fieldsAt + numbers[shape + 1 + slot]] -= POSTING_WORDS)
+      words[at + FIRST_ROW] = row
+      words[at + OFFSET] = 2 * slot
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The shapes of many rows, dictionary-encoded: each field has a number, and a shape is a list of such numbers. Rows with optional fields
+ * hardly ever share a shape, so a shape takes four bytes for each field, and no object. A name with two types is two fields.
+ */
+
+import { withRoom } from '../collections/with-room.js'
+import type { Field, Shape } from './shape.js'
+
+/** Can be sent to a thread. */
+export interface NumberedShapes {
+  /** In the order of their first appearance. */
+  readonly fields: readonly Field[]
+  /** `| field count | index of a field … |` for each shape. A shape is named by its offset here. */
+  readonly numbers: Int32Array
+}
+
+/** So many shapes are remembered by their text. Any other one is listed again each time that it is added. */
+const KNOWN_COUNT_MAX = 256
+/** About what a field takes, with its name and its entry in a map. */
+const FIELD_BYTES = 128
+
+const NO_NUMBERS = new Int32Array(0)
+
+export class ShapeList implements NumberedShapes {
+  readonly fields: Field[] = []
+  numbers: Int32Array = NO_NUMBERS
+  #end = 0
+  #textBytes = 0
+  readonly #known = new Map<string, number>()
+  readonly #byName = new Map<string, number>()
+  /** The fields whose name came with another type first. */
+  #retyped: Map<string, number> | null = null
+
+  get byteCount(): number {
+    return this.numbers.byteLength + this.#textBytes + FIELD_BYTES * this.fields.length
+  }
+
+  /** Returns the offset of the shape in `numbers`. */
+  add(shape: Shape): number {
+    return this.#known.get(shape.text) ?? this.#addNew(shape)
+  }
+
+  /** Returns the first field with this name, or -1. */
+  indexOf(name: string): number {
+    return this.#byName.get(name) ?? -1
+  }
+
+  #addNew({ fields, text }: Shape): number {
+    const start = this.#end
+    this.#end += 1 + fields.length
+    const numbers = (this.numbers = withRoom(this.numbers, this.#end))
+    numbers[start] = fields.length
+    for (let slot = 0; slot < fields.length; slot++) numbers[start + 1 + slot] = this.#numberOf(fields[slot])
+    if (this.#known.size < KNOWN_COUNT_MAX) {
+      this.#known.set(text, start)
+      this.#textBytes += text.length
+    }
+    return start
+  }
+
+  #numberOf(field: Field): number {
+    const first = this.#byName.get(field.name)
+    if (first === undefined) return this.#addField(this.#byName, field.name, field)
+    if (this.fields[first].type === field.type) return first
+    const key = `${field.type} ${field.name}`
+    return this.#retyped?.get(key) ?? this.#addField((this.#retyped ??= new Map()), key, field)
+  }
+
+  #addField(indexes: Map<string, number>, key: string, { name, type }: Field): number {
+    indexes.set(key, this.fields.length)
+    return this.fields.push({ name, type }) - 1
+  }
+}
+
+/** Returns the indexes of a shape's fields, in the order of its values. */
+export function fieldsAt({ numbers }: NumberedShapes, shape: number): Int32Array {
+  return numbers.subarray(shape + 1, shape + 1 + numbers[shape])
+}
+
+/** Returns each field of the shapes once. */
+export function distinctFields(shapes: readonly Shape[]): readonly Field[] {
+  if (shapes.length === 1 && shapes[0].fields.length === 1) return shapes[0].fields
+  const list = new ShapeList()
+  for (const shape of shapes) list.add(shape)
+  return list.fields
+}
