@@ -3,7 +3,7 @@
  * releases for it, and names them in HYPERBYTE_RELEASED_BINS. Otherwise this build speaks the first release's protocol.
  */
 
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,6 +19,7 @@ const [RELEASED_BIN, ...BINS_WITH_VIEWS] = process.env['HYPERBYTE_RELEASED_BINS'
 const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
 const OLDER = { bin: RELEASED_BIN ?? BIN, environment: RELEASED_BIN === undefined ? SPEAK_OLDER : {} }
 const NEWER = { environment: { HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0' } }
+const SHARED = { environment: { ...NEWER.environment, HYPERBYTE_DATA_LAYOUT: 'shared' } }
 const ROLLUP = 'CREATE ROLLUP ON db EVERY 1h DURATION INF'
 const KEEP_SINCE_1965 = `ALTER RETENTION POLICY autogen ON db DURATION ${Math.round((Date.now() - Date.parse('1965-01-01')) / 86_400_000)}d`
 const PRIOR_QUERY =
@@ -93,6 +94,19 @@ async function restart(cluster: TestCluster, node: number, version: Partial<type
   await cluster.waitForReady(node)
 }
 
+/** The cluster must have run `expectChangesThroughAll`, which leaves small measurements. */
+async function switchLayout(cluster: TestCluster, nodes: readonly number[]): Promise<void> {
+  for (const node of nodes) {
+    const folder = path.join(cluster.directoryOf(node), 'data', 'db')
+    expect(await readdir(folder)).toContain('autogen')
+    await restart(cluster, node, SHARED)
+    const { exit, stderr } = await runHere(['debug', 'compact', '--host', cluster.urlOf(node), '--yes', '--wait'])
+    expect(exit, stderr).toBe(0)
+    expect(await readdir(folder)).not.toContain('autogen')
+    expect(await readdir(path.join(folder, 'autogen.shared'))).toContain('shared.files')
+  }
+}
+
 test('nodes are upgraded one after the other, no write is lost, and what is new works after the last one', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-upgrade-'))
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
@@ -102,7 +116,8 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   const cluster = await TestCluster.start(OLDER.environment, undefined, OLDER)
   await cluster.ask(1, 'CREATE DATABASE db')
   const writers = writeThroughAll(cluster)
-  await upgrade(2)
+  // The layout waits for the last node too.
+  await upgrade(2, SHARED)
   await expectChangesThroughAll(cluster, 'first')
   const mixed = await backup(2)
   expect(mixed.exit, mixed.stderr).toBe(0)
@@ -134,6 +149,7 @@ test('nodes are upgraded one after the other, no write is lost, and what is new 
   await expect(cluster.ask(2, "CREATE USER ann WITH PASSWORD 'other'")).rejects.toThrow('user already exists')
   const { exit, stderr } = await backup(3)
   expect(exit, stderr).toBe(0)
+  await switchLayout(cluster, [2])
   const count = await writers.stop()
   for (const node of NODES) await cluster.waitForCount(node, count)
 
@@ -196,6 +212,7 @@ test.for(BINS_WITH_VIEWS)(
       await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
     }
     await expectChangesThroughAll(cluster, 'upgraded')
+    await switchLayout(cluster, NODES)
     const count = await writers.stop()
     for (const node of NODES) await cluster.waitForCount(node, count)
     await expectEverywhere(cluster, 'SELECT v FROM years.m', [['1970-01-01T00:00:00Z', count]])

@@ -1,18 +1,18 @@
-/** DuckDB runs the two queries of docs/formats/parquet.md on a database with an overwrite, a delete, late columns and rows in memory. */
+/** DuckDB runs the queries of docs/formats/parquet.md on a database with an overwrite, a delete, late columns and rows in memory. */
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { runStatement } from '../../src/client/run-statement.js'
 import { DirectoryTarget } from '../../src/daemon/directory-target.js'
 import { NO_PROGRESS } from '../../src/operations/progress.js'
 import { exportDatabase } from '../../src/operations/transfer/export-database.js'
-import { testEngineOptions } from '../engine/open-test-engine.js'
+import { openTestEngine, testEngineOptions } from '../engine/open-test-engine.js'
 
 const PAGE = readFileSync(new URL('../../docs/formats/parquet.md', import.meta.url), 'utf8')
-const [OF_EXPORT, OF_DIRECTORY] = [...PAGE.matchAll(/```sql\n(.*?)\n```/gs)].map(([, sql]) => sql)
+const [OF_EXPORT, OF_SHARED, OF_DIRECTORY] = [...PAGE.matchAll(/```sql\n(.*?)\n```/gs)].map(([, sql]) => sql)
 
 let folder: string
 let source: DirectoryTarget
@@ -37,11 +37,13 @@ afterAll(async () => {
 })
 
 /** Rows of seconds, `host`, `v` and `late`. */
-async function rowsOf(sql: string): Promise<unknown[]> {
+async function rowsOf(sql: string, dataDir = `${folder}/hyperbyte-data`): Promise<unknown[]> {
   const instance = await DuckDBInstance.create(':memory:')
   const connection = await instance.connect()
   try {
-    const here = sql.replace("'", `'${folder}/`)
+    const statements = sql.replace('hyperbyte-data', dataDir).replace('exported', `${folder}/exported`).split(';')
+    const here = statements.pop()
+    for (const statement of statements) await connection.run(statement)
     return (await connection.runAndReadAll(`SELECT epoch(time), host, v, late FROM (${here}) ORDER BY 1, 3`)).getRows()
   } finally {
     connection.closeSync()
@@ -82,4 +84,22 @@ test('DuckDB reads all columns of the data directory, with old rows and without 
     [2, null, 2, null],
     [3, 'late', 3, 4],
   ])
+})
+
+test.each([
+  ['its own files', '', ''],
+  ['shared files', 'mem v=7 1', 'mem v=8 2'],
+  ['both, beside other types', 'mem v=7 1\na v="on" 1\nb v="off" 1\nc v=true,host=1i 1', ''],
+])('DuckDB reads one measurement of the shared layout from %s', async (_, first, second) => {
+  const db = await openTestEngine({ layout: 'shared', hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  for (const lines of [`cpu v=1 0\n${first}`, `cpu,host=late v=3,late=4 3000000000\n${second}`]) {
+    await db.write(lines)
+    await db.engine.flush()
+  }
+  expect(await rowsOf(OF_SHARED, db.dataDir)).toEqual([
+    [0, null, 1, null],
+    [3, 'late', 3, 4],
+  ])
+  await expect(rowsOf(OF_DIRECTORY, db.dataDir)).rejects.toThrow('No files found')
 })

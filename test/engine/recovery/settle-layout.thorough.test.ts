@@ -1,10 +1,11 @@
-import { mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { filesBelow } from '../../../src/engine/domain/disk/files-below.js'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { TestMembers } from '../test-members.js'
 
 const SHARED = { layout: 'shared' } as const
 const PER_MEASUREMENT = { layout: 'per-measurement' } as const
@@ -128,4 +129,49 @@ test('a folder that cannot move stops the start, and no file counts as lost', as
   await rm(inData('db/autogen.shared'))
   await start(PER_MEASUREMENT)
   await expectIntact()
+})
+
+test.each(['before', 'after'])(
+  'a kill %s a conversion is registered loses no row, and leaves no file behind',
+  async (moment) => {
+    await start({ ...SHARED, hasHousekeeping: false })
+    const killed = `${db.dataDir}.killed`
+    const { apply } = Registry.prototype
+    vi.spyOn(Registry.prototype, 'apply').mockImplementation(async function (this: Registry, changes) {
+      if (moment === 'after') await apply.call(this, changes)
+      if (changes.some(({ kind }) => kind === 'put-file')) await cp(db.dataDir, killed, { recursive: true })
+      if (moment === 'before') await apply.call(this, changes)
+    })
+    await compact()
+    vi.restoreAllMocks()
+    await db.remove()
+    expect([...filesBelow(path.join(killed, 'data'))]).toHaveLength(3)
+    db = await openAt(killed, {})
+    await expectIntact()
+    await compact()
+    await expect.poll(folders).toEqual(['db/autogen.shared/shared.files'])
+  },
+)
+
+test('a member switches only at a start after all nodes can read shared files', async () => {
+  const members = await TestMembers.open(1, () => SHARED)
+  const pathsAfter = async (level: number): Promise<string[]> => {
+    await members.agreement(1).change({ kind: 'raise-level', level, instance: 'test' })
+    await members.restart(1)
+    return members
+      .at(1)
+      .engine.observe.inspection.files()
+      .map(({ file }) => file.path.split('/')[1])
+  }
+  await members.at(1).write('a v=1 1\nb v=2 1')
+  expect(await pathsAfter(6)).toEqual(['autogen', 'autogen'])
+  expect(members.at(1).engine.replica.layout).toBeNull()
+  expect(await pathsAfter(7)).toEqual(['autogen.shared', 'autogen.shared'])
+})
+
+test('an empty node that joins an older cluster can go back to its version', async () => {
+  await db.remove()
+  db = await openAt(db.dataDir, SHARED)
+  await db.engine.replica.beginLayout(null)
+  expect(await stopAndReadFeatures()).toEqual([])
 })
