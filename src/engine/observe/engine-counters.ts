@@ -154,14 +154,14 @@ export const ENGINE_COUNTERS = {
     metric: 'parquet_files',
     sampleKey: 'fileCount',
     text: 'Live Parquet files.',
-    read: ({ state }) => sumOf(state.storage.tables(), ({ totals }) => totals.fileCount),
+    read: ({ state }) => sumOf(state.storage.tablesWithFiles(), ({ totals }) => totals.fileCount),
   },
   parquetBytes: {
     kind: 'gauge',
     metric: 'parquet_bytes',
     sampleKey: 'fileBytes',
     text: 'Size of the live Parquet files.',
-    read: ({ state }) => sumOf(state.storage.tables(), ({ totals }) => totals.byteCount),
+    read: ({ state }) => sumOf(state.storage.tablesWithFiles(), ({ totals }) => totals.byteCount),
   },
   damageCount: {
     kind: 'gauge',

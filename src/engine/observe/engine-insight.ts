@@ -5,6 +5,8 @@
  */
 
 import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
+import { groupBy } from '../domain/collections/group-by.js'
+import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -133,18 +135,20 @@ export class LocalInsight implements EngineInsight {
 
   databases(): readonly DatabaseInsight[] {
     const { state } = this.#sources
-    const byPolicy = new Map<string, TableState[]>()
-    for (const table of state.storage.tables()) {
-      const key = policyKey(table.name.database, table.name.retentionPolicy)
-      const tables = byPolicy.get(key)
-      if (tables === undefined) byPolicy.set(key, [table])
-      else tables.push(table)
+    const parts = Array.from(
+      state.storage.tablesWithFiles(),
+      ({ name, totals }): StoredTotals & { table: TableName } => ({ table: name, memoryRowCount: 0, ...totals }),
+    )
+    for (const { table, rowCount, minNs, maxNs } of state.storage.spansInMemory()) {
+      parts.push({ table, fileCount: 0, byteCount: 0, rowCount, memoryRowCount: rowCount, minNs, maxNs })
     }
+    const byDatabase = groupBy(parts, ({ table }) => table.database)
     return [...state.meta.databases.values()].map(({ name, retentionPolicies, defaultRetentionPolicy }) => {
       const runtime = state.runtime(name)
+      const byPolicy = groupBy(byDatabase.get(name) ?? [], ({ table }) => table.retentionPolicy)
       const policies = retentionPolicies.map((policy) => ({
         policy,
-        ...sumOf((byPolicy.get(policyKey(name, policy.name)) ?? []).map((table) => this.#storedIn(table))),
+        ...sumOf(byPolicy.get(policy.name) ?? []),
       }))
       return {
         name,
@@ -160,7 +164,7 @@ export class LocalInsight implements EngineInsight {
 
   shardSizes(groups: readonly ShardGroup[]): readonly (ShardGroup & FileTotals)[] {
     const byPolicy = new Map<string, Map<bigint, FileTotals>>()
-    for (const { name, totals } of this.#sources.state.storage.tables()) {
+    for (const { name, totals } of this.#sources.state.storage.tablesWithFiles()) {
       const key = policyKey(name.database, name.retentionPolicy)
       const sums = byPolicy.get(key) ?? new Map()
       for (const [startNs, added] of totals.byShardGroup) addTotals(sums, startNs, added)
@@ -175,7 +179,7 @@ export class LocalInsight implements EngineInsight {
   storage(): StorageInsight {
     const { state, flusher, housekeeping } = this.#sources
     const sizeClasses = [...SIZE_CLASS_BYTES, null].map((upToBytes) => ({ upToBytes, fileCount: 0, byteCount: 0 }))
-    for (const { totals } of state.storage.tables()) {
+    for (const { totals } of state.storage.tablesWithFiles()) {
       sizeClasses.forEach((sizeClass, i) => {
         sizeClass.fileCount += totals.classFileCounts[i]
         sizeClass.byteCount += totals.classByteCounts[i]
@@ -195,17 +199,14 @@ export class LocalInsight implements EngineInsight {
     const { state } = this.#sources
     const runtime = state.runtimes.get(database)
     if (runtime === undefined) return []
-    const stored = new Map<string, StoredTotals>()
-    for (const table of state.storage.tables()) {
-      const { name } = table
-      if (name.database === database && name.retentionPolicy === retentionPolicy)
-        stored.set(name.measurement, sumOf([this.#storedIn(table), ...sharesOf(table)]))
-    }
-    return state.measurementsOf(database, retentionPolicy).map((name) => ({
-      name,
-      seriesCount: runtime.seriesIndex.seriesCount(name),
-      ...(stored.get(name) ?? NOTHING_STORED),
-    }))
+    return state.measurementsOf(database, retentionPolicy).map((name) => {
+      const table = state.storage.table({ database, retentionPolicy, measurement: name })
+      return {
+        name,
+        seriesCount: runtime.seriesIndex.seriesCount(name),
+        ...(table ? this.#storedIn(table) : NOTHING_STORED),
+      }
+    })
   }
 
   columns(database: string, measurement: string): ColumnsInsight {
@@ -244,15 +245,24 @@ export class LocalInsight implements EngineInsight {
 
   #storedIn(table: TableState): StoredTotals {
     const { rowCount, spans } = this.#sources.state.storage.inMemory(table)
-    const inMemory = [{ rowCount, memoryRowCount: rowCount }, ...spans]
-    return sumOf([table.totals, ...inMemory].map((part) => ({ ...NOTHING_STORED, ...part })))
+    const shared = table.sharedFiles.filter((file) => !table.hasLeft(file))
+    return sumOf([
+      table.totals,
+      { rowCount, memoryRowCount: rowCount },
+      ...spans,
+      ...shared.map((file) => {
+        const own = table.rowsIn(file)
+        const byteCount = Math.round((file.byteCount * own.rowCount) / file.rowCount)
+        return { fileCount: 1, byteCount, rowCount: own.rowCount, minNs: own.minNs, maxNs: own.maxNs }
+      }),
+    ])
   }
 
   /** For each policy with a limited duration, the shard group that expires next. */
   #expiries(): Expiry[] {
     const { state } = this.#sources
     const byPolicy = new Map<string, Expiry>()
-    for (const { name, totals } of state.storage.tables()) {
+    for (const { name, totals } of state.storage.tablesWithFiles()) {
       const { database, retentionPolicy } = name
       const policy = state.policy(database, retentionPolicy)
       if (policy === undefined || policy.durationNs === 0n || totals.oldestShardGroupNs === null) continue
@@ -287,15 +297,16 @@ function policyKey(database: string, retentionPolicy: string): string {
   return `${database}\0${retentionPolicy}`
 }
 
-function sumOf(parts: readonly StoredTotals[]): StoredTotals {
+function sumOf(parts: readonly Partial<StoredTotals>[]): StoredTotals {
   let { fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs } = NOTHING_STORED
   for (const part of parts) {
-    fileCount += part.fileCount
-    byteCount += part.byteCount
-    rowCount += part.rowCount
-    memoryRowCount += part.memoryRowCount
-    if (part.minNs !== null && (minNs === null || part.minNs < minNs)) minNs = part.minNs
-    if (part.maxNs !== null && (maxNs === null || part.maxNs > maxNs)) maxNs = part.maxNs
+    const { minNs: firstNs = null, maxNs: lastNs = null } = part
+    fileCount += part.fileCount ?? 0
+    byteCount += part.byteCount ?? 0
+    rowCount += part.rowCount ?? 0
+    memoryRowCount += part.memoryRowCount ?? 0
+    if (firstNs !== null && (minNs === null || firstNs < minNs)) minNs = firstNs
+    if (lastNs !== null && (maxNs === null || lastNs > maxNs)) maxNs = lastNs
   }
   return { fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs }
 }
@@ -314,21 +325,4 @@ function topValues(ordinals: Uint32Array, read: (ordinal: number) => string): Ta
 
 function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
   return a < b ? -1 : Number(a > b)
-}
-
-/** What a table has in shared files. */
-function sharesOf(table: TableState): StoredTotals[] {
-  return table.sharedFiles
-    .filter((file) => !table.hasLeft(file))
-    .map((file) => {
-      const { rowCount, minNs, maxNs } = table.rowsIn(file)
-      return {
-        ...NOTHING_STORED,
-        fileCount: 1,
-        byteCount: Math.round((file.byteCount * rowCount) / file.rowCount),
-        rowCount,
-        minNs,
-        maxNs,
-      }
-    })
 }

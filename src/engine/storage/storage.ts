@@ -112,6 +112,10 @@ export class Storage {
     return this.#parts.tables.values()
   }
 
+  tablesWithFiles(): Iterable<TableState> {
+    return this.#parts.tables.withFiles()
+  }
+
   tablesWithin(scope: TableScope): TableState[] {
     return this.#parts.tables.within(scope)
   }
@@ -151,10 +155,13 @@ export class Storage {
     return this.table(table)?.filesOfGroup(bucketStartNs) ?? []
   }
 
-  /** The times of all rows that are not in files yet. */
-  *spansInMemory(): Generator<TimeSpan & { readonly table: TableName }> {
-    for (const { name, key } of this.#parts.tables.values()) {
-      for (const span of this.#parts.generations.spansOf(key)) yield { table: name, ...span }
+  /** The rows that are not in files yet, by memtable and table. */
+  *spansInMemory(): Generator<TimeSpan & { readonly table: TableName; readonly rowCount: number }> {
+    const { tables, generations } = this.#parts
+    for (const memtable of [...generations.frozen, generations.current]) {
+      for (const [key, { span, rowCount }] of memtable.tables) {
+        if (span !== null) yield { table: tables.get(key)!.name, minNs: span.minNs, maxNs: span.maxNs, rowCount }
+      }
     }
   }
 

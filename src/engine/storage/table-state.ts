@@ -17,6 +17,7 @@ import { moveTombstones } from './write/move-tombstones.js'
 const NO_TOMBSTONES: readonly TombstoneEntry[] = []
 
 const NO_FILES: readonly FileEntry[] = []
+const NO_TOTALS = totalsOf(NO_FILES)
 
 type FilesByShardGroup = Iterable<readonly [bucketStartNs: bigint, files: readonly FileEntry[]]>
 
@@ -85,6 +86,7 @@ export class TableState {
 
   /** Of its own files. */
   get totals(): TableTotals {
+    if (this.files.length === 0) return NO_TOTALS
     return (this.#current.totals ??= totalsOf(this.files))
   }
 

@@ -33,10 +33,13 @@ interface Policy {
   /** By measurement. */
   readonly tables: Map<string, TableState>
   readonly groups: Map<bigint, FileGroup>
+  /** Includes all tables that have tombstones. */
+  readonly hiding: Set<TableState>
 }
 
 export class Tables {
   readonly #byKey = new Map<string, TableState>()
+  readonly #withFiles = new Set<TableState>()
   readonly #databases = new Map<string, Map<string, Policy>>()
   /** How many of a shared file's first members are known to have left it. */
   readonly #leftCounts = new WeakMap<FileEntry, number>()
@@ -64,6 +67,11 @@ export class Tables {
   /** Includes the shared tables. */
   values(): IterableIterator<TableState> {
     return this.#byKey.values()
+  }
+
+  /** Leaves out the tables whose rows are all in memory or in shared files. */
+  withFiles(): Iterable<TableState> {
+    return this.#withFiles
   }
 
   /** Without a measurement, it includes the shared tables. */
@@ -94,10 +102,14 @@ export class Tables {
   }
 
   /** The tombstones of all members. */
-  hiddenIn(file: FileEntry): TombstoneEntry[] {
-    const tables = this.#policyOf(file.table)?.tables
+  hiddenIn(file: FileEntry): readonly TombstoneEntry[] {
+    if (!isShared(file)) return this.find(file.table)?.hiddenIn(file.id) ?? []
+    const hiding = this.#policyOf(file.table)?.hiding ?? new Set()
     const hidden: TombstoneEntry[] = []
-    for (const measurement of measurementsIn(file)) pushAll(hidden, tables?.get(measurement)?.hiddenIn(file.id) ?? [])
+    for (const table of hiding.size < measurementsIn(file).length ? hiding : this.membersOf([file])) {
+      if (table.tombstones.length === 0) hiding.delete(table)
+      else pushAll(hidden, table.hiddenIn(file.id))
+    }
     return hidden
   }
 
@@ -106,6 +118,8 @@ export class Tables {
     const gone = new Set(removed)
     for (const [table, changed] of groupBy([...removed, ...added], (file) => this.open(file.table))) {
       table.files = [...table.files, ...changed].filter((file) => !gone.has(file)).sort(bySequence)
+      if (table.files.length > 0) this.#withFiles.add(table)
+      else this.#withFiles.delete(table)
     }
     for (const file of added) this.#link(file)
     for (const { sharedFiles } of this.membersOf(removed.filter(isShared))) {
@@ -139,7 +153,10 @@ export class Tables {
 
   /** For files that have just changed. They replace the tombstones with the same id. */
   putTombstones(tombstones: readonly TombstoneEntry[]): void {
-    for (const [table, own] of groupBy(tombstones, (each) => this.open(each.table))) table.putTombstones(own)
+    for (const [table, own] of groupBy(tombstones, (each) => this.open(each.table))) {
+      table.putTombstones(own)
+      this.#policyOf(table.name)!.hiding.add(table)
+    }
   }
 
   /** Applies the tombstone to the files that its table has now. Removes the files in which no row remains. */
@@ -149,6 +166,7 @@ export class Tables {
     const touched = table.name.measurement === '' ? [] : table.filesIn(tombstone.range)
     if (touched.length === 0) return covered
     const added = table.addTombstone({ ...tombstone, fileIds: idsOf(touched) })
+    this.#policyOf(table.name)!.hiding.add(table)
     for (const file of touched) this.groupOf(file)!.revision++
     const deserted = this.removeFiles(touched.filter((file) => isShared(file) && this.#isDeserted(file)))
     return joinRemoved([covered, { removed: [], tombstones: added }, deserted])
@@ -173,10 +191,12 @@ export class Tables {
     return joinRemoved(all)
   }
 
-  forget({ key, name: { database, retentionPolicy, measurement } }: TableState): void {
+  forget(table: TableState): void {
+    const { database, retentionPolicy, measurement } = table.name
     const policies = this.#databases.get(database)!
-    const { tables } = policies.get(retentionPolicy)!
-    this.#byKey.delete(key)
+    const { tables, hiding } = policies.get(retentionPolicy)!
+    this.#byKey.delete(table.key)
+    hiding.delete(table)
     tables.delete(measurement)
     if (tables.size === 0) policies.delete(retentionPolicy)
     if (policies.size === 0) this.#databases.delete(database)
@@ -189,7 +209,7 @@ export class Tables {
   #add(name: TableName): TableState {
     const table = new TableState(name, tableKey(name))
     const policies = this.#databases.get(name.database) ?? new Map<string, Policy>()
-    const policy = policies.get(name.retentionPolicy) ?? { tables: new Map(), groups: new Map() }
+    const policy = policies.get(name.retentionPolicy) ?? { tables: new Map(), groups: new Map(), hiding: new Set() }
     this.#databases.set(name.database, policies.set(name.retentionPolicy, policy))
     this.#byKey.set(table.key, table)
     policy.tables.set(name.measurement, table)

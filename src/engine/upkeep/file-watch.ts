@@ -78,7 +78,7 @@ export class FileWatch {
     const { storage } = this.#state
     let remainingCount = LOOK_COUNT_MAX
     let passedCount = 0
-    for (const { files } of storage.tables()) {
+    for (const { files } of storage.tablesWithFiles()) {
       const first = Math.max(0, this.#position - passedCount)
       passedCount += files.length
       for (const file of files.slice(first, first + remainingCount)) {
@@ -106,6 +106,6 @@ export class FileWatch {
   }
 
   #files(): FileEntry[] {
-    return [...this.#state.storage.tables()].flatMap(({ files }) => files)
+    return [...this.#state.storage.tablesWithFiles()].flatMap(({ files }) => files)
   }
 }

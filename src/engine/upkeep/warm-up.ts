@@ -97,7 +97,7 @@ export class WarmUp {
   #filesWaitingFor(part: WarmPart): FileEntry[] {
     const found: FileEntry[] = []
     const nextParts = new Map<number, WarmPart | 'none'>()
-    for (const { files } of this.#state.storage.tables()) {
+    for (const { files } of this.#state.storage.tablesWithFiles()) {
       for (const file of files) {
         if (file.rowCount < FILE_ROWS_MIN || isCold(file) || this.#state.fileDamages.isFaulty(file)) continue
         const next = this.#nextParts.get(file.id) ?? 'index'

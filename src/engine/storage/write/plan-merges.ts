@@ -70,8 +70,8 @@ export function* shardGroupsOf(tables: Tables): Generator<ShardGroupFiles> {
 function* mergeCandidates({ tables, options }: PlanParts): Generator<Bucket> {
   const isSharing = options.sharingLimits() !== null
   for (const group of tables.groups()) if (isSharing || tables.find(group.table)?.files.length) yield group
-  for (const table of tables.values()) {
-    if (table.files.length === 0 || table.name.measurement === '') continue
+  for (const table of tables.withFiles()) {
+    if (table.name.measurement === '') continue
     const groups = table.tombstones.length > 0 ? filesByShardGroup(table.files) : table.crowdedShardGroups
     for (const [bucketStartNs, files] of groups) {
       if (files.length > 1 || table.hiddenIn(files[0].id).length > 0) yield { table: table.name, bucketStartNs }
