@@ -15,6 +15,8 @@ import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
+/** The share of the server's memory, and of the heap, that measurements, fields, series and the list of files may take. */
+const METADATA_SHARE = 1 / 2
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 
 /**
@@ -53,6 +55,8 @@ export function toEngineOptions(
     columnCacheBytesMax: values['data.column-cache-size'],
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
     queryMemoryBytesMax: queryMemoryBytes(values),
+    metadataBytesMax: Math.floor(values['memory.limit'] * METADATA_SHARE),
+    metadataHeapBytesMax: Math.floor(getHeapStatistics().heap_size_limit * METADATA_SHARE),
     systemMemory: {
       totalBytes: thisMachine().memoryBytes,
       usedBytes: ownMemoryBytes,

@@ -149,19 +149,17 @@ class Group {
   /** Adds the new types of the shape, and returns null. When a field has another type, it adds none, and returns that field. */
   admit(measurement: string, { fields }: Shape): Conflict | null {
     const stored = this.#known?.measurements.get(measurement)
+    let own = this.#added.get(measurement)
     const added: string[] = []
     for (const { name, type } of fields) {
-      const known =
-        stored?.get(name) ??
-        this.#added.get(measurement)?.get(name) ??
-        this.#claimedType?.(this.startNs, measurement, name)
+      const known = stored?.get(name) ?? own?.get(name) ?? this.#claimedType?.(this.startNs, measurement, name)
       if (known === type) continue
-      const own = this.#added.get(measurement) ?? new Map<string, FieldType>()
       if (known !== undefined) {
-        for (const earlier of added) own.delete(earlier)
+        for (const earlier of added) own!.delete(earlier)
         return { name, type, known }
       }
-      this.#added.set(measurement, own.set(name, type))
+      if (own === undefined) this.#added.set(measurement, (own = new Map()))
+      own.set(name, type)
       added.push(name)
     }
     return null

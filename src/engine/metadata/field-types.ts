@@ -233,7 +233,9 @@ export class FieldTypes {
       const table = policy.tables.get(measurement)
       if (table === undefined) continue
       change(table, measurement)
-      if (table.isEmpty) policy.tables.delete(measurement)
+      if (!table.isEmpty) continue
+      policy.tables.delete(measurement)
+      this.totals.countTable(-1)
     }
     policy.names = null
     if (policy.tables.size === 0 && policy.groups.size === 0) this.#policies.delete(policy.name)
@@ -254,6 +256,7 @@ export class FieldTypes {
 
   #openTable(policy: Policy, measurement: string): TableTypes {
     policy.names = null
+    if (!policy.tables.has(measurement)) this.totals.countTable(1)
     return getOrSet(policy.tables, measurement, () => new TableTypes(this.totals))
   }
 }

@@ -2,7 +2,7 @@
 
 export interface Refusal {
   /**
-   * `series`: the series would exceed a limit. `field-type`: a field has another type in its shard group. `shard-group`: the
+   * `series`: the row would exceed a limit. `field-type`: a field has another type in its shard group. `shard-group`: the
    * request has two types for one field, so all its points in one shard group are refused. `retention`: the points are too old
    * for the policy, or outside its write limits.
    */

@@ -3,6 +3,7 @@
 import { Interner } from '../domain/collections/interner.js'
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import type { Schema } from '../domain/type-run.js'
+import { fieldBytes } from './footprint.js'
 
 export type TypeSets = ReadonlyMap<string, ReadonlySet<FieldType>>
 
@@ -12,6 +13,7 @@ const interner = new Interner<Schema>()
 /** The shared equal of each schema that must not change any more. */
 const shared = new WeakMap<Schema, Schema>()
 const typeSets = new WeakMap<Schema, TypeSets>()
+const byteCounts = new WeakMap<Schema, number>()
 
 /** Returns an equal schema. Neither changes afterwards. */
 export function shareSchema(schema: Schema): Schema {
@@ -27,9 +29,24 @@ export function isSharedSchema(schema: Schema): boolean {
 /** Changes the schema in place, unless it is shared. */
 export function withFields(schema: Schema, added: Schema): Schema {
   const own = shared.has(schema) ? new Map(schema) : (schema as Map<string, FieldType>)
-  for (const [field, type] of added) own.set(field, type)
+  let byteCount = schemaBytes(schema)
+  for (const [field, type] of added) {
+    if (!own.has(field)) byteCount += fieldBytes(field)
+    own.set(field, type)
+  }
+  byteCounts.set(own, byteCount)
   typeSets.delete(own)
   return own
+}
+
+/** See footprint.ts. */
+export function schemaBytes(schema: Schema): number {
+  if (!byteCounts.has(schema))
+    byteCounts.set(
+      schema,
+      [...schema.keys()].reduce((sum, name) => sum + fieldBytes(name), 0),
+    )
+  return byteCounts.get(schema)!
 }
 
 /** The order of the fields does not matter. */

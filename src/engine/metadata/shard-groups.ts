@@ -33,6 +33,8 @@ export class ShardGroups {
   #lastId = 0
   /** By database and policy, ascending. The arrays are replaced, never changed in place. */
   readonly #byPolicy = new Map<string, readonly ShardGroup[]>()
+  /** A backfill asks for the same policy with each row, and hashing a new key takes longer than finding the group. */
+  #last = { database: '', retentionPolicy: '', key: '' }
   #unsaved: readonly ShardGroup[] = NO_GROUPS
 
   /** The highest number that was ever used. */
@@ -53,7 +55,10 @@ export class ShardGroups {
 
   /** Ascending. Returns the same array until the groups change. */
   ofPolicy(database: string, retentionPolicy: string): readonly ShardGroup[] {
-    return this.#byPolicy.get(policyKey(database, retentionPolicy)) ?? NO_GROUPS
+    if (this.#last.database !== database || this.#last.retentionPolicy !== retentionPolicy) {
+      this.#last = { database, retentionPolicy, key: policyKey(database, retentionPolicy) }
+    }
+    return this.#byPolicy.get(this.#last.key) ?? NO_GROUPS
   }
 
   find(id: number): ShardGroup | undefined {

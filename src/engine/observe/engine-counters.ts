@@ -188,6 +188,18 @@ export const ENGINE_COUNTERS = {
     text: 'Size of the column cache.',
     read: ({ state }) => state.storage.cacheByteCount,
   },
+  metadataBytes: {
+    kind: 'gauge',
+    metric: 'metadata_bytes',
+    text: 'Estimated memory of measurements, fields, series and the list of files.',
+    read: ({ state }) => state.metadataMemory.use.byteCount,
+  },
+  metadataLimitBytes: {
+    kind: 'gauge',
+    metric: 'metadata_limit_bytes',
+    text: 'Size of the metadata from which the server refuses new measurements, fields and series.',
+    read: ({ state }) => (state.options.metadataBytesMax === undefined ? 0 : state.metadataMemory.use.byteCountMax),
+  },
 } as const satisfies Record<string, EngineCounterRow>
 
 type EngineCounters = typeof ENGINE_COUNTERS

@@ -59,6 +59,9 @@ export interface EngineOptions {
   readonly duckdbMemoryBytesMax: number
   /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
   readonly queryMemoryBytesMax?: number
+  /** Memory for the metadata of all databases, and how much of it may be in V8's heap; absent: no limit. */
+  readonly metadataBytesMax?: number
+  readonly metadataHeapBytesMax?: number
   /** Absent: no query is stopped for the memory of the process. */
   readonly systemMemory?: SystemMemory
   readonly duckdbThreads: number

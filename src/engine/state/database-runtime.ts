@@ -7,10 +7,12 @@ import type { SeriesHolds } from '../metadata/series/series-holds.js'
 import { type Limits, SeriesLimits } from '../metadata/series/series-limits.js'
 import { SeriesOrigins } from '../metadata/series/series-origins.js'
 import { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
+import type { MetadataMemory } from './metadata-memory.js'
 
 /** What all databases of a directory share. */
 export interface RuntimeParts {
   readonly holds: SeriesHolds
+  readonly metadataMemory: MetadataMemory
   readonly format: { readonly hasTypeRuns: boolean }
 }
 
@@ -20,6 +22,7 @@ export class DatabaseRuntime {
   readonly seriesIndex: TagSeriesIndex
   readonly holds: SeriesHolds
   readonly format: RuntimeParts['format']
+  readonly metadataMemory: MetadataMemory
   readonly limits: SeriesLimits
   readonly warnings: LimitWarnings
   readonly fieldTypes = new FieldTypes()
@@ -29,12 +32,18 @@ export class DatabaseRuntime {
   /** One bit per ordinal: the registry has the series' key. */
   #stored = new Uint32Array(32)
 
-  constructor(name: string, seriesTable: MemorySeriesTable, { holds, format }: RuntimeParts, limits: Limits) {
+  constructor(
+    name: string,
+    seriesTable: MemorySeriesTable,
+    { holds, format, metadataMemory }: RuntimeParts,
+    limits: Limits,
+  ) {
     this.name = name
     this.seriesTable = seriesTable
     this.seriesIndex = new TagSeriesIndex(seriesTable)
     this.holds = holds
     this.format = format
+    this.metadataMemory = metadataMemory
     this.limits = new SeriesLimits(seriesTable, this.seriesIndex, limits)
     this.warnings = new LimitWarnings(this, limits)
   }

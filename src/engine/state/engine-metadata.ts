@@ -16,6 +16,7 @@ import { type ShardGroup, ShardGroups } from '../metadata/shard-groups.js'
 import type { EngineOptions } from '../ports/engine-options.js'
 import type { MetaChange, Registry } from '../registry/registry.js'
 import { DatabaseRuntime } from './database-runtime.js'
+import { MetadataMemory } from './metadata-memory.js'
 import { SliceLocks } from './slice-locks.js'
 
 /** What all parts get. Only load-state.ts and metadata-changes.ts replace `meta` and add databases. */
@@ -31,6 +32,7 @@ export class EngineMetadata {
   readonly holds = new SeriesHolds()
   /** Whether an entry of field types may cover several shard groups. The layout decides that. */
   readonly format = { hasTypeRuns: false }
+  readonly metadataMemory: MetadataMemory = new MetadataMemory(this)
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()
   /** Made at the first start. */
@@ -45,6 +47,11 @@ export class EngineMetadata {
   constructor(options: EngineOptions, registry: Registry) {
     this.options = options
     this.registry = registry
+  }
+
+  /** `EngineState` has the files. */
+  fileCounts(): { readonly fileCount: number; readonly memberCount: number } {
+    return { fileCount: 0, memberCount: 0 }
   }
 
   /** Which database this is: the same on all nodes of a cluster, and in what is restored from a backup. */

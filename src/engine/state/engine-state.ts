@@ -93,6 +93,10 @@ export class EngineState extends EngineMetadata implements FileState {
     this.storage = this.makeStorage([], [])
   }
 
+  override fileCounts(): Storage['fileCounts'] {
+    return this.storage.fileCounts
+  }
+
   get isReadOnly(): boolean {
     return this.wal.isReadOnly || this.registry.isBroken || this.registryPlace.fault !== null
   }

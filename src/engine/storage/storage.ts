@@ -85,6 +85,10 @@ export class Storage {
     return this.#parts.pause
   }
 
+  get fileCounts(): Readonly<Tables['counts']> {
+    return this.#parts.tables.counts
+  }
+
   get cacheByteCount(): number {
     return this.#cache.byteCount
   }

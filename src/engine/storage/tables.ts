@@ -38,6 +38,8 @@ interface Policy {
 }
 
 export class Tables {
+  /** All files, and the members of the shared ones. */
+  readonly counts = { fileCount: 0, memberCount: 0 }
   readonly #byKey = new Map<string, TableState>()
   readonly #withFiles = new Set<TableState>()
   readonly #databases = new Map<string, Map<string, Policy>>()
@@ -130,7 +132,7 @@ export class Tables {
     for (const file of removed) {
       const group = this.groupOf(file)!
       group.revision++
-      group.files.delete(file)
+      if (group.files.delete(file)) this.#count(file, -1)
       if (group.files.size === 0) this.#policyOf(file.table)!.groups.delete(file.bucketStartNs)
     }
   }
@@ -228,12 +230,18 @@ export class Tables {
     }
     groups.set(bucketStartNs, group)
     group.files.add(file)
+    this.#count(file, 1)
     group.revision++
     if (bySequence(file, group.latest) > 0) group.latest = file
     for (const measurement of members?.names ?? []) {
       const member = tables.get(measurement) ?? this.#add({ ...table, measurement })
       member.sharedFiles.push(file)
     }
+  }
+
+  #count({ members }: FileEntry, step: 1 | -1): void {
+    this.counts.fileCount += step
+    this.counts.memberCount += step * (members?.names.length ?? 0)
   }
 
   #isDeserted(file: FileEntry): boolean {

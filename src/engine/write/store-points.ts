@@ -90,7 +90,7 @@ async function checkAndStore(
     const policy = currentPolicy(path, runtime, policyName)
     const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
     const rules = rulesOf(path, runtime, withoutLiftedLimits(policy, order), order)
-    const checked = checkBatch(runtime.fieldTypes, { claimedType, ...rules }, limited.batch, order.nowNs)
+    const checked = checkWithinMemory(runtime, { claimedType, ...rules }, limited.batch, order)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
     const isInDoubt =
@@ -107,6 +107,20 @@ async function checkAndStore(
     if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)
     claimedType = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
   }
+}
+
+function checkWithinMemory(
+  runtime: DatabaseRuntime,
+  policy: WritePolicy,
+  batch: PointBatch,
+  { nowNs, isRestore }: PointOrder,
+): CheckedBatch {
+  const checked = checkBatch(runtime.fieldTypes, policy, batch, nowNs)
+  const fitting = isRestore ? null : runtime.metadataMemory.check({ runtime, policy, checked, nowNs })
+  if (fitting === null) return checked
+  // The refused rows must add no types and no shard groups.
+  const rest = checkBatch(runtime.fieldTypes, policy, fitting.batch, nowNs)
+  return { ...rest, refusals: [...fitting.refusals, ...checked.refusals, ...rest.refusals] }
 }
 
 function typesChanging(): HyperbyteError {
@@ -154,8 +168,10 @@ export async function storeIfPlain(
 ): Promise<boolean> {
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
   if (runtime.limits.check(batch).batch !== batch) return false
-  const checked = checkWholeBatch(runtime.fieldTypes, rulesOf(path, runtime, policy, order), batch, order.nowNs)
+  const rules = rulesOf(path, runtime, policy, order)
+  const checked = checkWholeBatch(runtime.fieldTypes, rules, batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
+  if (runtime.metadataMemory.check({ runtime, policy: rules, checked, nowNs: order.nowNs }) !== null) return false
   const leave = path.database(runtime.name)?.hasCopies
     ? null
     : path.locks.tryEnter(touchesOfWrite(runtime.name, policy.name, batch))

@@ -1,7 +1,9 @@
 /** Returns the array, or a larger copy if it has fewer than `length` entries. */
-export function withRoom(array: Int32Array, length: number): Int32Array {
+export function withRoom<Words extends Int32Array | Uint32Array>(array: Words, length: number): Words {
   if (length <= array.length) return array
-  const larger = new Int32Array(Math.max(length, Math.ceil(1.5 * array.length)))
+  const larger = new (array.constructor as new (length: number) => Words)(
+    Math.max(length, Math.ceil(1.5 * array.length)),
+  )
   larger.set(array)
   return larger
 }

@@ -47,6 +47,11 @@ export class SeriesLimits {
     this.#limits = limits
   }
 
+  /** What the writes in flight add. */
+  get reserved(): { readonly series: ReadonlySet<number>; readonly measurements: ReadonlySet<string> } {
+    return { series: this.#reservedSeries, measurements: this.#reservedMeasurements }
+  }
+
   check(batch: PointBatch): LimitCheck {
     const seen = new Set<number>()
     const refused = new Set<number>()

@@ -50,7 +50,7 @@ export class SeriesOrigins {
   readonly #origins = new Map<string, Origin>()
 
   add({ measurement, client, rowCount, createdCount, atMs }: CountedWrite): void {
-    const origin = this.#open(measurement)
+    const origin = this.#open(measurement, client)
     const writer = openWriter(origin, client)
     writer.rowCount += rowCount
     if (createdCount === 0) return
@@ -79,10 +79,11 @@ export class SeriesOrigins {
     for (const measurement of this.#origins.keys()) if (!exists(measurement)) this.forget(measurement)
   }
 
-  #open(measurement: string): Origin {
+  #open(measurement: string, client: string): Origin {
     let origin = this.#origins.get(measurement)
     if (origin === undefined) {
-      origin = { createdByHour: new Map(), writers: [] }
+      // A push to an empty array would reserve room for 17 writers.
+      origin = { createdByHour: new Map(), writers: [{ client, rowCount: 0, createdCount: 0 }] }
       this.#origins.set(measurement, origin)
     }
     return origin

@@ -9,6 +9,7 @@
 import { sortBytewise } from '../../domain/collections/compare-bytewise.js'
 import { Uint32List } from '../../domain/collections/uint32-list.js'
 import type { Steps } from '../../domain/work/steps.js'
+import { ARRAY_BYTES, type Footprint, measurementBytes, OBJECT_BYTES } from '../footprint.js'
 import { measurementEnd } from '../series/series-key.js'
 import type { Tag } from '../series/series-table.js'
 import { PostingLists } from './posting-lists.js'
@@ -35,6 +36,7 @@ export class MeasurementSeries {
   /** By segment number. */
   #keys: TagPostings[] = []
   #order: SeriesOrder | null = null
+  #keyBytes = 0
   #removed = NO_SERIES
   /** The series that remain after removals, in three forms. Null until it is needed, and after each change. */
   #rest: { readonly locals: Uint32Array; ordinals?: Uint32Array; sorted?: Uint32Array } | null = null
@@ -53,11 +55,23 @@ export class MeasurementSeries {
     return this.count - this.#removed.members.length
   }
 
+  /** Adds its footprint to `sum`, or takes it away. Removed series do not count, so that a drop makes room at once. */
+  countIn(sum: Footprint, sign: 1 | -1): void {
+    if (this.count === 0) return
+    const share = this.remainingCount / this.count
+    const { count: valueCount, byteCount: textBytes } = this.#segments
+    const seriesBytes = this.count * ARRAY_BYTES.series + this.#keyBytes + this.#tags.length * ARRAY_BYTES.tag
+    const ownBytes = measurementBytes(this.name) + this.#byKey.size * OBJECT_BYTES.tagKey
+    sum.objectBytes += sign * (ownBytes + Math.round(share * (valueCount * OBJECT_BYTES.tagValue + textBytes)))
+    sum.arrayBytes += sign * Math.round(share * (seriesBytes + valueCount * ARRAY_BYTES.tagValue + textBytes))
+  }
+
   /** `key` is the canonical series key; returns the local number. */
   add(ordinal: number, key: Uint8Array): number {
     const local = this.#ordinals.length
     this.#ordinals.push(ordinal)
     this.#rest = null
+    this.#keyBytes += key.length
     let start = measurementEnd(key) + 1
     while (start < key.length) {
       let hash = HASH_START

@@ -7,6 +7,7 @@
  */
 
 import { Uint32List } from '../../domain/collections/uint32-list.js'
+import { withRoom } from '../../domain/collections/with-room.js'
 import { isMarked } from './series-marks.js'
 
 /** A power of two. The abandoned slots of a longer list would cost more than an array of its own. */
@@ -93,11 +94,4 @@ export class PostingLists {
     for (let i = 0; i < count; i++) this.#pool[offset + i] = words[start + i]
     return offset
   }
-}
-
-function withRoom(words: Uint32Array, length: number): Uint32Array {
-  if (length <= words.length) return words
-  const larger = new Uint32Array(Math.max(length, 2 * words.length))
-  larger.set(words)
-  return larger
 }

@@ -11,6 +11,7 @@ import { SortedTexts } from '../../domain/collections/sorted-texts.js'
 import type { CompiledRegex } from '../../domain/compile-regex.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
+import type { Footprint } from '../footprint.js'
 import type { SeriesTable } from '../series/series-table.js'
 import { foldCondition, tagNamesIn } from './fold-condition.js'
 import { type MatchedPart, matchSeries, testRegexes } from './match-series.js'
@@ -37,6 +38,7 @@ const NO_ORDINALS = new Uint32Array(0)
 const keepNone: Keepers = () => () => false
 
 export class TagSeriesIndex implements SeriesIndex {
+  readonly footprint: Footprint = { objectBytes: 0, arrayBytes: 0 }
   readonly #table: SeriesTable
   readonly #measurements = new Map<string, MeasurementSeries>()
   readonly #names = new SortedTexts()
@@ -67,7 +69,9 @@ export class TagSeriesIndex implements SeriesIndex {
       this.#measurements.set(name, series)
       this.#names.add(name)
     }
+    series.countIn(this.footprint, -1)
     this.#setLocal(ordinal, series.add(ordinal, this.#table.keyOf(ordinal)))
+    series.countIn(this.footprint, 1)
   }
 
   has(ordinal: number): boolean {
@@ -79,6 +83,7 @@ export class TagSeriesIndex implements SeriesIndex {
     if (series === undefined) return
     for (const ordinal of series.remainingOrdinals()) this.#locals[ordinal] = 0
     this.#count -= series.remainingCount
+    series.countIn(this.footprint, -1)
     this.#measurements.delete(measurement)
     this.#names.remove(measurement)
   }
@@ -117,7 +122,9 @@ export class TagSeriesIndex implements SeriesIndex {
 
   #markRemoved(series: MeasurementSeries, leaving: Uint32Array, isKept: (ordinal: number) => boolean): Uint32Array {
     const removed = keepNumbers(Uint32Array.from(new Set(leaving)), (ordinal) => !isKept(ordinal))
+    series.countIn(this.footprint, -1)
     series.remove(removed.map((ordinal) => this.#locals[ordinal] - 1).sort())
+    series.countIn(this.footprint, 1)
     for (const ordinal of removed) this.#locals[ordinal] = 0
     this.#count -= removed.length
     return removed
@@ -139,6 +146,8 @@ export class TagSeriesIndex implements SeriesIndex {
     if (remaining.count === 0) this.removeMeasurement(series.name)
     else {
       this.#measurements.set(series.name, remaining)
+      series.countIn(this.footprint, -1)
+      remaining.countIn(this.footprint, 1)
       this.#count -= removed.length
     }
     const kept = remaining.ordinals()

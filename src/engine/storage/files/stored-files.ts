@@ -69,7 +69,7 @@ export class StoredFiles {
     return isCold(file) ? this.cold! : this.disk
   }
 
-  /** A local file may be opened at this path only while it is acquired. A cold one is not there, see `open`. */
+  /** A local file may be opened at this path only while it is pinned and verified. A cold one is not there, see `open`. */
   pathOf(file: Pick<FileEntry, 'path'>): string {
     return this.disk.pathOf(file)
   }
