@@ -53,7 +53,7 @@ export function countPresent(levels: usize, rowCount: i32, presence: usize): i32
   while (at < rowCount) {
     const run = readRun(1)
     const end = min(at + runLength, rowCount)
-    if (!isPacked && presence === 0) {
+    if (!isPacked && (presence === 0 || load<u8>(run) === 0)) {
       count += (end - at) * (load<u8>(run) as i32)
       at = end
       continue

@@ -1,7 +1,7 @@
 /**
  * Encodes a column chunk as uncompressed pages: a data page of version 1, and before it a dictionary page if the kernel chooses one.
  *
- *   | length u32 | one bit for each row: whether it has a value | the values that are there |
+ *   | length u32 | which rows have a value, as bits or runs | the values that are there |
  */
 
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
@@ -40,6 +40,9 @@ const KINDS: readonly ChunkKind[] = [...NUMBERED_TYPES, 'time', 'series']
 const RESULT_BYTES = 32
 const TEXTS = KERNEL_START + RESULT_BYTES
 
+/** With more rows for each value, runs are shorter than a bit for each row, and faster to compress and to read. */
+const PACKED_ROWS_PER_VALUE_MAX = 48
+
 const levels = new ByteWriter(4096)
 
 /** Overwrites `halves`. */
@@ -77,8 +80,9 @@ function encodeLevels({ rowCount, valueCount, validity }: ChunkValues): Uint8Arr
   levels.clear()
   levels.u32(0)
   if (valueCount === rowCount || valueCount === 0) {
-    levels.varint(2 * rowCount)
-    levels.u8(valueCount === 0 ? 0 : 1)
+    writeRun(rowCount, valueCount === 0 ? 0 : 1)
+  } else if (rowCount > PACKED_ROWS_PER_VALUE_MAX * valueCount) {
+    writeRuns(validity, rowCount)
   } else {
     const byteCount = Math.ceil(rowCount / 8)
     levels.varint(2 * byteCount + 1)
@@ -86,4 +90,25 @@ function encodeLevels({ rowCount, valueCount, validity }: ChunkValues): Uint8Arr
   }
   levels.reserve(0).setUint32(0, levels.length - 4, true)
   return levels.finish()
+}
+
+function writeRuns(validity: Uint32Array, rowCount: number): void {
+  let start = 0
+  let level = 0
+  for (let word = 0; 32 * word < rowCount; word++) {
+    // Each of these bits differs from the one before it.
+    for (let edges = validity[word] ^ ((validity[word] << 1) | level); edges !== 0; edges &= edges - 1) {
+      const row = Math.min(rowCount, 32 * word + 31 - Math.clz32(edges & -edges))
+      writeRun(row - start, level)
+      start = row
+      level ^= 1
+    }
+  }
+  writeRun(rowCount - start, level)
+}
+
+function writeRun(length: number, level: number): void {
+  if (length === 0) return
+  levels.varint(2 * length)
+  levels.u8(level)
 }

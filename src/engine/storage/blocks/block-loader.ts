@@ -12,7 +12,7 @@ import { decodeTexts } from '../../parquet/decode-texts.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
 import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
@@ -38,6 +38,8 @@ export interface BlockPlace {
   /** Number of the row group. */
   readonly block: number
 }
+
+export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 
 type Piece = CompactColumn | SeriesRuns | BlockTimes
 
@@ -92,15 +94,20 @@ export class BlockLoader {
     return chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
   }
 
-  async loadSparse(place: BlockPlace, { column, type }: StoredColumn): Promise<SparseColumn> {
-    const { layout, block } = place
-    const { offsets, byteCounts, codecs } = layout.column(column)
-    const chunk: ChunkRead<SparseColumn> = {
-      offset: offsets[block],
-      byteCount: byteCounts[block],
-      decode: (bytes, { unpack }) => decodeSparse(bytes, unpack[codecs[block]], type, rowCountOf(place)),
+  /** Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes. */
+  async openSparse(place: BlockPlace, columns: readonly StoredColumn[], heldBytesMax: number): Promise<ReadSparse> {
+    const { file, layout } = place
+    const chunks = columns.map((column) => planSparseRead(column, place))
+    const start = chunks.reduce((min, { offset }) => Math.min(min, offset), file.byteCount)
+    const end = chunks.reduce((max, { offset, byteCount }) => Math.max(max, offset + byteCount), start)
+    const isHeld = layout.content === null && !isCold(file) && end > start && end - start <= heldBytesMax
+    const held = isHeld ? await this.#access.files.bytesOf(file).withReader(file, (read) => read(start, end - start)) : null
+    const codecs = (this.#codecs ??= await openCodecs())
+    return async (column) => {
+      const chunk = planSparseRead(column, place)
+      if (held === null) return this.#decodeAtOnce(place, chunk) ?? (await this.#decode(place, [chunk]))[0]
+      return chunk.decode(held.subarray(chunk.offset - start, chunk.offset - start + chunk.byteCount), codecs)
     }
-    return this.#decodeAtOnce(place, chunk) ?? (await this.#decode(place, [chunk]))[0]
   }
 
   #decodeAtOnce<T>(place: BlockPlace, chunk: ChunkRead<T>): T | undefined {
@@ -171,6 +178,16 @@ function planRead(column: StoredColumn, index: number, { layout, block }: BlockP
     return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
   }
   return { column, index, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
+}
+
+function planSparseRead({ column, type }: StoredColumn, place: BlockPlace): ChunkRead<SparseColumn> {
+  const { layout, block } = place
+  const { offsets, byteCounts, codecs } = layout.column(column)
+  return {
+    offset: offsets[block],
+    byteCount: byteCounts[block],
+    decode: (bytes, { unpack }) => decodeSparse(bytes, unpack[codecs[block]], type, rowCountOf(place)),
+  }
 }
 
 function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {

@@ -5,7 +5,6 @@
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
-import type { SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
@@ -19,6 +18,7 @@ import {
   type BlockPlace,
   FILE_RELATION,
   type FileAccess,
+  type ReadSparse,
   SERIES,
   type StoredColumn,
   TIME,
@@ -185,9 +185,9 @@ export class FileReader {
     return { series, times, columns: fields.map((field) => field && (byField.get(field) as CompactColumn)) }
   }
 
-  /** The cache does not keep it, because an entry would take more memory than its few values. */
-  sparseColumn(place: BlockPlace, field: FileColumn): Promise<SparseColumn> {
-    return this.#loader.loadSparse(place, field)
+  /** See `BlockLoader`. The cache keeps no sparse column, because an entry would take more memory than its few values. */
+  openSparse(place: BlockPlace, fields: readonly FileColumn[], heldBytesMax: number): Promise<ReadSparse> {
+    return this.#loader.openSparse(place, fields, heldBytesMax)
   }
 
   /** Returns where the series of a block begin. */

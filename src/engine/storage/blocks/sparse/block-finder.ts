@@ -1,5 +1,6 @@
 /** Finds the visible rows of some series in a range, and reads only their times. Fields are read later, one at a time. */
 
+import type { ReadSparse } from '../block-loader.js'
 import { indexByName } from '../../../domain/collections/index-by-name.js'
 import type { SparseColumn } from '../../../domain/columns/column.js'
 import { RowList } from '../../../domain/points/row-list.js'
@@ -34,12 +35,14 @@ export interface SparseBlock {
   /** Ascending. */
   readonly runs: SeriesRun[]
   /** Returns null when the source lacks the field. */
-  read(field: string): Promise<SparseColumn> | SparseColumn | null
+  read(field: string): Promise<SparseColumn | null> | SparseColumn | null
 }
 
 /** About what a row takes until its values are added, and what a run takes besides its rows. */
 export const ROW_BYTES = 80
 const RUN_BYTES = 300
+/** All blocks of files together hold at most so many compressed bytes. Beyond that, each field of a block costs a read. */
+const HELD_BYTES_MAX = 32 * 2 ** 20
 /** A block of a memtable is indexed without a pause. */
 const MEMTABLE_BLOCK_ROWS = 16_384
 
@@ -75,7 +78,7 @@ export class BlockFinder {
   }
 
   async #searchFile({ file, hidden }: FileSource): Promise<void> {
-    const { reader, pause } = this.#context
+    const { reader, heldBytes, pause } = this.#context
     const layout = await reader.layout(file)
     const columns = file.columns.filter(({ kind }) => kind === 'field')
     const indexOf = indexByName(columns)
@@ -87,8 +90,11 @@ export class BlockFinder {
         if (this.#isFull) return
         if (open?.block !== block) {
           const place = { file, layout, block }
-          const read = (field: string) =>
-            indexOf(field) < 0 ? null : reader.sparseColumn(place, columns[indexOf(field)])
+          let readSparse: ReadSparse | undefined
+          const read = async (field: string) => {
+            readSparse ??= await reader.openSparse(place, columns, Math.min(HELD_BYTES_MAX, heldBytes / 2) / this.blocks.length)
+            return indexOf(field) < 0 ? null : await readSparse(columns[indexOf(field)])
+          }
           open = { block, keys: await reader.block(place, []), found: { runs: [], read } }
         }
         const { times } = open.keys
