@@ -147,13 +147,14 @@ export class MemtableTable implements TableContent {
   }
 
   *batches(): Generator<MeasurementBatch> {
-    for (const { rowCount, series, timestamps, shapeOfRow, starts, words } of this.chunks) {
+    for (const { rowCount, series, timestamps, timeHalves, shapeOfRow, starts, words } of this.chunks) {
       const offsets = shapeOfRow.subarray(0, rowCount)
       const indexes = new Map(Array.from(new Set(offsets), (offset, index) => [offset, index]))
       yield {
         measurement: '',
         rowCount,
         timestamps: timestamps.subarray(0, rowCount),
+        timeHalves: timeHalves.subarray(0, 2 * rowCount),
         series: series.subarray(0, rowCount),
         shapes: Array.from(indexes.keys(), (at) =>
           shapeOf(Array.from(fieldsAt(this.shapes, at), (i) => this.fields[i])),

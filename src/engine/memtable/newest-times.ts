@@ -8,8 +8,7 @@
  */
 
 import { withRoom } from '../domain/collections/with-room.js'
-import { halvesOf } from '../domain/columns/halves-of.js'
-import type { RowKeys } from '../domain/points/point-batch.js'
+import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { type TimeSpan, widenSpan } from '../domain/time-range.js'
 import { SeriesNumbers } from './series-numbers.js'
 
@@ -57,8 +56,11 @@ export class NewestTimes {
   }
 
   /** Records the times of the rows, and returns `late` widened by those that are late. */
-  observeRows({ rowCount, series, timestamps }: RowKeys, generation: number, late: TimeSpan | null): TimeSpan | null {
-    const halves = halvesOf(timestamps)
+  observeRows(
+    { rowCount, series, timestamps, timeHalves: halves }: MeasurementBatch,
+    generation: number,
+    late: TimeSpan | null,
+  ): TimeSpan | null {
     for (let row = 0; row < rowCount; row++) {
       if (this.observe(series[row], halves[2 * row], halves[2 * row + 1], generation))
         late = widenSpan(late, timestamps[row])

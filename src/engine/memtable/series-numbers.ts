@@ -7,13 +7,17 @@
  */
 
 const GOLDEN_RATIO = 0x9e3779b1
+// Most tables of some databases have one series, and a typed array takes 200 bytes. The arrays begin with the second series.
+const NO_ORDINALS = new Uint32Array(0)
+const NO_SLOTS = new Int32Array(0)
 
 export class SeriesNumbers {
   count = 0
   /** The index is the number. */
-  #ordinals = new Uint32Array(2)
+  #ordinals = NO_ORDINALS
   /** Each slot has a number plus one, or 0. At most half of them are used. */
-  #slots = new Int32Array(4)
+  #slots = NO_SLOTS
+  #first = -1
   #last = 0
 
   get byteCount(): number {
@@ -22,11 +26,12 @@ export class SeriesNumbers {
 
   /** The index is the number. */
   get ordinals(): Uint32Array {
-    return this.#ordinals.subarray(0, this.count)
+    return this.count === 1 ? Uint32Array.of(this.#first) : this.#ordinals.subarray(0, this.count)
   }
 
   /** Returns -1 for a series without a number. */
   find(ordinal: number): number {
+    if (this.count < 2) return ordinal === this.#first ? 0 : -1
     const next = this.#last + 1
     if (next < this.count && this.#ordinals[next] === ordinal) return (this.#last = next)
     return (this.#last = this.#slots[this.#slotOf(ordinal)] - 1)
@@ -34,10 +39,17 @@ export class SeriesNumbers {
 
   /** The series must not have a number yet. */
   add(ordinal: number): number {
-    if (this.count === this.#ordinals.length) this.#grow()
-    this.#ordinals[this.count] = ordinal
-    this.#slots[this.#slotOf(ordinal)] = this.count + 1
+    if (this.count === 0) this.#first = ordinal
+    else {
+      if (this.count >= this.#ordinals.length) this.#grow()
+      this.#insert(ordinal, this.count)
+    }
     return this.count++
+  }
+
+  #insert(ordinal: number, number: number): void {
+    this.#ordinals[number] = ordinal
+    this.#slots[this.#slotOf(ordinal)] = number + 1
   }
 
   #slotOf(ordinal: number): number {
@@ -49,10 +61,9 @@ export class SeriesNumbers {
   }
 
   #grow(): void {
-    const old = this.#ordinals
+    const old = this.count === 1 ? [this.#first] : this.#ordinals
     this.#ordinals = new Uint32Array(2 * old.length)
     this.#slots = new Int32Array(4 * old.length)
-    this.count = 0
-    for (let number = 0; number < old.length; number++) this.add(old[number])
+    for (let number = 0; number < old.length; number++) this.#insert(old[number], number)
   }
 }

@@ -92,10 +92,9 @@ export class SmallTable implements TableContent {
     return this.byteCount + 4 * (HEAD_WORDS * rowCount + words.length) <= TABLE_BYTES_MAX
   }
 
-  append({ rowCount, series, timestamps, shapes, shapeOfRow, starts, words }: MeasurementBatch): void {
+  append({ rowCount, series, timeHalves: times, shapes, shapeOfRow, starts, words }: MeasurementBatch): void {
     const arena = this.#arena
     const bytesBefore = arena.byteCount
-    const times = halvesOf(timestamps)
     for (let row = 0; row < rowCount; row++) {
       const wordCount = starts[row + 1] - starts[row]
       const address = arena.allocate(HEAD_WORDS + wordCount)
@@ -144,7 +143,7 @@ export class SmallTable implements TableContent {
     const { rowCount, wordCount } = this
     const shapes: Shape[] = []
     const part = emptyPart({ measurement: '', shapes, rowCount, wordCount })
-    const times = halvesOf(part.timestamps)
+    const times = part.timeHalves
     const addresses = this.#addresses()
     for (let row = 0; row < rowCount; row++) {
       const page = this.#arena.pageOf(addresses[row])

@@ -59,7 +59,8 @@ function dropNulls(nextPage: () => UnpackedPage, rowCount: number): PresentValue
       pages.push(copyPage(page))
       continue
     }
-    const valueCount = listPresent(page, row, presentRows, count) - count
+    const valueCount =
+      page.rowCount === rowCount && isFull(page) ? rowCount : listPresent(page, row, presentRows, count) - count
     row += page.rowCount
     count += valueCount
     if (valueCount === page.rowCount) pages.push(row < rowCount ? copyPage(page) : page)
@@ -96,16 +97,24 @@ function listPresent({ bytes, rowCount }: UnpackedPage, row: number, target: Int
   return count
 }
 
-/** The new levels are one run. */
 function withoutNulls(page: UnpackedPage, valueCount: number): UnpackedPage {
   const { bytes } = page
   const levelsEnd = LENGTH_BYTES + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true)
+  return { ...page, rowCount: valueCount, bytes: Buffer.concat([fullLevels(valueCount), bytes.subarray(levelsEnd)]) }
+}
+
+function isFull({ bytes, rowCount }: UnpackedPage): boolean {
+  return fullLevels(rowCount).every((byte, at) => byte === bytes[at])
+}
+
+/** Returns the levels of rows that all have a value, as one run. They are valid until the next call. */
+function fullLevels(rowCount: number): Uint8Array {
   levels.clear()
   levels.u32(0)
-  levels.varint(2 * valueCount)
+  levels.varint(2 * rowCount)
   levels.u8(1)
   levels.reserve(0).setUint32(0, levels.length - LENGTH_BYTES, true)
-  return { ...page, rowCount: valueCount, bytes: Buffer.concat([levels.finish(), bytes.subarray(levelsEnd)]) }
+  return levels.finish()
 }
 
 function widen(booleans: Uint8Array): Int32Array {

@@ -15,11 +15,14 @@ import { parseShape } from '../domain/points/shape.js'
 import type { ByteReader } from './byte-reader.js'
 import { numberSeries, readKeys, type SeriesKeys, writeKeys } from './series-keys.js'
 
+/** A loop writes so many words in the time that making a view of their bytes takes. */
+const LOOPED_WORDS_MAX = 16
+
 export function writeRowPoints(writer: ByteWriter, parts: readonly MeasurementBatch[], keys: SeriesKeys): void {
   const { ordinals, numbers } = numberSeries(parts)
   writeKeys(writer, ordinals, keys)
   writer.u32(parts.length)
-  for (const { measurement, rowCount, series, timestamps, shapes, shapeOfRow, words } of parts) {
+  for (const { measurement, rowCount, series, timeHalves, shapes, shapeOfRow, words } of parts) {
     writer.text(measurement)
     writer.u32(rowCount)
     writer.u32(words.length)
@@ -27,9 +30,14 @@ export function writeRowPoints(writer: ByteWriter, parts: readonly MeasurementBa
     for (const { text } of shapes) writer.text(text)
     for (let row = 0; row < rowCount; row++) writer.u32(numbers[series[row]])
     if (shapes.length > 1) writer.bytes(bytesOf(shapeOfRow))
-    writer.bytes(bytesOf(timestamps))
-    writer.bytes(bytesOf(words))
+    writeWords(writer, timeHalves)
+    writeWords(writer, words)
   }
+}
+
+function writeWords(writer: ByteWriter, words: Int32Array): void {
+  if (words.length > LOOPED_WORDS_MAX) writer.bytes(bytesOf(words))
+  else for (let i = 0; i < words.length; i++) writer.u32(words[i])
 }
 
 export function readRowPoints(reader: ByteReader, keys: SeriesKeys): MeasurementBatch[] {

@@ -40,13 +40,13 @@ class Model {
     this.#timeCount = timeCount
   }
 
-  /** Lines repeat points, and some repeat a field. */
+  /** Lines repeat points, and some repeat a field. The last fields are the rarest. */
   lines(count: number): string {
     const random = this.#random
     return Array.from({ length: count }, () => {
       const [host, time] = [random.choice(HOSTS), random.below(this.#timeCount)]
       const fields = Array.from({ length: 1 + random.below(6) }, () => {
-        const [field, n] = [random.choice(FIELDS), random.below(1000)]
+        const [field, n] = [Math.min(random.choice(FIELDS), random.choice(FIELDS)), random.below(1000)]
         const value = [n / 4, n - 500, n, 'é'.repeat(n % 5), n % 2 === 0][field % 5]
         this.#values.set(`${host} ${time} ${field}`, { host, time, field, value })
         return `${nameOf(field)}=${JSON.stringify(value)}${['', 'i', 'u'][field % 5] ?? ''}`

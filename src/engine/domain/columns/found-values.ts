@@ -43,7 +43,9 @@ export class FoundValues {
 function listBits(words: Int32Array, wordCount: number, target: Int32Array): number {
   let count = 0
   for (let i = 0; i < wordCount; i++) {
-    for (let bits = words[i]; bits !== 0; bits &= bits - 1) target[count++] = 32 * i + 31 - Math.clz32(bits & -bits)
+    if (words[i] === -1) for (let bit = 0; bit < 32; bit++) target[count++] = 32 * i + bit
+    else
+      for (let bits = words[i]; bits !== 0; bits &= bits - 1) target[count++] = 32 * i + 31 - Math.clz32(bits & -bits)
   }
   return count
 }

@@ -18,6 +18,7 @@ export function timeBoundsOf(timestamps: BigInt64Array, rowCount: number): TimeB
 
 /** Looks at the first `count` values; there must be at least one. */
 export function integerBoundsOf(values: BigInt64Array | BigUint64Array, count: number): { min: bigint; max: bigint } {
+  if (count === 1) return { min: values[0], max: values[0] }
   const halves = new Int32Array(values.buffer, values.byteOffset, count * 2)
   // With its highest bit flipped, an unsigned half compares like a signed one.
   const flip = values instanceof BigUint64Array ? 1 << 31 : 0

@@ -183,15 +183,14 @@ function packValues(fields: readonly ValuedField[], row: Buffer): void {
 
 function spreadRows(heads: Int32Array, end: number, values: Int32Array, parts: readonly MeasurementBatch[]): void {
   const rowCounts = parts.map(() => 0)
-  const times = parts.map(({ timestamps }) => halvesOf(timestamps))
   for (let at = 0; at < end; at += HEAD_WORDS) {
     const index = heads[at]
-    const { shapeOfRow, series, starts, words } = parts[index]
+    const { shapeOfRow, series, timeHalves, starts, words } = parts[index]
     const row = rowCounts[index]++
     shapeOfRow[row] = heads[at + 1]
     series[row] = heads[at + 2]
-    times[index][2 * row] = heads[at + 3]
-    times[index][2 * row + 1] = heads[at + 4]
+    timeHalves[2 * row] = heads[at + 3]
+    timeHalves[2 * row + 1] = heads[at + 4]
     starts[row + 1] = starts[row] + heads[at + 6] - heads[at + 5]
     copyWords(values, heads[at + 5], heads[at + 6], words, starts[row])
   }

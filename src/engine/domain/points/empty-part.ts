@@ -35,6 +35,7 @@ export function emptyPart({ measurement, shapes, rowCount, wordCount, writers }:
     measurement,
     rowCount,
     timestamps: new BigInt64Array(buffer, at, rowCount),
+    timeHalves: new Int32Array(buffer, at, 2 * rowCount),
     series: new Uint32Array(buffer, at + 8 * rowCount, rowCount),
     shapes,
     shapeOfRow: new Uint32Array(buffer, at + 12 * rowCount, rowCount),

@@ -14,13 +14,14 @@ const [FIRST_ROW, OFFSET, POSTING_WORDS] = [0, 1, 2]
 const found = new FoundValues()
 
 export class FieldIndex {
-  readonly #starts: readonly number[]
+  readonly #starts: ArrayLike<number>
   /** `| for each row: the next one of its shape, or -1 | for each field: its first posting | the end of the postings | postings |` */
   readonly #words: Int32Array
   readonly #fieldCount: number
+  readonly #shapeCount: number
 
   /** The lists have the shape and the first word of each row. */
-  constructor({ fields, numbers }: NumberedShapes, shapes: readonly number[], starts: readonly number[]) {
+  constructor({ fields, numbers }: NumberedShapes, shapes: ArrayLike<number>, starts: ArrayLike<number>) {
     const rowCount = shapes.length
     const firstRows = new Map<number, number>()
     let postingCount = 0
@@ -31,15 +32,16 @@ export class FieldIndex {
     }
     this.#starts = starts
     this.#fieldCount = fields.length
+    this.#shapeCount = firstRows.size
     this.#words = new Int32Array(rowCount + fields.length + 1 + POSTING_WORDS * postingCount)
     linkRows(shapes, firstRows, this.#words)
     placePostings(numbers, firstRows, this.#words, rowCount, rowCount + fields.length + 1)
   }
 
-  /** Returns the offset of the field's value in the rows, which must all have one shape, or -1. */
+  /** Returns the offset of the field's value in each row, or -1 unless all rows have one shape with this field. */
   offsetOf(field: number): number {
     const end = this.#firstPosting(field + 1)
-    return end === this.#firstPosting(field) ? -1 : this.#words[end - POSTING_WORDS + OFFSET]
+    return this.#shapeCount > 1 || end === this.#firstPosting(field) ? -1 : this.#words[end - POSTING_WORDS + OFFSET]
   }
 
   /** A place is the first word of a value. The result is valid until the next call on any index. */
@@ -60,7 +62,7 @@ export class FieldIndex {
   }
 }
 
-function linkRows(shapes: readonly number[], firstRows: ReadonlyMap<number, number>, links: Int32Array): void {
+function linkRows(shapes: ArrayLike<number>, firstRows: ReadonlyMap<number, number>, links: Int32Array): void {
   for (let row = 0; row < shapes.length; row++) {
     const sibling = row > 0 && shapes[row] === shapes[row - 1] ? row - 1 : firstRows.get(shapes[row])!
     links[row] = sibling < row ? links[sibling] : -1

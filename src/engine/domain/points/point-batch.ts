@@ -33,6 +33,8 @@ export interface PackedRows {
 
 /** Has at least one row, and no shape without a row. Each array has exactly the length that the rows need. */
 export interface MeasurementBatch extends RowKeys, PackedRows {
+  /** The memory of `timestamps` as 32-bit halves, low first. Making this view takes longer than storing a row. */
+  readonly timeHalves: Int32Array
   /** When the writes of several clients were joined: who wrote the first rows, who the next ones, and so on. */
   readonly writers?: readonly WrittenRows[] | undefined
 }

@@ -101,7 +101,9 @@ export class BlockLoader {
     const start = chunks.reduce((min, { offset }) => Math.min(min, offset), file.byteCount)
     const end = chunks.reduce((max, { offset, byteCount }) => Math.max(max, offset + byteCount), start)
     const isHeld = layout.content === null && !isCold(file) && end > start && end - start <= heldBytesMax
-    const held = isHeld ? await this.#access.files.bytesOf(file).withReader(file, (read) => read(start, end - start)) : null
+    const held = isHeld
+      ? await this.#access.files.bytesOf(file).withReader(file, (read) => read(start, end - start))
+      : null
     const codecs = (this.#codecs ??= await openCodecs())
     return async (column) => {
       const chunk = planSparseRead(column, place)

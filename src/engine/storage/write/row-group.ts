@@ -1,6 +1,7 @@
 /** Takes the rows of a file's plan, one row group after the other. It collects the values of one column at a time, for the encoder. */
 
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
+import { withRoom } from '../../domain/collections/with-room.js'
 import { setValid, validityWordCount } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { FieldIndex } from '../../domain/points/field-index.js'
@@ -45,11 +46,11 @@ export class RowGroup {
   /** A copy of the rows' values, because each column passes over all of them. */
   #words = new Int32Array(0)
   /** The first word and the shape of each row. */
-  readonly #starts: number[] = []
-  readonly #shapes: number[] = []
+  #starts: Int32Array = new Int32Array(0)
+  #shapes: Int32Array = new Int32Array(0)
   #index!: FieldIndex
-  /** Whether all rows have one shape, and each is a point of its own. */
-  #isDense = false
+  /** Whether a point has several of the rows. */
+  #hasRepeats = false
   #numbers: RowNumbers | null = null
 
   constructor(rows: ShapedRows, keys: RowKeys) {
@@ -68,10 +69,11 @@ export class RowGroup {
     this.#order = order.subarray(start, end)
     this.#links = links.subarray(start, end)
     if (this.#words.length < size.wordCount) this.#words = new Int32Array(Math.ceil(1.25 * size.wordCount))
-    this.#starts.length = this.#shapes.length = end - start
+    this.#starts = withRoom(this.#starts, end - start)
+    this.#shapes = withRoom(this.#shapes, end - start)
     copyRows(chunks, words, this.#order, this.#shapes, this.#starts, this.#words)
-    this.#index = new FieldIndex(shapes, this.#shapes, this.#starts)
-    this.#isDense = this.#shapes.every((shape, i, all) => shape === all[0] && links[start + i] === LINK.newPoint)
+    this.#index = new FieldIndex(shapes, this.#shapes.subarray(0, end - start), this.#starts.subarray(0, end - start))
+    this.#hasRepeats = this.#links.includes(LINK.sameRow) || this.#links.includes(LINK.newStamp)
     this.#numbers = null
     if (halves.length < 2 * size.rowCount) {
       halves = new Int32Array(4 * size.rowCount)
@@ -116,22 +118,19 @@ export class RowGroup {
   /** `index` is that of a field of the table. */
   field(index: number): ChunkValues {
     const field = this.#rows.shapes.fields[index]
-    const offset = this.#isDense ? this.#index.offsetOf(index) : -1
-    const count = offset < 0 ? this.#locateNewest(index) : this.rowCount
-    if (field.type === 'string') {
-      if (offset >= 0) for (let row = 0; row < count; row++) halves[2 * row] = this.#starts[row] + offset
-      copyTexts(this.#words, count, halves)
-    } else if (offset < 0) copyLocated(this.#words, count, halves)
-    else copyAll(this.#words, this.#starts, offset, halves)
-    return this.#chunk(count)
-  }
-
-  #locateNewest(index: number): number {
+    const isPlain = !this.#hasRepeats && field.type !== 'string'
+    const offset = isPlain ? this.#index.offsetOf(index) : -1
+    if (offset >= 0) return this.#chunk(copyAll(this.#words, this.#starts, offset, this.rowCount, halves))
+    const found = this.#index.find(index)
+    if (isPlain && found.count === this.rowCount)
+      return this.#chunk(copyAll(this.#words, found.places, 0, this.rowCount, halves))
     this.#numbers ??= numberRows(this.#links)
     validity.fill(0, 0, validityWordCount(this.rowCount))
     // Each row of a point keeps its stamp.
-    const isInEachRow = isStampField(this.#rows.shapes.fields[index])
-    return keepNewest(this.#index.find(index), this.#numbers, isInEachRow, halves, validity)
+    const count = keepNewest(found, this.#numbers, isStampField(field), halves, validity)
+    if (field.type === 'string') copyTexts(this.#words, count, halves)
+    else copyLocated(this.#words, count, halves)
+    return this.#chunk(count)
   }
 
   #chunk(valueCount: number): ChunkValues {
@@ -170,8 +169,8 @@ function copyRows(
   chunks: readonly RowChunk[],
   keys: Int32Array,
   order: Uint32Array,
-  shapes: number[],
-  starts: number[],
+  shapes: Int32Array,
+  starts: Int32Array,
   target: Int32Array,
 ): void {
   for (let i = 0, at = 0; i < order.length; i++) {
@@ -198,12 +197,13 @@ function repeat(target: Int32Array, from: number, to: number, low: number, high:
   }
 }
 
-function copyAll(words: Int32Array, starts: readonly number[], offset: number, target: Int32Array): void {
-  for (let row = 0; row < starts.length; row++) {
+function copyAll(words: Int32Array, starts: Int32Array, offset: number, count: number, target: Int32Array): number {
+  for (let row = 0; row < count; row++) {
     const from = starts[row] + offset
     target[2 * row] = words[from]
     target[2 * row + 1] = words[from + 1]
   }
+  return count
 }
 
 function copyLocated(words: Int32Array, count: number, target: Int32Array): void {

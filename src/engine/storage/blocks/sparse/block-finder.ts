@@ -1,6 +1,5 @@
 /** Finds the visible rows of some series in a range, and reads only their times. Fields are read later, one at a time. */
 
-import type { ReadSparse } from '../block-loader.js'
 import { indexByName } from '../../../domain/collections/index-by-name.js'
 import type { SparseColumn } from '../../../domain/columns/column.js'
 import { RowList } from '../../../domain/points/row-list.js'
@@ -8,6 +7,7 @@ import type { TimeRange } from '../../../domain/time-range.js'
 import { hiddenRanges } from '../../../domain/tombstone.js'
 import { finishWith } from '../../../domain/work/steps.js'
 import type { FileSource, MemtableSource, Source } from '../../source-set.js'
+import type { ReadSparse } from '../block-loader.js'
 import { firstRowFrom, timeReader, timesOf } from '../block-times.js'
 import { type Block, blocksOf } from '../file-reader.js'
 import { findMemtableRows, listRows } from '../read-memtable-series.js'
@@ -92,7 +92,11 @@ export class BlockFinder {
           const place = { file, layout, block }
           let readSparse: ReadSparse | undefined
           const read = async (field: string) => {
-            readSparse ??= await reader.openSparse(place, columns, Math.min(HELD_BYTES_MAX, heldBytes / 2) / this.blocks.length)
+            readSparse ??= await reader.openSparse(
+              place,
+              columns,
+              Math.min(HELD_BYTES_MAX, heldBytes / 2) / this.blocks.length,
+            )
             return indexOf(field) < 0 ? null : await readSparse(columns[indexOf(field)])
           }
           open = { block, keys: await reader.block(place, []), found: { runs: [], read } }
