@@ -15,7 +15,9 @@ import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
-/** The share of the server's memory, and of the heap, that measurements, fields, series and the list of files may take. */
+/** What a server without data takes once its threads run. */
+const PROGRAM_BYTES = 192 * 2 ** 20
+/** The share of the remaining memory, and of the heap, that measurements, fields, series and the list of files may take. */
 const METADATA_SHARE = 1 / 2
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 
@@ -55,7 +57,7 @@ export function toEngineOptions(
     columnCacheBytesMax: values['data.column-cache-size'],
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
     queryMemoryBytesMax: queryMemoryBytes(values),
-    metadataBytesMax: Math.floor(values['memory.limit'] * METADATA_SHARE),
+    metadataBytesMax: Math.floor((values['memory.limit'] - PROGRAM_BYTES) * METADATA_SHARE),
     metadataHeapBytesMax: Math.floor(getHeapStatistics().heap_size_limit * METADATA_SHARE),
     systemMemory: {
       totalBytes: thisMachine().memoryBytes,

@@ -14,12 +14,13 @@ const NAMES = /(?<="members":\{"names":)\[.*?"\](?=,"rows":")/s
 
 export class EntryParser {
   readonly #parsed = new Map<string, unknown>()
+  readonly #names = new Map<string, string>()
 
   file(text: string): FileEntry {
     const names = NAMES.exec(text)
     if (names === null) return this.#withoutMembers(text)
     const file = this.#withoutMembers(`${text.slice(0, names.index)}0${text.slice(names.index + names[0].length)}`)
-    return { ...file, members: { names: this.#shared(names[0]), rows: file.members!.rows } }
+    return { ...file, members: { names: this.#namesOf(names[0]), rows: file.members!.rows } }
   }
 
   #withoutMembers(text: string): FileEntry {
@@ -34,9 +35,16 @@ export class EntryParser {
     return file as FileEntry
   }
 
-  #shared<T>(text: string): T {
+  /** Files with different members still share the string of each name. */
+  #namesOf(text: string): readonly string[] {
+    return this.#shared<string[]>(text, (names) =>
+      names.map((name) => this.#names.get(name) ?? this.#names.set(name, name).get(name)!),
+    )
+  }
+
+  #shared<T>(text: string, finish = (value: T) => value): T {
     let value = this.#parsed.get(text)
-    if (value === undefined) this.#parsed.set(text, (value = parseJson(text)))
+    if (value === undefined) this.#parsed.set(text, (value = finish(parseJson(text) as T)))
     return value as T
   }
 }

@@ -486,11 +486,7 @@ export class Registry {
   async *series(): AsyncGenerator<{ database: string; keys: readonly Uint8Array[] }> {
     const start = 'series\0'.length
     const namePart = (key: Uint8Array): string => bytesText(key.subarray(start, key.indexOf(0, start)))
-    const iterator = this.#store.keys(rangeOf('series'))
-    try {
-      for (;;) {
-        const found = await iterator.nextv(READ_AHEAD)
-        if (found.length === 0) return
+    for await (const found of this.#keys('series')) {
         // In the order of the keys: what begins and ends in one database is of that alone.
         const isOfOne = namePart(found[0]) === namePart(found[found.length - 1])
         for (const part of isOfOne ? [found] : found.map((key) => [key])) {
@@ -499,8 +495,18 @@ export class Registry {
           yield { database: decodeURIComponent(name), keys: part.map((key) => key.subarray(keyStart)) }
         }
       }
-    } finally {
-      await iterator.close()
+  }
+
+  /** Reads keys as strings, because a buffer for each takes a third of a start with millions of series. */
+  async *#keys(prefix: string): AsyncGenerator<readonly Uint8Array[]> {
+    let { gt, lt } = rangeOf(prefix)
+    for await (const entries of this.#texts(prefix)) {
+      const texts = entries.map(([key]) => key)
+      // Decoding has replaced any bytes that are not UTF-8.
+      const isExact = !texts.some((text) => text.includes('\uFFFD'))
+      const keys = isExact ? inOneBuffer(texts) : await this.#store.keys({ gt, lt, limit: texts.length }).all()
+      gt = keys[keys.length - 1]
+      yield keys
     }
   }
 
@@ -634,6 +640,14 @@ function openStore(directory: string, reserve: Reserve): Promise<LevelStore> {
   return openLevelDb(directory, {}, () => reserve.giveUp('all'))
 }
 
+function inOneBuffer(texts: readonly string[]): Uint8Array[] {
+  const joined = texts.join('')
+  const bytes = new TextEncoder().encode(joined)
+  const isAscii = bytes.length === joined.length
+  let end = 0
+  return texts.map((text) => bytes.subarray(end, (end += isAscii ? text.length : Buffer.byteLength(text))))
+}
+
 function rangeOf(prefix: string): { readonly gt: Uint8Array; readonly lt: Uint8Array } {
   return { gt: keyBytes(`${prefix}\0`), lt: keyBytes(`${prefix}\x01`) }
 }
@@ -647,9 +661,9 @@ interface IteratorRange {
 function* operationsOf(changes: readonly MetaChange[]): Generator<Operation> {
   for (const change of changes) {
     if (change.kind === 'put-series') {
-      for (const key of change.keys) yield { type: 'put', key: seriesKey(change.database, key), value: NOTHING }
+      for (const key of seriesKeys(change.database, change.keys)) yield { type: 'put', key, value: NOTHING }
     } else if (change.kind === 'remove-series') {
-      for (const key of change.keys) yield { type: 'del', key: seriesKey(change.database, key) }
+      for (const key of seriesKeys(change.database, change.keys)) yield { type: 'del', key }
     } else yield* [operationOf(change)].flat()
   }
 }
@@ -800,8 +814,9 @@ function runKey(database: string, name: string): Uint8Array {
   return keyBytes(`cq${SEPARATOR}${encodeURIComponent(database)}${SEPARATOR}${encodeURIComponent(name)}`)
 }
 
-function seriesKey(database: string, key: Uint8Array): Uint8Array {
-  return Buffer.concat([keyBytes(`series${SEPARATOR}${encodeURIComponent(database)}${SEPARATOR}`), key])
+function* seriesKeys(database: string, keys: Iterable<Uint8Array>): Generator<Uint8Array> {
+  const prefix = keyBytes(`series${SEPARATOR}${encodeURIComponent(database)}${SEPARATOR}`)
+  for (const key of keys) yield Buffer.concat([prefix, key])
 }
 
 function keyBytes(text: string): Uint8Array {
