@@ -18,7 +18,8 @@ import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.
 import { selectRows } from '../domain/points/select-rows.js'
 import type { Field, Shape } from '../domain/points/shape.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
-import type { FieldTypeEntry, FieldTypes, ShardGroupTypes } from './field-types.js'
+import type { Schema } from '../domain/type-run.js'
+import type { FieldTypes, ScopeTypes, ShardGroupTypes } from './field-types.js'
 import type { RetentionPolicy } from './meta-state.js'
 import type { Refusal } from './refusal.js'
 
@@ -26,7 +27,7 @@ export interface CheckedBatch {
   /** The rows to store; the same object when no row was refused. */
   readonly batch: PointBatch
   /** Types that the rows to store add. */
-  readonly newTypes: readonly FieldTypeEntry[]
+  readonly newTypes: readonly ScopeTypes[]
   /** Shard groups of the rows to store, ascending. Some may not exist yet. */
   readonly shardGroups: readonly TimeRange[]
   /** Refusals by shard group in order of time, then those for the age of points. */
@@ -126,6 +127,8 @@ class Group {
   readonly #known: ShardGroupTypes | undefined
   readonly #claimedType: ClaimLookup | undefined
   readonly #added = new Map<string, Map<string, FieldType>>()
+  /** The first shape of each measurement that is new here. A backfill has the same one in many groups. */
+  readonly #first = new Map<string, Schema>()
   /** The request has a point that is young enough for this group. */
   isYoung = false
   /** The request has two types for one field, so all its points in this group are refused. */
@@ -147,9 +150,14 @@ class Group {
   }
 
   /** Adds the new types of the shape, and returns null. When a field has another type, it adds none, and returns that field. */
-  admit(measurement: string, { fields }: Shape): Conflict | null {
-    const stored = this.#known?.measurements.get(measurement)
+  admit(measurement: string, { fields }: Shape, schemaOf: (fields: readonly Field[]) => Schema): Conflict | null {
+    const stored = this.#known?.measurements.get(measurement) ?? this.#first.get(measurement)
     let own = this.#added.get(measurement)
+    const first = (stored ?? own ?? this.#claimedType) ? null : schemaOf(fields)
+    if (first?.size === fields.length) {
+      this.#first.set(measurement, first)
+      return null
+    }
     const added: string[] = []
     for (const { name, type } of fields) {
       const known = stored?.get(name) ?? own?.get(name) ?? this.#claimedType?.(this.startNs, measurement, name)
@@ -175,10 +183,10 @@ class Group {
       `already exists as type ${known}`
   }
 
-  listNewTypes(retentionPolicy: string, entries: FieldTypeEntry[]): void {
+  listNewTypes(retentionPolicy: string, entries: ScopeTypes[]): void {
     const { startNs, endNs } = this
-    for (const [measurement, fields] of this.#added) {
-      for (const [field, type] of fields) entries.push({ retentionPolicy, startNs, endNs, measurement, field, type })
+    for (const [measurement, fields] of [...this.#first, ...this.#added]) {
+      if (fields.size > 0) entries.push({ retentionPolicy, startNs, endNs, measurement, fields, isDormant: false })
     }
   }
 }
@@ -188,10 +196,17 @@ class Groups {
   readonly #policy: WritePolicy
   readonly #byStart = new Map<bigint, Group>()
   #last: Group | null = null
+  #lastSchema: { readonly fields: readonly Field[]; readonly schema: Schema } | null = null
 
   constructor(types: FieldTypes, policy: WritePolicy) {
     this.#types = types
     this.#policy = policy
+  }
+
+  readonly schemaOf = (fields: readonly Field[]): Schema => {
+    if (this.#lastSchema?.fields !== fields)
+      this.#lastSchema = { fields, schema: new Map(fields.map(({ name, type }) => [name, type])) }
+    return this.#lastSchema.schema
   }
 
   at(timeNs: bigint): Group {
@@ -213,8 +228,8 @@ class Groups {
     return [...this.#byStart.values()].sort((a, b) => (a.startNs < b.startNs ? -1 : 1))
   }
 
-  newTypes(): FieldTypeEntry[] {
-    const entries: FieldTypeEntry[] = []
+  newTypes(): ScopeTypes[] {
+    const entries: ScopeTypes[] = []
     for (const group of this.inOrder()) if (!group.isRefused) group.listNewTypes(this.#policy.name, entries)
     return entries
   }
@@ -227,7 +242,7 @@ function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, 
   if (minNs < closedNs || (oldestNs !== null && minNs < oldestNs)) return false
   const group = groups.at(minNs)
   if (maxNs >= group.endNs) return false
-  for (const shape of batch.shapes) if (group.admit(batch.measurement, shape) !== null) return false
+  for (const shape of batch.shapes) if (group.admit(batch.measurement, shape, groups.schemaOf) !== null) return false
   return true
 }
 
@@ -282,7 +297,7 @@ function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, closedN
     }
     rowGroup.rowCount++
     const shape = shapeOfRow[row]
-    const conflict = admittedBy[shape] === rowGroup ? null : rowGroup.admit(measurement, shapes[shape])
+    const conflict = admittedBy[shape] === rowGroup ? null : rowGroup.admit(measurement, shapes[shape], groups.schemaOf)
     if (conflict === null) admittedBy[shape] = rowGroup
     else rowGroup.refuse(measurement, conflict)
     decided[row] = conflict === null ? rowGroup : 'refused'

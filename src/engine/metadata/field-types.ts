@@ -1,6 +1,6 @@
 /**
  * The type of each field, by retention policy, shard group and measurement. A field has one type within a shard group and
- * may have another in the next. Only `record` and `load` add types.
+ * may have another in the next. Only `add`, `record` and `load` add types.
  *
  * Field types stay when their rows are deleted, unless `freesTypes` of row-removals.ts says otherwise. A measurement is dormant in a shard group that has no row of it left. Its types
  * there still apply to new points, but queries and SHOW statements do not see them.
@@ -139,6 +139,14 @@ export class FieldTypes {
       const span = `${run.startNs} ${run.endNs} ${run.groupNs} ${policy.name}`
       if (!spans.has(span)) for (const group of groupsOfRun(run)) openGroup(policy, group)
       spans.add(span)
+    }
+  }
+
+  /** Adds the new fields that check-batch.ts has just found. */
+  add(scopes: readonly ScopeTypes[]): void {
+    for (const scope of scopes) {
+      const policy = this.#openPolicy(scope.retentionPolicy)
+      this.#openTable(policy, scope.measurement).addFields(openGroup(policy, scope), scope.fields)
     }
   }
 

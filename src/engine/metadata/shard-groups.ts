@@ -96,7 +96,8 @@ export class ShardGroups {
   }
 
   markSaved(saved: readonly ShardGroup[]): void {
-    this.#unsaved = this.#unsaved.filter((group) => !saved.includes(group))
+    const known = new Set(saved)
+    this.#unsaved = this.#unsaved.filter((group) => !known.has(group))
   }
 
   /** Returns the removed groups. */
@@ -118,7 +119,7 @@ export class ShardGroups {
   #insert(group: ShardGroup): void {
     const groups = this.ofPolicy(group.database, group.retentionPolicy)
     const at = firstAfter(groups, group.startNs)
-    const inserted = [...groups.slice(0, at), group, ...groups.slice(at)]
+    const inserted = groups.toSpliced(at, 0, group)
     this.#byPolicy.set(policyKey(group.database, group.retentionPolicy), inserted)
   }
 }

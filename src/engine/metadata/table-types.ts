@@ -52,7 +52,7 @@ export class TableTypes {
     this.#insert(this.#indexAfter(run.startNs), makeRun(run, shareSchema(run.fields), run.isDormant, true))
   }
 
-  /** Takes ownership of `added`. */
+  /** `added` must not change afterwards. */
   addFields(group: GroupSpan, added: Schema): void {
     const old = this.runOf(group.startNs)
     const index = this.remove(group)

@@ -487,14 +487,14 @@ export class Registry {
     const start = 'series\0'.length
     const namePart = (key: Uint8Array): string => bytesText(key.subarray(start, key.indexOf(0, start)))
     for await (const found of this.#keys('series')) {
-        // In the order of the keys: what begins and ends in one database is of that alone.
-        const isOfOne = namePart(found[0]) === namePart(found[found.length - 1])
-        for (const part of isOfOne ? [found] : found.map((key) => [key])) {
-          const name = namePart(part[0])
-          const keyStart = start + Buffer.byteLength(name) + 1
-          yield { database: decodeURIComponent(name), keys: part.map((key) => key.subarray(keyStart)) }
-        }
+      // In the order of the keys: what begins and ends in one database is of that alone.
+      const isOfOne = namePart(found[0]) === namePart(found[found.length - 1])
+      for (const part of isOfOne ? [found] : found.map((key) => [key])) {
+        const name = namePart(part[0])
+        const keyStart = start + Buffer.byteLength(name) + 1
+        yield { database: decodeURIComponent(name), keys: part.map((key) => key.subarray(keyStart)) }
       }
+    }
   }
 
   /** Reads keys as strings, because a buffer for each takes a third of a start with millions of series. */

@@ -17,7 +17,7 @@ import { withStamp } from '../domain/stamp-field.js'
 import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdbs } from '../duckdb/open-duckdbs.js'
-import { checkBatch } from '../metadata/check-batch.js'
+import { checkBatch, type WritePolicy } from '../metadata/check-batch.js'
 import type { FieldTypes } from '../metadata/field-types.js'
 import { removalsAfter } from '../metadata/row-removals.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
@@ -143,18 +143,27 @@ export class EngineState extends EngineMetadata implements FileState {
       const shortened = written.measurements.filter((part) => !left.batch.measurements.includes(part))
       this.changedBuckets.noteRows(runtime.name, retentionPolicy, shortened, 'deleted')
     }
-    const checked = this.hasStamps
-      ? typesInBatch(policy.name, batch, shardGroupAt)
-      : checkBatch(runtime.fieldTypes, { name: policy.name, durationNs: 0n, shardGroupAt }, batch, 0n)
-    runtime.fieldTypes.record(checked.newTypes)
-    for (const span of checked.shardGroups) this.shardGroups.open(runtime.name, policy.name, span)
-    if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, checked.shardGroups)
+    const groups = this.#recordTypes(runtime.fieldTypes, { name: policy.name, durationNs: 0n, shardGroupAt }, batch)
+    for (const span of groups) this.shardGroups.open(runtime.name, policy.name, span)
+    if (runtime.fieldTypes.dormantCount > 0) wakeTypes(runtime.fieldTypes, policy.name, batch, groups)
     this.changedBuckets.noteRows(runtime.name, retentionPolicy, batch.measurements)
     for (const part of batch.measurements) {
       this.indexSeries(runtime, part, client)
       this.storage.append(runtime.name, retentionPolicy, this.hasStamps ? withStamp(part, timeNs) : part, sequence)
     }
     return true
+  }
+
+  /** Returns the shard groups of the rows. */
+  #recordTypes(types: FieldTypes, policy: WritePolicy, batch: PointBatch): readonly TimeRange[] {
+    if (this.hasStamps) {
+      const found = typesInBatch(policy.name, batch, policy.shardGroupAt)
+      types.record(found.newTypes)
+      return found.shardGroups
+    }
+    const checked = checkBatch(types, policy, batch, 0n)
+    types.add(checked.newTypes)
+    return checked.shardGroups
   }
 
   /** Records that files hold all rows up to this record of the WAL. */

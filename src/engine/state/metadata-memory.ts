@@ -97,11 +97,9 @@ export class MetadataMemory {
 /** A quick upper bound of what `admitRows` counts. It is 0 for a write that adds nothing. */
 function growthBound({ runtime, checked: { batch, newTypes } }: GrowingWrite): number {
   const { seriesIndex } = runtime
-  let byteCount = 0
-  let last = ''
-  for (const { measurement, field } of newTypes) {
-    byteCount += fieldBytes(field) + GROUP_BYTES + (measurement === last ? 0 : OBJECT_BYTES.table)
-    last = measurement
+  let byteCount = newTypes.length * (GROUP_BYTES + OBJECT_BYTES.table)
+  for (const fields of new Set(newTypes.map((scope) => scope.fields))) {
+    for (const name of fields.keys()) byteCount += fieldBytes(name)
   }
   for (const { measurement, series, rowCount } of batch.measurements) {
     const before = byteCount

@@ -17,6 +17,7 @@ import {
   checkWholeBatch,
   type WritePolicy,
 } from '../metadata/check-batch.js'
+import { entriesOf } from '../metadata/field-types.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
@@ -104,7 +105,7 @@ async function checkAndStore(
       }
     }
     if (proofCount === PROOF_COUNT_MAX) throw typesChanging()
-    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)
+    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes.flatMap(entriesOf))
     claimedType = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
   }
 }
@@ -201,7 +202,7 @@ async function storeChecked(
   const { batch } = checked
   if (batch.rowCount === 0) return
   // Record types before the points are stored, so that other writes are checked against them in the meantime.
-  runtime.fieldTypes.record(checked.newTypes)
+  runtime.fieldTypes.add(checked.newTypes)
   for (const span of checked.shardGroups) shardGroups.open(runtime.name, policy.name, span)
   const endReservation = runtime.limits.reserve(batch)
   try {

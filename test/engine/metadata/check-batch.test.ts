@@ -24,7 +24,7 @@ function openStore(policy = FOR_EVER) {
     write(text: string) {
       const parsed = parseLineProtocol(Buffer.from(text), { table, precision: 'ns', nowNs: NOW_NS })
       const checked = checkBatch(types, policy, parsed.batch, NOW_NS)
-      types.record(checked.newTypes)
+      types.add(checked.newTypes)
       return {
         message: composeWriteMessage(parsed, checked.refusals),
         times: checked.batch.measurements.flatMap((part) => [...part.timestamps.subarray(0, part.rowCount)]),
