@@ -12,7 +12,7 @@ const PLAN = { name: 'clickhouse', historyCount: 3, roundCount: 2, seconds: repe
 const OTHER_RESTORES = RESTORES.filter((how) => how !== 'into').map((how) => `restore-${how}` as const)
 
 const CLICKHOUSE: World = {
-  lacks: ['views', 'sql', 'feed', 'repairs', 'tier', 'lose', ...OTHER_RESTORES],
+  lacks: ['views', 'sql', 'feed', 'repairs', 'tier', 'lose', 'switch-layout', ...OTHER_RESTORES],
   open: (place, fill) => {
     const database = TestDatabase.shared(place.seed % 2 === 0 ? 'one' : 'all')
     onTestFinished(() => database.drop())

@@ -84,7 +84,7 @@ export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
   ...REPAIRS.map((action) => `repair-${action}` as const),
-  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup'] as const),
+  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup', 'switch-layout'] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
@@ -99,7 +99,7 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'expire'; readonly policy: string; readonly time: bigint; readonly isKilled: boolean }
   | { readonly kind: 'flush' | 'merge'; readonly isAwaited: boolean }
   | { readonly kind: 'restart' | 'kill'; readonly tuning: number }
-  | { readonly kind: 'tier' }
+  | { readonly kind: 'tier' | 'switch-layout' }
   | { readonly kind: 'lose'; readonly choice: number }
   /** `isTargetShort`: the view's policy is at first too short for the history. */
   | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }

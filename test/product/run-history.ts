@@ -105,6 +105,10 @@ async function runStep(run: Run, copy: FeedCopy, step: Exclude<Step, SeamStep>):
     case 'kill':
       await run.restart(step.kind, step.tuning)
       return true
+    case 'switch-layout':
+      run.place = { ...run.place, layout: run.place.layout === 'shared' ? 'per-measurement' : 'shared' }
+      await run.restart('kill')
+      return true
     case 'run-views':
       run.transcript.push('give the views one turn')
       await run.site.runViews()

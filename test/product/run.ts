@@ -111,7 +111,8 @@ export class Run {
     const folder = await mkdtemp(path.join(this.folder, 'site-'))
     const tierUrl = `s3://bucket/${path.basename(this.folder)}-${path.basename(folder)}`
     const seed = this.setting.tuning
-    return { folder, seed, tuning: this.place?.tuning ?? seed, tierUrl, environment: this.#environment }
+    const layout = this.place?.layout ?? (seed % 4 === 2 ? 'per-measurement' : 'shared')
+    return { folder, seed, layout, tuning: this.place?.tuning ?? seed, tierUrl, environment: this.#environment }
   }
 
   async open(world: World, place: Place, fill?: Fill): Promise<Site> {
@@ -140,12 +141,12 @@ export class Run {
     tuning = this.place.tuning,
     whileDown?: () => Promise<unknown>,
   ): Promise<void> {
-    this.transcript.push(`${how} node ${this.node + 1}, tuning ${tuning}`)
+    this.transcript.push(`${how} node ${this.node + 1}, tuning ${tuning}, layout ${this.place.layout}`)
     await this.rest()
     await this.site.stop(how, this.node)
     await whileDown?.()
     this.place = { ...this.place, tuning }
-    await this.site.start(this.node, tuning)
+    await this.site.start(this.node, this.place)
   }
 
   async rest(): Promise<void> {

@@ -14,7 +14,7 @@ import {
   generateViews,
 } from './generate-question.js'
 import { generateRepairs } from './generate-repair.js'
-import { FIELDS, MEASUREMENTS } from './names.js'
+import { FIELDS, MEASUREMENTS, SMALL_MEASUREMENTS, SPARSE_FIELDS } from './names.js'
 
 const QUESTIONS_PER_ROUND = 24
 /** The bits of an integer: at the limits of each width in which the product keeps it, and of a float's digits. */
@@ -46,6 +46,7 @@ export function generateHistory(seed: number, roundCount: number): History {
   const views = generateViews(dice)
   const repairDice = new Dice(seed)
   const rollupDice = new Dice(seed)
+  const shapeDice = new Dice(seed)
   const hasRollup = seed % 2 === 1
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
@@ -53,7 +54,10 @@ export function generateHistory(seed: number, roundCount: number): History {
   for (let round = 0; round < roundCount; round++) {
     const questions = [...generateQuestions(dice, QUESTIONS_PER_ROUND), ...generatePriorQuestions(rollupDice)]
     const ask: Step = { kind: 'ask', questions }
+    if ((seed + round) % 6 === 1) steps.push(...smallTables(shapeDice))
+    if ((seed + round) % 6 === 4) steps.push({ kind: 'write', write: sparseWrite(shapeDice) })
     steps.push(...changes(dice), ...overwrites(dice))
+    if ((seed + round) % 5 === 2) steps.push({ kind: 'switch-layout' }, { kind: 'merge', isAwaited: false })
     if (hasRollup) steps.push(...rollUp(rollupDice, round))
     // The same questions, while the rows travel from memory to the bucket.
     if ((seed + round) % 4 === 1) {
@@ -239,6 +243,22 @@ function largeWrite(dice: Dice): Write {
     count: 3000,
     step: dice.tick / 125n,
   }
+}
+
+/** A few points in each of many measurements, at about the same time. One of them is dropped from its shared file. */
+function smallTables(dice: Dice): Step[] {
+  const place = { database: 'db', policy: 'autogen', start: dice.time(), step: SECOND, hostCount: 1, count: 2 } as const
+  const writes = SMALL_MEASUREMENTS.map((measurement): Step => {
+    const { fields, ...rest } = write(dice)
+    return { kind: 'write', write: { ...rest, ...place, measurement, fields: fields.slice(0, 2) } }
+  })
+  return [...writes, upkeep(dice), { kind: 'drop-measurement', measurement: dice.choice(SMALL_MEASUREMENTS) }]
+}
+
+/** Most of its points have a field set of their own. */
+function sparseWrite(dice: Dice): Write {
+  const fields = SPARSE_FIELDS.map((name) => ({ name, type: 'float' as const, density: 0.45, bits: 16 }))
+  return { ...write(dice), fields, start: dice.time(), step: dice.tick / 200n, hostCount: 2, count: 200 }
 }
 
 function remove(dice: Dice): Step {

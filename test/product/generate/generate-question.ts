@@ -5,7 +5,7 @@ import type { Call, Question, RawColumn, Reference } from '../model/question.js'
 import { type Range, SECOND } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import type { Dice } from './dice.js'
-import { FIELDS, MEASUREMENTS } from './names.js'
+import { FIELDS, MEASUREMENTS, SPARSE_FIELDS } from './names.js'
 
 const SIMPLE = ['count', 'sum', 'mean', 'min', 'max', 'first', 'last']
 const OTHERS = ['count-distinct', 'spread', 'median', 'stddev', 'percentile', 'mode']
@@ -147,7 +147,12 @@ export function generateViews(dice: Dice): View[] {
     ...{ policy, measurements, calls, columns: [], groupBy: [], interval: dice.interval() },
     ...more,
   })
-  const means = Object.keys(FIELDS).map((field) => ({ name: 'mean', field, cast: 'float' as const, alias: field }))
+  const means = [...Object.keys(FIELDS), ...SPARSE_FIELDS].map((field) => ({
+    name: 'mean',
+    field,
+    cast: 'float' as const,
+    alias: field,
+  }))
   const sums: Call[] = [
     { name: 'count', field: 'i', alias: 'n' },
     { name: 'sum', field: 'v', cast: 'float', alias: 'total' },

@@ -16,6 +16,10 @@ export const FIELDS: Readonly<Record<string, readonly FieldType[]>> = {
   x: ['float', 'integer', 'string', 'boolean'],
 }
 
+/** Only regular expressions and wildcards meet these. Nine float fields make 511 field sets. */
+export const SMALL_MEASUREMENTS = Array.from({ length: 12 }, (_, i) => `metric${i}`)
+export const SPARSE_FIELDS = Array.from({ length: 9 }, (_, i) => `topic${i}`)
+
 export const WORDS = ['on', 'off', 'idle']
 
 export function hostName(host: number): string {

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { cp, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
+import { SHARING_LIMITS, type SharingLimits } from '../../../src/engine/compaction/pack-tables.js'
 import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
 import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
@@ -32,6 +33,12 @@ const CACHE_BYTES = [2 ** 24, 200_000]
 /** From a few rows of each series to some thousand. */
 const pieceSizeOf = (tuning: number): number => 1000 + 200 * (tuning % 11) ** 2
 
+/** With tiny limits, tables move between shared files and their own, and a shard group has several shared files. */
+function sharingLimitsOf(tuning: number): SharingLimits {
+  const size = 1 + (tuning % 13)
+  return size > 8 ? SHARING_LIMITS : { tableRowsMax: 30 * size, fileRowsMax: 60 * size, columnsMax: 6 + 2 * size }
+}
+
 /** The ways of reading that the queries of all sites have taken. */
 export const takenWays = new Set<string>()
 
@@ -53,7 +60,7 @@ export function inProcess(lacks: World['lacks'], optionsOf: (place: Place) => Pa
     open: async (place, fill) => {
       const site = new InProcessSite(path.join(place.folder, 'node'), optionsOf(place))
       await fill?.(site.dataDir)
-      await site.start(0, place.tuning)
+      await site.start(0, place)
       return site
     },
   }
@@ -75,7 +82,7 @@ class InProcessSite implements Site {
     return [this.#served!.server.url]
   }
 
-  async start(_node: number, tuning: number): Promise<void> {
+  async start(_node: number, { tuning, layout }: Place): Promise<void> {
     // As after an upgrade.
     const wal = path.join(this.dataDir, 'wal')
     if (tuning % 3 === 0 && hasWal(wal)) await convertToOld(wal)
@@ -87,6 +94,8 @@ class InProcessSite implements Site {
       readLimits: READ_LIMITS[tuning % READ_LIMITS.length],
       ...WRITERS[tuning % WRITERS.length],
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
+      layout,
+      sharingLimits: sharingLimitsOf(tuning),
       repairPieceSize: pieceSizeOf(tuning),
       ...this.#options,
     })

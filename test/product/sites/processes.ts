@@ -14,12 +14,12 @@ export const ONE_PROCESS: World = {
   open: async (place, fill) => {
     const dataDir = path.join(place.folder, 'node')
     await fill?.(dataDir)
-    const serve = () => serveBin(['--data-dir', dataDir], { environment: environmentOf(place) })
-    let server: ServedBin = await serve()
+    const serve = (now: Place) => serveBin(['--data-dir', dataDir], { environment: environmentOf(now) })
+    let server: ServedBin = await serve(place)
     return siteOf(dataDir, () => [server.url], {
       stop: async (how) => void (await stopServed(server, SIGNALS[how])),
-      start: async () => {
-        server = await serve()
+      start: async (_node, now) => {
+        server = await serve(now)
       },
       close: async () => void (await stopServed(server, 'SIGKILL')),
     })
@@ -49,15 +49,17 @@ export const THREE_NODES: World = {
     await waitForAll()
     return siteOf(cluster.directoryOf(1), () => nodes.map((node) => cluster.urlOf(node)), {
       stop: (how, node) => cluster.stop(node + 1, SIGNALS[how]),
-      start: (node) => cluster.startNode(node + 1).then(waitForAll),
+      start: (node, now) =>
+        cluster.startNode(node + 1, { environment: { ...environment, ...environmentOf(now) } }).then(waitForAll),
       close,
     })
   },
 }
 
-function environmentOf({ tierUrl, environment }: Place): Record<string, string> {
+function environmentOf({ tierUrl, environment, layout }: Place): Record<string, string> {
   return {
     ...environment,
+    HYPERBYTE_DATA_LAYOUT: layout,
     HYPERBYTE_TIER_URL: tierUrl,
     HYPERBYTE_DATA_LOG_KEEP_AGE: 'inf',
     HYPERBYTE_DATA_FLUSH_AGE_MAX: '2s',

@@ -21,6 +21,7 @@ export interface Place {
   /** Is the same for all places of a history. */
   readonly seed: number
   readonly tuning: number
+  readonly layout: 'shared' | 'per-measurement'
   /** `s3://…`, and the variables with which to reach it. */
   readonly tierUrl: string
   readonly environment: Readonly<Record<string, string>>
@@ -34,7 +35,7 @@ export interface Site {
   /** Views and retention run by themselves, so a test has to wait for them. */
   readonly isSelfRunning: boolean
   stop(how: 'restart' | 'kill', node: number): Promise<void>
-  start(node: number, tuning: number): Promise<void>
+  start(node: number, place: Place): Promise<void>
   flush(): Promise<unknown>
   merge(): Promise<unknown>
   /** Gives the views one turn. */

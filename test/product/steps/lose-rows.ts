@@ -83,12 +83,13 @@ interface ListedFile {
   readonly database: string
   readonly retention_policy: string
   readonly measurement: string
+  readonly measurements?: readonly string[]
   readonly bucket: string
   readonly path: string
   readonly cold?: string
 }
 
-/** Removes the files of one measurement in one shard group. Queries must fail until the loss is accepted. */
+/** Removes the files of one measurement in one shard group, and of all that share a file with it. Queries must fail until the loss is accepted. */
 export async function lose(run: Run, copy: FeedCopy, choice: number): Promise<boolean> {
   const { db } = run.model
   // The model's rollup has no kept rows.
@@ -101,11 +102,21 @@ export async function lose(run: Run, copy: FeedCopy, choice: number): Promise<bo
   await run.rest()
   await run.site.flush()
   const { files } = (await (await fetch(`${run.url}/api/v1/debug/manifest`)).json()) as { files: ListedFile[] }
-  const lost = files.filter(
+  const ofGroup = files.filter(
     (file) =>
-      `${file.database} ${file.retention_policy} ${file.measurement}` === `db ${table.policy} ${table.name}` &&
+      `${file.database} ${file.retention_policy}` === `db ${table.policy}` &&
       BigInt(Date.parse(file.bucket)) * 1_000_000n === start,
   )
+  const names = new Set([table.name])
+  const namesIn = (file: ListedFile) => file.measurements ?? [file.measurement]
+  for (const name of names) {
+    for (const other of ofGroup
+      .map(namesIn)
+      .filter((members) => members.includes(name))
+      .flat())
+      names.add(other)
+  }
+  const lost = ofGroup.filter((file) => names.has(namesIn(file)[0]))
   run.transcript.push(`remove ${lost.map((file) => file.cold ?? file.path).join(', ')}`)
   await run.restart('restart', undefined, async () => {
     await rm(path.join(run.site.dataDir, 'cache'), { recursive: true, force: true })
@@ -125,7 +136,7 @@ export async function lose(run: Run, copy: FeedCopy, choice: number): Promise<bo
     throw new Error(`${text}\nanswers without its files`)
   await run.command(['debug', 'verify', '--host', run.url, '--cold', '1/1'], { exits: [8] })
   await run.command(['debug', 'damage', '--host', run.url, '--accept', 'all', '--yes'])
-  db.lose(table, { start, end: start + table.groupLength })
+  for (const name of names) db.lose(db.table(table.policy, name), { start, end: start + table.groupLength })
   await settleViews(run)
   await copy.giveUp()
   return true

@@ -2,7 +2,7 @@
 
 import { type Answer, ask, askSql } from '../client.js'
 import { findDifference, isSameRow } from '../find-difference.js'
-import { MEASUREMENTS } from '../generate/names.js'
+import { MEASUREMENTS, SMALL_MEASUREMENTS } from '../generate/names.js'
 import { DATABASES } from '../history.js'
 import { expectedOf, Select } from '../model/answer-select.js'
 import { answerSql, type Check } from '../model/answer-sql.js'
@@ -159,18 +159,17 @@ async function checkNames(url: string, db: Database): Promise<void> {
     tables
       .filter((table) => table.policy === 'autogen' && table.name === name)
       .flatMap((table) => table.typesIn({}).map((pair) => `${name} ${pair.join(' ')}`))
+  const types = [...MEASUREMENTS, ...SMALL_MEASUREMENTS].flatMap(typesOf)
   const hours = (length: bigint): string => `${length / 3_600_000_000_000n}h0m0s`
   const lists: Record<string, string[]> = {
     'SHOW MEASUREMENTS': series.map(({ name }) => `measurements ${name}`),
     // As in InfluxDB, the list is empty when the default policy is.
-    'SHOW SERIES': (MEASUREMENTS.flatMap(typesOf).length > 0 ? series : []).map(
-      ({ name, tags }) => ` ${seriesKeyOf(name, tags)}`,
-    ),
+    'SHOW SERIES': (types.length > 0 ? series : []).map(({ name, tags }) => ` ${seriesKeyOf(name, tags)}`),
     'SHOW TAG KEYS': series.flatMap(({ name, tags }) => Object.keys(tags).map((key) => `${name} ${key}`)),
     'SHOW TAG VALUES WITH KEY = dc': series.flatMap(({ name, tags }) =>
       tags['dc'] ? [`${name} dc ${tags['dc']}`] : [],
     ),
-    'SHOW FIELD KEYS FROM autogen./.*/': MEASUREMENTS.flatMap(typesOf),
+    'SHOW FIELD KEYS FROM autogen./.*/': types,
     'SHOW RETENTION POLICIES': Object.entries(groupLengths).map(
       ([name, length]) => ` ${name} 0s ${hours(length)} 1 ${name === 'autogen'}`,
     ),
