@@ -50,6 +50,16 @@ test.each([{}, BY_SQL])('a query reads only the rows of its measurement', async 
   expect((await db.ask('SELECT sum(v) FROM /./')).map((row) => row.split('=').at(-1))).toEqual(['1', '2', '8', '4'])
 })
 
+test('names that differ in case, a NUL, a byte order mark or an escape stay apart', async () => {
+  const names = ['a', 'A', 'a\0', '\uFEFFa', 'a\\ b', 'a\\\\,b', '\u{1F321}', '\uFF21']
+  await flush(...[1, 2].map((time) => names.map((name, i) => `${name} v=${i} ${time}`).join('\n')))
+  await compact()
+  db = await db.reopen({ readLimits: BY_SQL })
+  expect(files()).toHaveLength(1)
+  const means = (await db.ask('SELECT mean(v) FROM /./')).map((row) => Number(row.split('=').at(-1)))
+  expect(means.sort()).toEqual([...names.keys()])
+})
+
 test('the last write wins when a table moves between shared files and its own', async () => {
   await flush('a v=1,w=1 1\nb v=1 1', many('a', 2), 'a v=3 2\nb v=3 1')
   const expected = ['a | time=0 v=2 w=null', 'a | time=1 v=2 w=1', 'a | time=2 v=3 w=null', 'b | time=1 v=3 w=null']
