@@ -133,5 +133,9 @@ test.each([1, 2, 3].slice(0, repetitions({ short: 1, long: 3 })))(
 )
 
 test('a model with a mistake is found out', async () => {
-  await expect(compare(1, ['copies-without-deletes'])).rejects.toThrow('the model differs')
+  // It shows only in a history that copies a file of which a delete has hidden a part.
+  const compareAll = async (): Promise<void> => {
+    for (let seed = 2; seed <= 6; seed++) await compare(seed, ['copies-without-deletes'])
+  }
+  await expect(compareAll()).rejects.toThrow('the model differs')
 })

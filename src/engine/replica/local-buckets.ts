@@ -130,7 +130,7 @@ export class LocalBuckets implements ReplicaBuckets {
       await state.storage.copyBucket({ bucket, files: bucket.files, read, announce })
       const runtime = state.runtimes.get(bucket.table.database)
       // Outside of the turn, because it reads the files. Inside, what it has found is in the cache.
-      if (runtime !== undefined) await this.#findSeries(runtime, copies, [])
+      if (runtime !== undefined) await runtime.holds.changes.during(() => this.#findSeries(runtime, copies, []))
       if (isCorrection) await this.#keepReplaced(bucket, isReplaced)
       await flusher.holdBack(() =>
         state.commits.takeTurn(() => this.#putInPlace({ bucket, copies, isReplaced, appliedIndex })),

@@ -25,7 +25,13 @@ test('a file whose table was dropped while it was written leaves the registry, a
   const stores = { wal: { syncAcknowledged: async () => {} }, registry: { apply } }
   const state = new EngineState(testEngineOptions('/nonexistent'), stores as unknown as EngineStores)
   const file = { id: 48, sha256: 'ab' } as FileEntry
-  const change = { added: [file], removed: [], begin: () => [], undo: () => [], finish: () => [file] }
+  const change = {
+    added: [file],
+    removed: [],
+    begin: () => [],
+    undo: () => [],
+    finish: () => ({ removed: [file], tombstones: [] }),
+  }
   await state.commits.applyChange(change, () => [])
   await state.recordFlushed(7n)
   expect(applied).toEqual([

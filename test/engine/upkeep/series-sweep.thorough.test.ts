@@ -174,9 +174,9 @@ test('files of another node keep their ordinals until they are in place', async 
   onTestFinished(() => held.release())
   // A sweep begins in each pause between the search for the series and their entry into the index.
   const sweeps: Promise<void>[] = []
-  const { seriesInCopies } = Storage.prototype
-  const spy = vi.spyOn(Storage.prototype, 'seriesInCopies').mockImplementation(async function (this: Storage, ...args) {
-    const found = await seriesInCopies.apply(this, args)
+  const { seriesIn } = Storage.prototype
+  const spy = vi.spyOn(Storage.prototype, 'seriesIn').mockImplementation(async function (this: Storage, ...args) {
+    const found = await seriesIn.apply(this, args)
     sweeps.push(target.engine.freeSeries())
     for (let turn = 0; turn < 50; turn++) await setImmediate()
     return found
