@@ -3,7 +3,7 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { type DebugSource, withDebugSource } from '../../cli/debug/debug-source.js'
-import { isWantedTable, tableFlags } from '../../cli/debug/table-flags.js'
+import { tableFlags, tableParams } from '../../cli/debug/table-flags.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseShareFlag } from '../../cli/flags/parse-share-flag.js'
 import { parseSizeFlag } from '../../cli/flags/parse-size-flag.js'
@@ -49,7 +49,7 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(DebugVerify)
     return await withDebugSource(flags, async (source) => {
-      const all = (await source.ask('manifest')).files.filter((file) => isWantedTable(flags, file))
+      const { files: all } = await source.ask('manifest', tableParams(flags))
       const [local, cold] = [all.filter((file) => !file.cold), all.filter((file) => file.cold)]
       const chosen = [...sample(local, flags.sample), ...sample(cold, flags.cold ?? 0)]
       if (cold.length > 0 && flags.cold === undefined)

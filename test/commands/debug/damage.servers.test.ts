@@ -44,7 +44,13 @@ test('a server that misses a file says so until the file is back from a backup, 
   expect((await ask('query', '-d', 'd', 'SELECT v FROM m')).stderr).toContain('is missing; restore it, or continue')
   expect((await ask('query', '-d', 'd', 'SELECT v FROM other')).exit).toBe(ok.code)
   expect((await ask('write', '-d', 'd', 'm v=4 4')).exit).toBe(ok.code)
-  for (const check of [['health'], ['debug', 'status', '--check'], ['debug', 'health'], ['debug', 'verify']]) {
+  for (const check of [
+    ['health'],
+    ['debug', 'status', '--check'],
+    ['debug', 'health'],
+    ['debug', 'verify'],
+    ['debug', 'verify', '-m', 'm'],
+  ]) {
     expect((await ask(...check)).exit, check.join(' ')).toBe(mismatch.code)
   }
 
