@@ -23,7 +23,16 @@ test('after any history, every reader of one node agrees with the model', timeou
   const done = await checkHistories(ONE_NODE, PLAN)
   if (isChosenByHand) return
   expect(STEP_KINDS.filter((kind) => !done.has(kind))).toEqual([])
-  expect([...takenWays].sort()).toEqual(['blocks', 'ends', 'first-rows', 'kernel', 'peaks', 'sql', 'sql-aggregate'])
+  expect([...takenWays].sort()).toEqual([
+    'blocks',
+    'ends',
+    'first-rows',
+    'kernel',
+    'peaks',
+    'sparse',
+    'sql',
+    'sql-aggregate',
+  ])
 })
 
 test('expiry changes no number on one node', timeoutOf(SEAM), async () => {

@@ -22,7 +22,7 @@ const READ_LIMITS = [
   {},
   BY_SQL,
   { locatedSeriesMin: 0, locatedShareMin: 0 },
-  {},
+  { sparseFieldsMin: 0, sparseDensityMax: 1 },
   { fewRows: 0 },
   { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY, sqlPartBytesMin: 4096 },
   {},
