@@ -103,3 +103,16 @@ test.each([
   ])
   await expect(rowsOf(OF_DIRECTORY, db.dataDir)).rejects.toThrow('No files found')
 })
+
+test('that query takes a name that needs encoding, and ignores a field called _measurement', async () => {
+  const db = await openTestEngine({ layout: 'shared', hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  for (const lines of ['m³ v=1 0', 'm³,host=late v=3,late=4 3000000000\nmem v=7 1', 'log _measurement="m³" 0']) {
+    await db.write(lines)
+    await db.engine.flush()
+  }
+  expect(await rowsOf(OF_SHARED.replace("'cpu'", "'m³'"), db.dataDir)).toEqual([
+    [0, null, 1, null],
+    [3, 'late', 3, 4],
+  ])
+})

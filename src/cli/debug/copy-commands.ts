@@ -25,7 +25,12 @@ export function copyCommands(
   if (copies.length === 0) return []
   const found = isHere ? copies.filter(({ blob }) => existsSync(blob)) : copies
   const files = (count: number): string => (count === 1 ? 'the file' : `${count} files`)
-  if (found.length === 0) return [`the backups in ${repository} do not have ${files(copies.length)}`]
+  if (found.length === 0) {
+    return [
+      `the backups in ${repository} do not have ${files(copies.length)}`,
+      'they may have the rows in older files: accept the loss, and then restore these times with --if-exists merge',
+    ]
+  }
   return [
     `${isHere ? `the backups in ${repository} have` : 'a backup may have'} ${files(found.length)}:`,
     // The folder of a cold file is gone.

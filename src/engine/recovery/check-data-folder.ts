@@ -17,6 +17,7 @@ import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange, RemovedFile } from '../registry/registry.js'
 import type { FileState } from '../state/file-state.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
+import { removeDayFolder } from '../storage/files/emptied-folders.js'
 import { missingFile } from '../storage/files/file-bytes.js'
 import { setAside } from '../storage/files/set-aside.js'
 import type { Wal } from '../wal/wal.js'
@@ -58,7 +59,7 @@ async function noteUnchecked({ registry, reserve }: FolderState): Promise<boolea
 async function check(state: FolderState, known: KnownContent, pause?: () => Promise<void>): Promise<void> {
   const { storage, options, registry } = state
   const folder = dataFolderOf(options.dataDir)
-  const { leftovers, unknown, unseen } = await findUnregistered(folder, known, pause)
+  const { leftovers, unknown, unseen, emptyFolders } = await findUnregistered(folder, known, pause)
   // A missing file stays in the list: a query that needs its rows has to fail.
   const missing = (await storage.files.disk.findMissing(unseen)).filter((file) => storage.has(file))
   await state.fileDamages.report(missing.map((file) => ({ file, fault: missingFile(file) })))
@@ -68,6 +69,7 @@ async function check(state: FolderState, known: KnownContent, pause?: () => Prom
   for (const name of needless) await rm(path.join(folder, name), { force: true })
   if (needless.length > 0)
     options.log.info('removed files of unfinished flushes, merges and drops', { files: needless.length })
+  for (const name of emptyFolders) await removeDayFolder(path.join(folder, name))
   if (unknown.length > 0) await setUnknownAside(state, unknown)
   const changes = known.removed.map(({ id }): MetaChange => ({ kind: 'forget-removed', id }))
   if (await registry.isUnchecked()) changes.push({ kind: 'set-unchecked', isUnchecked: false })

@@ -42,7 +42,12 @@ export async function settleLayout(state: FileState, files: readonly FileEntry[]
   layout.folders = wanted === 'shared' || files.some(keepsFolder) ? 'shared' : 'per-measurement'
   await renameFolders(state, files)
   const settled = await recordPaths(state, files)
-  if (isLeaving && !hasSharedFiles) {
+  if (isLeaving && hasSharedFiles) {
+    const hint = 'resolve what hyperbyte debug damage lists, run hyperbyte debug compact --yes --wait, and restart'
+    options.log.warn(`the switch to the layout "per-measurement" is not finished: ${hint}`, {
+      sharedFiles: files.filter(isShared).length,
+    })
+  } else if (isLeaving) {
     for (const runtime of state.runtimes.values())
       for (const changes of splitTypeRuns(runtime)) await state.commits.record(changes)
     await layout.store(null)

@@ -37,10 +37,13 @@ export interface UnregisteredFiles {
   readonly unknown: readonly string[]
   /** Registered files that the search has not met. They are missing, or listed under another path. */
   readonly unseen: readonly FileEntry[]
+  /** The folders of days without a file. Those of missing files are not listed, because an operator may put these back. */
+  readonly emptyFolders: readonly string[]
 }
 
 /** Most have a folder of their own. This many take a quarter of a millisecond. */
 const FILES_PER_PAUSE = 16
+const DAY_FOLDER = /^([^/]+\/){3}\d+-\d\d-\d\d$/
 
 /** The names are relative to `directory`. No flush or merge may be running. */
 export async function findUnregistered(
@@ -64,7 +67,8 @@ export async function findUnregistered(
   }
   const candidates: string[] = []
   let count = 0
-  for (const name of filesBelow(directory)) {
+  const empty = new Set<string>()
+  for (const name of filesBelow(directory, (folder) => DAY_FOLDER.test(folder) && empty.add(folder))) {
     if (++count % FILES_PER_PAUSE === 0) await pause()
     if (unseen.delete(name)) continue
     if (name.endsWith('.parquet.tmp')) leftovers.push(name)
@@ -78,7 +82,8 @@ export async function findUnregistered(
     else if (await hasRowsElsewhere(directory, name, known, isInLog)) leftovers.push(name)
     else unknown.push(name)
   }
-  return { leftovers, unknown, unseen: [...unseen.values()] }
+  for (const name of unseen.keys()) empty.delete(path.posix.dirname(name))
+  return { leftovers, unknown, unseen: [...unseen.values()], emptyFolders: [...empty] }
 }
 
 async function hasRowsElsewhere(

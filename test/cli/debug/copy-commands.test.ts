@@ -27,7 +27,10 @@ test('of a repository on this machine, only files that it has get a command', ()
   try {
     writeFileSync(path.join(repository, 'hyperbyte-backup'), '')
     const places = { repository, filesIn: '/data' }
-    expect(copyCommands(DAMAGES, places)).toEqual([`the backups in ${repository} do not have 2 files`])
+    expect(copyCommands(DAMAGES, places)).toEqual([
+      `the backups in ${repository} do not have 2 files`,
+      expect.stringContaining('--if-exists merge'),
+    ])
     mkdirSync(path.join(repository, 'blobs/cd'), { recursive: true })
     writeFileSync(path.join(repository, 'blobs/cd/cd34'), '')
     expect(copyCommands(DAMAGES, places)).toEqual([

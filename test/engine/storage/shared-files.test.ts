@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { SHARING_LIMITS } from '../../../src/engine/compaction/pack-tables.js'
@@ -75,6 +75,7 @@ test('a merge packs the small files of single tables, once', async () => {
   db = await db.reopen()
   expect(db.engine.observe.inspection.plannedMerges()).toEqual([])
   expect(await db.ask('SELECT sum(v) FROM a')).toEqual(['a | time=0 sum=4'])
+  expect((await readdir(path.join(db.dataDir, 'data/db/autogen'))).sort()).toEqual(['c', 'shared.files'])
 })
 
 test('a dropped measurement begins empty, and a merge frees its space', async () => {

@@ -7,10 +7,12 @@ import { readdirSync } from 'node:fs'
 import path from 'node:path'
 
 /** The names are relative, with '/' between parts. A directory that cannot be read counts as empty. */
-export function* filesBelow(directory: string): Generator<string> {
+export function* filesBelow(directory: string, onEmpty: (folder: string) => void = () => {}): Generator<string> {
   const waiting = ['']
   for (let folder = waiting.pop(); folder !== undefined; folder = waiting.pop()) {
-    for (const entry of entriesIn(path.join(directory, folder))) {
+    const entries = entriesIn(path.join(directory, folder))
+    if (entries.length === 0) onEmpty(folder.slice(0, -1))
+    for (const entry of entries) {
       const name = `${folder}${entry.name}`
       if (entry.isDirectory()) waiting.push(`${name}/`)
       else yield name

@@ -29,10 +29,14 @@ export class EmptiedFolders {
     for (const [day, sinceMs] of this.#sinceMs) {
       if (Math.abs(this.#nowMs() - sinceMs) < REST_MS || ++count > FOLDERS_AT_A_TIME_MAX) return
       this.#sinceMs.delete(day)
-      // Both fail for a folder with entries. The second is the measurement's.
-      await rmdir(day)
-        .then(() => rmdir(path.dirname(day)))
-        .catch(() => {})
+      await removeDayFolder(day)
     }
   }
+}
+
+/** Also removes the measurement's folder. A folder with entries stays. */
+export async function removeDayFolder(day: string): Promise<void> {
+  await rmdir(day)
+    .then(() => rmdir(path.dirname(day)))
+    .catch(() => {})
 }
