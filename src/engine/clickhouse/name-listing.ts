@@ -5,6 +5,7 @@
 
 import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
+import { distinctFields } from '../domain/points/shape-list.js'
 import { intersects, type TimeRange } from '../domain/time-range.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
@@ -116,7 +117,7 @@ export class NameListing {
         const names = found.get(listed) ?? new Map()
         found.set(listed, names.set(key, { policy: policy.id!, measurement, startNs, endNs, type, id, name }))
       }
-      for (const { name, type } of part.shapes.flatMap(({ fields }) => fields)) {
+      for (const { name, type } of distinctFields(part.shapes)) {
         if (listed.fields.get(name) === TYPE_NUMBERS[type]) continue
         add(TYPE_NUMBERS[type] + name, TYPE_NUMBERS[type], fieldIdOf(measurement, name), Buffer.from(name))
       }

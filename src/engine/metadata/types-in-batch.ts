@@ -6,6 +6,7 @@
 import { timeBoundsOf } from '../domain/columns/time-bounds.js'
 import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
 import { selectRows } from '../domain/points/select-rows.js'
+import { distinctFields } from '../domain/points/shape-list.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { FieldTypeEntry } from './field-types.js'
 
@@ -25,7 +26,7 @@ export function typesInBatch(
   for (const { group, part } of measurements.flatMap((part) => splitByGroup(part, shardGroupAt))) {
     const { startNs, endNs } = group
     shardGroups.set(startNs, group)
-    for (const { name: field, type } of part.shapes.flatMap(({ fields }) => fields)) {
+    for (const { name: field, type } of distinctFields(part.shapes)) {
       newTypes.push({ retentionPolicy, startNs, endNs, measurement: part.measurement, field, type })
     }
   }

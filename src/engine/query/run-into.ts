@@ -16,6 +16,15 @@ import type { ResultColumn, SeriesFrame } from './result.js'
 
 /** influxd's batches have the same size. */
 export const BATCH_ROW_COUNT = 10_000
+/** A row with more fields counts as several. */
+const ROW_FIELDS_MAX = 100
+/** A column costs as much as so many values, however few rows it has. */
+const COLUMN_VALUES = 64
+
+/** What the rows count against `BATCH_ROW_COUNT`. It bounds the time and memory of a batch with thousands of fields. */
+export function weighBatch(rowCount: number, fieldCount: number): number {
+  return fieldCount <= ROW_FIELDS_MAX ? rowCount : ((rowCount + COLUMN_VALUES) * fieldCount) / ROW_FIELDS_MAX
+}
 
 export interface IntoContext {
   readonly catalog: Catalog
@@ -44,7 +53,7 @@ export async function* runInto(
   for await (const frame of frames) {
     throwIfEnded(request.signal)
     pushAll(waiting, seriesOf(frame, target.name || frame.name))
-    waitingCount += frame.rowCount
+    waitingCount += weighBatch(frame.rowCount, frame.columns.length)
     if (waitingCount < BATCH_ROW_COUNT) continue
     await write(waiting)
     waiting = []

@@ -27,7 +27,7 @@ import {
   widenDispute,
 } from '../query/rollups/late-values.js'
 import { rollUp, selectAllOf } from '../query/rollups/summarise-points.js'
-import { BATCH_ROW_COUNT, seriesOf } from '../query/run-into.js'
+import { BATCH_ROW_COUNT, seriesOf, weighBatch } from '../query/run-into.js'
 import { checkDistinctNames, keptName, withKeptNames } from '../query/views/keep-names.js'
 import { measurementRef, printView } from '../query/views/view-query.js'
 import { wholeBuckets } from '../state/views/bucket-cuts.js'
@@ -242,7 +242,7 @@ async function write(changed: readonly SeriesRows[], run: BucketRun, context: Co
   let rowCount = 0
   for (const [i, part] of rows.entries()) {
     batch.push(part)
-    rowCount += part.rowCount
+    rowCount += weighBatch(part.rowCount, part.fields.length)
     if (rowCount < BATCH_ROW_COUNT && i < rows.length - 1) continue
     const { message } = await writeRows(target, batch, nowNs)
     if (message !== null) {

@@ -75,7 +75,8 @@ function appendRows(batch: BatchWriter, ordinal: number, part: SeriesRows): void
   // A wildcard over many measurements gives each of them the columns of all.
   const present = part.fields.filter(({ column }) => column.validity?.some((bits) => bits !== 0) ?? true)
   const fields = present.map(
-    ({ name, column }) => ({ ...column, name, type: column.type === 'time' ? 'integer' : column.type }) as FieldColumn,
+    ({ name, column: { type, values, validity } }) =>
+      ({ name, type: type === 'time' ? 'integer' : type, values, validity }) as FieldColumn,
   )
   const rows: number[] = []
   for (let row = 0; row < rowCount; row++) if (isStorable(present, row)) rows.push(row)

@@ -8,7 +8,7 @@ export function emptyColumn(type: ColumnType, rowCount: number): Column {
 }
 
 export function missingColumn(type: ColumnType, rowCount: number): Column {
-  return { ...emptyColumn(type, rowCount), validity: new Uint32Array(validityWordCount(rowCount)) } as Column
+  return { type, values: emptyValues(type, rowCount), validity: new Uint32Array(validityWordCount(rowCount)) } as Column
 }
 
 export function emptyValues(type: ColumnType, count: number): ColumnValues[ColumnType] {

@@ -1,7 +1,7 @@
 /** Turns columns into the rows of a batch. Bulk transfers, results of queries, files and old WAL records have columns. */
 
 import { isValid } from '../columns/column.js'
-import { halvesOf } from '../columns/halves-of.js'
+import { halvesOf, readHalves } from '../columns/halves-of.js'
 import { emptyPart } from './empty-part.js'
 import { bytesOf, type MeasurementBatch, wordCountOf } from './point-batch.js'
 import type { ColumnBatch, FieldColumn } from './point-columns.js'
@@ -33,7 +33,7 @@ export function packColumns(batch: ColumnBatch, rows?: ArrayLike<number>): Measu
   for (const field of fields) {
     if (field.type === 'string') putTexts(field, kept, part.words, starts, textEnds)
     else if (field.type === 'boolean') putBooleans(field, kept, part.words, starts)
-    else putNumbers(halvesOf(field.values), field.validity, kept, part.words, starts)
+    else putNumbers(readHalves(field.values), field.validity, kept, part.words, starts)
   }
   return part
 }

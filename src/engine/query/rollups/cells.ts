@@ -1,7 +1,7 @@
 /** A sparse table of one measurement, with a cell for each series, field and time. Rollups keep summaries in it, and repairs values. */
 
-import { type Column, setValid, validityWordCount } from '../../domain/columns/column.js'
-import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { type Column, setValid } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
 import type { FieldType } from '../../domain/field-type.js'
 import type { Tag } from '../../metadata/series/series-table.js'
 import type { SeriesRows } from '../catalog.js'
@@ -76,8 +76,7 @@ export function* rowsOfCells<Cell>(
       let place = 0
       while ((parts[place]?.get(name)?.type ?? type) !== type) place++
       const part = (parts[place] ??= new Map())
-      if (!part.has(name))
-        part.set(name, { ...emptyColumn(type, rowCount), validity: new Uint32Array(validityWordCount(rowCount)) })
+      if (!part.has(name)) part.set(name, missingColumn(type, rowCount))
       const column = part.get(name)!
       column.values[row] = value
       setValid(column.validity!, row)

@@ -23,6 +23,8 @@ const SPAN_VALUES_MIN = 2 ** 17
 const SPAN_VALUES_MAX = 2 ** 19
 /** A slow client keeps a piece in memory, with its tags and its JSON. */
 const PIECE_VALUES = 16_384
+/** Each column of a piece costs a microsecond, however few rows it has. */
+const PIECE_ROWS_MIN = 128
 
 export function* mergeSeries(group: number, all: readonly SeriesSlices[], request: ScanRequest): Pieces<GroupRows> {
   const outputs = request.fields.slice(0, request.outputFieldCount)
@@ -67,13 +69,14 @@ function* orderRows(rows: GroupRows, seriesCount: number, request: ScanRequest):
   let order = seriesCount > 1 ? yield* orderByTime(timestamps) : null
   const deciding = columns.slice(0, decidingFieldCount(request))
   if (deciding.length > 0 && deciding.every(({ validity }) => validity !== null)) {
-    order = (order ?? countUp(rowCount)).filter((row) => isAnyValid(deciding, row))
+    const present = (order ?? countUp(rowCount)).filter((row) => isAnyValid(deciding, row))
+    if (present.length < rowCount) order = present
   }
   return request.isDescending && rowCount > 1 ? (order ?? countUp(rowCount)).reverse() : order
 }
 
 function* takeRows({ group, timestamps, series, columns }: GroupRows, order: Int32Array): Pieces<GroupRows> {
-  const rowCountMax = Math.ceil(PIECE_VALUES / Math.max(2, columns.length))
+  const rowCountMax = Math.max(PIECE_ROWS_MIN, Math.ceil(PIECE_VALUES / Math.max(2, columns.length)))
   for (let from = 0; from < order.length; from += rowCountMax) {
     if (from > 0) yield null
     const rows = order.subarray(from, from + rowCountMax)
