@@ -28,8 +28,11 @@ export const OBJECT_BYTES = {
 } as const
 
 export const ARRAY_BYTES = {
-  /** Besides its key: its slots in the series table, the parser and the index, and its newest time. */
-  series: 110,
+  /**
+   * Besides its key. Its slots in the series table, the parser and the index, and its newest time, take 110 bytes. The rest is measured
+   * at the peak of a full merge: the lists of series in flushes and caches, and outgrown arrays that the allocator keeps.
+   */
+  series: 300,
   /** One tag of one series. */
   tag: 10,
   /** Besides its text. */
