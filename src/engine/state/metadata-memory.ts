@@ -66,7 +66,7 @@ export class MetadataMemory {
     if (use.byteCount + addedBytesMax <= use.byteCountMax) return null
     const { batch, refused } = admitRows(write, use)
     if (refused === null) return null
-    const reason = `memory.limit exceeded: metadata may take ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${adviceFor(use)}`
+    const reason = `memory.limit exceeded: metadata takes ${mebibytes(use.byteCount)} of its ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${adviceFor(use)}`
     return { batch, refusals: [{ kind: 'series', rowCount: write.checked.batch.rowCount - batch.rowCount, reason }] }
   }
 
