@@ -35,16 +35,22 @@ const COLLECT_GAP_MS = 500
 const COLLECTS_AT_ONCE = 8
 
 let collectFromMs = Number.NEGATIVE_INFINITY
-let collect: ((options: { type: 'minor' }) => void) | null = null
+let collect: ((options?: { type: 'minor' }) => void) | null = null
 
 /** Frees young buffers now, unless it has done so too often. Takes about a millisecond. */
 export function collectYoung(): void {
   const nowMs = performance.now()
   if (nowMs < collectFromMs) return
   collectFromMs = Math.max(collectFromMs, nowMs - COLLECTS_AT_ONCE * COLLECT_GAP_MS) + COLLECT_GAP_MS
+  collectGarbage('minor')
+}
+
+export function collectGarbage(type: 'minor' | 'major'): void {
   if (collect === null) setFlagsFromString('--expose-gc')
   collect ??= runInNewContext('gc') as () => void
-  collect({ type: 'minor' })
+  // Node 20 takes any argument for a minor collection.
+  if (type === 'minor') collect({ type })
+  else collect()
 }
 
 export function growthPercentOf(heapBytes: number, memoryBytes: number): number {

@@ -36,6 +36,7 @@ import { paceCompiler } from './pace-compiler.js'
 import { paceGarbage } from './pace-garbage.js'
 import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
+import { releaseMemoryWhenQuiet } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 
@@ -167,6 +168,7 @@ async function serve(
     await options.demo?.writer.writeHistory(engine, signals)
     if (signals.received() !== null) return
     const background = parts.startServices(engine, values, log)
+    const stopReleasing = releaseMemoryWhenQuiet()
     try {
       const services = makeListenerServices(
         { engine, log, activity, clients: new ClientRecords(log), faults },
@@ -174,6 +176,7 @@ async function serve(
       )
       await serveClients(services, cluster, values, options, parts, context)
     } finally {
+      await stopReleasing()
       await background.close()
     }
   } finally {

@@ -59,6 +59,7 @@ export { duckdbLibrary } from './duckdb/duckdb-library.js'
 export { literalPath, readParquetSql } from './duckdb/literal-path.js'
 export { quoteIdentifier, quoteString } from './duckdb/quote-sql.js'
 export { SQL_TYPE } from './duckdb/sql-type.js'
+export { trimAllocators } from './duckdb/trim-allocators.js'
 export type {
   ContinuousQueryRunner,
   Damages,

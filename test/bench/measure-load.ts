@@ -1,16 +1,17 @@
 /**
- * Takes the servers through one of the real loads: the writes, the panels right after them, the panels after a restart, and twenty panels
- * at once beside further writes. While one server takes writes, the others stand still, so that their compactions take no CPU time from it.
+ * Takes the servers through one of the real loads: the writes, the panels right after them, the panels after a restart and once warm,
+ * and twenty panels at once beside further writes. While one server takes writes, the others stand still, so that their compactions take no CPU time from it.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { BenchServer } from './bench-server.js'
+import { diskUsageOf } from './disk-usage.js'
 import { type LoadFile, writeRequests } from './load-file.js'
 import { DAY_S, type Load, type LoadScale } from './loads/load.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 import { type BusyResult, measureBusy } from './measure-busy.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
-import { type FamilyResult, measurePanels } from './measure-queries.js'
+import { type FamilyResult, measurePanels, warmUp } from './measure-queries.js'
 import type { Part } from './options.js'
 import type { ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
@@ -25,7 +26,13 @@ export type WriteFigures = {
 }
 
 /** From the start on an empty folder until the end of the clean stop. */
-export type FirstRun = { peakRssBytes: number; writtenBytes: number; stopCpuSeconds: number }
+export type FirstRun = {
+  peakRssBytes: number
+  writtenBytes: number
+  stopCpuSeconds: number
+  diskBytes: number
+  fileCount: number
+}
 
 /** Lists are in the order of the servers. */
 export type LoadResult = {
@@ -36,6 +43,7 @@ export type LoadResult = {
   firstRuns: FirstRun[]
   recent?: FamilyResult[]
   fresh?: FamilyResult[]
+  warm?: FamilyResult[]
   busy?: BusyResult[]
   restartedPeakRssBytes?: number[]
 }
@@ -79,10 +87,14 @@ export async function measureLoad(
   if (parts.has('recent')) result.recent = await measurePanels(servers, load.panels, { ...options, seed: 3 * seed + 1 })
   for (const server of servers) result.firstRuns.push(await stop(server))
 
-  if (parts.has('fresh') || parts.has('busy')) {
+  if (parts.has('fresh') || parts.has('warm') || parts.has('busy')) {
     const again: BenchServer[] = []
     for (const { kind, folder } of servers) again.push(await BenchServer.start(kind, folder))
     if (parts.has('fresh')) result.fresh = await measurePanels(again, load.panels, { ...options, seed: 3 * seed + 2 })
+    if (parts.has('warm')) {
+      await warmUp(again, load.panels, 1000 + seed)
+      result.warm = await measurePanels(again, load.panels, { ...options, seed: 2000 + seed })
+    }
     if (parts.has('busy')) {
       const later = REAL_LOADS[name].create({ ...scale, endS: scale.endS + Math.round(scale.days * DAY_S) })
       const rowsPerSecond = Math.min(...result.writes.map((writes) => writes.rowsPerSecond)) / 3
@@ -153,5 +165,6 @@ async function stop(server: BenchServer): Promise<FirstRun> {
   const before = server.usage()
   await server.stop()
   const { peakRssBytes, writtenBytes, cpuSeconds } = server.usage()
-  return { peakRssBytes, writtenBytes, stopCpuSeconds: cpuSeconds - before.cpuSeconds }
+  const { bytes: diskBytes, fileCount } = diskUsageOf(server.dataDir)
+  return { peakRssBytes, writtenBytes, diskBytes, fileCount, stopCpuSeconds: cpuSeconds - before.cpuSeconds }
 }

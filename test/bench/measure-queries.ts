@@ -39,6 +39,9 @@ const MIN_RUNS = 3
 const MAX_RUNS = 200
 /** More would find most of a small load in the caches. */
 const PANEL_RUNS = 10
+const WARM_QUERY_COUNT = 600
+/** InfluxDB needs seconds for some panels. It has no compiler to warm, so it loses nothing by stopping early. */
+const WARM_MS_MAX = 30_000
 
 export type QueryOptions = {
   workDir: string
@@ -111,6 +114,18 @@ export async function measurePanels(
     results.push(resultOf(family, await askOnce(servers, family, options.familyBudgetMs)))
   }
   return results
+}
+
+/** Brings the servers into the state in which they spend their life: they have answered the panels for other hosts and times. */
+export async function warmUp(servers: readonly BenchServer[], panels: readonly Panel[], seed: number): Promise<void> {
+  const endMs = performance.now() + WARM_MS_MAX
+  const warm = async (server: BenchServer): Promise<void> => {
+    const random = new SeededRandom(seed)
+    for (let i = 0; i < WARM_QUERY_COUNT && (server === servers.at(-1) || performance.now() < endMs); i++) {
+      await server.ask({ text: panels[i % panels.length]!.query(random) }, { isBodyKept: false })
+    }
+  }
+  await Promise.all(servers.map(warm))
 }
 
 async function measureFamilies(

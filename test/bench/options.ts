@@ -4,9 +4,10 @@ import type { LoadShape } from './devops-load.js'
 import { DIMENSIONS, type DimensionName } from './loads/dimensions.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 
-const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'busy'] as const
+const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'busy'] as const
 const PARTS = [
   ...DEFAULT_PARTS,
+  'memory',
   'history',
   'trickle',
   'small',
@@ -84,7 +85,9 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
   --load NAME[,NAME]   tsbs, fleet, home, devices, events (all)
   --only PART[,PART]   by default, for each load:
                          ingest; recent (queries right after it); fresh (queries after a restart);
-                         busy (twenty panels at once beside writes; not for tsbs)
+                         and except for tsbs: warm (panels after 600 other queries); busy (twenty panels at once beside writes)
+                       on request, with the load fleet:
+                         memory (of writes alone, and after --idle-seconds; --scale 10 takes ten times the days)
                        on request, with the load home:
                          history (ten years against one); trickle (100 points per second);
                          small (one core and memory.limit = "512m")
@@ -124,7 +127,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
   --backfill-rows N    rows of ten fields that are copied from influxd (180000)
   --leader-kills N     how often the leader of the cluster is killed (50)
   --join-gb N          data that new nodes copy (5); needs four times as much disk
-  --idle-seconds N     how long the idle cluster is watched (300)
+  --idle-seconds N     how long an idle server or cluster is watched (300)
   --seed N             another load and other queries (1)
   --skip-influxd       measure only ours
   --self               influxd against influxd

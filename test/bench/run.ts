@@ -27,6 +27,7 @@ import { measureInfluxFiles } from './measure-influx-files.js'
 import { measureIngest } from './measure-ingest.js'
 import { measureInputs } from './measure-inputs.js'
 import { measureLoad } from './measure-load.js'
+import { measureMemory } from './measure-memory.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRepairs } from './measure-repairs.js'
@@ -55,7 +56,7 @@ import {
 
 // Compiled, this file is bench-results/.compiled/bench/run.js.
 const REPOSITORY = fileURLToPath(new URL('../../..', import.meta.url))
-const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'busy']
+const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'warm', 'busy']
 const NEEDS_LOADED_TSBS: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
 
 type Run = BenchOptions & { workDir: string; kinds: ServerKind[]; victoria: ServerKind | undefined }
@@ -150,6 +151,10 @@ async function measureRealLoads(run: Run, measured: Measurements): Promise<void>
     if (name === 'tsbs') continue
     announce(name)
     measured.loads = [...(measured.loads ?? []), await measureLoad(kinds, name, run)]
+  }
+  if (has('memory')) {
+    announce('the memory of fleet')
+    measured.memory = await measureMemory(kinds, run)
   }
   if (has('history')) {
     announce('home with one year and with ten')

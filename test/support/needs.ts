@@ -32,6 +32,7 @@ const CHECKS = {
   faketime: exists(FAKETIME),
   fish: runs('fish', '--version'),
   gcc: runs('gcc', '--version'),
+  glibc: runs('getconf', 'GNU_LIBC_VERSION'),
   groff: runs('groff', '--version'),
   haproxy: exists('/usr/sbin/haproxy'),
   influx: runs('influx', '-version'),

@@ -16,8 +16,9 @@ import type { Memtable } from '../memtable/memtable.js'
 import type { FileLayout } from '../parquet/file-layout.js'
 import { type FileEntry, isShared } from '../registry/file-entry.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
-import { ColumnCache, type WarmPart } from './blocks/column-cache.js'
-import { type CachedPiece, FileReader } from './blocks/file-reader.js'
+import { ColumnCache } from './blocks/column-cache.js'
+import type { TableUse } from './blocks/column-use.js'
+import { type CachedPiece, FileReader, type WarmColumns } from './blocks/file-reader.js'
 import { findVisibleSeries } from './blocks/visible-series.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
@@ -338,8 +339,22 @@ export class Storage {
     return this.#parts.fileReader.layout(file)
   }
 
+  columnUseOf(table: TableName): Readonly<TableUse> | undefined {
+    return this.#parts.fileReader.use.of(table)
+  }
+
+  /** Takes the columns that no query has read since the last call out of the cache. */
+  async forgetUnusedColumns(): Promise<void> {
+    const { fileReader, tables, pause } = this.#parts
+    fileReader.use.endRound()
+    for (const { files } of [...tables.withFiles()]) {
+      for (const file of files) fileReader.forgetUnused(file)
+      await pause()
+    }
+  }
+
   /** See `FileReader`. Throws when the file is merged or dropped meanwhile, because it stays on the disk until then. */
-  async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
+  async warm(file: FileEntry, columns: WarmColumns, pause: () => Promise<void>): Promise<boolean> {
     const isGone = (): boolean => !this.has(file)
     if (isGone()) return true
     const release = this.#parts.files.pin([file])
@@ -347,7 +362,7 @@ export class Storage {
       await pause()
       if (isGone()) throw new Error('the file is no longer needed')
     }
-    return await this.#parts.fileReader.warm(file, part, pauseWhileNeeded).finally(release)
+    return await this.#parts.fileReader.warm(file, columns, pauseWhileNeeded).finally(release)
   }
 
   /** Until the hold is released, no file is removed that is in the registry now or is about to be. */

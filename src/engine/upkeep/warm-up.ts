@@ -1,12 +1,12 @@
 /**
  * Keeps the newest files decoded in the column cache, so that the first query about a host is as fast as the second. It decodes the
- * files that it finds at the start, and each new file of a flush or merge within about a second. It works in slices of a millisecond,
- * and rests longer between them while queries run.
+ * columns that queries use, within about a second after a flush or merge, and drops those that they no longer use. A start does not know them
+ * yet, so it guesses. It works in slices of a millisecond, and rests longer between them while queries run.
  */
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import { openCodecs } from '../parquet/open-codecs.js'
-import { type FileEntry, isCold } from '../registry/file-entry.js'
+import { type FileColumn, type FileEntry, isCold } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
@@ -14,6 +14,10 @@ import type { WarmPart } from '../storage/blocks/column-cache.js'
 const FILE_ROWS_MIN = 16_384
 /** The index comes first, because every query needs it. */
 const PARTS: readonly WarmPart[] = ['index', 'fields']
+/** Few dashboards look at more fields of a wide measurement. */
+const FIELDS_MAX = 32
+/** A column leaves the cache after a whole round without a query. */
+const ROUND_MS = 15 * 60_000
 const LOOK_MS = 1000
 /** After a start there are thousands of indexes to read. The fields of the newest files do not wait for all of them. */
 const TURN_MS = 1000
@@ -29,8 +33,10 @@ class Stopped extends Error {}
 export class WarmUp {
   readonly #state: FileState
   readonly #isBusy: () => boolean
-  /** By file id: the part that is decoded next. */
-  #nextParts = new Map<number, WarmPart | 'none'>()
+  /** The revision of the table's use with which each part of a file was decoded. 0 stands for a guess. */
+  readonly #done: Record<WarmPart, WeakMap<FileEntry, number>> = { index: new WeakMap(), fields: new WeakMap() }
+  /** The files of the start, until the first round ends. */
+  #guessed = new WeakSet<FileEntry>()
   #sliceStartMs = 0
   #running: Promise<unknown> = Promise.resolve()
   readonly #waits = new StoppableWaits()
@@ -51,8 +57,9 @@ export class WarmUp {
     await this.#running
   }
 
-  /** Works without rests for at most about this long, except while queries run. */
+  /** Guesses the columns of the present files. Works without rests for at most about this long, except while queries run. */
   hurry(durationMs: number): Promise<void> {
+    for (const { files } of this.#state.storage.tablesWithFiles()) for (const file of files) this.#guessed.add(file)
     const hurrying = this.#hurry(durationMs)
     this.#running = Promise.all([this.#running, hurrying])
     return hurrying
@@ -70,7 +77,13 @@ export class WarmUp {
 
   async #run(): Promise<void> {
     const { monotonicMs } = this.#state.options
+    let roundEndMs = monotonicMs() + ROUND_MS
     while (!this.#waits.isStopped) {
+      if (monotonicMs() >= roundEndMs) {
+        roundEndMs = monotonicMs() + ROUND_MS
+        this.#guessed = new WeakSet()
+        await this.#state.storage.forgetUnusedColumns()
+      }
       this.#sliceStartMs = monotonicMs()
       for (const part of PARTS) await this.#takeTurn(part, monotonicMs() + TURN_MS, () => this.#rest())
       await this.#waits.wait(LOOK_MS)
@@ -81,32 +94,39 @@ export class WarmUp {
   async #takeTurn(part: WarmPart, endMs: number, pause: () => Promise<void>): Promise<void> {
     const { storage, options } = this.#state
     let hasRoom = true
-    for (const file of this.#filesWaitingFor(part)) {
+    for (const { file, revision } of this.#filesWaitingFor(part)) {
       if (this.#waits.isStopped || options.monotonicMs() >= endMs) return
       try {
-        if (hasRoom) hasRoom = await storage.warm(file, part, pause)
+        if (hasRoom)
+          hasRoom = await storage.warm(file, { part, fields: part === 'index' ? [] : this.#fieldsOf(file) }, pause)
       } catch (error) {
         // Other errors are for the query that needs this file.
         if (error instanceof Stopped) return
       }
-      this.#nextParts.set(file.id, part === 'index' ? 'fields' : 'none')
+      this.#done[part].set(file, revision)
     }
   }
 
+  #fieldsOf(file: FileEntry): FileColumn[] {
+    const numbers = file.columns.filter(({ kind, type }) => kind === 'field' && type !== 'string')
+    const used = this.#state.storage.columnUseOf(file.table)?.columns
+    return numbers.filter(({ column }) => this.#guessed.has(file) || used?.has(column)).slice(0, FIELDS_MAX)
+  }
+
   /** Newest first. */
-  #filesWaitingFor(part: WarmPart): FileEntry[] {
-    const found: FileEntry[] = []
-    const nextParts = new Map<number, WarmPart | 'none'>()
-    for (const { files } of this.#state.storage.tablesWithFiles()) {
-      for (const file of files) {
-        if (file.rowCount < FILE_ROWS_MIN || isCold(file) || this.#state.fileDamages.isFaulty(file)) continue
-        const next = this.#nextParts.get(file.id) ?? 'index'
-        nextParts.set(file.id, next)
-        if (next === part) found.push(file)
+  #filesWaitingFor(part: WarmPart): { file: FileEntry; revision: number }[] {
+    const { storage, fileDamages } = this.#state
+    const found = []
+    for (const { name, files } of storage.tablesWithFiles()) {
+      const large = files.filter((file) => file.rowCount >= FILE_ROWS_MIN && !isCold(file))
+      const use = large.length > 0 ? storage.columnUseOf(name) : undefined
+      for (const file of large) {
+        const revision = this.#guessed.has(file) ? 0 : use?.revision
+        if (revision === undefined || this.#done[part].get(file) === revision || fileDamages.isFaulty(file)) continue
+        if (part === 'index' || this.#done.index.has(file)) found.push({ file, revision })
       }
     }
-    this.#nextParts = nextParts
-    return found.sort((a, b) => (a.maxNs < b.maxNs ? 1 : -1))
+    return found.sort((a, b) => (a.file.maxNs < b.file.maxNs ? 1 : -1))
   }
 
   async #rest(): Promise<void> {

@@ -2,6 +2,7 @@
 import type { RealLoadName } from '../loads/real-loads.js'
 import type { HistoryResult } from '../measure-history.js'
 import type { LoadResult } from '../measure-load.js'
+import type { MemoryResult } from '../measure-memory.js'
 import type { FamilyResult } from '../measure-queries.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import { geometricMean } from '../statistics.js'
@@ -9,6 +10,7 @@ import { atMost, faster, limited, mebibytes, percent, type Row, rate, ratioRow, 
 
 const INGEST_SPEEDUPS = { fleet: 3, home: 3, devices: 2, events: 2.5 } satisfies Record<RealLoadName, number>
 const PANEL_SPEEDUP = 3
+const WARM_SPEEDUP = 4
 /** Two times that differ by no more count as equal. */
 const EQUAL_MS = 1
 
@@ -17,6 +19,8 @@ export function loadRows(result: LoadResult): Row[] {
     ...writeRows(result),
     ...panelRows('after the load', result.recent),
     ...panelRows('after a restart', result.fresh),
+    ...firstRunRows(result.fresh),
+    ...panelRows('warm', result.warm, WARM_SPEEDUP),
     ...busyRows(result),
   ]
   return rows.map((row) => ({ ...row, what: `${result.load}: ${row.what}` }))
@@ -43,10 +47,19 @@ function writeRows({ load, rowCount, writes, victoria, firstRuns }: LoadResult):
     limited('CPU time of the clean stop, s', ofRuns('stopCpuSeconds'), tenth),
     limited('peak RSS until the stop, MiB', ofRuns('peakRssBytes'), mebibytes),
     limited('written until the stop, MiB', ofRuns('writtenBytes'), mebibytes),
+    limited('disk space after the stop, MiB', ofRuns('diskBytes'), mebibytes),
+    limited('files after the stop', ofRuns('fileCount'), whole),
   ]
 }
 
-function panelRows(state: string, panels: FamilyResult[] = []): Row[] {
+function firstRunRows(panels: FamilyResult[] = []): Row[] {
+  const ratios = panels.flatMap(({ firstMs }) => (firstMs.length > 1 ? firstMs[0]! / firstMs.at(-1)! : []))
+  return ratios.length === 0
+    ? []
+    : [ratioRow('the first run after a restart: geometric mean', geometricMean(ratios), 1)]
+}
+
+function panelRows(state: string, panels: FamilyResult[] = [], speedup = PANEL_SPEEDUP): Row[] {
   const rows = panels.map(({ family, ms }) => {
     const medians = ms.map(({ median }) => median)
     const row = shorter(`${state}: ${family}, ms`, medians, undefined)
@@ -56,7 +69,7 @@ function panelRows(state: string, panels: FamilyResult[] = []): Row[] {
   if (ratios.length === 0) return rows
   return [
     ...rows,
-    ratioRow(`${state}: geometric mean`, geometricMean(ratios), PANEL_SPEEDUP),
+    ratioRow(`${state}: geometric mean`, geometricMean(ratios), speedup),
     ratioRow(`${state}: the worst panel`, Math.min(...ratios), 1),
   ]
 }
@@ -68,6 +81,16 @@ function busyRows({ busy }: LoadResult): Row[] {
   return [
     shorter('twenty panels at once beside writes, ms', refreshMs, PANEL_SPEEDUP),
     faster('these writes, rows/s', rates, rate, undefined),
+  ]
+}
+
+export function memoryRows(result: MemoryResult | undefined): Row[] {
+  if (result === undefined) return []
+  const peaks = result.peakBytes.map((bytes) => bytes / 2 ** 20)
+  const peakMax = peaks.length > 1 ? Math.round(1.3 * peaks[0]!) : undefined
+  return [
+    limited(`memory: peak RSS with ${rate(result.rowCount)} rows of fleet, MiB`, peaks, whole, peakMax),
+    atMost('memory: RSS when idle, MiB', result.idleBytes / 2 ** 20, Math.round((2 * result.emptyBytes) / 2 ** 20)),
   ]
 }
 

@@ -16,6 +16,7 @@ import type { InfluxFilesResult } from '../measure-influx-files.js'
 import type { IngestResult } from '../measure-ingest.js'
 import type { InputResult } from '../measure-inputs.js'
 import type { LoadResult } from '../measure-load.js'
+import type { MemoryResult } from '../measure-memory.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
 import type { RepairsResult } from '../measure-repairs.js'
@@ -31,7 +32,7 @@ import type { ViewsResult } from '../measure-views.js'
 import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
-import { historyRows, loadRows, smallMachineRows, trickleRows } from './load-rows.js'
+import { historyRows, loadRows, memoryRows, smallMachineRows, trickleRows } from './load-rows.js'
 import { repairRows } from './repair-rows.js'
 import {
   churnRows,
@@ -56,6 +57,7 @@ export type Measurements = {
   disk?: DiskResult[]
   fresh?: QueryResult
   recent?: QueryResult
+  memory?: MemoryResult
   repeated?: QueryResult
   victoria?: VictoriaResult
   loads?: LoadResult[]
@@ -96,6 +98,7 @@ export function renderReport(measured: Measurements): string {
     ...queryRows(measured.recent, 'recent'),
     ...queryRows(measured.repeated, 'repeated'),
     ...(measured.loads ?? []).flatMap(loadRows),
+    ...memoryRows(measured.memory),
     ...historyRows(measured.history),
     ...trickleRows(measured.trickle),
     ...smallMachineRows(measured.smallMachine),
@@ -139,6 +142,7 @@ export function listFailures(measured: Measurements): string[] {
   const families = [measured.fresh, measured.recent, measured.repeated].flatMap((queries) => queries?.families ?? [])
   const panels = [...(measured.loads ?? []), measured.smallMachine].flatMap((load) => [
     ...(load?.recent ?? []),
+    ...(load?.warm ?? []),
     ...(load?.fresh ?? []),
   ])
   return [

@@ -19,11 +19,29 @@ async function writeFile(day: number): Promise<void> {
   await db.engine.flush()
 }
 
-test('a new file is in the cache before anybody asks for it', async () => {
-  db = await openTestEngine()
-  await writeFile(1)
-  await expect.poll(cachedBytes).toBeGreaterThan(FILE_BYTES)
-  expect(await db.ask('SELECT sum(v), last(s) FROM m')).toEqual(['m | time=0 sum=990000 last=text'])
+test('a new file is decoded before a query asks for it, but only its columns in use, and only while they are', async () => {
+  let skippedMs = 0
+  db = await openTestEngine({ monotonicMs: () => performance.now() + skippedMs })
+  const writeBoth = async (day: number): Promise<void> => {
+    const point = (i: number) => `v=${i % 100}i,other=${i / 7} ${BigInt(day) * 86_400_000_000_000n + BigInt(i)}`
+    await db.write(Array.from({ length: ROWS }, (_, i) => `m ${point(i)}\nunread ${point(i)}`).join('\n'))
+    await db.engine.flush()
+  }
+  await writeBoth(1)
+  expect(await db.ask('SELECT sum(v) FROM m')).toEqual(['m | time=0 sum=990000'])
+  const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
+  onTestFinished(() => decode.mockRestore())
+  const decoded = () =>
+    new Set(decode.mock.calls.map(([{ file }, { column }]) => `${file.table.measurement}.${column}`))
+  await writeBoth(8)
+  await expect.poll(decoded, { timeout: 20_000 }).toContain('m.v')
+  const afterAnHour = (): number => {
+    skippedMs += 3_600_000
+    return cachedBytes()
+  }
+  await expect.poll(afterAnHour, { timeout: 20_000 }).toBe(0)
+  expect(decoded()).toEqual(new Set(['m._series', 'm.time', 'm.v']))
+  expect(await db.ask('SELECT sum(v) FROM m')).toEqual(['m | time=0 sum=1980000'])
 })
 
 /** The warm half holds two of the files. */

@@ -1,7 +1,7 @@
 /**
  * Keeps decoded pieces of Parquet files, up to a limit of bytes. A key begins with the file's id and a slash.
  *
- * Up to half of the cache is warm: it has the newest files, whether anybody asks for them or not. The rest has the pieces that queries
+ * Up to half of the cache is warm: it has the newest files, before anybody asks for them. The rest has the pieces that queries
  * loaded. There the oldest entry goes first, but one that was used gets another round. When several queries need the same missing entry,
  * it is loaded once.
  */
@@ -80,10 +80,10 @@ export class ColumnCache<T extends CacheEntry> {
     return true
   }
 
-  forget(file: CachedFile): void {
-    this.#warm.index.forget(file)
-    this.#warm.fields.forget(file)
-    for (const key of this.#keys.get(file.id) ?? []) this.#remove(key)
+  forget(file: CachedFile, isKept: (key: string) => boolean = () => false): void {
+    this.#warm.index.forget(file, isKept)
+    this.#warm.fields.forget(file, isKept)
+    for (const key of this.#keys.get(file.id) ?? []) if (!isKept(key)) this.#remove(key)
   }
 
   get #warmByteCount(): number {

@@ -25,19 +25,23 @@ import {
 } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
+import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
 import type { SeriesRuns } from './series-runs.js'
 
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
-/** Few dashboards look at more fields of a wide measurement. */
-const WARM_FIELDS_MAX = 32
 
 /** A row group: which series it has, and the columns that were asked for. */
 export interface Block {
   readonly series: SeriesRuns
   readonly times: BlockTimes
   readonly columns: readonly (CompactColumn | null)[]
+}
+
+export interface WarmColumns {
+  readonly part: WarmPart
+  readonly fields: readonly FileColumn[]
 }
 
 interface SeriesIds {
@@ -65,6 +69,7 @@ export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange)
 }
 
 export class FileReader {
+  readonly use = new ColumnUse()
   readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess
   readonly #loader: BlockLoader
@@ -124,9 +129,8 @@ export class FileReader {
    * Decodes a part of a file into the warm half of the cache. Returns false when newer files leave no room for all of it. Calls `pause`
    * before each column of a block; what it throws ends the work.
    */
-  async warm(file: FileEntry, part: WarmPart, pause: () => Promise<void>): Promise<boolean> {
-    const numbers = file.columns.filter(({ kind, type }) => kind === 'field' && type !== 'string')
-    const columns = [SERIES, TIME, ...(part === 'fields' ? numbers.slice(0, WARM_FIELDS_MAX) : [])]
+  async warm(file: FileEntry, { part, fields }: WarmColumns, pause: () => Promise<void>): Promise<boolean> {
+    const columns = [SERIES, TIME, ...fields]
     const layout = await this.layout(file)
     if (!this.#cache.warm(part, file, layoutKeyOf(file), layout)) return false
     for (let block = 0; block < layout.groupStarts.length - 1; block++) {
@@ -144,8 +148,18 @@ export class FileReader {
     return true
   }
 
+  /** Takes the columns that queries no longer use out of the cache. */
+  forgetUnused(file: FileEntry): void {
+    const used = this.use.of(file.table)?.columns
+    this.#cache.forget(file, (key) => {
+      const column = key.split('/').slice(2).join('/')
+      return used !== undefined && (used.has(column) || ['', SERIES_COLUMN, TIME_COLUMN].includes(column))
+    })
+  }
+
   /** Returns columns of a block, and null for null. */
   async block(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
+    this.use.note(place.file.table, fields)
     const asked = [SERIES, TIME, ...fields]
     const found: (CachedPiece | null)[] = []
     for (const column of asked) {
@@ -177,6 +191,7 @@ export class FileReader {
 
   /** As `block`, but fields that the cache lacks do not go into it. */
   async blockOnce(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
+    this.use.note(place.file.table, fields)
     const { series, times } = await this.block(place, [])
     const stored = [...new Set(fields)].filter((field) => field !== null)
     const byField = new Map(stored.map((field) => [field, this.#cache.get(keyOf(place, field))]))

@@ -49,10 +49,14 @@ export class NewestEntries<T extends CacheEntry> {
     return true
   }
 
-  forget({ id }: CachedFile): void {
+  forget({ id }: CachedFile, isKept: (key: string) => boolean = () => false): void {
     const keys = this.#keys.get(id)
     if (keys === undefined) return
-    for (const key of keys) this.#remove(key)
+    for (const key of keys.splice(0)) {
+      if (isKept(key)) keys.push(key)
+      else this.#remove(key)
+    }
+    if (keys.length > 0) return
     this.#keys.delete(id)
     this.#files.splice(
       this.#files.findLastIndex((file) => file.id === id),

@@ -1,0 +1,63 @@
+/** Returns memory to the system when the server is quiet. Otherwise V8 and the allocator would keep the peak of the last import for good. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { getHeapStatistics } from 'node:v8'
+import { trimAllocators } from '../engine/index.js'
+import { collectGarbage } from './pace-garbage.js'
+
+/** Longer than the writer threads wait for work. */
+const LOOK_MS = 15_000
+/** The share of one core below which the server is quiet. */
+const QUIET_SHARE = 0.1
+const GROWTH_BYTES = 32 * 2 ** 20
+/** Fresh pages are slow, so a dashboard must not lose them between its refreshes. */
+const GAP_MS_MIN = 60_000
+/** A flush or an expiry in the cache frees memory although the process has not grown. */
+const GAP_MS_MAX = 600_000
+/** Collecting a larger heap at once would stall requests. V8's incremental marking gets to it later. */
+const HEAP_BYTES_MAX = 128 * 2 ** 20
+/** V8 frees buffers on another thread. */
+const SWEEP_MS = 100
+
+export interface ProcessUse {
+  readonly atMs: number
+  readonly cpuMs: number
+  readonly rssBytes: number
+}
+
+/** `before` is the previous look, and `released` the one right after the last release. */
+export function isReleaseDue(now: ProcessUse, before: ProcessUse, released: ProcessUse): boolean {
+  if (now.cpuMs - before.cpuMs > QUIET_SHARE * (now.atMs - before.atMs)) return false
+  return now.atMs - released.atMs >= (now.rssBytes - released.rssBytes > GROWTH_BYTES ? GAP_MS_MIN : GAP_MS_MAX)
+}
+
+/** Returns the function that ends it. */
+export function releaseMemoryWhenQuiet(): () => Promise<void> {
+  let before = readUse()
+  let released = before
+  let looking = Promise.resolve()
+  const look = async (): Promise<void> => {
+    if (isReleaseDue(readUse(), before, released)) {
+      await releaseMemory()
+      released = readUse()
+    }
+    before = readUse()
+  }
+  // Without a free file descriptor, even reading the use fails. The next look tries again.
+  const timer = setInterval(() => (looking = looking.then(look).catch(() => {})), LOOK_MS).unref()
+  return () => {
+    clearInterval(timer)
+    return looking
+  }
+}
+
+export async function releaseMemory(): Promise<void> {
+  if (getHeapStatistics().used_heap_size <= HEAP_BYTES_MAX) collectGarbage('major')
+  await sleep(SWEEP_MS)
+  await trimAllocators()
+}
+
+function readUse(): ProcessUse {
+  const { user, system } = process.cpuUsage()
+  return { atMs: performance.now(), cpuMs: (user + system) / 1000, rssBytes: process.memoryUsage.rss() }
+}

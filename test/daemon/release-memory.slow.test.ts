@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest'
+import { isReleaseDue, releaseMemory } from '../../src/daemon/release-memory.js'
+
+import { needs } from '../support/needs.js'
+
+const MIB = 2 ** 20
+
+test.each([
+  ['a quiet server that has grown', 60, 100, 400, true],
+  ['a busy one', 900, 5000, 400, false],
+  ['one that has just released', 30, 100, 400, false],
+  ['one that has not grown', 300, 100, 130, false],
+  ['one that has not grown for ten minutes', 600, 100, 130, true],
+])('%s', (_, seconds, cpuMs, mebibytes, isDue) => {
+  const now = { atMs: 1000 * seconds, cpuMs, rssBytes: mebibytes * MIB }
+  const before = { ...now, atMs: now.atMs - 15_000, cpuMs: 0 }
+  expect(isReleaseDue(now, before, { atMs: 0, cpuMs: 0, rssBytes: 120 * MIB })).toBe(isDue)
+})
+
+needs('glibc').test('the pages between live buffers go back to the system', async () => {
+  await releaseMemory()
+  let buffers = Array.from({ length: 4000 }, () => new Uint8Array(50_000).fill(1))
+  const fullBytes = process.memoryUsage.rss()
+  buffers = buffers.filter((_, i) => i % 100 === 99)
+  const released = () => releaseMemory().then(() => fullBytes - process.memoryUsage.rss())
+  await expect.poll(released, { timeout: 20_000 }).toBeGreaterThan(100 * MIB)
+  expect(buffers).toHaveLength(40)
+})
