@@ -67,14 +67,15 @@ export type {
   JobRunner,
   StoredPoints,
 } from './engine.js'
-export type { Statement } from './influxql/ast.js'
+export type { Expr, MeasurementRef, SelectStatement, Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
 export { parseExpr, parseQuery } from './influxql/parse-query.js'
 export { formatTime, printExpr } from './influxql/print-expr.js'
 export { printStatement } from './influxql/print-statement.js'
 export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
-export { splitTime } from './influxql/split-time.js'
+export { splitTime, withTime } from './influxql/split-time.js'
+export { rewriteExpr, walkExpr } from './influxql/walk-expr.js'
 export { type LevelStore, openLevelDb, translateLevelError } from './leveldb/open-leveldb.js'
 export { decodeBytes } from './line-protocol/decode-bytes.js'
 export { unescapeName } from './line-protocol/parse-fields.js'

@@ -15,7 +15,7 @@ export interface Progress {
 }
 
 /** Bytes are shown as KiB and MiB, everything else as a count of that thing. */
-export type ProgressUnit = 'bytes' | 'points' | 'rows' | 'lines' | 'files' | 'slices' | 'shards' | 'merges'
+export type ProgressUnit = 'bytes' | 'points' | 'rows' | 'lines' | 'files' | 'slices' | 'shards' | 'merges' | 'shapes'
 
 export interface ProgressDetail {
   /** The key in JSON. */

@@ -18,6 +18,7 @@ const ITS_OWN: ReadonlySet<string> = new Set(['serve', 'operator', 'complete'])
 const LONG: ReadonlySet<string> = new Set([
   'backfill dump',
   'backfill load',
+  'backfill replay',
   'backfill run',
   'backfill verify',
   'backup',

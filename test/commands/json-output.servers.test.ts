@@ -23,6 +23,10 @@ const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))
 /** Files of ours and documents of the server, which no command prints. */
 const NOT_PRINTED = /^hyperbyte\.(import\.state|export\.(columns|policy)|sample|backfill\.plan\/1)/
 
+const QUERY_LOG = ['SHOW+DATABASES', 'SELECT+*+FROM+cpu', 'SELECT']
+  .map((text) => `::1 - - [01/Jan/2026:00:00:00 +0000] "GET /query?db=d&q=${text} HTTP/1.1" 200 9 "-" "curl" id 1`)
+  .join('\n')
+
 let folder: string
 let server: ServedBin
 let url: string
@@ -164,6 +168,7 @@ const STEPS: readonly Step[] = [
   [() => state('backfill', 'run', '--source', url, '-d', 'd', '--data-dir', at('filled')), 'backfill.run'],
   [() => state('backfill', 'status'), 'backfill.status/2'],
   [() => state('backfill', 'verify', '--source', url, '--data-dir', at('filled')), 'backfill.verify/2'],
+  [() => ['backfill', 'replay', '--source', url, '--to', nodes[0].url, '-'], 'backfill.replay', QUERY_LOG],
   [() => ['backfill', 'dump', '--source', url, '-d', 'd', '--out', at('dump')], 'backfill.dump'],
   [() => ['backfill', 'load', '--from-dir', at('dump'), '--data-dir', at('loaded')], 'backfill.load'],
   [() => ['config', 'show'], 'config'],

@@ -40,7 +40,7 @@ export function readingOptions(
   }
 }
 
-function guardOf(
+export function guardOf(
   source: Probed,
   flags: Pick<PaceFlagValues, 'max-source-load' | 'quiet-hours'>,
   onWait: (text: string) => void,

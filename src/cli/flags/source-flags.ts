@@ -16,6 +16,16 @@ const GROUP = 'SOURCE'
 
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
 
+export function sourceTimeoutFlag(summary: string) {
+  return Flags.custom<number>({ parse: parseDurationFlag })({
+    default: 60_000,
+    defaultHelp: async () => '60s',
+    helpGroup: GROUP,
+    helpValue: 'DURATION',
+    summary,
+  })
+}
+
 export const sourceFlags = {
   source: Flags.string({
     helpGroup: GROUP,
@@ -33,13 +43,7 @@ export const sourceFlags = {
     helpValue: 'FILE',
     summary: 'File with the password for the source [env: HYPERBYTE_SOURCE_PASSWORD].',
   }),
-  'source-timeout': Flags.custom<number>({ parse: parseDurationFlag })({
-    default: 60_000,
-    defaultHelp: async () => '60s',
-    helpGroup: GROUP,
-    helpValue: 'DURATION',
-    summary: 'Timeout for the source; a slice that times out is split in half.',
-  }),
+  'source-timeout': sourceTimeoutFlag('Timeout for the source; a slice that times out is split in half.'),
   'source-ca-file': Flags.string({
     helpGroup: GROUP,
     helpValue: 'FILE',

@@ -1,0 +1,101 @@
+/** The result of `backfill replay` as a JSON document, from which the report and the exit code follow. */
+
+import { maskControls } from '../../client/text/mask-controls.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { isAgreement, type ShapeOutcome, VERDICTS } from '../../operations/replay/replayer.js'
+import type { Shape } from '../../operations/replay/shape-index.js'
+import type { Workload } from '../../operations/replay/workload.js'
+import type { ExitName } from '../failure/exit-codes.js'
+
+export interface ReadLogs {
+  readonly workload: Workload
+  readonly shapes: readonly Shape[]
+  readonly lineCount: number
+}
+
+interface Replayed {
+  readonly outcomes: readonly ShapeOutcome[]
+  /** The connection flags of the source, and those of the target. */
+  readonly connections: readonly (readonly string[])[]
+}
+
+export type ReplayDocument = ReturnType<typeof replayDocument>
+
+/** `replayed` is null for a dry run. */
+export function replayDocument({ workload, shapes, lineCount }: ReadLogs, replayed: Replayed | null) {
+  const results = replayed?.outcomes.map((outcome) => resultOf(outcome, replayed)) ?? []
+  return {
+    schema: 'hyperbyte.backfill.replay/1',
+    dry_run: replayed === null,
+    lines: lineCount,
+    queries: shapes.reduce((sum, { queryCount }) => sum + queryCount, 0),
+    shapes: shapes.length,
+    skipped: {
+      writes: workload.skippedCount('write'),
+      server: workload.skippedCount('server'),
+      overflow: workload.shapes.overflowCount,
+    },
+    unusable_lines: workload.unusable,
+    unparsed: [...workload.unparsed.values()]
+      .sort((a, b) => Number(b.isAccepted) - Number(a.isAccepted))
+      .map(({ text, error, isAccepted }) => ({ statement: text, error, source_accepted: isAccepted })),
+    clients: [...workload.clients.values()]
+      .sort((a, b) => b.unsupported.size - a.unsupported.size || b.requestCount - a.requestCount)
+      .map((client) => ({
+        address: client.address,
+        user_agent: client.agent,
+        requests: client.requestCount,
+        queries: client.queryCount,
+        writes: client.writeCount,
+        unsupported: [...client.unsupported],
+      })),
+    verdicts: Object.fromEntries(
+      VERDICTS.map((name) => [name, results.filter(({ verdict }) => verdict === name).length]),
+    ),
+    results,
+  }
+}
+
+export function exitOf({ dry_run, verdicts, unparsed, skipped, results }: ReplayDocument): ExitName {
+  if (dry_run) return 'ok'
+  if (verdicts['different'] + verdicts['target_refused'] > 0 || unparsed.some((each) => each.source_accepted))
+    return 'mismatch'
+  const isAnyCompared = results.some(({ verdict }) => isAgreement(verdict) || verdict === 'unsettled')
+  return isAnyCompared && verdicts['unchecked'] + skipped.overflow === 0 ? 'ok' : 'partial'
+}
+
+function resultOf({ shape, verdict, text, times, difference, reason }: ShapeOutcome, { connections }: Replayed) {
+  const { database, retentionPolicy } = shape
+  const meanMs = (side: 'sourceMs' | 'targetMs') =>
+    times.length === 0 ? null : Number((times.reduce((sum, each) => sum + each[side], 0) / times.length).toFixed(2))
+  const words = [
+    ...(database === '' ? [] : ['-d', database]),
+    ...(retentionPolicy === '' ? [] : ['--rp', retentionPolicy]),
+    text,
+  ]
+  const isRepeatable = (difference !== undefined && verdict !== 'unsettled') || verdict === 'target_refused'
+  return {
+    verdict,
+    database,
+    retention_policy: retentionPolicy,
+    statement: text,
+    queries: shape.queryCount,
+    rewritten: shape.isRewritten,
+    source_ms: meanMs('sourceMs'),
+    target_ms: meanMs('targetMs'),
+    reason: reason ?? null,
+    difference: difference ?? null,
+    repeat: isRepeatable
+      ? connections.map((flags) => `hyperbyte query ${[...flags, ...words].map(quoteWord).join(' ')}`)
+      : [],
+  }
+}
+
+/** Prefers double quotes, which keep InfluxQL's strings readable. Control characters become escapes, so the command stays exact. */
+function quoteWord(word: string): string {
+  if (maskControls(word) !== word || /[\n\t]/.test(word)) {
+    const escapeBytes = (text: string) => Buffer.from(text).toString('hex').replace(/../g, '\\x$&')
+    return `$'${word.replace(/[^ -~]+|['\\!]/g, escapeBytes)}'`
+  }
+  return word.includes("'") && !/["$`\\!]/.test(word) ? `"${word}"` : quoteForShell(word)
+}
