@@ -14,11 +14,13 @@ const CACHE_ENTRIES_MAX = 20_000
 export type ZoneOffset = (timeNs: bigint) => bigint
 
 /** InfluxQL's name for the zone of the server. */
-export const LOCAL_ZONE = 'Local'
+const LOCAL_ZONE = 'Local'
 
-/** `zone` is an IANA name the platform knows, or `LOCAL_ZONE`. */
+/** `zone` is an IANA name the platform knows, or `LOCAL_ZONE`. Throws for any other. */
 export function zoneOffsetOf(zone: string): ZoneOffset {
-  const cached = zones.get(zone)
+  // The platform ignores case, so this bounds the cache.
+  const key = zone === LOCAL_ZONE ? zone : zone.toLowerCase()
+  const cached = zones.get(key)
   if (cached !== undefined) return cached
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone: zone === LOCAL_ZONE ? undefined : zone,
@@ -35,7 +37,7 @@ export function zoneOffsetOf(zone: string): ZoneOffset {
     }
     return offsetNs
   }
-  zones.set(zone, offsetAt)
+  zones.set(key, offsetAt)
   return offsetAt
 }
 
