@@ -2,12 +2,14 @@
  * Checks InfluxDB's environment variables. A user who sets `INFLUXDB_HTTP_AUTH_ENABLED=true` must not get a server without
  * authentication. So the server refuses variables that decide who can reach which data, until the user sets our option.
  * The variables of inputs are options (inputs/load-inputs.ts). One warning lists all other variables.
+ * With `--from-influxdb`, the variables of all options and of InfluxDB's image apply.
  */
 
 import { IGNORED_KEYS } from './ignored-keys.js'
+import { INFLUX_FOLDER_KEYS, influxName } from './influx-file.js'
 import { isInputVariable } from './inputs/load-inputs.js'
 import { ConfigError, type LoadedConfig } from './load-config.js'
-import { type ConfigKey, environmentName, optionRow } from './option-table.js'
+import { CONFIG_KEYS, type ConfigKey, environmentName, optionRow } from './option-table.js'
 import { isOn, refusalOfInfluxKey } from './protective-settings.js'
 
 /** Options that turn a protection on. */
@@ -31,6 +33,8 @@ const DECISIVE: readonly ConfigKey[] = [
 const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
 /** InfluxDB's container makes the first admin with it. Without an admin, any client may become the first one. */
 const ADMIN_PASSWORD = 'INFLUXDB_ADMIN_PASSWORD'
+/** InfluxDB's image sets up an empty volume with these. */
+const OF_IMAGE = /^INFLUXDB_(DB|ADMIN_(USER|PASSWORD)|(READ_|WRITE_)?USER(_PASSWORD)?)$/
 
 export interface InfluxEnvironment {
   readonly environment: Readonly<Record<string, string | undefined>>
@@ -44,12 +48,15 @@ export function checkInfluxEnvironment(
   { environment, isFileNamed }: InfluxEnvironment,
 ): LoadedConfig {
   const names = Object.keys(environment).filter((name) => /^INFLUXDB_[A-Z]/.test(name) && environment[name] !== '')
+  const isFromInfluxdb = config.influxFolders !== undefined
   const faults: string[] = []
   const warnings = [...config.warnings]
   const ignored: string[] = []
   for (const name of names.sort()) {
     const raw = environment[name]!
     const key = [...SWITCHES, ...DECISIVE].find((each) => influxName(each) === name)
+    // A variable of ours must not turn a protection off, so those are still checked.
+    if (isFromInfluxdb && appliesToSwitch(name) && !SWITCHES.some((each) => each === key)) continue
     const refusal = refusalOfOther(config, name, raw)
     if (name === CONFIG_PATH) {
       if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; --config ${raw} reads that file`)
@@ -65,12 +72,25 @@ export function checkInfluxEnvironment(
   if (ignored.length > 0) {
     warnings.push(`variables of InfluxDB have no meaning here and are ignored: ${ignored.join(', ')}`)
   }
-  return { ...config, warnings }
+  return { ...(isFromInfluxdb ? withFirstAdmin(config, environment) : config), warnings }
 }
 
-/** `http.auth-enabled` → `INFLUXDB_HTTP_AUTH_ENABLED`. */
-function influxName(key: string): string {
-  return `INFLUXDB_${key.replace(/[.-]/g, '_').toUpperCase()}`
+/** Unlike InfluxDB's image, this also applies to copied data without an admin, where any client could become the first one. */
+function withFirstAdmin(config: LoadedConfig, environment: InfluxEnvironment['environment']): LoadedConfig {
+  const { values, origins } = config
+  const password = environment[ADMIN_PASSWORD]
+  if (!password || !values['http.auth-enabled'] || values['http.admin-password'] !== '') return config
+  const user = environment['INFLUXDB_ADMIN_USER'] || values['http.admin-user']
+  return {
+    ...config,
+    values: { ...values, 'http.admin-user': user, 'http.admin-password': password },
+    origins: { ...origins, 'http.admin-password': { kind: 'environment', name: ADMIN_PASSWORD } },
+  }
+}
+
+function appliesToSwitch(name: string): boolean {
+  const keys = [...CONFIG_KEYS, ...INFLUX_FOLDER_KEYS, 'data.index-version']
+  return OF_IMAGE.test(name) || keys.some((key) => influxName(key) === name)
 }
 
 /** In InfluxDB a variable wins over the file. So only a flag or a variable of ours overrules it, and never to turn a protection off. */

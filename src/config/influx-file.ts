@@ -7,6 +7,16 @@ import { basename } from 'node:path'
 import { isIgnoredKey } from './ignored-keys.js'
 import { CONFIG_KEYS } from './option-table.js'
 
+export const INFLUX_FOLDER_KEYS = ['data.dir', 'data.wal-dir', 'meta.dir'] as const
+
+/** The directories that InfluxDB's own settings name. */
+export type InfluxFolders = { [key in (typeof INFLUX_FOLDER_KEYS)[number]]?: string | undefined }
+
+/** `http.auth-enabled` → `INFLUXDB_HTTP_AUTH_ENABLED`. */
+export function influxName(key: string): string {
+  return `INFLUXDB_${key.replace(/[.-]/g, '_').toUpperCase()}`
+}
+
 /** A file is InfluxDB's if its name says so, or if it has a key that only InfluxDB has. */
 export function isInfluxFile(path: string, keys: readonly string[]): boolean {
   return /^influxdb.*\.conf/.test(basename(path)) || keys.some((key) => isIgnoredKey(presentNameOf(key)))

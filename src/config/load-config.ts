@@ -1,17 +1,18 @@
 /**
  * Makes checked values from flags, environment and files, each with its origin. The first of these that has a value wins:
- * flag, `HYPERBYTE_…` variable (or `HYPERBYTEDB__SECTION__KEY`), `HYPERBYTE_…_FILE` for secrets, `[profile.NAME.…]`
- * tables, the files in their order. Checks everything before it throws, so that one error lists all faults.
+ * flag, `HYPERBYTE_…` variable (or `HYPERBYTEDB__SECTION__KEY`), `HYPERBYTE_…_FILE` for secrets, `INFLUXDB_…` variable (with
+ * `--from-influxdb`), `[profile.NAME.…]` tables, the files in their order.
+ * Checks everything before it throws, so that one error lists all faults.
  */
 
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { withoutCredentials } from '../client/address-login.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
-import { isInfluxFile, presentNameOf } from './influx-file.js'
+import { INFLUX_FOLDER_KEYS, type InfluxFolders, influxName, isInfluxFile, presentNameOf } from './influx-file.js'
 import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { INPUT_KINDS, inputRows } from './inputs/input-options.js'
 import { type Input, type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
-import { describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
+import { boolean, describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
 import {
   CONFIG_KEYS,
   CONNECTION_KEYS,
@@ -22,7 +23,7 @@ import {
   type Machine,
   optionRow,
 } from './option-table.js'
-import { AUTH_SWITCH, isOn, mayAskForProtection, refusalOfVariable } from './protective-settings.js'
+import { AUTH_SWITCH, isOff, isOn, mayAskForProtection, refusalOfVariable } from './protective-settings.js'
 import { unknownName } from './suggest-name.js'
 
 export interface ConfigFile {
@@ -41,6 +42,8 @@ export interface ConfigSources {
   readonly machine: Machine
   /** Reads the file of a variable `<ENV>_FILE`; throws when it cannot. */
   readonly readSecretFile: (path: string) => string
+  /** InfluxDB's variables apply, and its settings for directories name the source of the copy. */
+  readonly isFromInfluxdb?: boolean
 }
 
 export type Origin =
@@ -55,6 +58,8 @@ export interface LoadedConfig {
   /** The repeated sections, enabled or not. */
   readonly inputs: readonly Input[]
   readonly warnings: readonly string[]
+  /** Present with `isFromInfluxdb`. */
+  readonly influxFolders?: InfluxFolders
 }
 
 /** Lists all faults, one line each. */
@@ -82,6 +87,8 @@ interface Findings {
   readonly influxKeys: InfluxKeys[]
   /** Of the files and the chosen profile, in the order of the files. */
   readonly inputSections: InputSections[]
+  /** Collects InfluxDB's directories, if they name a source. The first value of each wins. */
+  readonly influxFolders?: InfluxFolders
 }
 
 function noFindings(): Findings {
@@ -89,7 +96,8 @@ function noFindings(): Findings {
 }
 
 export function loadConfig(sources: ConfigSources): LoadedConfig {
-  const findings = noFindings()
+  const ofSource = sources.isFromInfluxdb ? { influxFolders: {} } : {}
+  const findings = { ...noFindings(), ...ofSource }
   const loaded = resolveOptions(sources, CONFIG_KEYS, findings) as Pick<LoadedConfig, 'values' | 'origins'>
   checkForeignVariables(sources.environment, loaded.values, findings)
   for (const keys of findings.influxKeys) {
@@ -100,7 +108,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   checkTogether(loaded.values, loaded.origins, findings)
   if (findings.faults.length > 0) throw new ConfigError(findings.faults)
   const inputs = loadInputs(findings.inputSections, sources)
-  return { ...loaded, inputs, warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)] }
+  return { ...loaded, ...ofSource, inputs, warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)] }
 }
 
 export interface LoadedConnection {
@@ -121,6 +129,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
   const layers = [
     readFlags(sources.flags),
     readEnvironment(sources, keys, findings),
+    readInfluxVariables(sources.environment, findings),
     ...readFiles(sources, keys, findings),
   ]
   let { machine } = sources
@@ -199,6 +208,24 @@ function readEnvironment(
   for (const name of Object.keys(environment)) {
     if (sectionPrefix.test(name) && !knownNames.has(name)) faults.push(unknownName(name, [...knownNames]))
   }
+  return layer
+}
+
+/** As in influxd, an empty variable counts as unset, and a boolean may be `True` or `t`. */
+function readInfluxVariables(environment: ConfigSources['environment'], { influxFolders }: Findings): Layer {
+  const layer = new Map<ConfigKey, Candidate>()
+  if (influxFolders === undefined) return layer
+  const set = (key: ConfigKey, raw: RawValue, name: string) =>
+    layer.set(key, { raw, origin: { kind: 'environment', name }, where: name })
+  for (const key of INFLUX_FOLDER_KEYS) influxFolders[key] = environment[influxName(key)] || undefined
+  for (const key of CONFIG_KEYS) {
+    const raw = environment[influxName(key)]
+    if (!raw || key === 'data.dir') continue
+    const isSwitch = optionRow(key).parser === boolean && (isOn(raw) || isOff(raw))
+    set(key, isSwitch ? isOn(raw) : raw, influxName(key))
+  }
+  const index = influxName('data.index-version')
+  if (environment[index] === 'tsi1') for (const key of INMEM_LIMITS) set(key, 0, index)
   return layer
 }
 
@@ -312,7 +339,7 @@ function explainLine(line: string): string | null {
 function readTable(
   table: Record<string, unknown>,
   { path, profile, isInflux }: { readonly path: string; readonly profile: string | null; readonly isInflux: boolean },
-  { faults, warnings, influxKeys, inputSections }: Findings,
+  { faults, warnings, influxKeys, inputSections, influxFolders }: Findings,
 ): Layer {
   const layer = new Map<ConfigKey, Candidate>()
   const origin = { kind: 'file', path, profile } as const
@@ -345,7 +372,10 @@ function readTable(
       continue
     }
     const where = `${place}: ${name}`
-    if (isConfigKey(key)) {
+    const folderKey = INFLUX_FOLDER_KEYS.find((each) => each === key)
+    if (isInflux && influxFolders !== undefined && folderKey !== undefined) {
+      influxFolders[folderKey] ??= String(raw)
+    } else if (isConfigKey(key)) {
       const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
       if (isRawValue(single)) layer.set(key, { raw: single, origin, where })
       else faults.push(`${where} is not a single value`)
@@ -386,13 +416,21 @@ export const MEMORY_PARTS = [
 ] as const satisfies readonly ConfigKey[]
 
 /** Checks rules between options. */
-function checkTogether(values: ConfigValues, origins: Record<ConfigKey, Origin>, { faults }: Findings): void {
+function checkTogether(
+  values: ConfigValues,
+  origins: Record<ConfigKey, Origin>,
+  { faults, influxFolders }: Findings,
+): void {
+  const ways =
+    influxFolders === undefined
+      ? 'turn authentication on, or set --insecure (http.insecure = true)'
+      : 'add INFLUXDB_HTTP_AUTH_ENABLED=true with INFLUXDB_ADMIN_USER and INFLUXDB_ADMIN_PASSWORD to the environment, or HYPERBYTE_HTTP_INSECURE=true'
   for (const key of ['http.bind-address', 'postgres.bind-address'] as const) {
     const address = values[key]
     if (address === null || isLoopback(address.host) || values['http.auth-enabled'] || values['http.insecure']) continue
     faults.push(
       `${key} ${printListenAddress(address)} can be reached from other machines while http.auth-enabled is false; ` +
-        'turn authentication on, or set --insecure (http.insecure = true) if the network itself is protected',
+        `${ways} if the network itself is protected`,
     )
   }
   for (const key of ['http.ping-auth-enabled', 'http.pprof-auth-enabled'] as const) {

@@ -14,7 +14,7 @@ export function isOn(raw: unknown): boolean {
   return /^(1|t|true|y|yes|on)$/i.test(String(raw))
 }
 
-function isOff(raw: unknown): boolean {
+export function isOff(raw: unknown): boolean {
   return /^(|0|f|false|n|no|off)$/i.test(String(raw))
 }
 

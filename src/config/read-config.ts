@@ -22,12 +22,15 @@ export interface ReadConfigOptions {
   /** A file that the user names, which must exist; null = `./hyperbyte.toml` if it exists. */
   readonly configFile: string | null
   readonly profile: string | null
+  /** See `ConfigSources`. */
+  readonly isFromInfluxdb?: boolean
 }
 
-export function readConfig({ flags, configFile, profile }: ReadConfigOptions): LoadedConfig {
+export function readConfig({ flags, configFile, profile, isFromInfluxdb = false }: ReadConfigOptions): LoadedConfig {
   const machine = thisMachine()
   const config = loadConfig({
     flags,
+    isFromInfluxdb,
     environment: process.env,
     files: readConfigFiles(configFile),
     profile,
