@@ -106,7 +106,7 @@ async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
 }
 
 /** Prints only warnings and errors of the engine. The command itself reports its progress. */
-const STDERR_LOG: EngineLog = {
+export const STDERR_LOG: EngineLog = {
   info: () => {},
   warn: (message, fields) => logToStderr('warning', message, fields),
   error: (message, fields) => logToStderr('error', message, fields),

@@ -8,6 +8,7 @@ import { kindOfStatementError } from './translate-answer.js'
 
 export interface StatementOptions {
   readonly database?: string
+  readonly retentionPolicy?: string
   /** As in `QueryCall`. */
   readonly paramsJson?: string
   /** As in `ReadCall`. */
@@ -21,12 +22,12 @@ export type AnswerRow = Readonly<Record<string, AnswerValue>>
 export async function runStatement(
   target: QueryTarget,
   text: string,
-  { database = '', paramsJson = '', readsRollups, signal }: StatementOptions = {},
+  { database = '', retentionPolicy = '', paramsJson = '', readsRollups, signal }: StatementOptions = {},
 ): Promise<readonly AnswerSeries[]> {
   const call = {
     text,
     database,
-    retentionPolicy: '',
+    retentionPolicy,
     epoch: 'ns',
     paramsJson,
     isPretty: false,

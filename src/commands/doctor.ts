@@ -10,7 +10,7 @@ import { type Finding, fail, ok, warn } from '../operations/doctor/finding.js'
 export default class Doctor extends BaseCommand {
   static override summary = 'Check whether this machine is suitable for running the server'
   static override description =
-    `Checks Node, kernel, limits, memory, clock, disk, the layout of the files, native modules, the port, and ClickHouse or the bucket of tiering, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file. In the bucket it writes and deletes one small object.
+    `Checks Node, kernel, limits, memory, clock, disk, the layout of the files, native modules, the port, a copy of InfluxDB, and ClickHouse or the bucket of tiering, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file. In the bucket it writes and deletes one small object.
 
 EXIT CODES
   0 suitable, perhaps with warnings   8 something has to be changed first`
@@ -39,6 +39,7 @@ async function examine(flags: Parameters<typeof readServerConfig>[0]): Promise<F
   return [
     finding,
     ...ofMachine,
+    ...(await examineSwitch(place.dataDir)),
     ...(values?.['data.layout'] === 'auto' ? await examineLayout(place.dataDir) : []),
     ...(values?.['storage.engine'] === 'clickhouse' ? await examineClickHouse(values) : []),
     ...(values?.['tier.url'] ? [await examineTier(values['tier.url'])] : []),
@@ -49,6 +50,11 @@ async function examineLayout(dataDir: string): Promise<Finding[]> {
   // The engine may not load without the native modules. Their own check reports that.
   const loaded = await import('../operations/doctor/check-layout.js').catch(() => null)
   return loaded?.checkLayout(dataDir) ?? []
+}
+
+async function examineSwitch(dataDir: string): Promise<Finding[]> {
+  const loaded = await import('../operations/doctor/check-switch.js').catch(() => null)
+  return loaded?.checkSwitch(dataDir) ?? []
 }
 
 async function examineTier(url: string): Promise<Finding> {

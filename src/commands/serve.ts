@@ -11,8 +11,10 @@ export default class Serve extends RootCommand {
   static override description = `Listens on 127.0.0.1:8086 and keeps its data in ./hyperbyte-data by default.
 
 The server creates the data directory if it does not exist, and refuses one with files of another program. It also reads a
-configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here. It does not read InfluxDB's
-environment variables.
+configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here.
+
+With --from-influxdb the first start copies InfluxDB's files and users, verifies the copy, and only then listens. It resumes after
+an interruption, and never changes those files. InfluxDB's environment variables apply only with this flag.
 
 With --demo it takes no options from configuration files or environment variables, and accepts PostgreSQL clients on 127.0.0.1:15432.
 
@@ -20,12 +22,15 @@ SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP re
 
 EXIT CODES
   0 stopped cleanly   1 failed   2 wrong flag or configuration   7 the data directory belongs to another program   9 another process holds the data directory
-  11 disk full`
+  11 disk full
+  With --from-influxdb: 3 points would stay behind   6 no such directory   7 influxd still writes, or the data directory has other data
+  8 the copy differs   130 the copy was stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --demo',
     '<%= config.bin %> <%= command.id %> --dev',
     '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte --bind 127.0.0.1:8086',
     '<%= config.bin %> <%= command.id %> --config /etc/hyperbyte/hyperbyte.toml --check',
+    '<%= config.bin %> <%= command.id %> --from-influxdb /var/lib/influxdb --data-dir /var/lib/hyperbyte',
   ]
   static override flags = {
     ...configFlags,
@@ -43,6 +48,17 @@ EXIT CODES
       summary:
         'With ClickHouse, after a loss of all nodes: fill an empty data directory from ClickHouse, and lock out the former nodes.',
     }),
+    accept: Flags.option({ options: ['losses', 'existing-data'] as const })({
+      env: 'HYPERBYTE_ACCEPT',
+      summary:
+        'With --from-influxdb: serve an incomplete copy, or serve a data directory that has other data and copy nothing.',
+    }),
+    'init-dir': Flags.string({
+      env: 'HYPERBYTE_INIT_DIR',
+      default: '/docker-entrypoint-initdb.d',
+      helpValue: 'DIR',
+      summary: 'With --from-influxdb: the .iql files that the first start runs if InfluxDB has no files.',
+    }),
     check: Flags.boolean({ summary: 'Check the configuration and exit.' }),
   }
 
@@ -51,14 +67,21 @@ EXIT CODES
     const isTerminal = process.stderr.isTTY === true
     const isColored = isColorWanted({ isTerminal, environment: process.env })
     const options = { version: this.config.version, isTerminal, isColored }
+    const isTyped = (name: string) => raw.some((token) => token.type === 'flag' && token.flag === name)
+    const influxDir = flags.dev || flags.demo ? undefined : flags['from-influxdb']
+    const needless = influxDir ? undefined : ['from-influxdb', 'accept', 'init-dir'].find(isTyped)
+    if (needless !== undefined) {
+      this.error(`--${needless} needs InfluxDB's directory in --from-influxdb, and neither --dev nor --demo`, {
+        exit: 2,
+      })
+    }
     if (flags.demo) {
       const { runDemo } = await import('../cli/demo/run-demo.js')
-      const isTyped = (name: string) => raw.some((token) => token.type === 'flag' && token.flag === name)
       await runDemo(Object.fromEntries(Object.entries(flags).filter(([name]) => isTyped(name))), options)
       return undefined
     }
     const loadConfig = () => readServerConfig(flags)
-    const config = await loadConfig()
+    let config = await loadConfig()
     if (flags.adopt && (config.values['storage.engine'] !== 'clickhouse' || config.values['cluster.join'].length > 0)) {
       this.error('--adopt needs --storage clickhouse, and no cluster.join', { exit: 2 })
     }
@@ -66,7 +89,11 @@ EXIT CODES
       this.error('--clickhouse needs --storage clickhouse', { exit: 2 })
     }
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
-    if (!flags.dev) {
+    if (influxDir) {
+      const { switchFromInfluxdb } = await import('../cli/switch/switch-from-influxdb.js')
+      const call = { influxDir, initDir: flags['init-dir'], accepted: flags.accept, isCheck: flags.check }
+      config = { ...config, warnings: [...config.warnings, ...(await switchFromInfluxdb(config, call))] }
+    } else if (!flags.dev) {
       await refuseForeignDirectory(resolve(config.values['data.dir'])).catch(async (error) => {
         const { refuseInfluxFiles } = await import('../cli/refuse-influx-files.js')
         refuseInfluxFiles(config.values['data.dir'], 'conflict')

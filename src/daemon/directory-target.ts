@@ -59,6 +59,11 @@ export class DirectoryTarget implements Target {
   /** Creates the directory when it does not exist. Throws `locked` when another process has it, `conflict` when it is another program's. */
   static async open(options: EngineOptions): Promise<DirectoryTarget> {
     await refuseForeignDirectory(options.dataDir)
+    return await DirectoryTarget.openUnchecked(options)
+  }
+
+  /** Also opens an unfinished copy of InfluxDB, for the code that finishes it. */
+  static async openUnchecked(options: EngineOptions): Promise<DirectoryTarget> {
     return new DirectoryTarget(options, await openEngine(options))
   }
 

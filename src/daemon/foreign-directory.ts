@@ -1,12 +1,19 @@
 /**
- * Refuses a data directory that belongs to another program, or to a restore that was not finished. Otherwise our files
+ * Refuses a data directory that belongs to another program, or to an unfinished restore or copy. Otherwise our files
  * would lie beside the other program's, and the server would start without the data that its operator expects there. The
  * check runs before anything is opened or created.
  */
 
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { checkWritable, HyperbyteError, isDataDirectory, missingRegistry, unfinishedRestore } from '../engine/index.js'
+import {
+  checkWritable,
+  HyperbyteError,
+  isDataDirectory,
+  missingRegistry,
+  unfinishedRestore,
+  unfinishedSwitch,
+} from '../engine/index.js'
 
 /** Folders that a first start leaves empty when it is cut off. */
 const OUR_FOLDERS = new Set(['data', 'meta', 'wal', 'tmp', 'tmp.writer', 'tmp.spare'])
@@ -20,8 +27,8 @@ const PROGRAMS: readonly { readonly name: string; readonly files: readonly strin
 
 /** Throws `conflict` with a way out. Accepts a directory that is missing, empty or ours. */
 export async function refuseForeignDirectory(dataDir: string): Promise<void> {
-  const restore = unfinishedRestore(dataDir)
-  if (restore !== null) throw new HyperbyteError('conflict', restore)
+  const unfinished = unfinishedRestore(dataDir) ?? unfinishedSwitch(dataDir)
+  if (unfinished !== null) throw new HyperbyteError('conflict', unfinished)
   if (isDataDirectory(dataDir)) return
   const names = await namesIn(dataDir)
   const [first] = names

@@ -7,7 +7,10 @@ export {
   isDataDirectory,
   RESTORE_STAGE,
   RESTORE_STATE,
+  SWITCH_RECORD,
+  SWITCH_STAGE,
   unfinishedRestore,
+  unfinishedSwitch,
 } from './backup/inspect-data-directory.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { withEndedRepairs } from './backup/restored-repairs.js'

@@ -58,14 +58,18 @@ export async function withBackfillSource<T>(
 /** Throws before anything is written when one of `paths` lies in the source. The keys are flags. */
 export function refuseWritingSource(source: string | undefined, paths: Record<string, string | undefined>): void {
   if (source === undefined || !isSourcePath(source)) return
-  const root = join(realPathOf(source), sep)
   for (const [flag, path] of Object.entries(paths)) {
-    if (path === undefined || !join(realPathOf(path), sep).startsWith(root)) continue
+    if (path === undefined || !liesIn(path, source)) continue
     throw new OperationError(`${flag} ${path} lies in the source, which is never written`, {
       exit: 'usage',
-      hint: `give ${flag} a path outside ${root}`,
+      hint: `give ${flag} a path outside ${join(realPathOf(source), sep)}`,
     })
   }
+}
+
+/** Whether the path is the folder, or lies below it. */
+export function liesIn(path: string, folder: string): boolean {
+  return join(realPathOf(path), sep).startsWith(join(realPathOf(folder), sep))
 }
 
 /** Also of a path that does not exist yet. */

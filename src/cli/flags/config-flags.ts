@@ -19,6 +19,12 @@ export const configFlags = {
     summary: 'Apply the tables [profile.NAME.…] of the configuration.',
   }),
   'data-dir': optionFlag('data.dir', 'DIR'),
+  'from-influxdb': Flags.string({
+    helpValue: 'DIR',
+    env: 'HYPERBYTE_FROM_INFLUXDB',
+    summary:
+      "The directory of a stopped InfluxDB 1.x, which the server's first start copies. INFLUXDB_* variables then apply.",
+  }),
   bind: optionFlag('http.bind-address', 'HOST:PORT'),
   postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
   'postgres-dialect': optionFlag('postgres.dialect', 'postgresql|duckdb'),
@@ -38,7 +44,8 @@ export async function readConfigFromFlags(flags: ConfigFlagValues): Promise<Load
   const { readConfig } = await import('../../config/read-config.js')
   return readConfig({
     flags: givenOptions(flags),
-    configFile: flags.config ?? null,
+    configFile: namedFile(flags),
+    isFromInfluxdb: Boolean(flags['from-influxdb']),
     profile: flags.profile ?? null,
   })
 }
@@ -53,7 +60,7 @@ export async function readServerConfig(flags: ConfigFlagValues): Promise<LoadedC
   const config = checkInputFiles(await readConfigFromFlags(flags))
   checkFirstAdmin(config)
   readSubscriberCa(config.values)
-  const isFileNamed = flags.config !== undefined
+  const isFileNamed = namedFile(flags) !== null
   return checkCertificate(checkInfluxEnvironment(config, { environment: process.env, isFileNamed }), Date.now())
 }
 
@@ -64,6 +71,10 @@ export function givenOptions(flags: ConfigFlagValues): Map<ConfigKey, string> {
     if (flag !== undefined && flags[flag] !== undefined) given.set(key, String(flags[flag]))
   }
   return given
+}
+
+function namedFile(flags: ConfigFlagValues): string | null {
+  return flags.config ?? (flags['from-influxdb'] ? process.env['INFLUXDB_CONFIG_PATH'] || null : null)
 }
 
 function optionFlag(key: ConfigKey, helpValue: string) {

@@ -18,6 +18,17 @@ export function isDataDirectory(dataDir: string): boolean {
   return OUR_FILES.some((file) => existsSync(path.join(dataDir, file)))
 }
 
+/** `serve --from-influxdb` keeps its progress in this folder of the data directory. */
+export const SWITCH_STAGE = 'from-influxdb.unfinished'
+/** It writes this file when the directory is ready to be served. */
+export const SWITCH_RECORD = 'from-influxdb.json'
+
+/** Says that `serve --from-influxdb` has not finished the directory; otherwise null. */
+export function unfinishedSwitch(dataDir: string): string | null {
+  if (!existsSync(path.join(dataDir, SWITCH_STAGE)) || existsSync(path.join(dataDir, SWITCH_RECORD))) return null
+  return `${dataDir} holds an unfinished copy of InfluxDB: finish it with hyperbyte serve --from-influxdb DIR, or remove the directory`
+}
+
 /** A restore builds the database in this folder of the data directory, and moves it into place at the end. */
 export const RESTORE_STAGE = 'restoring'
 /** The file in that folder that says how far the restore is. */

@@ -112,7 +112,11 @@ export async function carryTheRest(target: Target, plan: BackfillPlan, options: 
   return options.areUsersCarried ? await carryUsers(target, plan, options) : []
 }
 
-async function carryUsers(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
+export async function carryUsers(
+  target: Target,
+  plan: Pick<BackfillPlan, 'users'>,
+  options: CarryOptions,
+): Promise<NewUser[]> {
   const { database, onWarning, makePassword, passwordHashOf, onKeptPassword } = options
   const users: NewUser[] = []
   const existing = new Set(await listUsers(target))

@@ -18,7 +18,7 @@ const ENDLESS_POLICY = {
   droppedIds: [],
 }
 const LISTED_MAX = 10
-const NO_META =
+export const NO_META =
   'meta.db is missing or empty, so the paths give the names, all retention policies are endless, and there are no ' +
   'users or continuous queries. Name meta.dir of influxdb.conf with --source-meta'
 const UNKNOWN_SHARD =

@@ -9,7 +9,7 @@ import { readMeta } from './read-meta.js'
 import { hasRivalData, ownPartFlags, shardsIn } from './recognise-influx-files.js'
 import { realPathOf, statOf } from './source-disk.js'
 
-const NO_WAL =
+export const NO_WAL =
   'the WAL was not found, so the newest points may be missing: influxd leaves them there even after a clean stop. ' +
   'Name data.wal-dir of influxdb.conf with --source-wal'
 

@@ -1,6 +1,7 @@
 /** Lists everything below a folder that has points of InfluxDB, describes them, or may hide them. It follows links. */
 
 import { basename, join, sep } from 'node:path'
+import { SWITCH_RECORD, SWITCH_STAGE } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { INTERNAL } from './join-meta.js'
 import { isOfBackup, LEGACY_ARCHIVE, PORTABLE_ARCHIVE } from './recognise-influx-files.js'
@@ -35,7 +36,10 @@ export function walkSource(root: string): Generator<SourceFile> {
       // A link may lead back to a folder that was seen, or to one above the root.
       if (seen.has(real) || (seen.size > 0 && realRoot.startsWith(real))) return
       seen.add(real)
-      for (const name of namesIn(path)) if (!WITHOUT_POINTS.test(name)) yield* walk(join(path, name))
+      const names = namesIn(path)
+      // Our own copy may lie in InfluxDB's volume.
+      if (names.includes(SWITCH_STAGE) || names.includes(SWITCH_RECORD)) return
+      for (const name of names) if (!WITHOUT_POINTS.test(name)) yield* walk(join(path, name))
     } catch (error) {
       yield { path, kind: error instanceof BackupError ? 'unopened' : 'unreadable' }
     }

@@ -37,6 +37,7 @@ import {
   syncPath,
   type TierOptions,
   UploadDirectory,
+  unfinishedSwitch,
   withEndedRepairs,
   withPastRestores,
 } from '../../engine/index.js'
@@ -497,6 +498,9 @@ class DirectoryRestore {
       (name) => name !== RESTORE_STAGE && name !== 'lost+found' && !name.startsWith('replaced-'),
     )
     if (names.length === 0) return null
+    // The copy would later resume over the restored data.
+    const unfinished = unfinishedSwitch(this.#into)
+    if (unfinished !== null) throw new HyperbyteError('conflict', unfinished)
     const content = await inspectDataDirectory(this.#into)
     if (content === null) {
       throw new BackupError('conflict', `${this.#into} is not empty: it holds ${names[0]}`, {

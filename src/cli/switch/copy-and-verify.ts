@@ -1,0 +1,171 @@
+/**
+ * The backfill of `serve --from-influxdb`: copies all databases and users with their types as they are, and compares every
+ * value. It fails if the copy lacks anything but expired points and subscriptions, or if the source changes meanwhile.
+ */
+
+import { randomUUID } from 'node:crypto'
+import type { Target } from '../../client/target.js'
+import { formatCount } from '../../client/text/format-number.js'
+import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
+import { carryPolicies, carryTheRest, carryUsers } from '../../operations/backfill/carry-metadata.js'
+import { copyShards } from '../../operations/backfill/files/copy-shards.js'
+import { FileSource } from '../../operations/backfill/files/file-source.js'
+import { StateDirectory } from '../../operations/backfill/state-directory.js'
+import { type SliceDifference, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
+import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
+import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
+import { listSome } from '../../operations/influx-files/join-meta.js'
+import { RejectedLines } from '../../operations/rejected-lines.js'
+import { fingerprintOf, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
+import { planFromFlags } from '../backfill/plan-from-flags.js'
+import { readingOptions } from '../backfill/reading-options.js'
+import { OperationError } from '../failure/operation-error.js'
+import type { ProgressReporter } from '../progress/progress-reporter.js'
+import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
+
+export interface CopyCall {
+  readonly place: InfluxPlace
+  /** The listing from before the copy. */
+  readonly files: InfluxFiles
+  readonly target: Target
+  readonly stateDir: string
+  readonly areLossesAccepted: boolean
+  readonly reporter: ProgressReporter
+  readonly signal: AbortSignal
+}
+
+const FULL_SPEED = { 'source-jobs': 2, 'slice-points': Infinity, 'max-source-load': '0' }
+/** A copy of hours should not notice only at its end that influxd still writes. */
+const WATCH_INTERVAL_MS = 30_000
+
+export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
+  const changed = new AbortController()
+  const call = { ...given, signal: AbortSignal.any([given.signal, changed.signal]) }
+  const { place, files, reporter: progress, signal } = call
+  const { surveyFolder, scratchFolder: scratch } = new StateDirectory(call.stateDir)
+  const choices = { isExpiredKept: false, ...place }
+  const source = await FileSource.open({
+    choices,
+    jobCount: FULL_SPEED['source-jobs'],
+    surveyFolder,
+    scratch,
+    progress,
+    signal,
+  })
+  const watch = setInterval(() => refuseChanged(call).catch((error) => changed.abort(error)), WATCH_INTERVAL_MS)
+  try {
+    source.noteAllDamages()
+    const plans = await planAll(source, call)
+    const refusals = [...(await copyPoints(source, plans, call)), ...(await copyMetadata(source, plans, call))]
+    const { pointCount, differences } = await verifyAll(source, plans, call)
+    const states = await readShardStates(files, source.readers, { progress, signal })
+    await refuseChanged(call)
+    const explained = [...lossesOf(files, source.damages), ...refusals]
+    const losses = differences.length === 0 ? explained : [...explained, `differences: ${listSome(differences, '; ')}`]
+    if (!call.areLossesAccepted) refuseLosses(losses, explained.length > 0 ? 'partial' : 'mismatch')
+    for (const loss of losses) progress.warn(loss)
+    progress.note(`the copy is finished; ${formatCount(pointCount)} values were compared`)
+    return states
+  } finally {
+    clearInterval(watch)
+    await source.close()
+  }
+}
+
+async function planAll(source: FileSource, { reporter }: CopyCall): Promise<BackfillPlan[]> {
+  const plans: BackfillPlan[] = []
+  for (const database of await source.listDatabases())
+    plans.push(await planFromFlags(source, {}, { database, isOnly: false }))
+  for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
+    if (!MISSING_PARTS.has(text)) reporter.warn(explainFlags(text))
+  }
+  const names = plans.flatMap(({ subscriptions }) => subscriptions)
+  if (names.length > 0) reporter.warn(`subscriptions are not copied; repeat CREATE SUBSCRIPTION for ${listSome(names)}`)
+  return plans
+}
+
+/** Resolves with a line for each reason of rejected points. */
+async function copyPoints(
+  source: FileSource,
+  plans: readonly BackfillPlan[],
+  { target, stateDir, reporter, signal }: CopyCall,
+): Promise<string[]> {
+  const rejected = new RejectedLines(null)
+  const reading = readingOptions(source, FULL_SPEED, { reporter, rejected, signal, startedMs: performance.now() })
+  const options = { ...reading, source, target, rejected, isCompressed: false, isRestore: true }
+  for (const plan of plans) {
+    const { database } = plan.source
+    const settings = { targetDatabase: database, choice: 'keep' } as const
+    const state = new StateDirectory(stateDir).partOf(database)
+    reporter.note(`copying ${database}`)
+    state.save(plan, { hosts: null, dataDir: target.name, ...settings })
+    await carryPolicies(target, plan, database, (text) => reporter.warn(text))
+    const journal = state.openJournal()
+    const { expiredRowCount } = await copyShards({ plan, journal, ...options, ...settings }).finally(() =>
+      journal.close(),
+    )
+    if (expiredRowCount > 0) reporter.warn(`${database}: left out ${formatCount(expiredRowCount)} expired points`)
+  }
+  return rejected.reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
+}
+
+/** Resolves with a line for each refusal. It runs after all points, because a continuous query may name another database. */
+async function copyMetadata(
+  source: FileSource,
+  plans: readonly BackfillPlan[],
+  { target, files }: CopyCall,
+): Promise<Set<string>> {
+  const refusals = new Set<string>()
+  const options = {
+    areUsersCarried: true,
+    passwordHashOf: (user: string) => source.passwordHashOf(user),
+    makePassword: randomUUID,
+    onWarning: (text: string) => refusals.add(text),
+  }
+  // A server without a database has users too.
+  const users = files.users.map(({ name, isAdmin }) => ({ name, isAdmin, privilege: null }))
+  await carryUsers(target, { users }, { database: '', ...options })
+  for (const plan of plans) await carryTheRest(target, plan, { database: plan.source.database, ...options })
+  return refusals
+}
+
+async function verifyAll(
+  source: FileSource,
+  plans: readonly BackfillPlan[],
+  { target, reporter: progress, signal }: CopyCall,
+) {
+  const options = { source, target, choice: 'keep', sample: 1, progress, signal } as const
+  const differences: string[] = []
+  let pointCount = 0
+  for (const plan of plans) {
+    progress.note(`verifying ${plan.source.database}`)
+    const verified = await verifyBackfill({ plan, targetDatabase: plan.source.database, ...options })
+    pointCount += verified.pointCount
+    for (const found of verified.differences) {
+      // A database without a default policy gets an empty `autogen` here.
+      if (found.what !== 'policy' || found.source !== 'none') differences.push(describeDifference(found))
+    }
+  }
+  return { pointCount, differences }
+}
+
+function describeDifference({
+  database,
+  retentionPolicy,
+  measurement,
+  field,
+  what,
+  source,
+  target,
+}: SliceDifference): string {
+  const place = [database, retentionPolicy, measurement, field].filter(Boolean).join('.')
+  return `${place} (${what}) has ${source} in InfluxDB and ${target} in the copy`
+}
+
+async function refuseChanged({ place, files }: CopyCall): Promise<void> {
+  if (fingerprintOf(await findInfluxFiles(place)) === fingerprintOf(files)) return
+  throw new OperationError(`the files in ${place.path} have changed during the copy, so influxd seems to be running`, {
+    exit: 'conflict',
+    hint: 'stop influxd, and start again. hyperbyte backfill run copies while influxd runs',
+  })
+}

@@ -1,0 +1,77 @@
+/** Finds the files that `serve --from-influxdb` copies, from its directory and from InfluxDB's own settings. */
+
+import { join, resolve } from 'node:path'
+import type { InfluxFolders } from '../../config/influx-file.js'
+import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
+import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
+import { layoutOf } from '../../operations/influx-files/recognise-influx-files.js'
+import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
+import { liesIn } from '../backfill/open-source.js'
+import { OperationError } from '../failure/operation-error.js'
+
+export interface SwitchSource {
+  readonly place: InfluxPlace
+  /** Null for an empty volume. */
+  readonly files: InfluxFiles | null
+}
+
+interface Directories {
+  readonly influxDir: string
+  readonly dataDir: string
+}
+
+const HINT =
+  'name the directory with meta, data and wal, or an empty one. hyperbyte backfill run --source reads backups and tar files'
+
+export async function findSource({ influxDir, dataDir }: Directories, folders: InfluxFolders): Promise<SwitchSource> {
+  if (!statOf(influxDir)?.isDirectory()) {
+    throw new OperationError(`--from-influxdb ${influxDir} is not a directory`, { exit: 'missing', hint: HINT })
+  }
+  const place = placeOf(influxDir, folders)
+  const layout = layoutOf(place.path)
+  const parts = [
+    layout?.kind === 'directory' ? layout.data : join(influxDir, 'data'),
+    folders['data.wal-dir'] ?? join(influxDir, 'wal'),
+    folders['meta.dir'] ?? join(influxDir, 'meta'),
+  ]
+  if (liesIn(influxDir, dataDir) || parts.some((part) => liesIn(dataDir, part))) {
+    throw new OperationError(`the data directory ${dataDir} overlaps InfluxDB's files, which are never written`, {
+      exit: 'usage',
+      hint: 'name a directory of its own with --data-dir',
+    })
+  }
+  if (layout !== null && layout.kind !== 'backup') return { place, files: await findInfluxFiles(place) }
+  if ([influxDir, ...parts].every((folder) => isEmpty(folder, dataDir))) return { place, files: null }
+  throw new OperationError(`${place.path} is neither empty nor a data directory of InfluxDB`, {
+    exit: 'missing',
+    hint: HINT,
+  })
+}
+
+function placeOf(influxDir: string, folders: InfluxFolders): InfluxPlace {
+  const usual = join(influxDir, 'data')
+  const data = resolve(folders['data.dir'] ?? usual)
+  if (data !== usual && !liesIn(data, influxDir)) {
+    throw new OperationError(`InfluxDB's settings put its data in ${data}, outside --from-influxdb ${influxDir}`, {
+      exit: 'usage',
+      hint:
+        'name the directory that has it; in a container, set HYPERBYTE_FROM_INFLUXDB to that volume, and HYPERBYTE_DATA_DIR to a new folder in it. ' +
+        'If the files have moved, set INFLUXDB_DATA_DIR, INFLUXDB_DATA_WAL_DIR and INFLUXDB_META_DIR',
+    })
+  }
+  // influxd creates its WAL with the first shard. If shards lack their WAL or metadata, the listing reports that.
+  const partOf = (path: string) => (statOf(path) === null ? '/dev/null' : resolve(path))
+  return {
+    path: data === usual ? influxDir : data,
+    ...(folders['data.wal-dir'] && { walPath: partOf(folders['data.wal-dir']) }),
+    ...(folders['meta.dir'] && { metaPath: partOf(folders['meta.dir']) }),
+  }
+}
+
+/** Empty folders, our own data, and hidden files such as `.gitkeep` do not count. */
+function isEmpty(folder: string, dataDir: string): boolean {
+  return namesIn(folder).every((name) => {
+    const path = join(folder, name)
+    return statOf(path)?.isDirectory() ? liesIn(path, dataDir) || isEmpty(path, dataDir) : name.startsWith('.')
+  })
+}

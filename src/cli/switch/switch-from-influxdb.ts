@@ -1,0 +1,188 @@
+/**
+ * Prepares the data directory for `serve --from-influxdb`, before the server opens it. A new directory gets a verified copy of
+ * InfluxDB's files, or the first databases and users if there are none. A finished one is left as it is.
+ *
+ * The engine's lock guards the work. Unlike the lock file of a backfill, it ends with a killed container.
+ */
+
+import { rm } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { listUsers } from '../../client/list-schema.js'
+import { columnOf, runStatement } from '../../client/run-statement.js'
+import type { Target } from '../../client/target.js'
+import type { LoadedConfig } from '../../config/load-config.js'
+import type { ConfigValues } from '../../config/option-table.js'
+import { DirectoryTarget } from '../../daemon/directory-target.js'
+import { toEngineOptions } from '../../daemon/engine-options.js'
+import { refuseForeignDirectory } from '../../daemon/foreign-directory.js'
+import { quoteName } from '../../engine/client.js'
+import { isDataDirectory, makePrivateDirectory, missingRegistry, unfinishedSwitch } from '../../engine/index.js'
+import { checkSwitch } from '../../operations/doctor/check-switch.js'
+import { fingerprintOf, type ShardStates } from '../../operations/switch/source-state.js'
+import {
+  backfillFolderOf,
+  isSwitched,
+  markUnfinished,
+  readFingerprint,
+  saveFingerprint,
+  saveRecord,
+} from '../../operations/switch/switch-record.js'
+import { OperationError } from '../failure/operation-error.js'
+import { withFreeSpace } from '../failure/with-free-space.js'
+import { STDERR_LOG } from '../open-target.js'
+import { ProgressReporter } from '../progress/progress-reporter.js'
+import { resumeCommand } from '../resume-command.js'
+import { runInterruptible } from '../run-interruptible.js'
+import { copyAndVerify } from './copy-and-verify.js'
+import { findSource, type SwitchSource } from './find-source.js'
+import { planSetup, runSetup } from './first-setup.js'
+import { lossesOf, refuseLosses } from './losses.js'
+import { refuseSmallDisk } from './refuse-small-disk.js'
+
+export interface SwitchCall {
+  readonly influxDir: string
+  readonly initDir: string
+  readonly accepted: 'losses' | 'existing-data' | undefined
+  /** Makes the checks that precede the copy, and writes nothing. */
+  readonly isCheck: boolean
+}
+
+type Fill = (target: Target, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
+
+/** Resolves with warnings for the log when the directory may be served. */
+export async function switchFromInfluxdb(
+  { values, influxFolders = {} }: LoadedConfig,
+  call: SwitchCall,
+): Promise<string[]> {
+  const dataDir = resolve(values['data.dir'])
+  const isBegun = unfinishedSwitch(dataDir) !== null
+  if (!isBegun) await refuseForeignDirectory(dataDir)
+  if (isSwitched(dataDir)) {
+    const findings = await checkSwitch(dataDir, call.isCheck ? undefined : (record) => saveRecord(dataDir, record))
+    return findings.filter(({ state }) => state !== 'ok').map(({ text, hint }) => `${text}; ${hint}`)
+  }
+  const source = await findSource({ influxDir: resolve(call.influxDir), dataDir }, influxFolders)
+  if (!isBegun && (isDataDirectory(dataDir) || (await missingRegistry(dataDir)) !== null)) {
+    return await keepExisting(dataDir, source, call)
+  }
+  refuseSharedStorage(values)
+  const fill = await planFill(dataDir, source, values, call)
+  if (call.isCheck) return []
+  await fillDirectory(dataDir, source, values, fill).catch((error) => {
+    throw withFreeSpace(error, [dataDir])
+  })
+  return []
+}
+
+async function keepExisting(dataDir: string, { place, files }: SwitchSource, call: SwitchCall): Promise<string[]> {
+  if (files === null) return []
+  if (call.accepted !== 'existing-data') {
+    throw new OperationError(
+      `${dataDir} already has a database, and --from-influxdb copies only into a new directory`,
+      {
+        exit: 'conflict',
+        hint: 'name a new one with --data-dir. To serve this one without a copy, as after a restore or a backfill, start once with --accept existing-data (HYPERBYTE_ACCEPT=existing-data)',
+      },
+    )
+  }
+  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null })
+  return [`nothing is copied from ${place.path}, because ${dataDir} already has a database`]
+}
+
+function refuseSharedStorage(values: ConfigValues): void {
+  if (values['storage.engine'] === 'clickhouse') {
+    throw new OperationError('--from-influxdb does not work with ClickHouse', {
+      exit: 'usage',
+      hint: 'start the server without it, and copy with hyperbyte backfill run --source DIR --to URL --users',
+    })
+  }
+  if (values['cluster.join'].length > 0) {
+    throw new OperationError('--from-influxdb does not work on a node that joins a cluster', {
+      exit: 'usage',
+      hint: 'use it on the first node, without --join; the other nodes get the data from that one',
+    })
+  }
+}
+
+/** Makes all checks that need no database. */
+async function planFill(
+  dataDir: string,
+  { place, files }: SwitchSource,
+  values: ConfigValues,
+  call: SwitchCall,
+): Promise<Fill> {
+  if (files === null) {
+    if ((await readFingerprint(dataDir)) !== null) {
+      throw new OperationError(`the copy is unfinished, and ${place.path} no longer has InfluxDB's files`, {
+        exit: 'missing',
+        hint: `put them back, or remove ${dataDir} to start without data`,
+      })
+    }
+    const setup = planSetup(process.env, { initDir: call.initDir, isAuthEnabled: values['http.auth-enabled'] })
+    return async (target, reporter, signal) => {
+      reporter.warn(`${place.path} has no files of InfluxDB, so the server starts without its data`)
+      await dropEverything(target)
+      await runSetup(target, setup, signal)
+      for (const warning of setup.warnings) reporter.warn(warning)
+      return {}
+    }
+  }
+  const areLossesAccepted = call.accepted === 'losses'
+  if (!areLossesAccepted) refuseLosses(lossesOf(files), 'partial')
+  refuseSmallDisk(dataDir, files)
+  return async (target, reporter, signal) => {
+    const [earlier, present] = [await readFingerprint(dataDir), fingerprintOf(files)]
+    const stateDir = backfillFolderOf(dataDir)
+    // A backfill only adds, so resuming would keep deleted points and old passwords.
+    if (earlier !== present) {
+      if (earlier !== null)
+        reporter.warn("InfluxDB's files have changed since the last attempt, so the copy starts again")
+      await rm(stateDir, { recursive: true, force: true })
+      await dropEverything(target)
+      await saveFingerprint(dataDir, present)
+    }
+    reporter.note(`${earlier === present ? 'resuming' : 'starting'} the copy of ${place.path} into ${dataDir}`)
+    return await copyAndVerify({ place, files, target, stateDir, areLossesAccepted, reporter, signal })
+  }
+}
+
+async function fillDirectory(
+  dataDir: string,
+  { place }: SwitchSource,
+  values: ConfigValues,
+  fill: Fill,
+): Promise<void> {
+  process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
+  await markUnfinished(dataDir)
+  const target = await openForCopy({ ...values, 'data.dir': dataDir })
+  const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
+  try {
+    // Another process may have finished before this one got the lock.
+    if (isSwitched(dataDir)) return
+    const resume = () => resumeCommand(process.argv.slice(2))
+    await runInterruptible(resume, async (signal) => {
+      const shards = await fill(target, reporter, signal)
+      await target.flush()
+      await saveRecord(dataDir, { place, shards })
+      signal.throwIfAborted()
+    })
+  } finally {
+    reporter.finish()
+    await target.close()
+  }
+}
+
+/** The copy bypasses the WAL, and takes all series that InfluxDB has. Tiering and the change feed begin with the server. */
+function openForCopy(values: ConfigValues): Promise<Target> {
+  const { tier: _tier, changeFeed: _feed, ...options } = toEngineOptions(values, STDERR_LOG)
+  const limits = { maxSeriesPerDatabase: 0, maxValuesPerTag: 0, maxMeasurementsPerDatabase: 0 }
+  return DirectoryTarget.openUnchecked({ ...options, ...limits, durability: 'none' })
+}
+
+async function dropEverything(target: Target): Promise<void> {
+  for (const name of columnOf(await runStatement(target, 'SHOW DATABASES'), 'name')) {
+    await runStatement(target, `DROP DATABASE ${quoteName(String(name))}`)
+  }
+  for (const name of await listUsers(target)) await runStatement(target, `DROP USER ${quoteName(name)}`)
+  await target.flush()
+}
