@@ -1,4 +1,5 @@
 # docker build -t hyperbyte:0.4.0 .
+# docker build -t hyperbyte:influxdb --target influxdb .
 FROM node:24-bookworm-slim AS build
 WORKDIR /opt/hyperbyte
 COPY package.json package-lock.json ./
@@ -9,11 +10,29 @@ COPY scripts scripts
 COPY src src
 RUN npm run build && npm prune --omit=dev --ignore-scripts
 
-FROM node:24-bookworm-slim
+FROM node:24-bookworm-slim AS program
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/
 COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
 COPY --from=build /opt/hyperbyte/bundle /opt/hyperbyte/bundle
 COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
+
+# Replaces the image influxdb:1.8; see docs/migrating.md.
+FROM program AS influxdb
+# Health checks of existing compose files call curl, wget or influx.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget \
+  && rm -rf /var/lib/apt/lists/* \
+  && for name in hyperbyte influx influxd; do ln -s /opt/hyperbyte/bin/influxdb-image.js /usr/local/bin/$name; done
+COPY deploy/influxdb/hyperbyte.toml /etc/hyperbyte/
+ENV NODE_ENV=production \
+  HYPERBYTE_FROM_INFLUXDB=/var/lib/influxdb \
+  HYPERBYTE_DATA_DIR=/var/lib/influxdb/hyperbyte
+VOLUME /var/lib/influxdb
+EXPOSE 8086
+ENTRYPOINT ["node", "/opt/hyperbyte/bin/influxdb-image.js"]
+CMD ["influxd"]
+
+# The last stage is the default image.
+FROM program
 # The group 0 may write, too: some clusters choose the user themselves, and always give it this group.
 RUN ln -s /opt/hyperbyte/bin/run.js /usr/local/bin/hyperbyte \
   && install -d -o 10001 -g 0 -m 0770 /var/lib/hyperbyte

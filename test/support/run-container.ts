@@ -60,13 +60,15 @@ export function runContainer(container: Container, portsOf: ReadonlyMap<string, 
   return { child, ended: outcomeOf(child), log: () => log }
 }
 
-/** Of the last stage. */
-export function imageFacts(): {
+/** The facts of a target of the Dockerfile; by default, of its last stage. */
+export function imageFacts(target?: string): {
   readonly environment: Readonly<Record<string, string>>
   readonly user: number
   readonly command: readonly string[]
 } {
-  const stage = DOCKERFILE.split(/^FROM /m).at(-1)!
+  const stage = DOCKERFILE.split(/^FROM /m).findLast(
+    (text) => target === undefined || text.includes(` AS ${target}\n`),
+  )!
   const line = (word: string): string => new RegExp(`^${word} +(.*)$`, 'm').exec(stage)?.[1] ?? ''
   const pairs = [...line('ENV').matchAll(/(\w+)=(\S+)/g)].map(([, name, value]) => [name, value])
   return {

@@ -1,0 +1,265 @@
+/** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/migrating.md. */
+
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { fillMuch, fillSource, query } from '../../operations/backfill/from-influxd.js'
+import { fingerprintOf, OldServer } from '../../operations/backfill/old-server.js'
+import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
+import { needs } from '../../support/needs.js'
+import { pollUntil } from '../../support/poll-until.js'
+import { runHere } from '../../support/run-here.js'
+import { serveBin, stopServed } from '../../support/serve-bin.js'
+
+const IS_LONG = process.env['HYPERBYTE_TEST'] === 'long'
+const PAGE = readFileSync(new URL('../../../docs/migrating.md', import.meta.url), 'utf8')
+const PAUSE = fileURLToPath(new URL('pause-at.cjs', import.meta.url))
+const PARTS = ['meta', 'data', 'wal']
+const ANY_PORT = ['--bind', '127.0.0.1:0']
+
+type Server = { readonly url: string }
+
+let root: string
+
+async function write({ url }: Server, body: string, policy = ''): Promise<void> {
+  expect((await fetch(`${url}/write?db=telegraf&rp=${policy}`, { method: 'POST', body })).status).toBe(204)
+}
+
+async function run(server: Server, text: string): Promise<void> {
+  expect(JSON.stringify(await query(server, text, 'telegraf'))).not.toContain('error')
+}
+
+function failure(exit: number, text: string) {
+  return { exit, stderr: expect.stringContaining(text) }
+}
+
+/** A copy of the shared volume, with our data directory inside. */
+function openVolume() {
+  const cwd = mkdtempSync(join(root, 'test-'))
+  const old = new OldServer(join(cwd, 'influxdb'))
+  cpSync(join(root, 'shared'), old.folder, { recursive: true })
+  onTestFinished(() => old.stop())
+  const dataDir = join(old.folder, 'hyperbyte')
+  const flags = ['--from-influxdb', old.folder, '--data-dir', dataDir]
+  return {
+    cwd,
+    old,
+    dataDir,
+    check: (...more: string[]) => runHere(['serve', '--check', ...flags, ...more]),
+    async serve(environment = {}) {
+      const server = await serveBin(flags, { environment })
+      onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
+      return server
+    },
+    /** Pauses the process when it has printed the text, until its stdin is closed. */
+    async pauseAt(text: string) {
+      const child = spawnBin(['serve', ...ANY_PORT, ...flags], {
+        environment: { NODE_OPTIONS: `--require="${PAUSE}"`, PAUSE_AT: text },
+      })
+      onTestFinished(() => void child.kill('SIGKILL'))
+      const ended = outcomeOf(child)
+      await Promise.race([
+        ended,
+        new Promise((resolve) => child.stderr!.on('data', (piece) => piece.includes(text) && resolve(null))),
+      ])
+      return { child, ended }
+    },
+  }
+}
+
+/** The arguments of each command in a section of the page. */
+function recipe(title: string, urls: Record<string, string>): string[][] {
+  const section = PAGE.split(`### ${title}\n`)[1]
+    .split('\n#')[0]
+    .replace(/http:\/\/(old|new):8086/g, (_, name) => urls[name])
+  return Array.from(section.matchAll(/[$|] hyperbyte ([^|\n]*)/g), ([, line]) =>
+    Array.from(line.matchAll(/'(.*?)'|\S+/g), ([word, quoted]) => quoted ?? word),
+  )
+}
+
+async function writeAndDelete(server: Server, firstRound: number): Promise<void> {
+  for (let round = firstRound; round < firstRound + (IS_LONG ? 50 : 2); round++) {
+    const line = (_: unknown, i: number) =>
+      `m${i % 3},host=h${i % 7}${i % 2 ? ',dc=x' : ''} v=${round}.5,n=${i}i,s="ä" ${round * 500 + i}`
+    await write(server, Array.from({ length: 1000 }, line).join('\n'), round % 2 ? 'long' : '')
+    await run(server, `DELETE FROM m${round % 3} WHERE host = 'h${round % 7}' AND time > ${round * 400}`)
+    if (round % 10 === 0) await run(server, `DROP SERIES WHERE host = 'h${round % 7}' AND dc = ''; DROP MEASUREMENT m2`)
+  }
+  await run(server, `DELETE FROM cpu WHERE time <= ${firstRound + 1}`)
+}
+
+needs('influxd').describe('serve --from-influxdb', () => {
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'hyperbyte-switch-'))
+    const old = new OldServer(join(root, 'shared'))
+    await old.start()
+    try {
+      await run(
+        old.process,
+        'CREATE DATABASE telegraf; CREATE RETENTION POLICY long ON telegraf DURATION INF REPLICATION 1',
+      )
+      await run(
+        old.process,
+        "CREATE USER ada WITH PASSWORD 'old' WITH ALL PRIVILEGES; CREATE USER bob WITH PASSWORD 'b'; GRANT READ ON telegraf TO bob",
+      )
+      await write(old.process, 'cpu v=1 1\ncpu v=2 2\ncpu v=3 3000')
+      await old.backup(join(root, 'backup'), '-portable')
+      await write(old.process, 'cpu v=4 4000')
+    } finally {
+      await old.stop()
+    }
+  })
+  afterAll(() => rmSync(root, { recursive: true }))
+
+  test("after kills the data is equal, the old passwords work, and InfluxDB's files are unchanged", async () => {
+    const { old, serve, pauseAt } = openVolume()
+    await old.start()
+    await fillSource(old.process)
+    if (IS_LONG) for (const name of ['a', 'b', 'c', 'd']) await fillMuch(old.process, name)
+    await old.stop()
+    const fingerprints = () => PARTS.map((part) => fingerprintOf(join(old.folder, part)))
+    const before = fingerprints()
+    const moments = IS_LONG
+      ? ['the copy of', 'copying a', 'copying b', 'copying d', 'verifying a']
+      : ['copying telegraf', 'verifying']
+    for (const moment of moments) {
+      for (const delayMs of IS_LONG ? [0, 70, 250, 600] : [0]) {
+        const { child, ended } = await pauseAt(moment)
+        if (delayMs > 0) child.stdin!.end()
+        await sleep(delayMs)
+        child.kill('SIGKILL')
+        const { signal, stderr } = await ended
+        expect(signal, stderr).toBe('SIGKILL')
+        if (IS_LONG) expect(stderr).not.toContain('the copy is finished')
+      }
+    }
+    const { url } = await serve({ INFLUXDB_HTTP_AUTH_ENABLED: 'true' })
+    expect(fingerprints()).toEqual(before)
+    const statusOf = async (password: string) =>
+      (await fetch(`${url}/query?db=telegraf&u=bob&p=${password}&q=SELECT+v+FROM+cpu`)).status
+    expect([await statusOf('b'), await statusOf('wrong')]).toEqual([200, 401])
+    await old.start()
+    const diff = await runHere(['debug', 'diff', old.process.url, url.replace('//', '//ada:old@')])
+    expect(diff.exit, diff.stdout + diff.stderr).toBe(0)
+  })
+
+  test('a damaged file stops the start, nothing else opens the copy, and it starts again after influxd has run', async () => {
+    const { old, dataDir, serve, check } = openVolume()
+    const [file] = old.files(/\.tsm$/)
+    const intact = readFileSync(file)
+    truncateSync(file, 20)
+    await expect(serve()).rejects.toThrow(/ended with 3.*damaged.*--accept losses/s)
+    expect(await runBin(['serve', ...ANY_PORT, '--data-dir', dataDir])).toMatchObject(failure(7, 'unfinished copy'))
+    expect(await runHere(['query', '--data-dir', dataDir, 'SHOW DATABASES'])).toMatchObject(
+      failure(7, 'unfinished copy'),
+    )
+    for (const part of PARTS) renameSync(join(old.folder, part), join(old.folder, '..', part))
+    expect(await check()).toMatchObject(failure(6, 'no longer has'))
+    for (const part of PARTS) renameSync(join(old.folder, '..', part), join(old.folder, part))
+
+    writeFileSync(file, intact)
+    await old.start()
+    await run(old.process, 'DELETE FROM cpu WHERE time = 4000; DROP USER bob')
+    await old.stop()
+    writeFileSync(`${file}.bad`, intact)
+    const server = await serve({ HYPERBYTE_ACCEPT: 'losses' })
+    expect(server.log()).toMatch(/starts again.*left behind/s)
+    expect(await query(server, 'SELECT sum(v) FROM cpu; SHOW USERS', 'telegraf')).toMatchObject({
+      results: [{ series: [{ values: [[0, 6]] }] }, { series: [{ values: [['ada', true]] }] }],
+    })
+  })
+
+  test('a running influxd or Ctrl-C stops the copy; afterwards influxd’s writes get a warning, but its compactions do not', async () => {
+    const { cwd, old, dataDir, serve, check, pauseAt } = openVolume()
+    await old.start()
+    const { child, ended } = await pauseAt('verifying')
+    await write(old.process, 'cpu v=5 5000')
+    child.stdin!.end()
+    expect(await ended).toMatchObject(failure(7, 'stop influxd'))
+    const interrupted = await pauseAt('copying')
+    interrupted.child.kill('SIGINT')
+    interrupted.child.stdin!.end()
+    expect(await interrupted.ended).toMatchObject(failure(130, 'serve --bind'))
+    await stopServed(await serve())
+    await old.backup(join(cwd, 'backup'), '-portable')
+    expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+    await write(old.process, 'cpu v=9 1')
+    await old.stop()
+    expect(await check()).toMatchObject(failure(0, 'influxd has written'))
+    expect((await runHere(['doctor', '--data-dir', dataDir, ...ANY_PORT])).stdout).toContain('influxd has written')
+
+    rmSync(join(dataDir, 'from-influxdb.json'))
+    expect(await check()).toMatchObject(failure(7, '--accept existing-data'))
+    await stopServed(await serve({ HYPERBYTE_ACCEPT: 'existing-data' }))
+    expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+    for (const part of PARTS) rmSync(join(old.folder, part), { recursive: true })
+    expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+  })
+
+  test('a start that cannot work is refused before it writes', async () => {
+    const { cwd, old, dataDir, check } = openVolume()
+    const checkWith = (source: string, target: string) =>
+      runHere(['serve', '--check', '--from-influxdb', source, '--data-dir', target])
+    expect(await check('--storage', 'clickhouse')).toMatchObject(failure(2, 'ClickHouse'))
+    expect(await check('--cluster', '127.0.0.1:1', '--join', '127.0.0.1:2')).toMatchObject(failure(2, 'first node'))
+    expect(await checkWith(join(cwd, 'typo'), dataDir)).toMatchObject(failure(6, 'not a directory'))
+    expect(await checkWith(cwd, dataDir)).toMatchObject(failure(6, 'neither empty'))
+    expect(await checkWith(old.folder, join(old.folder, 'data/new'))).toMatchObject(failure(2, 'overlaps'))
+    renameSync(join(old.folder, 'wal'), join(cwd, 'wal'))
+    expect(await check()).toMatchObject(failure(3, 'INFLUXDB_DATA_WAL_DIR'))
+    const config = join(cwd, 'influxdb.conf')
+    writeFileSync(config, `[data]\ndir = "${old.folder}/data"\nwal-dir = "${cwd}/wal"`)
+    expect(await check('--config', config)).toMatchObject({ exit: 0 })
+    // The file is sparse.
+    truncateSync(old.files(/\.tsm$/)[0], statfsSync(cwd).blocks * statfsSync(cwd).bsize)
+    expect(await check('--config', config)).toMatchObject(failure(11, 'needs about'))
+    expect(existsSync(dataDir)).toBe(false)
+  })
+
+  test('after a switch, writes and deletes, both ways back leave no difference', async () => {
+    const { cwd, old, serve } = openVolume()
+    const server = await serve({ HYPERBYTE_DATA_LOG_KEEP_AGE: '7d' })
+    await writeAndDelete(server, 0)
+    await old.start()
+    const urls = { old: old.process.url, new: server.url }
+    const [changes, apply, diff] = recipe('Keep InfluxDB current', urls)
+    const pipe = [changes, apply].map((args) => spawnBin(args, { cwd }))
+    const ends = pipe.map(outcomeOf)
+    try {
+      pipe[0].stdout!.pipe(pipe[1].stdin!.on('error', () => {}))
+      await write(server, 'finish v=1 1')
+      const hasArrived = async () =>
+        JSON.stringify(await query(old.process, 'SELECT v FROM finish', 'telegraf')).includes('values')
+      await pollUntil(
+        hasArrived,
+        () => 'the last point arrives',
+        () => pipe,
+      )
+    } finally {
+      for (const child of pipe) child.kill('SIGKILL')
+      expect((await Promise.all(ends)).map(({ stderr }) => stderr)).toEqual(['', ''])
+    }
+    expect(await runHere(diff)).toMatchObject({ exit: 0 })
+
+    await writeAndDelete(server, 50)
+    expect(await runHere(diff)).toMatchObject({ exit: 8 })
+    for (const args of recipe('Copy everything back', urls)) {
+      const { exit, stdout, stderr } = await runHere(args, { cwd })
+      expect(exit, stdout + stderr).toBe(0)
+    }
+    expect(JSON.stringify(await query(old.process, 'SHOW GRANTS FOR bob'))).toContain('["telegraf","READ"]')
+  })
+})
