@@ -60,11 +60,15 @@ function placeOf(influxDir: string, folders: InfluxFolders): InfluxPlace {
     })
   }
   // influxd creates its WAL with the first shard. If shards lack their WAL or metadata, the listing reports that.
-  const partOf = (path: string) => (statOf(path) === null ? '/dev/null' : resolve(path))
+  const partOf = (name: string, path: string | undefined) => {
+    if (!path || (data === usual && resolve(path) === join(influxDir, name))) return null
+    return statOf(path) === null ? '/dev/null' : resolve(path)
+  }
+  const [walPath, metaPath] = [partOf('wal', folders['data.wal-dir']), partOf('meta', folders['meta.dir'])]
   return {
     path: data === usual ? influxDir : data,
-    ...(folders['data.wal-dir'] && { walPath: partOf(folders['data.wal-dir']) }),
-    ...(folders['meta.dir'] && { metaPath: partOf(folders['meta.dir']) }),
+    ...(walPath && { walPath }),
+    ...(metaPath && { metaPath }),
   }
 }
 
