@@ -64,6 +64,17 @@ export const VARIABLES: readonly Surrounding[] = [
       'A configuration option, such as HYPERBYTE_HTTP_BIND_ADDRESS. With the suffix _FILE, it names a file with the value.',
     isFor: isConfigured,
   },
+  {
+    name: 'HYPERBYTE_FROM_INFLUXDB',
+    meaning: "InfluxDB's directory, instead of --from-influxdb.",
+    isFor: withFlag('from-influxdb'),
+  },
+  {
+    name: 'HYPERBYTE_ACCEPT',
+    meaning: 'What the switch from InfluxDB accepts, instead of --accept.',
+    isFor: only('serve'),
+  },
+  { name: 'HYPERBYTE_INIT_DIR', meaning: 'The directory of init files, instead of --init-dir.', isFor: only('serve') },
   { name: 'HYPERBYTE_HISTORY_FILE', meaning: 'The file with the history of the shell.', isFor: only('shell') },
   { name: 'PAGER', meaning: 'The pager for results that are longer than the screen.', isFor: only('shell') },
   {
