@@ -21,10 +21,9 @@ With --demo it takes no options from configuration files or environment variable
 SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP reloads the options that support it.
 
 EXIT CODES
-  0 stopped cleanly   1 failed   2 wrong flag or configuration   7 the data directory belongs to another program   9 another process holds the data directory
-  11 disk full
-  With --from-influxdb: 3 points would stay behind   6 no such directory   7 influxd still writes, or the data directory has other data
-  8 the copy differs   130 the copy was stopped by Ctrl-C`
+  0 stopped cleanly   1 failed   2 wrong flag or configuration   3 points of InfluxDB would stay behind   6 no such directory of InfluxDB
+  7 the data directory has other data or an unfinished copy, or influxd still writes   8 the copy differs
+  9 another process holds the data directory   11 disk full   130 the copy was stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --demo',
     '<%= config.bin %> <%= command.id %> --dev',
