@@ -54,9 +54,9 @@ EXIT CODES
     }),
     'init-dir': Flags.string({
       env: 'HYPERBYTE_INIT_DIR',
-      default: '/docker-entrypoint-initdb.d',
       helpValue: 'DIR',
-      summary: 'With --from-influxdb: the .iql files that the first start runs if InfluxDB has no files.',
+      summary:
+        'With --from-influxdb: the .iql files that the first start runs if InfluxDB has no files. Default: /docker-entrypoint-initdb.d.',
     }),
     check: Flags.boolean({ summary: 'Check the configuration and exit.' }),
   }

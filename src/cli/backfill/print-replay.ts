@@ -98,6 +98,8 @@ function printFinding(
     facts.push(`series: ${series}`, `source: ${source ?? 'no row'}`, `target: ${target ?? 'no row'}`)
   }
   if (verdict === 'unsettled') facts.push('if no points arrive any more, compare them too with --settle 0s')
+  if (verdict === 'different' && statement.startsWith('SHOW'))
+    facts.push('--settle does not apply to SHOW; if this name is newer than the copy, run the backfill again')
   const title = VERDICT_WORDS[verdict].replace(/^./, (letter) => letter.toUpperCase())
   return [
     `${title} (${countQueries(queries)}${database === '' ? '' : ` on ${JSON.stringify(database)}`}):`,

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../engine/client.js'
-import { namesIn } from '../../operations/influx-files/source-disk.js'
+import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
 import { OperationError } from '../failure/operation-error.js'
 import { type MetaCommand, parseMetaCommand } from '../shell/meta-command.js'
 
@@ -42,12 +42,19 @@ const USERS = [
 
 export function planSetup(
   environment: NodeJS.ProcessEnv,
-  { initDir, isAuthEnabled }: { readonly initDir: string; readonly isAuthEnabled: boolean },
+  { initDir, isAuthEnabled }: { readonly initDir: string | undefined; readonly isAuthEnabled: boolean },
 ): Setup {
+  if (initDir !== undefined && !statOf(initDir)?.isDirectory()) {
+    throw new OperationError(`--init-dir ${initDir} is not a directory`, {
+      exit: 'missing',
+      hint: 'name the folder with the .iql files; only the first start runs them',
+    })
+  }
+  const folder = initDir ?? '/docker-entrypoint-initdb.d'
   const warnings: string[] = []
   const scripts = [stepsOfVariables(environment, isAuthEnabled, warnings)]
-  for (const name of namesIn(initDir).filter((each) => !each.startsWith('.'))) {
-    const path = join(initDir, name)
+  for (const name of namesIn(folder).filter((each) => !each.startsWith('.'))) {
+    const path = join(folder, name)
     if (name.endsWith('.sh')) {
       throw new OperationError(`${path} is a shell script, and no server listens for it during the setup`, {
         exit: 'usage',

@@ -24,6 +24,7 @@ import {
   isSwitched,
   markUnfinished,
   readFingerprint,
+  readRecord,
   saveFingerprint,
   saveRecord,
 } from '../../operations/switch/switch-record.js'
@@ -41,7 +42,8 @@ import { refuseSmallDisk } from './refuse-small-disk.js'
 
 export interface SwitchCall {
   readonly influxDir: string
-  readonly initDir: string
+  /** Absent: the folder of the official image, if it exists. */
+  readonly initDir: string | undefined
   readonly accepted: 'losses' | 'existing-data' | undefined
   /** Makes the checks that precede the copy, and writes nothing. */
   readonly isCheck: boolean
@@ -57,11 +59,10 @@ export async function switchFromInfluxdb(
   const dataDir = resolve(values['data.dir'])
   const isBegun = unfinishedSwitch(dataDir) !== null
   if (!isBegun) await refuseForeignDirectory(dataDir)
-  if (isSwitched(dataDir)) {
-    const findings = await checkSwitch(dataDir, call.isCheck ? undefined : (record) => saveRecord(dataDir, record))
-    return findings.filter(({ state }) => state !== 'ok').map(({ text, hint }) => `${text}; ${hint}`)
-  }
-  const source = await findSource({ influxDir: resolve(call.influxDir), dataDir }, influxFolders)
+  const find = () => findSource({ influxDir: resolve(call.influxDir), dataDir }, influxFolders)
+  // After the switch, InfluxDB's files may be gone or unreadable.
+  if (isSwitched(dataDir)) return await checkLaterStart(dataDir, await find().catch(() => null), call)
+  const source = await find()
   if (!isBegun && (isDataDirectory(dataDir) || (await missingRegistry(dataDir)) !== null)) {
     return await keepExisting(dataDir, source, call)
   }
@@ -72,6 +73,21 @@ export async function switchFromInfluxdb(
     throw withFreeSpace(error, [dataDir])
   })
   return []
+}
+
+/** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
+async function checkLaterStart(dataDir: string, source: SwitchSource | null, call: SwitchCall): Promise<string[]> {
+  // `checkSwitch` reports a record that cannot be read.
+  const record = await readRecord(dataDir).catch(() => null)
+  if (source?.files && record?.hadNoFiles) return await keepExisting(dataDir, source, call)
+  const findings = await checkSwitch(dataDir, call.isCheck ? undefined : (changed) => saveRecord(dataDir, changed))
+  const warnings = findings.filter(({ state }) => state !== 'ok').map(({ text, hint }) => `${text}; ${hint}`)
+  if (source?.files && record?.shards && record.place.path !== source.place.path) {
+    warnings.push(
+      `nothing is copied from ${source.place.path}, because ${dataDir} is a copy of ${record.place.path}; if these are other files, name a new directory with --data-dir`,
+    )
+  }
+  return warnings
 }
 
 async function keepExisting(dataDir: string, { place, files }: SwitchSource, call: SwitchCall): Promise<string[]> {
@@ -141,6 +157,9 @@ async function planFill(
       await dropEverything(target)
       await saveFingerprint(dataDir, present)
     }
+    if (files.users.length > 0 && !values['http.auth-enabled']) {
+      reporter.warn('InfluxDB has users, but authentication is off here; pass its --config, or set http.auth-enabled')
+    }
     reporter.note(`${earlier === present ? 'resuming' : 'starting'} the copy of ${place.path} into ${dataDir}`)
     return await copyAndVerify({ place, files, target, stateDir, areLossesAccepted, reporter, signal })
   }
@@ -148,7 +167,7 @@ async function planFill(
 
 async function fillDirectory(
   dataDir: string,
-  { place }: SwitchSource,
+  { place, files }: SwitchSource,
   values: ConfigValues,
   fill: Fill,
 ): Promise<void> {
@@ -163,7 +182,7 @@ async function fillDirectory(
     await runInterruptible(resume, async (signal) => {
       const shards = await fill(target, reporter, signal)
       await target.flush()
-      await saveRecord(dataDir, { place, shards })
+      await saveRecord(dataDir, { place, shards, hadNoFiles: files === null })
       signal.throwIfAborted()
     })
   } finally {

@@ -19,6 +19,8 @@ export interface SwitchRecord {
   readonly place: InfluxPlace
   /** Null if the directory had its data before, and nothing was copied. */
   readonly shards: ShardStates | null
+  /** The first start has found an empty volume. */
+  readonly hadNoFiles?: boolean
 }
 
 export function isSwitched(dataDir: string): boolean {

@@ -176,7 +176,7 @@ needs('influxd').describe('serve --from-influxdb', () => {
     await old.stop()
     writeFileSync(`${file}.bad`, intact)
     const server = await serve({ HYPERBYTE_ACCEPT: 'losses' })
-    expect(server.log()).toMatch(/starts again.*left behind/s)
+    expect(server.log()).toMatch(/starts again.*authentication is off.*left behind/s)
     expect(await query(server, 'SELECT sum(v) FROM cpu; SHOW USERS', 'telegraf')).toMatchObject({
       results: [{ series: [{ values: [[0, 6]] }] }, { series: [{ values: [['ada', true]] }] }],
     })
@@ -207,6 +207,16 @@ needs('influxd').describe('serve --from-influxdb', () => {
     expect(await check()).toMatchObject({ exit: 0, stderr: '' })
     for (const part of PARTS) rmSync(join(old.folder, part), { recursive: true })
     expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+  })
+
+  test('after a start on the wrong, empty volume, the right one is not taken for copied', async () => {
+    const { cwd, dataDir, check } = openVolume()
+    const wrong = ['--from-influxdb', mkdtempSync(join(cwd, 'empty-')), '--data-dir', dataDir]
+    const withTypo = await runHere(['serve', '--check', ...wrong, '--init-dir', join(cwd, 'typo')])
+    expect(withTypo).toMatchObject(failure(6, 'not a directory'))
+    await stopServed(await serveBin(wrong))
+    expect(await runHere(['serve', '--check', ...wrong])).toMatchObject({ exit: 0, stderr: '' })
+    expect(await check()).toMatchObject(failure(7, 'copies only into a new directory'))
   })
 
   test('a start that cannot work is refused before it writes', async () => {
