@@ -358,7 +358,7 @@ export class ModelStorage implements StoragePart {
 
   *spansInMemory(): ReturnType<Storage['spansInMemory']> {
     for (const { name: table } of this.#tables.values()) {
-      for (const { timeNs } of this.#inMemory(table)) yield { table, minNs: timeNs, maxNs: timeNs }
+      for (const { timeNs } of this.#inMemory(table)) yield { table, rowCount: 1, minNs: timeNs, maxNs: timeNs }
     }
   }
 

@@ -33,6 +33,8 @@ export function startRepairs({ state, catalog, changes, rows, path }: NodeParts)
     writeRows: (target, series, rules) => writeSeriesRows(path, target, series, nowNs(), rules),
     makeDurable: () => agreement!.confirm(state.wal.sharedSequence, 'quorum'),
     writtenCount: () => 0,
+    // Only a repair of rollups asks for it, and this world has none.
+    enforceRetention: async () => {},
   }
   const jobs = new RepairJobs(parts)
   changes.onChange = () => jobs.look()
