@@ -8,6 +8,7 @@ const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'busy'] as const
 const PARTS = [
   ...DEFAULT_PARTS,
   'memory',
+  'statements',
   'history',
   'trickle',
   'small',
@@ -61,6 +62,8 @@ export type BenchOptions = {
   familyBudgetMs: number
   /** Empty: all. */
   familyNames: string[]
+  statementCount: number
+  statementSeconds: number
   busySeconds: number
   trickleSeconds: number
   pointSeconds: number
@@ -88,6 +91,8 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
                          and except for tsbs: warm (panels after 600 other queries); busy (twenty panels at once beside writes)
                        on request, with the load fleet:
                          memory (of writes alone, and after --idle-seconds; --scale 10 takes ten times the days)
+                       on request, with the loads fleet, home and events:
+                         statements (generated ones, ranked by kind; up to 20 minutes)
                        on request, with the load home:
                          history (ten years against one); trickle (100 points per second);
                          small (one core and memory.limit = "512m")
@@ -119,6 +124,8 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
   --once N             queries of a family of tsbs when each is asked once (50)
   --family NAME        only this query family or panel, as the table names it; may be repeated
   --family-seconds N   time for each query family or panel (2)
+  --statements N       generated statements for each load (1000)
+  --statement-seconds N  time after which a load gets no further statement (300)
   --busy-seconds N     time for which each server gets twenty panels at once (8)
   --trickle-minutes N  time for which the trickle runs (20)
   --point-seconds N    time for each round of single-point writes (5)
@@ -143,6 +150,8 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       load: { type: 'string', multiple: true },
       dimension: { type: 'string', multiple: true },
       scale: { type: 'string' },
+      statements: { type: 'string', default: '1000' },
+      'statement-seconds': { type: 'string' },
       'busy-seconds': { type: 'string' },
       'trickle-minutes': { type: 'string', default: '20' },
       hosts: { type: 'string' },
@@ -177,6 +186,8 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     loads: parseNames('load', values.load, LOADS) ?? LOADS,
     seed,
     scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),
+    statementCount: parsePositive('statements', values.statements),
+    statementSeconds: parsePositive('statement-seconds', values['statement-seconds'] ?? (isQuick ? '30' : '300')),
     busySeconds: parsePositive('busy-seconds', values['busy-seconds'] ?? (isQuick ? '2' : '8')),
     trickleSeconds: 60 * parsePositive('trickle-minutes', values['trickle-minutes']),
     shape: {

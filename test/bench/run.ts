@@ -36,6 +36,7 @@ import { measureRollups } from './measure-rollups.js'
 import { measureShape } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
+import { measureStatements, STATEMENT_LOADS } from './measure-statements.js'
 import { measureTier } from './measure-tier.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
@@ -155,6 +156,10 @@ async function measureRealLoads(run: Run, measured: Measurements): Promise<void>
   if (has('memory')) {
     announce('the memory of fleet')
     measured.memory = await measureMemory(kinds, run)
+  }
+  for (const name of STATEMENT_LOADS.filter((each) => has('statements') && run.loads.includes(each))) {
+    announce(`generated statements on ${name}`)
+    measured.statements = [...(measured.statements ?? []), await measureStatements(kinds, name, run)]
   }
   if (has('history')) {
     announce('home with one year and with ten')

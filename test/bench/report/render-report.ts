@@ -25,6 +25,7 @@ import type { RollupsResult } from '../measure-rollups.js'
 import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
+import type { StatementsResult } from '../measure-statements.js'
 import type { TierResult } from '../measure-tier.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
@@ -46,6 +47,7 @@ import {
 } from './server-rows.js'
 import { shapeRows } from './shape-rows.js'
 import { sqlRows } from './sql-rows.js'
+import { statementRows } from './statement-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
@@ -61,6 +63,7 @@ export type Measurements = {
   repeated?: QueryResult
   victoria?: VictoriaResult
   loads?: LoadResult[]
+  statements?: StatementsResult[]
   history?: HistoryResult[]
   trickle?: TrickleResult[]
   smallMachine?: LoadResult
@@ -99,6 +102,7 @@ export function renderReport(measured: Measurements): string {
     ...queryRows(measured.repeated, 'repeated'),
     ...(measured.loads ?? []).flatMap(loadRows),
     ...memoryRows(measured.memory),
+    ...(measured.statements ?? []).flatMap(statementRows),
     ...historyRows(measured.history),
     ...trickleRows(measured.trickle),
     ...smallMachineRows(measured.smallMachine),
@@ -152,6 +156,10 @@ export function listFailures(measured: Measurements): string[] {
     ...[...families, ...panels].flatMap(({ family, differences }) =>
       differences.map((difference) => `${family}: the answers differ\n    ${difference}`),
     ),
+    ...(measured.statements ?? [])
+      .flatMap(({ statements }) => statements)
+      .filter(({ difference, isOpen }) => difference !== undefined && !isOpen)
+      .map(({ text, difference }) => `${text}: the answers differ\n    ${difference}`),
     ...(measured.visible ?? [])
       .filter(({ visible, written }) => visible < written)
       .map(({ server, visible, written }) => `${server}: ${written - visible} points were not visible after their 204`),

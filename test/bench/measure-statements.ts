@@ -1,0 +1,166 @@
+/**
+ * Finds slow kinds of queries: asks warm servers the same generated statements by turns, and compares their times and answers.
+ * Also measures whether the newest value under a condition takes longer with more history.
+ */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDocumented } from '../conformance/generate/documented.js'
+import { compareAnswers } from '../conformance/harness/compare-answers.js'
+import type { BenchServer } from './bench-server.js'
+import { findDifference } from './compare-answers.js'
+import { generateStatements, isAnswerOpen, kindOf, readMeasurements, type Server } from './generate-statements.js'
+import type { HttpAnswer } from './http-connection.js'
+import { writeRequests } from './load-file.js'
+import type { LoadScale } from './loads/load.js'
+import { REAL_LOADS } from './loads/real-loads.js'
+import { sendLoad, startEmpty } from './measure-ingest.js'
+import { scaleOf } from './measure-load.js'
+import { SeededRandom } from './seeded-random.js'
+import type { ServerKind } from './server-kinds.js'
+import { median } from './statistics.js'
+
+/** Recent points meet these conditions. */
+const NEWEST_VALUE = {
+  fleet: 'SELECT last(usage_user) FROM cpu WHERE usage_user > 0',
+  home: 'SELECT last(value) FROM "W" WHERE value > 0',
+  events: 'SELECT last(duration_ms) FROM access_log WHERE duration_ms > 0',
+}
+
+type StatementLoad = keyof typeof NEWEST_VALUE
+
+export const STATEMENT_LOADS = Object.keys(NEWEST_VALUE) as StatementLoad[]
+
+export type TimedStatement = {
+  text: string
+  kind: string
+  /** The times, in the order of the servers. */
+  ms: number[]
+  difference: string | undefined
+  /** Whether the statement has more than one right answer; see `isAnswerOpen`. */
+  isOpen: boolean
+}
+
+export type StatementsResult = {
+  load: StatementLoad
+  wantedCount: number
+  statements: TimedStatement[]
+  /** Our time with a tenth of the load's days, and with all of them. */
+  newestValueMs: [short: number, long: number]
+}
+
+type Options = { workDir: string; seed: number; scale: number; statementCount: number; statementSeconds: number }
+
+const WARM_UP_COUNT = 600
+const RUNS_MAX = 3
+/** A statement is not repeated when we are faster, and the reference takes longer than this. */
+const REPEATED_MS_MAX = 50
+/** Both servers stop a statement after this time, so that a few of them cannot take the whole run. */
+const TIMEOUT = '2s'
+
+export async function measureStatements(
+  kinds: readonly ServerKind[],
+  load: StatementLoad,
+  options: Options,
+): Promise<StatementsResult> {
+  const scale = scaleOf(load, options)
+  const workDir = join(options.workDir, 'statements')
+  const servers = await startWarm(kinds.map(withTimeout), load, scale, workDir)
+  const [short] = await startWarm(kinds.slice(-1), load, { ...scale, days: scale.days / 10 }, `${workDir}-short`)
+  const samples: [number[], number[]] = [[], []]
+  for (let run = 0; run < 200; run++) {
+    for (const [i, server] of [short!, servers.at(-1)!].entries())
+      samples[i]!.push((await time(server, NEWEST_VALUE[load])).ms)
+  }
+  await remove(short!)
+  const statements = await timeStatements(servers, load, options)
+  for (const server of servers) await remove(server)
+  return {
+    load,
+    wantedCount: options.statementCount,
+    statements,
+    newestValueMs: [median(samples[0]), median(samples[1])],
+  }
+}
+
+function withTimeout(kind: ServerKind): ServerKind {
+  const env = { INFLUXDB_COORDINATOR_QUERY_TIMEOUT: TIMEOUT, HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: TIMEOUT }
+  return {
+    ...kind,
+    command(request) {
+      const command = kind.command(request)
+      return { ...command, env: { ...command.env, ...env } }
+    },
+  }
+}
+
+/** Loads the servers. Ours then answers panels, until Node has compiled its code. */
+async function startWarm(
+  kinds: readonly ServerKind[],
+  name: StatementLoad,
+  scale: LoadScale,
+  workDir: string,
+): Promise<BenchServer[]> {
+  const { requests, connectionCount, panels } = REAL_LOADS[name].create(scale)
+  const file = writeRequests(`${workDir}.txt`, requests())
+  const servers: BenchServer[] = []
+  for (const kind of kinds) {
+    const server = await startEmpty(kind, join(workDir, kind.name))
+    await sendLoad(server, file, connectionCount, { isRetried: true })
+    servers.push(server)
+  }
+  rmSync(file.path)
+  const random = new SeededRandom(scale.seed)
+  for (let i = 0; i < WARM_UP_COUNT; i++) await servers.at(-1)!.query(panels[i % panels.length]!.query(random))
+  return servers
+}
+
+async function remove(server: BenchServer): Promise<void> {
+  await server.kill()
+  rmSync(server.folder, { recursive: true })
+}
+
+/** A statement's time is the best of its runs. Statements that all servers refuse do not count. */
+async function timeStatements(
+  servers: readonly Server[],
+  load: StatementLoad,
+  options: Options,
+): Promise<TimedStatement[]> {
+  const { statementCount, statementSeconds } = options
+  const measurements = await readMeasurements(servers.at(-1)!)
+  const endMs = performance.now() + 1000 * statementSeconds
+  const timed: TimedStatement[] = []
+  for (const text of generateStatements(measurements, scaleOf(load, options))) {
+    if (timed.length >= statementCount || performance.now() > endMs) break
+    const answers: (HttpAnswer & { ms: number })[] = []
+    for (const server of servers) answers.push(await time(server, text))
+    if (answers.every(({ body }) => body.includes('"error":'))) continue
+    const ms = answers.map((answer) => answer.ms)
+    for (let run = 1; run < RUNS_MAX && ms[0]! <= Math.max(REPEATED_MS_MAX, ms.at(-1)!); run++) {
+      for (const [i, server] of servers.entries()) ms[i] = Math.min(ms[i]!, (await time(server, text)).ms)
+    }
+    const difference = compare(text, answers[0]!, answers.at(-1)!)
+    const isOpen = isAnswerOpen(text, load === 'fleet') && !answers.at(-1)!.body.includes('"error":')
+    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isOpen })
+  }
+  return timed
+}
+
+async function time(server: Server, text: string): Promise<HttpAnswer & { ms: number }> {
+  const startMs = performance.now()
+  const answer = await server.query(text)
+  return { ms: performance.now() - startMs, ...answer }
+}
+
+function compare(text: string, expected: HttpAnswer, actual: HttpAnswer): string | undefined {
+  if (expected.body.includes('query-timeout limit exceeded')) return undefined
+  const difference = findDifference(expected.body, actual.body)
+  if (difference === undefined) return undefined
+  const [influxd, ours] = [expected, actual].map(({ status, body }) => ({
+    status,
+    headers: {},
+    body: body.toString().replaceAll(',"partial":true', ''),
+    isBinary: false,
+  }))
+  const isSame = compareAnswers(influxd!, ours!, [{ kind: 'ties', reason: 'left open by influxd' }]) === null
+  return isSame || isDocumented({ text, influxd: influxd!, ours: ours! }) ? undefined : difference
+}
