@@ -20,9 +20,10 @@ import { readAcrossSeam } from './rollups/read-across-seam.js'
 import { tableIn } from './rollups/rollup.js'
 import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
-import { cutShards } from './select/cut-shards.js'
+import { shardPieces } from './select/cut-shards.js'
 import type { GroupCalls } from './select/group-calls.js'
 import { collectedPieces, type GroupPiece, tablePieces } from './select/group-pieces.js'
+import { leadingSubqueryPieces, leadingTablePieces } from './select/leading-pieces.js'
 import { countsRuns, limitRuns, withoutLimit } from './select/limit-runs.js'
 import { withPriorValues } from './select/prior-values.js'
 import { pushedAggregates } from './select/push-aggregates.js'
@@ -129,20 +130,23 @@ function mergedPieces(
 }
 
 function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
-  if (plan.rowsPerShardMax === 0) return selectedPieces(plan, scan, context) ?? tablePieces(plan.refs, scan, context)
-  const pieces = tablePieces(plan.refs, scan, context)
-  const { database, retentionPolicy } = scan.request.table
-  const policy = context.catalog.database(database)?.retentionPolicies.find(({ name }) => name === retentionPolicy)
-  if (policy === undefined) return pieces
-  const cut = { rowCountMax: plan.rowsPerShardMax, shardDurationNs: policy.shardGroupDurationNs }
-  return cutShards(pieces, cut, context.pace)
+  if (plan.rowsPerShardMax > 0) return shardPieces(plan, scan, context)
+  return (
+    selectedPieces(plan, scan, context) ??
+    leadingTablePieces(plan, scan, context) ??
+    tablePieces(plan.refs, scan, context)
+  )
 }
 
 async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
   const scans = await planScans(plan, plan.tables.flat(), context)
   const pieces = [
     ...scans.map((scan) => scannedPieces(plan, scan, context)),
-    ...plan.subqueries.map((inner) => subqueryPieces(plan, inner, runSubquery(inner, context))),
+    ...plan.subqueries.map(
+      (inner) =>
+        leadingSubqueryPieces(plan, inner, (limited) => runPlan(limited, context), context) ??
+        subqueryPieces(plan, inner, runSubquery(inner, context)),
+    ),
   ]
   const rows = collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)
   if (plan.calls.length === 0) yield* runRawSelect(plan, rows, context)

@@ -6,23 +6,53 @@
 
 import { takeTimes } from '../../domain/columns/take-values.js'
 import { shardGroupStart } from '../../domain/shard-group.js'
+import { intersection, intersects } from '../../domain/time-range.js'
 import { PIECE_ROWS } from '../../domain/work/steps.js'
 import { gatherColumn } from '../operators/column-slice.js'
+import { mergeRows } from '../operators/merge-rows.js'
 import type { Rows } from '../operators/rows.js'
 import type { Pace } from '../pace.js'
-import type { GroupPiece } from './group-pieces.js'
+import type { SelectPlan } from '../plan/select-plan.js'
+import type { TableScan } from '../plan/table-scan.js'
+import type { SelectContext } from '../select-context.js'
+import { collectedPieces, type GroupPiece, tablePieces } from './group-pieces.js'
 
-export interface ShardCut {
+interface ShardCut {
   /** For one group in one shard. */
   readonly rowCountMax: number
   readonly shardDurationNs: bigint
 }
 
-export async function* cutShards(
-  pieces: AsyncIterable<GroupPiece>,
-  cut: ShardCut,
-  pace: Pace,
-): AsyncGenerator<GroupPiece> {
+/** The first rows of all shards stay in memory: at most this many values. */
+const HELD_VALUES_MAX = 2 ** 17
+
+/** Gives each shard a scan with a limit. If their rows are too many, or the shards have another duration than the policy, it cuts one scan. */
+export function shardPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
+  const { catalog, pace } = context
+  const { refs, rowsPerShardMax: rowCountMax, isDescending } = plan
+  const { table, range, groups } = scan.request
+  const policy = catalog.database(table.database)?.retentionPolicies.find(({ name }) => name === table.retentionPolicy)
+  if (policy === undefined) return tablePieces(refs, scan, context)
+  const shardDurationNs = policy.shardGroupDurationNs
+  const shards = catalog.shardGroups(table.database, policy.name).filter((shard) => intersects(shard, range))
+  const isAligned =
+    shards.length > 0 && shards.every(({ startNs, endNs }) => shardGroupStart(endNs - 1n, shardDurationNs) === startNs)
+  if (!isAligned || shards.length * groups.length * rowCountMax * refs.length > HELD_VALUES_MAX)
+    return cutShards(tablePieces(refs, scan, context), { rowCountMax, shardDurationNs }, pace)
+  const sources = (isDescending ? shards.reverse() : shards).map((shard) => {
+    const request = { ...scan.request, range: intersection(shard, range), rowLimitPerGroup: rowCountMax }
+    return tablePieces(refs, { ...scan, request }, context)
+  })
+  // The scan has applied SLIMIT already.
+  return collectedPieces(
+    { ...plan, seriesLimit: 0, seriesOffset: 0 },
+    sources,
+    (rows) => mergeRows(rows, isDescending),
+    pace,
+  )
+}
+
+async function* cutShards(pieces: AsyncIterable<GroupPiece>, cut: ShardCut, pace: Pace): AsyncGenerator<GroupPiece> {
   let position = START
   // The last piece with rows must end its group, although pieces without rows may follow it.
   let held: GroupPiece | null = null

@@ -66,7 +66,7 @@ export async function* collectedPieces(
     const groups = new Map<string, CollectedGroup>()
     for (const source of sources) {
       for await (const { name, values, rows } of source) {
-        memory.take((rows.rowCount + GROUP_ROWS) * (rows.columns.length + 1) * 8)
+        memory.take(byteCountOf(rows))
         const id = [name, ...values].join('\0')
         const known = groups.get(id)
         if (known === undefined) groups.set(id, { name, values, rows: [rows] })
@@ -91,6 +91,11 @@ export async function* collectedPieces(
 
 /** The memory that a piece takes besides its rows, in rows. */
 const GROUP_ROWS = 16
+
+/** Estimates the memory of a piece. */
+export function byteCountOf({ rowCount, columns }: Rows): number {
+  return (rowCount + GROUP_ROWS) * (columns.length + 1) * 8
+}
 
 function compareGroups(a: CollectedGroup, b: CollectedGroup): number {
   return compareBytewise(a.name, b.name) || compareValues(a.values, b.values)

@@ -58,7 +58,7 @@ async function* reverseGroups(pieces: AsyncIterable<GroupPiece>): AsyncGenerator
   }
 }
 
-function reverseRows({ rowCount, times, columns }: Rows): Rows {
+export function reverseRows({ rowCount, times, columns }: Rows): Rows {
   const order = Int32Array.from({ length: rowCount }, (_, row) => rowCount - 1 - row)
   return { rowCount, times: takeTimes(times, order), columns: columns.map((column) => takeValues(column, order)) }
 }

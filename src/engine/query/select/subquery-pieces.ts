@@ -19,7 +19,7 @@ import type { GroupPiece } from './group-pieces.js'
 export async function* subqueryPieces(
   outer: SelectPlan,
   inner: SelectPlan,
-  frames: AsyncIterable<SeriesFrame>,
+  frames: AsyncIterable<SeriesFrame> | Iterable<SeriesFrame>,
 ): AsyncGenerator<GroupPiece> {
   const keys = [...outer.dimensions].sort(compareBytewise)
   const readers = new Set(outer.calls.map(({ input }) => input.ref))
