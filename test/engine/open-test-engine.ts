@@ -39,6 +39,15 @@ export const BY_SQL = {
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
+/** Limits with which even a few rows are searched in several spans from the near end. */
+export const IN_SPANS = {
+  searchedRowsMin: 1,
+  searchedRowsPerWanted: 1,
+  searchGrowth: 4,
+  searchedShareMax: 1,
+  searchedFileShareMax: 1,
+}
+
 export async function openTestEngine(options: Partial<EngineOptions> = {}, open = openEngine): Promise<TestEngine> {
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
   const test = await openAt(dataDir, options, open)

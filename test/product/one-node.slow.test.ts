@@ -6,7 +6,7 @@ import { checkHistories, isChosenByHand, timeoutOf } from './check-histories.js'
 import { STEP_KINDS } from './history.js'
 import { generateSeamHistory } from './seam/generate-seam-history.js'
 import { SEAM_STEP_KINDS } from './seam/seam-step.js'
-import { ONE_NODE, takenWays } from './sites/in-process.js'
+import { ONE_NODE, searchingWays, takenWays } from './sites/in-process.js'
 
 const PLAN = { name: 'one-node', historyCount: 9, roundCount: 2, seconds: repetitions({ short: 0, long: 400 }) }
 const SEAM = {
@@ -33,6 +33,7 @@ test('after any history, every reader of one node agrees with the model', timeou
     'sql',
     'sql-aggregate',
   ])
+  expect([...searchingWays]).toEqual(expect.arrayContaining(['blocks', 'sql', 'sql-aggregate']))
 })
 
 test('expiry changes no number on one node', timeoutOf(SEAM), async () => {

@@ -20,11 +20,11 @@ export function printSelect(question: Question, into = ''): string {
   const named = listed.map((text, i) => (calls[i]?.field === '*' ? text : `${text} AS ${calls[i]?.alias ?? `c${i}`}`))
   const sources = measurements?.map((name) => `${policy}."${name}"`) ?? [`${policy}./.*/`]
   const dimensions = [...(interval ? [printInterval(interval)] : []), ...groupBy]
+  const from = `FROM ${sources.join(', ')} ${printWhere(question.where, question)}`.trim()
   const text = [
     `SELECT ${[...named, ...(columns === '*' ? ['*'] : [])].join(', ')}`,
     into && `INTO ${into}`,
-    `FROM ${sources.join(', ')}`,
-    printWhere(question.where, question),
+    question.isNested ? `FROM (SELECT f ${from}) ${printWhere(undefined, question)}`.trim() : from,
     dimensions.length > 0 && `GROUP BY ${dimensions.join(', ')}`,
     fill !== undefined && `fill(${fill})`,
     question.isDescending && 'ORDER BY time DESC',

@@ -1,6 +1,5 @@
 /** Answers scans and aggregates from ClickHouse. LIMIT, `first` and `last` ask for 1, 4, 16, … days from the near end, until each group has enough. */
 
-import { isValid } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
@@ -8,8 +7,9 @@ import { throwIfEnded } from '../query/pace.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { pacer } from '../storage/pacer.js'
+import { searchEnds, searchRows, wantsOnlyEnds } from '../storage/search-spans.js'
 import { aggregateValues } from './aggregate-values.js'
-import { firstRows, scanValues } from './scan-values.js'
+import { scanValues } from './scan-values.js'
 import { DAY_NS } from './schema.js'
 import { READ_SETTINGS, type Read } from './select-values.js'
 import type { Servers } from './servers.js'
@@ -37,18 +37,7 @@ export class ClickHouseReader implements Scanner {
     onPlan?.({ table, kind: 'clickhouse', reason: 'the rows are in ClickHouse' })
     const isFew = rowLimitPerGroup > 0 && rowLimitPerGroup * groups.length * fields.length <= HELD_VALUES_MAX
     if (!isFew) return yield* scanValues(read, request)
-    const found = groups.map(() => ({ pieces: [] as GroupRows[], rowCount: 0 }))
-    for (const range of this.#spansOf(request.range, request.isDescending)) {
-      const lacking = [...found.keys()].filter((group) => found[group].rowCount < rowLimitPerGroup)
-      if (lacking.length === 0) break
-      for await (const rows of scanValues(read, { ...request, range, groups: lacking.map((group) => groups[group]) })) {
-        const group = lacking[rows.group]
-        const taken = firstRows({ ...rows, group }, rowLimitPerGroup - found[group].rowCount)
-        if (taken.rowCount > 0) found[group].pieces.push(taken)
-        found[group].rowCount += taken.rowCount
-      }
-    }
-    for (const { pieces } of found) yield* pieces
+    yield* searchRows(request, this.#spansOf(request.range, request.isDescending), (part) => scanValues(read, part))
   }
 
   async aggregate(
@@ -58,14 +47,19 @@ export class ClickHouseReader implements Scanner {
   ): Promise<AsyncIterable<GroupAggregates> | null> {
     const request = this.#clip(asked)
     if (request === null) return null
-    const { table, window, calls } = request
+    const { table, range, calls } = request
     const read = this.#open(request, signal)
     const all = await aggregateValues(read, request)
     if (all === null) return null
     onPlan?.({ table, kind: 'clickhouse-aggregate', reason: 'ClickHouse has these functions' })
-    const [{ function: end }] = calls
-    const isEnd = window === null && (end === 'first' || end === 'last') && calls.every((call) => call.function === end)
-    return isEnd ? this.#findEnds(read, request, end === 'last') : all
+    if (!wantsOnlyEnds(request) || calls.some((call) => call.function !== calls[0].function)) return all
+    return searchEnds(
+      request,
+      (isDescending) => this.#spansOf(range, isDescending),
+      async function* (part) {
+        yield* (await aggregateValues(read, part))!
+      },
+    )
   }
 
   async openRelation(): Promise<never> {
@@ -74,30 +68,6 @@ export class ClickHouseReader implements Scanner {
       'unsupported',
       `SQL needs storage.engine = "parquet": use InfluxQL, or query the view ${view} in ClickHouse`,
     )
-  }
-
-  async *#findEnds(read: Read, request: AggregateRequest, isDescending: boolean): AsyncGenerator<GroupAggregates> {
-    const { groups } = request
-    const found = new Array<GroupAggregates | undefined>(groups.length)
-    const isComplete = (group: number): boolean =>
-      found[group]?.values.every(({ validity }) => isValid(validity, 0)) ?? false
-    for (const range of this.#spansOf(request.range, isDescending)) {
-      const lacking = [...groups.keys()].filter((group) => !isComplete(group))
-      if (lacking.length === 0) break
-      for await (const further of (await aggregateValues(read, {
-        ...request,
-        range,
-        groups: lacking.map((group) => groups[group]),
-      }))!) {
-        const group = lacking[further.group]
-        const near = found[group] ?? further
-        const choose = (call: number): GroupAggregates => (isValid(near.values[call].validity, 0) ? near : further)
-        const values = near.values.map((_, call) => choose(call).values[call])
-        const times = near.times.map((_, call) => choose(call).times[call])
-        found[group] = { group, rowCount: 1, buckets: near.buckets, values, times }
-      }
-    }
-    for (const aggregates of found) if (aggregates !== undefined) yield aggregates
   }
 
   /** The last shard group reaches into the future, where few rows are. So the first span has all of the future, and a day before it. */

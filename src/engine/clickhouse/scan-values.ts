@@ -46,7 +46,7 @@ export async function* scanValues(read: Read, request: ScanRequest): AsyncGenera
   }
 }
 
-export function firstRows(rows: GroupRows, count: number): GroupRows {
+function firstRows(rows: GroupRows, count: number): GroupRows {
   if (count >= rows.rowCount) return rows
   return {
     group: rows.group,

@@ -159,6 +159,15 @@ export interface GroupAggregates {
   readonly pointCount?: number
 }
 
+export interface PresenceRequest {
+  readonly table: TableName
+  readonly range: TimeRange
+  /** Ordinals of the series. */
+  readonly series: Uint32Array
+  /** The result, indexed by ordinal: storage sets 1 for a series with a row in the range. It may also set entries of other series. */
+  readonly found: Uint8Array
+}
+
 /** How storage reads a request, and why; see docs/reading.md. */
 export interface PlannedRead {
   readonly table: TableName
@@ -166,7 +175,7 @@ export interface PlannedRead {
   readonly reason: string
 }
 
-/** Called before the first row. Not called when the table has no rows in the range. */
+/** Called before the first row, and once for each span of a search. Not called when the range cannot have a matching row. */
 export type OnPlan = (read: PlannedRead) => void
 
 export interface Scanner {
@@ -185,4 +194,7 @@ export interface Scanner {
     signal: EndSignal,
     onPlan?: OnPlan,
   ): Promise<AsyncIterable<GroupAggregates> | null>
+
+  /** Finds series without reading their fields. Returns false when a scan has to decide about those that it has not found. */
+  findPresent?(request: PresenceRequest, signal: EndSignal): Promise<boolean>
 }

@@ -13,11 +13,20 @@ import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
 import type { TableFacts } from '../query/catalog.js'
 import { isListed, listBuckets } from '../query/operators/list-buckets.js'
 import { throwIfEnded } from '../query/pace.js'
-import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
+import type {
+  AggregateRequest,
+  GroupAggregates,
+  GroupRows,
+  OnPlan,
+  PresenceRequest,
+  Scanner,
+  ScanRequest,
+} from '../query/scan.js'
 import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
 import { findMember } from '../registry/file-members.js'
-import { aggregateEnds } from './blocks/aggregate-ends.js'
+import { aggregateEnds, endsOfRows } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
+import { findPresent } from './blocks/find-present.js'
 import { locateSeries } from './blocks/locate-series.js'
 import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
@@ -28,6 +37,7 @@ import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { FileNeeds } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
+import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
 import { NO_WAIT } from './pacer.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import {
@@ -36,11 +46,14 @@ import {
   needsPlaces,
   planAggregate,
   planScan,
+  planSearch,
   type ReadFacts,
   type ReadPlan,
 } from './plan/plan-read.js'
+import { planSpans } from './plan/plan-spans.js'
 import { type GroupSurvey, type MemoryFacts, surveyGroups, surveySources } from './plan/read-facts.js'
 import type { ReadLimits } from './plan/read-limits.js'
+import { type Spans, searchEnds, searchRows, wantsOnlyEnds } from './search-spans.js'
 import {
   EMPTY_SOURCE_SET,
   type FileSource,
@@ -59,17 +72,6 @@ import type { SelectionContext } from './sql/series-selection.js'
 import type { StorageParts } from './storage-parts.js'
 import type { TableState } from './table-state.js'
 
-/** A read whose sources are pinned. */
-interface OpenRead {
-  readonly set: SourceSet
-  readonly groups: GroupSurvey
-  readonly context: BlockContext
-  readonly signal: EndSignal
-  readonly onPlan: OnPlan | undefined
-  /** Called when the read ends. */
-  readonly releases: (() => void)[]
-}
-
 /** Sources that are valid until `release`. */
 interface HeldSources {
   readonly set: SourceSet
@@ -84,7 +86,15 @@ export class TableReader implements Scanner {
   }
 
   scan(request: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
-    return this.#read(request, null, signal, onPlan, (read) => this.#scan(request, read))
+    return this.#read(request, null, signal, onPlan, (read) => {
+      const scan = (part: ScanRequest, ofPart: OpenRead) => this.#scan(part, ofPart)
+      if (request.rowLimitPerGroup === 0) return readNarrowed(request, read, scan)
+      const { readLimits } = this.#parts.options
+      const facts = this.#factsOf(request, read.set, read.groups)
+      const depths = planSearch(request, planScan(request, facts, readLimits), facts, readLimits)
+      if (depths.length === 0) return readNarrowed(request, read, scan)
+      return searchRows(request, this.#spansOf(request, read, depths), (part) => readSpan(part, read, scan))
+    })
   }
 
   async aggregate(
@@ -105,8 +115,29 @@ export class TableReader implements Scanner {
       if (bucketStarts === null) return null
       request = { ...request, range, bucketStarts }
     }
+    const depths = wantsOnlyEnds(request)
+      ? planSearch(request, planAggregate(request, facts, readLimits), facts, readLimits)
+      : []
+    if (depths.length > 0)
+      return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, depths))
     if (!isWorthAggregating(request, facts, readLimits)) return null
-    return this.#read(request, groups, signal, onPlan, (read) => this.#aggregate(request, read, density))
+    return this.#read(request, groups, signal, onPlan, (read) =>
+      readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, density)),
+    )
+  }
+
+  /** Leaves cold files to a scan, which fetches them together. */
+  async findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
+    const { set, release } = this.#open(request.table, request.range)
+    try {
+      const local = set.sources.filter((source) => source.kind === 'memtable' || !isCold(source.file))
+      await findPresent(this.#contextOf(request.table, signal), local, request)
+      return local.length === set.sources.length
+    } catch (error) {
+      throw await this.#parts.files.explain(filesOf(set), error)
+    } finally {
+      release()
+    }
   }
 
   async #measureDensity({ table, range, fields }: ScanRequest): Promise<number> {
@@ -274,19 +305,17 @@ export class TableReader implements Scanner {
     survey: GroupSurvey | null,
     signal: EndSignal,
     onPlan: OnPlan | undefined,
-    open: (read: OpenRead) => Promise<AsyncIterable<T>>,
+    open: (read: OpenRead) => Results<T> | Promise<Results<T>>,
   ): AsyncGenerator<T> {
-    const { fileReader: reader, files, options } = this.#parts
+    const { files, options } = this.#parts
     const { set, release } = this.#open(request.table, request.range)
     const releases = [release]
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
-      const pause = this.#pauseOf(signal)
-      const seriesTable = options.seriesTableOf(request.table.database)
-      const context = { reader, seriesTable, heldBytes: this.#heldBytes, pause, places: null }
+      const context = this.#contextOf(request.table, signal)
       yield* await open({
         set,
-        groups: survey ?? (await surveyGroups(request.groups, pause)),
+        groups: survey ?? (await surveyGroups(request.groups, context.pause)),
         context,
         signal,
         onPlan,
@@ -297,6 +326,33 @@ export class TableReader implements Scanner {
     } finally {
       for (const each of releases) each()
     }
+  }
+
+  #contextOf({ database }: TableName, signal: EndSignal): BlockContext {
+    const { fileReader: reader, options } = this.#parts
+    const seriesTable = options.seriesTableOf(database)
+    return { reader, seriesTable, heldBytes: this.#heldBytes, pause: this.#pauseOf(signal), places: null }
+  }
+
+  #searchEnds(request: AggregateRequest, read: OpenRead, depths: readonly number[]): AsyncIterable<GroupAggregates> {
+    const aggregate = async (part: AggregateRequest, ofPart: OpenRead) =>
+      isWorthAggregating(part, this.#factsOf(part, ofPart.set, ofPart.groups), this.#parts.options.readLimits)
+        ? await this.#aggregate(part, ofPart, undefined)
+        : endsOfRows(await this.#scan(part, ofPart), part)
+    const spansOf = (isDescending: boolean) => this.#spansOf({ ...request, isDescending }, read, depths)
+    return searchEnds(request, spansOf, (part) => readSpan(part, read, aggregate))
+  }
+
+  #spansOf(request: ScanRequest, { set, groups, context }: OpenRead, depths: readonly number[]): Spans {
+    const { readLimits: limits } = this.#parts.options
+    const isCached = async (touched: SourceSet, range: TimeRange): Promise<boolean> => {
+      const part = { ...request, range }
+      const facts = this.#factsOf(part, touched, groups)
+      if (facts.sources.hasColdFiles || planScan(part, facts, limits).kind === 'sql') return false
+      const rowBytes = 8 * part.fields.length + (await weighStrings(context.reader, touched, part.fields))
+      return facts.sources.fileRowCount * facts.sources.share * rowBytes <= facts.memory.cacheBytes
+    }
+    return planSpans(set, request, { depths, limits, isCached })
   }
 
   async #scan(request: ScanRequest, read: OpenRead): Promise<AsyncIterable<GroupRows>> {

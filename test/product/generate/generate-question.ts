@@ -136,6 +136,19 @@ export function generateCloseQuestions(dice: Dice, range: Range): Question[] {
   return [...rows, { ...source, start: range.start! - 5n * SECOND, calls, interval, isDescending: true }]
 }
 
+/** Questions with the source and the condition of another one, whose reads can stop early. */
+export function nearEndQuestions({ policy, where, groupBy, start, end, isDescending }: Question): Question[] {
+  const source = { policy, measurements: ['cpu'], where, groupBy, start, end, calls: [], columns: [] }
+  const [first, last, difference] = ['first', 'last', 'non_negative_difference'].map((name) => ({ name, field: 'f' }))
+  const nested = { ...source, isNested: true, groupBy: ['host'], isDescending }
+  return [
+    { ...source, calls: [first, last] },
+    { ...source, calls: [difference], groupBy: '*', limit: 5 },
+    { ...nested, calls: [last] },
+    { ...nested, columns: [{ field: 'f' }], limit: 3 },
+  ]
+}
+
 /** For `SELECT … INTO`. */
 export function generateCopy(dice: Dice): Question {
   return generateQuestion(dice, () => ({ policy: 'autogen', columns: '*', groupBy: '*' }))

@@ -48,6 +48,8 @@ export interface Question extends Range {
   readonly seriesOffset?: number | undefined
   /** The question is the subquery of `SELECT count(c0), min(c0), max(c0)`. */
   readonly isSubquery?: boolean | undefined
+  /** The question reads only the field `f`, and gets it from a subquery that has the condition. */
+  readonly isNested?: boolean
 }
 
 /** A missing tag is the empty string. A missing field fails every comparison. */

@@ -13,7 +13,7 @@ import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
-import { BY_SQL, testEngineOptions } from '../../engine/open-test-engine.js'
+import { BY_SQL, IN_SPANS, testEngineOptions } from '../../engine/open-test-engine.js'
 import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, World } from './site.js'
 
@@ -21,14 +21,22 @@ import type { Place, Site, World } from './site.js'
 const READ_LIMITS = [
   {},
   BY_SQL,
-  { locatedSeriesMin: 0, locatedShareMin: 0 },
+  { locatedSeriesMin: 0, locatedShareMin: 0, ...IN_SPANS },
   { sparseFieldsMin: 0, sparseDensityMax: 1 },
-  { fewRows: 0 },
+  { fewRows: 0, ...IN_SPANS },
   { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY, sqlPartBytesMin: 4096 },
-  {},
+  IN_SPANS,
 ]
 const WRITERS: Partial<EngineOptions>[] = [{}, { threadBytesMin: 0 }, { compression: { codec: 'snappy', level: 0 } }]
 const CACHE_BYTES = [2 ** 24, 200_000]
+
+function noteWay({ kind, reason }: { kind: string; reason: string }): void {
+  takenWays.add(kind)
+  if (reason.includes('near end')) searchingWays.add(kind)
+}
+
+/** The ways that have read a span of a search from the near end. */
+export const searchingWays = new Set<string>()
 
 /** From a few rows of each series to some thousand. */
 const pieceSizeOf = (tuning: number): number => 1000 + 200 * (tuning % 11) ** 2
@@ -101,7 +109,7 @@ class InProcessSite implements Site {
     })
     if (tuning % 5 === 0) await engine.files?.warmUp(1000)
     const query = engine.query.bind(engine)
-    engine.query = (request) => query({ onPlan: ({ kind }) => takenWays.add(kind), ...request })
+    engine.query = (request) => query({ onPlan: noteWay, ...request })
     this.#served = await openServerFor(engine)
   }
 

@@ -2,6 +2,7 @@
 
 import { type Answer, ask, askSql } from '../client.js'
 import { findDifference, isSameRow } from '../find-difference.js'
+import { nearEndQuestions } from '../generate/generate-question.js'
 import { MEASUREMENTS, SMALL_MEASUREMENTS } from '../generate/names.js'
 import { DATABASES } from '../history.js'
 import { expectedOf, Select } from '../model/answer-select.js'
@@ -20,7 +21,9 @@ import type { Run } from '../run.js'
 export async function askQuestions(run: Run, questions: readonly Question[]): Promise<void> {
   run.transcript.push('ask')
   const { tables, tablesWithPast, rollup } = run.model.db
-  const fitted = questions
+  const conditioned =
+    rollup === null && !run.isInfluxd ? questions.findLast(({ where }) => where !== undefined) : undefined
+  const fitted = [...questions, ...(conditioned ? nearEndQuestions(conditioned) : [])]
     .flatMap((question) => fitToRollup(question, tablesWithPast, rollup))
     .filter((each) => !run.isInfluxd || isInInfluxd(each))
   const selects = fitted.map((question) => ({
@@ -169,6 +172,7 @@ async function checkNames(url: string, db: Database): Promise<void> {
     'SHOW TAG VALUES WITH KEY = dc': series.flatMap(({ name, tags }) =>
       tags['dc'] ? [`${name} dc ${tags['dc']}`] : [],
     ),
+    ...(rollup === null && hostsInTime(db)),
     'SHOW FIELD KEYS FROM autogen./.*/': types,
     'SHOW RETENTION POLICIES': Object.entries(groupLengths).map(
       ([name, length]) => ` ${name} 0s ${hours(length)} 1 ${name === 'autogen'}`,
@@ -182,6 +186,22 @@ async function checkNames(url: string, db: Database): Promise<void> {
     const isKnown = (line: string): boolean => !(text.includes('FIELD') && rollup?.isTypeOpen(line.split(' ').at(-2)!))
     compareLists(text, found.filter(isKnown), [...new Set(wanted)].filter(isKnown))
   }
+}
+
+/** SHOW with bounds at the times of points, and its lines. */
+function hostsInTime({ tables }: Database): Record<string, string[]> {
+  const points = tables.flatMap(({ name, points }) =>
+    points.map(({ time, tags }) => ({ name, time, host: tags['host'] })),
+  )
+  if (points.length === 0) return {}
+  const start = points[points.length >> 2].time
+  const lists = [start, points.at(-1)!.time].map((end) => [
+    `SHOW TAG VALUES WITH KEY = host WHERE time >= ${start} AND time <= ${end}`,
+    points
+      .filter(({ time, host }) => host && time >= start && time <= end)
+      .map(({ name, host }) => `${name} host ${host}`),
+  ])
+  return Object.fromEntries(lists)
 }
 
 function compareLists(text: string, found: readonly string[], wanted: readonly string[]): void {

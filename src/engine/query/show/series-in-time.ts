@@ -1,6 +1,6 @@
 /**
- * Finds the series that have points in a time range, for SHOW statements with a condition on time. Reads the points
- * themselves, so the answer is exact to the nanosecond. InfluxDB looks only at whole shards, so it also lists series
+ * Finds the series that have points in a time range, for SHOW statements with a condition on time. The answer
+ * is exact to the nanosecond. InfluxDB looks only at whole shards, so it also lists series
  * whose points are up to one shard duration older or newer.
  */
 
@@ -25,10 +25,11 @@ export async function seriesInTime(
   bounds: TimeBounds,
   pace: Pace,
 ): Promise<Uint32Array> {
-  if (isUnbounded(bounds)) return series
+  if (isUnbounded(bounds) || series.length === 0) return series
   // Index = ordinal; 1 = the series has a point.
-  const found = new Uint8Array(series.reduce((length, ordinal) => Math.max(length, ordinal + 1), 0))
+  const found = new Uint8Array(youngestOf(series) + 1)
   for (const { table, range } of tables.flatMap((each) => withBuckets(catalog, each, rangeOf(bounds)))) {
+    if (await catalog.scanner.findPresent?.({ table, range, series, found }, pace.signal)) continue
     for (const fields of fieldPasses(catalog, table, range)) {
       const missing = keepNumbers(series, (ordinal) => found[ordinal] === 0)
       if (missing.length === 0) return series
@@ -40,6 +41,13 @@ export async function seriesInTime(
     }
   }
   return keepNumbers(series, (ordinal) => found[ordinal] === 1)
+}
+
+/** Returns the highest ordinal, which mostly is that of the series that was created last. */
+export function youngestOf(series: Uint32Array): number {
+  let youngest = 0
+  for (let i = 0; i < series.length; i++) if (series[i] > youngest) youngest = series[i]
+  return youngest
 }
 
 /** Without a shard group in the range, the answer is empty and the condition is not checked (influxd 1.6.7). */

@@ -12,7 +12,7 @@ import { chooseMeasurements, chooseTagKeys } from './choose-names.js'
 import { namePartOf, seriesPartOf, withSources, withTagKeys } from './name-condition.js'
 import { pageOf } from './page-of.js'
 import { requireDatabase } from './require-database.js'
-import { hasShardGroupIn, isUnbounded, seriesInTime } from './series-in-time.js'
+import { hasShardGroupIn, isUnbounded, seriesInTime, youngestOf } from './series-in-time.js'
 import type { ShowContext } from './show-context.js'
 import { fieldsInDatabase, tablesInDatabase } from './shown-tables.js'
 
@@ -39,10 +39,16 @@ export async function* showTagKeys(statement: ShowTagKeys, context: ShowContext)
   async function keysInTime(measurement: string, isField: IsField): Promise<readonly string[]> {
     const matching = await pace.run(index.seriesMatching(measurement, seriesCondition, isField))
     const tables = tablesInDatabase(database, measurement)
-    const series = await seriesInTime(catalog, tables, matching, bounds, pace)
-    return index.tagKeys(measurement).filter((key) => {
-      const read = index.tagReader(measurement, key)
-      return series.some((ordinal) => read(ordinal) !== '')
-    })
+    const all = index.tagKeys(measurement)
+    const keysOf = async (asked: Uint32Array): Promise<readonly string[]> => {
+      const series = await seriesInTime(catalog, tables, asked, bounds, pace)
+      return all.filter((key) => {
+        const read = index.tagReader(measurement, key)
+        return series.some((ordinal) => read(ordinal) !== '')
+      })
+    }
+    // One series with all keys decides the answer.
+    const isDecided = matching.length > 1 && (await keysOf(Uint32Array.of(youngestOf(matching)))).length === all.length
+    return isDecided ? all : await keysOf(matching)
   }
 }

@@ -69,6 +69,7 @@ export async function* showTagValues(statement: ShowTagValues, context: ShowCont
     isField: IsField,
   ): Promise<ValuesOfKeys> {
     if (isUnbounded(bounds)) return await pace.run(valuesOf(index, measurement, keys, seriesCondition, isField))
+    if (keys.length === 0) return []
     const matching = await pace.run(index.seriesMatching(measurement, seriesCondition, isField))
     const tables = tablesInDatabase(database, measurement)
     const series = await seriesInTime(catalog, tables, matching, bounds, pace)

@@ -7,7 +7,8 @@ import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
 import type { ScanRequest } from '../../query/scan.js'
 import { type Source, type SourceSet, spanOf } from '../source-set.js'
-import { gather, type SeriesSegment } from './series-segment.js'
+import { expandColumn } from './compact-column.js'
+import type { SeriesSegment } from './series-segment.js'
 
 /** Rows of a series from one source. `isCut`: the source has more rows after these, in the order of the answer. */
 export interface SeriesRead {
@@ -63,7 +64,7 @@ export function endsBefore({ segment: { times } }: SeriesRead, timeNs: bigint, i
 function sliceSegment({ times, columns }: SeriesSegment, from: number, to: number): SeriesSegment {
   return {
     times: times.slice(from, to),
-    columns: columns.map((column) => gather(column.type, to - from, (k) => [column, from + k])),
+    columns: columns.map((column) => expandColumn(column, from, to)),
   }
 }
 

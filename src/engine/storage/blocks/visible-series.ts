@@ -13,7 +13,7 @@ import { blocksOf, type FileReader } from './file-reader.js'
 import { findSeries, searchIds } from './series-runs.js'
 
 /** A search in the list takes as long as about this many steps through it. */
-const SEARCH_STEPS = 16
+export const SEARCH_STEPS = 16
 
 interface Access {
   readonly fileReader: FileReader
@@ -84,7 +84,7 @@ function visibilityIn({ fileReader, pause }: Access, source: FileSource) {
   }
 }
 
-function allBlocks({ groupStarts }: FileLayout): number[] {
+export function allBlocks({ groupStarts }: FileLayout): number[] {
   return Array.from({ length: groupStarts.length - 1 }, (_, block) => block)
 }
 

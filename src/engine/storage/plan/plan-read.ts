@@ -130,6 +130,25 @@ export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, 
   return rowCount >= limits.fewRows && rowCount * rowBytes <= facts.memory.sqlBytes
 }
 
+/**
+ * Plans a search from the near end for a request with a limit, or with only `first` and `last`. `plan` would read the whole range.
+ * Returns how far each short span reaches, in rows of all series. Without any, a search does not pay.
+ */
+export function planSearch(request: ScanRequest, plan: ReadPlan, facts: ReadFacts, limits: ReadLimits): number[] {
+  const { groups, sources } = facts
+  const rowsPerGroup = Math.max(1, request.rowLimitPerGroup)
+  const wanted = rowsPerGroup * request.groups.length
+  if (plan.kind === 'ends' || plan.kind === 'sparse' || wanted * request.outputFieldCount > limits.searchedValuesMax)
+    return []
+  const first = Math.max(limits.searchedRowsMin, wanted * limits.searchedRowsPerWanted)
+  // `first-rows` stops early too, but only after it has read the limit from each series of a group.
+  if (plan.kind === 'first-rows' && groups.seriesCount * rowsPerGroup < 2 * first) return []
+  const depthMax = sources.rowCount * (groups.filter === null ? 1 / 2 : limits.searchedShareMax)
+  const depths: number[] = []
+  for (let depth = first; depth <= depthMax; depth *= limits.searchGrowth) depths.push(depth / sources.share)
+  return depths
+}
+
 function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { groups, sources, memory, blocks } = facts
   if (isFew(Math.max(sources.rowCount, blocks?.rowCount ?? 0), fields.length, limits)) {

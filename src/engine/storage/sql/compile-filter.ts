@@ -20,6 +20,8 @@ export interface CompiledFilter {
 export interface FilterDialect {
   literal(value: SqlValue): string
   match(column: string, source: string): string
+  /** Whether `<` and `>` may be NULL for a missing field. Only such a bare comparison is pushed down to the statistics of row groups. */
+  readonly hasPushdown?: true
 }
 
 const COMPARISON = { '=': '=', '!=': '<>', '<': '<', '<=': '<=', '>': '>', '>=': '>=' } as const
@@ -32,6 +34,7 @@ export function compileFilter(filter: Expr, fields: readonly RelationField[]): C
   }
   const sql = compileCondition(filter, fields, {
     literal,
+    hasPushdown: true,
     match: (column, source) => `regexp_matches(${column}, ${literal(source)})`,
   })
   return sql === null ? null : { sql, values }
@@ -50,11 +53,17 @@ export function compileCondition(expr: Expr, fields: readonly RelationField[], d
         const rhs = lhs === null ? null : compileCondition(expr.rhs, fields, dialect)
         return rhs === null ? null : `(${lhs} ${expr.op} ${rhs})`
       }
-      return compileComparison(expr, fields, dialect)
+      return comparesAbsentField(expr, fields) ? 'false' : compileComparison(expr, fields, dialect)
     }
     default:
       return null
   }
+}
+
+/** Such a comparison is false for all rows. It occurs when only some measurements of a statement have the field. */
+export function comparesAbsentField(expr: Expr, fields: readonly RelationField[]): boolean {
+  if (expr.kind !== 'binary' || expr.lhs.kind !== 'varref') return false
+  return (expr.op in COMPARISON || expr.op === '=~' || expr.op === '!~') && referredField(fields, expr.lhs) < 0
 }
 
 /**
@@ -79,7 +88,9 @@ function compileComparison(
   if (value === null || (typeof value !== 'number' && typeof value !== 'bigint' && !isEquality(operator))) return null
   const sides = [`f${index}`, dialect.literal(value)]
   if (!isFieldFirst) sides.reverse()
-  return `coalesce(${sides[0]} ${operator} ${sides[1]}, false)`
+  const sql = sides.join(` ${operator} `)
+  // A condition has no NOT, so NULL drops the same rows as false.
+  return dialect.hasPushdown && !isEquality(operator) ? sql : `coalesce(${sql}, false)`
 }
 
 function isCast(type: CastType | null, fieldType: FieldType): boolean {

@@ -1,0 +1,122 @@
+/**
+ * Finds the series that have a row in a range, without reading a field. A block's list of series decides when its times are all
+ * inside the range and no delete applies. Otherwise its times decide. The search ends when it has found all series.
+ */
+
+import { keepNumbers } from '../../domain/collections/keep-numbers.js'
+import { isInside, type TimeRange } from '../../domain/time-range.js'
+import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
+import { TIME_COLUMN } from '../../parquet/name-columns.js'
+import type { PresenceRequest } from '../../query/scan.js'
+import type { FileSource, MemtableSource, Source } from '../source-set.js'
+import { firstRowFrom, timeReader } from './block-times.js'
+import { type Block, blocksOf } from './file-reader.js'
+import { findMemtableRows } from './read-memtable-series.js'
+import type { BlockContext } from './series-reader.js'
+import { searchIds } from './series-runs.js'
+import { cutHidden } from './visible-runs.js'
+import { allBlocks, SEARCH_STEPS } from './visible-series.js'
+
+const SERIES_PER_STEP = 256
+
+/** Begins with the newest source, because it has the series that are still written to. */
+export async function findPresent(
+  context: BlockContext,
+  sources: readonly Source[],
+  request: PresenceRequest,
+): Promise<void> {
+  let { series } = request
+  for (const source of sources.toReversed()) {
+    series = keepNumbers(series, (ordinal) => request.found[ordinal] === 0)
+    if (series.length === 0) return
+    const rest = { ...request, series }
+    if (source.kind === 'file') await findInFile(context, source, rest)
+    else await finishWith(findInMemtable(context.seriesTable, source, rest), context.pause)
+    await context.pause()
+  }
+}
+
+function* findInMemtable(
+  seriesTable: SeriesTable,
+  source: MemtableSource,
+  { series, range, found }: PresenceRequest,
+): Steps<void> {
+  const { rows, hidden, rowCount } = source
+  for (let i = 0; i < series.length; i++) {
+    if (i % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
+    const ordinal = series[i]
+    const newest = rows.newestRowOf(ordinal)
+    if (newest < 0) continue
+    const { timestamps, firstRow } = rows.chunkOf(newest)
+    if (newest < rowCount && hidden.length === 0 && isInside(range, timestamps[newest - firstRow])) found[ordinal] = 1
+    else {
+      const walk = yield* findMemtableRows(source, ordinal, seriesTable.idOf(ordinal), range, 1)
+      if (walk.found.length > 0) found[ordinal] = 1
+      yield null
+    }
+  }
+}
+
+async function findInFile(
+  { reader, seriesTable, pause }: BlockContext,
+  { file, hidden }: FileSource,
+  request: PresenceRequest,
+): Promise<void> {
+  const { series, range } = request
+  const layout = await reader.layout(file)
+  const bounds = layout.column(TIME_COLUMN).bounds
+  const blocks =
+    series.length < layout.groupStarts.length
+      ? new Set([...series].flatMap((ordinal) => blocksOf(layout, seriesTable.idOf(ordinal), range)))
+      : allBlocks(layout)
+  for (const block of blocks) {
+    const [minNs, maxNs] = bounds === null ? [file.minNs, file.maxNs] : [bounds.min[block], bounds.max[block]]
+    if (maxNs < range.startNs || minNs >= range.endNs) continue
+    const place = { file, layout, block }
+    const isWhole = hidden.length === 0 && isInside(range, minNs) && isInside(range, maxNs)
+    const { ids } = await reader.seriesOf(place)
+    const index = isWhole ? null : await reader.block(place, [])
+    const hasRow = index === null ? () => true : rowTest(index, range, hidden)
+    markSeries(ids, hasRow, seriesTable, request)
+    await pause()
+  }
+}
+
+/** Returns a test for whether the series at a position of the block's list has a visible row in the range. */
+function rowTest(
+  { series: { ids, starts }, times }: Block,
+  { startNs, endNs }: TimeRange,
+  hidden: readonly Tombstone[],
+) {
+  const timeOf = timeReader(times)
+  return (position: number): boolean => {
+    const end = starts[position + 1]
+    const lastNs = timeOf(end - 1)
+    if (lastNs < startNs) return false
+    if (lastNs < endNs && hidden.length === 0) return true
+    const from = firstRowFrom(times, starts[position], end, startNs)
+    const rows = { from, to: firstRowFrom(times, from, end, endNs) }
+    return cutHidden(rows, timeOf, hiddenRanges(hidden, ids[position])).length > 0
+  }
+}
+
+function markSeries(
+  ids: BigUint64Array,
+  hasRow: (position: number) => boolean,
+  seriesTable: SeriesTable,
+  { series, found }: PresenceRequest,
+): void {
+  if (series.length * SEARCH_STEPS < ids.length) {
+    for (const ordinal of series) {
+      const position = searchIds(ids, seriesTable.idOf(ordinal))
+      if (position >= 0 && hasRow(position)) found[ordinal] = 1
+    }
+    return
+  }
+  for (let position = 0; position < ids.length; position++) {
+    const ordinal = hasRow(position) ? seriesTable.findId(ids[position]) : -1
+    if (ordinal >= 0 && ordinal < found.length) found[ordinal] = 1
+  }
+}

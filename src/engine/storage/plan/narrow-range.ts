@@ -1,0 +1,131 @@
+/**
+ * Min/max pruning: narrows a read to the times at which the statistics of blocks allow its condition to hold.
+ *
+ * It drops times, never single blocks. A block without a match may overwrite a matching value of another source, and two sources
+ * may each have one field of a point. But a value that passes a comparison is in some block, whichever source wins.
+ */
+
+import { intersection, intersects, rangeAround, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
+import type { BinaryOperator, Expr } from '../../influxql/ast.js'
+import { operandsOf } from '../../influxql/logic-chain.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
+import { TIME_COLUMN } from '../../parquet/name-columns.js'
+import { referredField, type ScanField, type ScanRequest } from '../../query/scan.js'
+import { isCold } from '../../registry/file-entry.js'
+import type { BlockContext } from '../blocks/series-reader.js'
+import { type SourceSet, spanOf, storedFieldsOf } from '../source-set.js'
+import { comparesAbsentField } from '../sql/compile-filter.js'
+
+/** Whether a value from `min` to `max` may pass. */
+type BoundsTest = (min: number, max: number, literal: number) => boolean
+
+interface Comparison {
+  readonly field: ScanField
+  readonly mayPass: BoundsTest
+  readonly literal: number
+}
+
+const TESTS: Partial<Record<BinaryOperator, BoundsTest>> = {
+  '=': (min, max, literal) => min <= literal && literal <= max,
+  '!=': (min, max, literal) => min !== literal || max !== literal,
+  '<': (min, _, literal) => min < literal,
+  '<=': (min, _, literal) => min <= literal,
+  '>': (_, max, literal) => max > literal,
+  '>=': (_, max, literal) => max >= literal,
+}
+/** Each comparison goes through all blocks, so a longer chain is not worth it. */
+const OPERANDS_MAX = 16
+const BITS = new BigInt64Array(1)
+const FLOAT = new Float64Array(BITS.buffer)
+
+/** Returns null when no row can pass. */
+export async function narrowRange(
+  context: BlockContext,
+  set: SourceSet,
+  request: ScanRequest,
+  filter: Expr,
+): Promise<TimeRange | null> {
+  if (filter.kind === 'paren') return await narrowRange(context, set, request, filter.expr)
+  if (filter.kind !== 'binary' || (filter.op !== 'AND' && filter.op !== 'OR')) {
+    if (comparesAbsentField(filter, request.fields)) return null
+    const comparison = readComparison(filter, request.fields)
+    return comparison === null ? request.range : await findTimes(context, set, request.range, comparison)
+  }
+  const operands = operandsOf(filter, filter.op)
+  if (operands.length > OPERANDS_MAX) return request.range
+  const ranges: (TimeRange | null)[] = []
+  for (const operand of operands) ranges.push(await narrowRange(context, set, request, operand))
+  return ranges.reduce(filter.op === 'AND' ? both : either)
+}
+
+function readComparison(expr: Expr, fields: readonly ScanField[]): Comparison | null {
+  if (expr.kind !== 'binary') return null
+  const { op, lhs, rhs } = expr
+  const mayPass = TESTS[op]
+  if (mayPass === undefined || lhs.kind !== 'varref' || (rhs.kind !== 'number' && rhs.kind !== 'integer')) return null
+  const field: ScanField | undefined = fields[referredField(fields, lhs)]
+  if (field?.type !== 'float' && field?.type !== 'integer') return null
+  const literal = Number(rhs.value)
+  const isCast = lhs.type !== null && lhs.type !== 'field' && lhs.type !== field.type
+  // Below 2^53, rounding cannot move an integer past the literal.
+  return !isCast && Math.abs(literal) < Number.MAX_SAFE_INTEGER ? { field, mayPass, literal } : null
+}
+
+/** Memtables have no statistics, and the footer of a cold file would cost a round trip. */
+async function findTimes(
+  { reader, pause }: BlockContext,
+  { sources }: SourceSet,
+  range: TimeRange,
+  comparison: Comparison,
+): Promise<TimeRange | null> {
+  const { name, type } = comparison.field
+  let found: TimeRange | null = null
+  for (const source of sources) {
+    const own = both(range, rangeOf(spanOf(source)))
+    for (const stored of storedFieldsOf(source)) {
+      if (stored.name !== name) continue
+      const hasStatistics = source.kind === 'file' && !isCold(source.file) && 'column' in stored && stored.type === type
+      const times = hasStatistics ? timesInFile(await reader.layout(source.file), stored.column, own, comparison) : own
+      found = either(found, times)
+    }
+    await pause()
+  }
+  return found
+}
+
+function timesInFile(
+  layout: FileLayout,
+  column: string,
+  range: TimeRange | null,
+  { field, mayPass, literal }: Comparison,
+): TimeRange | null {
+  const values = layout.column(column).bounds
+  const times = layout.column(TIME_COLUMN).bounds
+  if (values === null || times === null) return range
+  const decode = field.type === 'float' ? floatOf : Number
+  let found: TimeRange | null = null
+  for (let block = 0; block < times.min.length; block++) {
+    const [min, max] = [decode(values.min[block]), decode(values.max[block])]
+    // A bound that is NaN says nothing.
+    if (min <= max && !mayPass(min, max, literal)) continue
+    found = either(found, both(range, rangeOf({ minNs: times.min[block], maxNs: times.max[block] })))
+  }
+  return found
+}
+
+function floatOf(bits: bigint): number {
+  BITS[0] = bits
+  return FLOAT[0]
+}
+
+function rangeOf({ minNs, maxNs }: TimeSpan): TimeRange {
+  return { startNs: minNs, endNs: maxNs + 1n }
+}
+
+function both(a: TimeRange | null, b: TimeRange | null): TimeRange | null {
+  return a !== null && b !== null && intersects(a, b) ? intersection(a, b) : null
+}
+
+function either(a: TimeRange | null, b: TimeRange | null): TimeRange | null {
+  return a === null || b === null ? (a ?? b) : rangeAround(a, b)
+}

@@ -1,0 +1,65 @@
+/**
+ * Cuts a range into growing spans for a search from its near end. All spans but the last are a small part of the work. So a search
+ * that finds nothing costs little more than one read of the whole range.
+ */
+
+import type { TimeRange } from '../../domain/time-range.js'
+import type { ScanRequest } from '../../query/scan.js'
+import { sortByNearEnd } from '../blocks/first-rows.js'
+import { estimateRows, rowCountOf, type SourceSet, selectSources, spanOf } from '../source-set.js'
+import { clipSpan } from '../time-span.js'
+import type { ReadLimits } from './read-limits.js'
+
+export interface SpanOptions {
+  /** The rows of all series from the near end to the end of each span but the last; see `planSearch`. */
+  readonly depths: readonly number[]
+  readonly limits: ReadLimits
+  /** Whether the block reader would read these sources, and the cache can keep them. */
+  isCached(set: SourceSet, range: TimeRange): Promise<boolean>
+}
+
+export async function* planSpans(
+  set: SourceSet,
+  request: ScanRequest,
+  { depths, limits, isCached }: SpanOptions,
+): AsyncGenerator<TimeRange> {
+  let rest = request.range
+  for (const depth of depths) {
+    const cutNs = findCut(set, request, depth)
+    if (cutNs === null || cutNs <= rest.startNs || cutNs >= rest.endNs) continue
+    const before = { ...rest, endNs: cutNs }
+    const after = { ...rest, startNs: cutNs }
+    const [near, far] = request.isDescending ? [after, before] : [before, after]
+    // A file is sorted by series. So even a short span may have to decode all of it.
+    const touched = selectSources(set.sources, near)
+    if (countRows(touched) > countRows(set) * limits.searchedFileShareMax && !(await isCached(touched, near))) break
+    yield near
+    rest = far
+  }
+  yield rest
+}
+
+/** Returns a time with about `depth` rows between it and the near end. Where sources overlap, the densest one decides. */
+function findCut(set: SourceSet, request: ScanRequest, depth: number): bigint | null {
+  const { range, isDescending } = request
+  const isNearer = (aNs: bigint, bNs: bigint): boolean => (isDescending ? aNs > bNs : aNs < bNs)
+  let cutNs: bigint | null = null
+  let wanted = depth
+  for (const { source, nearNs } of sortByNearEnd(set, request)) {
+    if (cutNs !== null && isNearer(cutNs, nearNs)) break
+    const rowCount = estimateRows([source], range)
+    if (rowCount < wanted) {
+      wanted -= rowCount
+      continue
+    }
+    const { minNs, maxNs } = clipSpan(spanOf(source), range)!
+    const lengthNs = BigInt(Math.ceil((Number(maxNs - minNs + 1n) * wanted) / rowCount))
+    const ownNs = isDescending ? maxNs + 1n - lengthNs : minNs + lengthNs
+    if (cutNs === null || isNearer(ownNs, cutNs)) cutNs = ownNs
+  }
+  return cutNs
+}
+
+function countRows({ sources }: SourceSet): number {
+  return sources.reduce((sum, source) => sum + rowCountOf(source), 0)
+}

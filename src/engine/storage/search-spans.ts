@@ -1,0 +1,88 @@
+/**
+ * Early termination for LIMIT, `first` and `last`: reads one span of time after the other from the near end, each for the groups that
+ * still lack their answer. All rows of an instant are in one span, so ties, overwrites and late points need no care here.
+ */
+
+import { isValid } from '../domain/columns/column.js'
+import { missingColumn } from '../domain/columns/empty-column.js'
+import { takeValues } from '../domain/columns/take-values.js'
+import type { TimeRange } from '../domain/time-range.js'
+import { countUp } from '../domain/work/sort-in-steps.js'
+import type { AggregateRequest, GroupAggregates, GroupRows, ScanRequest } from '../query/scan.js'
+
+/** Adjacent ranges that cover all rows of a request, the nearest first. */
+export type Spans = Iterable<TimeRange> | AsyncIterable<TimeRange>
+
+export function wantsOnlyEnds({ window, calls }: AggregateRequest): boolean {
+  return window === null && calls.every((call) => call.function === 'first' || call.function === 'last')
+}
+
+/** The request must have a limit. Its rows stay in memory until the search is over. */
+export async function* searchRows(
+  request: ScanRequest,
+  spans: Spans,
+  scan: (part: ScanRequest) => AsyncIterable<GroupRows>,
+): AsyncGenerator<GroupRows> {
+  const { groups, rowLimitPerGroup } = request
+  const found = groups.map(() => ({ pieces: [] as GroupRows[], room: rowLimitPerGroup }))
+  let lacking = [...groups.keys()]
+  for await (const range of spans) {
+    for await (const rows of scan({ ...request, range, groups: lacking.map((group) => groups[group]) })) {
+      const group = lacking[rows.group]
+      const rowCount = Math.min(rows.rowCount, found[group].room)
+      if (rowCount > 0) found[group].pieces.push(trim({ ...rows, group, rowCount }))
+      found[group].room -= rowCount
+    }
+    lacking = lacking.filter((group) => found[group].room > 0)
+    if (lacking.length === 0) break
+  }
+  for (const { pieces } of found) yield* pieces
+}
+
+/** Frees the rows after `rowCount`. */
+function trim(rows: GroupRows): GroupRows {
+  const { group, rowCount, timestamps, series } = rows
+  if (timestamps.length === rowCount) return rows
+  const kept = countUp(rowCount)
+  const columns = rows.columns.map((column) => takeValues(column, kept))
+  return { group, rowCount, timestamps: timestamps.slice(0, rowCount), series: series.slice(0, rowCount), columns }
+}
+
+/** The request must want only ends. `first` and `last` each have a search of their own. */
+export async function* searchEnds(
+  request: AggregateRequest,
+  spansOf: (isDescending: boolean) => Spans,
+  aggregate: (part: AggregateRequest) => AsyncIterable<GroupAggregates>,
+): AsyncGenerator<GroupAggregates> {
+  const { groups, calls } = request
+  const found = new Array<Ends | undefined>(groups.length)
+  const has = (group: number, call: number): boolean =>
+    found[group] !== undefined && isValid(found[group].values[call].validity, 0)
+  for (const end of new Set(calls.map((call) => call.function))) {
+    const own = [...calls.keys()].filter((call) => calls[call].function === end)
+    const ofEnd = { ...request, calls: own.map((call) => calls[call]) }
+    let lacking = [...groups.keys()]
+    for await (const range of spansOf(end === 'last')) {
+      for await (const further of aggregate({ ...ofEnd, range, groups: lacking.map((group) => groups[group]) })) {
+        const group = lacking[further.group]
+        const ends = (found[group] ??= noEnds(request, group))
+        for (const [i, call] of own.entries()) {
+          if (has(group, call)) continue
+          ends.values[call] = further.values[i]
+          ends.times[call] = further.times[i]
+        }
+      }
+      lacking = lacking.filter((group) => !own.every((call) => has(group, call)))
+      if (lacking.length === 0) break
+    }
+  }
+  for (const ends of found) if (ends !== undefined) yield ends
+}
+
+type Ends = ReturnType<typeof noEnds>
+
+function noEnds({ calls, fields, range }: AggregateRequest, group: number) {
+  const values = calls.map(({ field }) => missingColumn(fields[field].type, 1))
+  const times = calls.map((): BigInt64Array | null => null)
+  return { group, rowCount: 1, buckets: BigInt64Array.of(range.startNs), values, times }
+}
