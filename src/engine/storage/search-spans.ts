@@ -17,7 +17,7 @@ export function wantsOnlyEnds({ window, calls }: AggregateRequest): boolean {
   return window === null && calls.every((call) => call.function === 'first' || call.function === 'last')
 }
 
-/** The request must have a limit. Its rows stay in memory until the search is over. */
+/** The request must have a limit. The rows of all groups but the first stay in memory until the search is over. */
 export async function* searchRows(
   request: ScanRequest,
   spans: Spans,
@@ -30,7 +30,10 @@ export async function* searchRows(
     for await (const rows of scan({ ...request, range, groups: lacking.map((group) => groups[group]) })) {
       const group = lacking[rows.group]
       const rowCount = Math.min(rows.rowCount, found[group].room)
-      if (rowCount > 0) found[group].pieces.push(trim({ ...rows, group, rowCount }))
+      if (rowCount === 0) continue
+      const piece = trim({ ...rows, group, rowCount })
+      if (group === 0) yield piece
+      else found[group].pieces.push(piece)
       found[group].room -= rowCount
     }
     lacking = lacking.filter((group) => found[group].room > 0)

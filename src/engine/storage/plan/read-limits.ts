@@ -37,7 +37,7 @@ export const READ_LIMITS = {
   /** A short span that the cache cannot serve may touch this share of the sources' rows. */
   searchedFileShareMax: 1 / 6,
   /** A search keeps its result in memory: at most this many values. */
-  searchedValuesMax: 65_536,
+  searchedValuesMax: 32_768,
   /** From so many fields on, the plan measures which share of them a row has. Up to this share, reading only the values is faster. */
   sparseFieldsMin: 65,
   sparseDensityMax: 1 / 4,
