@@ -125,7 +125,7 @@ Prints a table, and leaves all figures in bench-results/. Takes at most 15 minut
   --family NAME        only this query family or panel, as the table names it; may be repeated
   --family-seconds N   time for each query family or panel (2)
   --statements N       generated statements for each load (1000)
-  --statement-seconds N  time after which a load gets no further statement (300)
+  --statement-seconds N  time after which a load gets no further statement (240)
   --busy-seconds N     time for which each server gets twenty panels at once (8)
   --trickle-minutes N  time for which the trickle runs (20)
   --point-seconds N    time for each round of single-point writes (5)
@@ -187,7 +187,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     seed,
     scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),
     statementCount: parsePositive('statements', values.statements),
-    statementSeconds: parsePositive('statement-seconds', values['statement-seconds'] ?? (isQuick ? '30' : '300')),
+    statementSeconds: parsePositive('statement-seconds', values['statement-seconds'] ?? (isQuick ? '30' : '240')),
     busySeconds: parsePositive('busy-seconds', values['busy-seconds'] ?? (isQuick ? '2' : '8')),
     trickleSeconds: 60 * parsePositive('trickle-minutes', values['trickle-minutes']),
     shape: {
