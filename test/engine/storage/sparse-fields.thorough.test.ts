@@ -183,3 +183,17 @@ test('one request may bring 5,000 measurements of 15 fields', async () => {
   expect(await db.ask('SELECT f14 FROM m4999')).toEqual(['m4999 | time=1 f14=14'])
   await db.ask('DROP DATABASE db')
 })
+
+test('a condition over hundreds of fields needs no memory of DuckDB', async () => {
+  const small = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20 })
+  try {
+    await small.write(Array.from({ length: 3000 }, (_, i) => `m,d=${i % 4} a=${i},f${i % 500}=1 ${i}`).join('\n'))
+    for (const _ of ['in memory', 'in a file']) {
+      const [row] = await small.ask('SELECT count(*) FROM m WHERE a >= 2500 OR f0 > 0')
+      expect(row).toContain('count_a=505 count_f0=6 count_f1=1 ')
+      await small.engine.flush()
+    }
+  } finally {
+    await small.remove()
+  }
+})

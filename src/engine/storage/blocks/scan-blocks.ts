@@ -26,11 +26,13 @@ export async function* scanBlocks(
   const reader = new SeriesReader({ ...context, heldBytes }, set, request)
   const readCopies: ReadSeries = async (series, filter) =>
     finishWith(copySlices(await reader.read(series), filter, request), context.pause)
+  // A slice keeps its whole block in memory. That needs a reservation.
+  const read: ReadSeries = (series, filter) =>
+    reservedBytes > 0 && filter === null ? reader.read(series) : readCopies(series, filter)
   const share = memory.open()
   try {
     share.take(reservedBytes)
-    // A slice keeps its whole block in memory. That needs a reservation.
-    yield* scanGroups(request, context, reader, reservedBytes > 0 ? (series) => reader.read(series) : readCopies)
+    yield* scanGroups(request, context, reader, read)
   } finally {
     share.release()
   }

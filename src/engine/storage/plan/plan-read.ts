@@ -158,7 +158,9 @@ function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimi
     const reservedBytes = keptBytes <= Math.min(memory.heldBytes, memory.freeBytes) ? keptBytes : 0
     return { kind: 'blocks', reservedBytes, heldBytes: memory.heldBytes, reason: 'the rows are few' }
   }
-  if (groups.filter !== null) return { kind: 'sql', reason: 'a condition on fields filters many rows' }
+  // DuckDB takes some 100 kB for each column, however few the rows are.
+  const isMerelyWide = fields.length >= limits.sparseFieldsMin && sources.rowCount < limits.fewRows
+  if (groups.filter !== null && !isMerelyWide) return { kind: 'sql', reason: 'a condition on fields filters many rows' }
   const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
   const copiedBytes = (sources.copiedRowCount / groups.seriesCount) * (fields.length + 1) * 8
   const ownBytes = groups.groupSeriesMax * (copiedBytes + sources.sourceCount * limits.lookupBytes)
