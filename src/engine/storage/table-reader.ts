@@ -127,23 +127,23 @@ export class TableReader implements Scanner {
   }
 
   /** Leaves cold files to a scan, which fetches them together. */
-  async findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
-    const { set, release } = this.#open(request.table, request.range)
-    try {
-      const local = set.sources.filter((source) => source.kind === 'memtable' || !isCold(source.file))
+  findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
+    return this.#withSources(request.table, request.range, async ({ sources }) => {
+      const local = sources.filter((source) => source.kind === 'memtable' || !isCold(source.file))
       await findPresent(this.#contextOf(request.table, signal), local, request)
-      return local.length === set.sources.length
-    } catch (error) {
-      throw await this.#parts.files.explain(filesOf(set), error)
-    } finally {
-      release()
-    }
+      return local.length === sources.length
+    })
   }
 
-  async #measureDensity({ table, range, fields }: ScanRequest): Promise<number> {
+  #measureDensity({ table, range, fields }: ScanRequest): Promise<number> {
+    return this.#withSources(table, range, (set) => measureDensity(this.#parts.fileReader, set, fields))
+  }
+
+  /** Pins the sources during `work`, and traces its error to a damaged file. */
+  async #withSources<T>(table: TableName, range: TimeRange, work: (set: SourceSet) => Promise<T>): Promise<T> {
     const { set, release } = this.#open(table, range)
     try {
-      return await measureDensity(this.#parts.fileReader, set, fields)
+      return await work(set)
     } catch (error) {
       throw await this.#parts.files.explain(filesOf(set), error)
     } finally {

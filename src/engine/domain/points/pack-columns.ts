@@ -22,7 +22,7 @@ export function packColumns(batch: ColumnBatch, rows?: ArrayLike<number>): Measu
   const part = emptyPart({ measurement, shapes, rowCount, wordCount: starts[rowCount] })
   part.starts.set(starts)
   part.shapeOfRow.set(shapeOfRow)
-  const [source, target] = [halvesOf(batch.timestamps), halvesOf(part.timestamps)]
+  const [source, target] = [halvesOf(batch.timestamps), part.timeHalves]
   for (let i = 0; i < rowCount; i++) {
     part.series[i] = batch.series[kept[i]]
     target[2 * i] = source[2 * kept[i]]
