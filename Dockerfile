@@ -16,7 +16,7 @@ COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
 COPY --from=build /opt/hyperbyte/bundle /opt/hyperbyte/bundle
 COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
 
-# Replaces the image influxdb:1.8; see docs/migrating.md.
+# Replaces the image influxdb:1.8; see docs/start/migrating.md.
 FROM program AS influxdb
 # Health checks of existing compose files call curl, wget or influx.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget \

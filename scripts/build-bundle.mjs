@@ -1,5 +1,5 @@
 // Writes bundle/, the program that ships: src and its libraries as CommonJS, with source maps, compiled code and licences.
-// Only the `dependencies` of package.json stay outside. See docs/decisions/one-bundle.md.
+// Only the `dependencies` of package.json stay outside. See docs/internals/decisions/one-bundle.md.
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// `npm run package:deb`: builds the Debian packages in build/, and prints their paths. See docs/service.md.
+// `npm run package:deb`: builds the Debian packages in build/, and prints their paths. See docs/start/service.md.
 // A package has the built program, its native libraries from package-lock.json, and a Node.js: the one that runs this, or that of --node.
 // No code of the target architecture runs, so one machine builds both.
 import { execFileSync } from 'node:child_process'

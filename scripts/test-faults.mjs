@@ -1,4 +1,4 @@
-// `npm run test:faults`: the long form of the fault suite. Arguments are names of its files. See docs/fault-suite.md.
+// `npm run test:faults`: the long form of the fault suite. Arguments are names of its files. See docs/internals/fault-suite.md.
 import { prepare } from './prepare.mjs'
 import { report, runVitest } from './run-vitest.mjs'
 

@@ -1,4 +1,4 @@
-// `npm run test:histories`: the long form of the generated test, in 15 minutes on two cores. See docs/generated-test.md.
+// `npm run test:histories`: the long form of the generated test, in 15 minutes on two cores. See docs/internals/generated-test.md.
 import { prepare } from './prepare.mjs'
 import { report, runVitest } from './run-vitest.mjs'
 

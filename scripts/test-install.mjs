@@ -1,4 +1,4 @@
-// `npm run test:install`: installs the last commit with the commands of docs/installing.md, into a temporary prefix, and
+// `npm run test:install`: installs the last commit with the commands of docs/start/installing.md, into a temporary prefix, and
 // uses the program. Also checks that packing without the build tools fails. It needs the package registry, and a few minutes.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -55,7 +55,7 @@ function checkPackage(prefix) {
 try {
   const url = `${pathToFileURL(ROOT).href.replace(/\/$/, '')}#${succeed('git -C "$ROOT" rev-parse HEAD').trim()}`
   fail('git clone -q "$ROOT" clone; cd clone; npm pack', /run "npm ci" first/)
-  const page = readFileSync(path.join(ROOT, 'docs/installing.md'), 'utf8').replaceAll('git+URL', `'git+${url}'`)
+  const page = readFileSync(path.join(ROOT, 'docs/start/installing.md'), 'utf8').replaceAll('git+URL', `'git+${url}'`)
   const [packed, direct] = [...page.matchAll(/```sh\n(.*?)\n```/gs)].map(([, commands]) => commands)
   succeed(packed.replace('clone URL', 'clone "$ROOT"'))
   checkPackage('prefix')

@@ -1,7 +1,7 @@
-// Rewrites the tables of docs/metrics.md from the tables of counters. Run after a build; a test compares the two.
+// Rewrites the tables of docs/reference/metrics.md from the tables of counters. Run after a build; a test compares the two.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { renderMetricsManual } from '../dist/daemon/metrics/render-metrics.js'
 
-const file = new URL('../docs/metrics.md', import.meta.url)
+const file = new URL('../docs/reference/metrics.md', import.meta.url)
 const page = readFileSync(file, 'utf8')
 writeFileSync(file, page.slice(0, page.indexOf('\n## ') + 1) + renderMetricsManual())

@@ -7,7 +7,7 @@ spec:
   serviceName: hyperbyte-nodes
   # All at once: the first node bootstraps the cluster only after it has heard from the others.
   podManagementPolicy: Parallel
-  # You restart the pods, see docs/kubernetes.md. A rolling update of parallel pods stops a second pod while one is down.
+  # You restart the pods, see docs/start/kubernetes.md. A rolling update of parallel pods stops a second pod while one is down.
   updateStrategy:
     type: OnDelete
     # Kubernetes refuses to change the type of an existing StatefulSet while this has its default.

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect the job name "hyperbyte"; see docs/metrics.md.
+# Alert rules for Prometheus. They expect the job name "hyperbyte"; see docs/reference/metrics.md.
 groups:
   - name: hyperbyte
     rules:

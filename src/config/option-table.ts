@@ -1,6 +1,6 @@
 /**
  * All options, one row each. From the row come the default, the flag of `serve`, the environment variable, the key in the
- * configuration file, the output of `config show`, and the page docs/configuration.md. An option that InfluxDB also has
+ * configuration file, the output of `config show`, and the page docs/reference/configuration.md. An option that InfluxDB also has
  * keeps InfluxDB's name.
  */
 

@@ -102,7 +102,7 @@ export function defaultsDocument(machine: Machine) {
   return { schema: 'hyperbyte.config.defaults/1', options }
 }
 
-/** Prints the tables of docs/configuration.md. A test checks that the page has them. */
+/** Prints the tables of docs/reference/configuration.md. A test checks that the page has them. */
 export function renderManual(): string {
   const renderRow = ({ key, row, environment }: Entry): string => {
     const fallback = describeDefault(row)

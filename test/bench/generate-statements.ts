@@ -85,7 +85,7 @@ function blankBrackets(text: string): string {
 }
 
 /**
- * Whether docs/compatibility.md allows another answer than influxd's. SHOW looks at whole shards there. And when series share their
+ * Whether docs/reference/compatibility.md allows another answer than influxd's. SHOW looks at whole shards there. And when series share their
  * times (`hasTies`), the order of their rows decides what a limit, a selector or a transformation of points returns.
  */
 export function isAnswerOpen(text: string, hasTies: boolean): boolean {

@@ -1,4 +1,4 @@
-/** The generated test of the whole product, with the rows in ClickHouse. docs/generated-test.md describes it. */
+/** The generated test of the whole product, with the rows in ClickHouse. docs/internals/generated-test.md describes it. */
 
 import { expect, onTestFinished, test } from 'vitest'
 import { checkHistories, timeoutOf } from '../product/check-histories.js'

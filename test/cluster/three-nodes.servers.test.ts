@@ -1,4 +1,4 @@
-/** The nodes of docs/cluster.md, as processes of their own. */
+/** The nodes of docs/operate/cluster.md, as processes of their own. */
 
 import { beforeAll, expect, test } from 'vitest'
 import { requireBuild, runBin } from '../support/built-bin.js'

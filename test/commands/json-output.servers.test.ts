@@ -1,5 +1,5 @@
 /**
- * What `--json` prints, of every command, against docs/json-output.md: the same keys, the same types, nothing besides.
+ * What `--json` prints, of every command, against docs/reference/json-output.md: the same keys, the same types, nothing besides.
  * HYPERBYTE_JSON=record prints what was found of documents that the page does not have.
  */
 
@@ -17,7 +17,7 @@ import { isLongTest } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 
-const PAGE = new URL('../../docs/json-output.md', import.meta.url)
+const PAGE = new URL('../../docs/reference/json-output.md', import.meta.url)
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))
 
 /** Files of ours and documents of the server, which no command prints. */
@@ -220,7 +220,7 @@ test.each(
   const known = learnt.get(name) ?? new Map()
   learnt.set(name, known)
   learnShape(rest, known)
-  expect(documented.has(name), `${name} is not in docs/json-output.md`).toBe(true)
+  expect(documented.has(name), `${name} is not in docs/reference/json-output.md`).toBe(true)
   expect(faultsOf(rest, documented.get(name)!)).toEqual([])
 })
 

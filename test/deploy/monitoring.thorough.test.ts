@@ -29,7 +29,9 @@ test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('a server has ev
 })
 
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yaml'])('the manual names %s', (name) => {
-  expect(readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8')).toContain(`deploy/monitoring/${name}`)
+  expect(readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8')).toContain(
+    `deploy/monitoring/${name}`,
+  )
 })
 
 needs('promtool').test('promtool accepts the rules', () => {

@@ -26,28 +26,28 @@ describe.each(PAGES)('%s', (page) => {
   })
 })
 
-test('docs/ARCHITECTURE.md follows both journeys through every stage of the engine', () => {
-  const page = read('docs/ARCHITECTURE.md')
+test('docs/internals/ARCHITECTURE.md follows both journeys through every stage of the engine', () => {
+  const page = read('docs/internals/ARCHITECTURE.md')
   const stages = readdirSync(path.join(ROOT, 'src/engine'), { withFileTypes: true }).filter((entry) =>
     entry.isDirectory(),
   )
   expect(stages.map(({ name }) => name).filter((name) => !page.includes(`src/engine/${name}`))).toEqual([])
 })
 
-test('docs/configuration.md has the tables that the options make', () => {
-  const page = read('docs/configuration.md')
+test('docs/reference/configuration.md has the tables that the options make', () => {
+  const page = read('docs/reference/configuration.md')
   // When this fails: npm run build && node scripts/write-configuration-manual.mjs
   expect(page.slice(page.indexOf('\n## [') + 1)).toBe(renderManual())
 })
 
-test('docs/metrics.md has the tables that the counters make', () => {
-  const page = read('docs/metrics.md')
+test('docs/reference/metrics.md has the tables that the counters make', () => {
+  const page = read('docs/reference/metrics.md')
   // When this fails: npm run build && node scripts/write-metrics-manual.mjs
   expect(page.slice(page.indexOf('\n## ') + 1)).toBe(renderMetricsManual())
 })
 
-test('docs/commands.md lists every exit code in its words', () => {
-  const page = read('docs/commands.md')
+test('docs/reference/commands.md lists every exit code in its words', () => {
+  const page = read('docs/reference/commands.md')
   for (const [name, { code, text }] of Object.entries(EXIT_CODES))
     expect(page).toContain(`| ${code} | ${name} | ${text} |`)
 })

@@ -6,7 +6,7 @@ import CqRun from '../../src/commands/cq/run.js'
 import { runInProcess } from '../commands/run-in-process.js'
 import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 
-const PAGE = readFileSync(new URL('../../docs/downsampling.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../docs/operate/downsampling.md', import.meta.url), 'utf8')
 const [SELECT, CREATE] = /Months and years\n.*?```influxql\n(.*?)\n```/s.exec(PAGE)![1].split('\n')
 const [, ARGUMENTS, PRINTED] = /\$ hyperbyte cq run (.*)\n(.*\n)/.exec(PAGE)!
 

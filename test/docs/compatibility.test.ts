@@ -4,7 +4,7 @@ import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 import { ask } from '../engine/query/ask.js'
 import { MemoryDatabase } from '../engine/query/memory-database.js'
 
-const PAGE = readFileSync(new URL('../../docs/compatibility.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../docs/reference/compatibility.md', import.meta.url), 'utf8')
 const SECTION = /## Every statement\n(.*?)(?=\n## |$)/s.exec(PAGE)?.[1] ?? ''
 const STATEMENTS = [...SECTION.matchAll(/^- `(.*)`$/gm)].map(([, statement]) => statement)
 
@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 afterAll(() => db.remove())
 
-test('what docs/compatibility.md says of every statement is so', async () => {
+test('what docs/reference/compatibility.md says of every statement is so', async () => {
   expect(STATEMENTS.length).toBeGreaterThan(10)
   for (const statement of STATEMENTS) await expect(db.ask(statement), statement).resolves.toBeInstanceOf(Array)
 })

@@ -1,11 +1,11 @@
-/** The recipes of docs/downsampling.md work as the page says. */
+/** The recipes of docs/operate/downsampling.md work as the page says. */
 
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { runTurns } from '../engine/views/run-turns.js'
 
-const PAGE = readFileSync(new URL('../../docs/downsampling.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../docs/operate/downsampling.md', import.meta.url), 'utf8')
 const [RECIPE, LATE, [PRIOR], VIEW] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) =>
   text.split('\n'),
 )

@@ -55,7 +55,7 @@ test.each([
 })
 
 test('the check finds a wrong reference in a source file', () => {
-  expect(checkReferences('see docs/gone.md and docs/ARCHITECTURE.md#gone')).toHaveLength(2)
+  expect(checkReferences('see docs/gone.md and docs/internals/ARCHITECTURE.md#gone')).toHaveLength(2)
 })
 
 test.each([

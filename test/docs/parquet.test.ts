@@ -1,4 +1,4 @@
-/** DuckDB runs the queries of docs/formats/parquet.md on a database with an overwrite, a delete, late columns and rows in memory. */
+/** DuckDB runs the queries of docs/internals/formats/parquet.md on a database with an overwrite, a delete, late columns and rows in memory. */
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { NO_PROGRESS } from '../../src/operations/progress.js'
 import { exportDatabase } from '../../src/operations/transfer/export-database.js'
 import { openTestEngine, testEngineOptions } from '../engine/open-test-engine.js'
 
-const PAGE = readFileSync(new URL('../../docs/formats/parquet.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../docs/internals/formats/parquet.md', import.meta.url), 'utf8')
 const [OF_EXPORT, OF_SHARED, OF_DIRECTORY] = [...PAGE.matchAll(/```sql\n(.*?)\n```/gs)].map(([, sql]) => sql)
 
 let folder: string

@@ -1,4 +1,4 @@
-/** Types the blocks of docs/tutorial.md into one shell, in their order, and checks the results that the page claims. */
+/** Types the blocks of docs/start/tutorial.md into one shell, in their order, and checks the results that the page claims. */
 
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { pollUntil } from '../support/poll-until.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const PAGE = readFileSync(`${ROOT}docs/tutorial.md`, 'utf8')
+const PAGE = readFileSync(`${ROOT}docs/start/tutorial.md`, 'utf8')
 const DAY_MS = 86_400_000
 const DONE = 'end of block'
 

@@ -1,5 +1,5 @@
 /**
- * Runs histories in a world, and reports the first failure as a short history. docs/generated-test.md describes the variables that choose
+ * Runs histories in a world, and reports the first failure as a short history. docs/internals/generated-test.md describes the variables that choose
  * seeds, time and a saved history.
  */
 

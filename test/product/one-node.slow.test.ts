@@ -1,4 +1,4 @@
-/** The generated test of the whole product, on one node in this process. docs/generated-test.md describes it. */
+/** The generated test of the whole product, on one node in this process. docs/internals/generated-test.md describes it. */
 
 import { expect, test } from 'vitest'
 import { repetitions } from '../support/repetitions.js'

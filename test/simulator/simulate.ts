@@ -5,7 +5,7 @@
  *   npm run simulate -- --minutes 10                     new seeds of all worlds for ten minutes
  *   npm run simulate -- --world data --seed 4711         one seed, with what happens in it
  *
- * docs/simulator.md has all flags.
+ * docs/internals/simulator.md has all flags.
  */
 
 import { parseArgs } from 'node:util'

@@ -1,5 +1,5 @@
 /**
- * Encodes columns as the columnar MessagePack body of docs/formats/write-msgpack.md, with one block for each run of rows of
+ * Encodes columns as the columnar MessagePack body of docs/internals/formats/write-msgpack.md, with one block for each run of rows of
  * one series. Copies the memory of columns without gaps.
  */
 

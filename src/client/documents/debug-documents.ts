@@ -186,7 +186,7 @@ export interface DebugSql {
   readonly ms: number
 }
 
-/** How storage has read a measurement; see docs/reading.md. */
+/** How storage has read a measurement; see docs/internals/reading.md. */
 export interface DebugWay {
   readonly measurement: string
   readonly way: string

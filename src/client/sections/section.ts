@@ -15,7 +15,7 @@ export interface Trouble {
 }
 
 export interface Section<State> {
-  /** The feature's name for people, and its heading in docs/metrics.md. */
+  /** The feature's name for people, and its heading in docs/reference/metrics.md. */
   readonly title: string
   /**
    * `database`: the state is the same on all nodes, and only its findings are shown. `node`: it is that of the node that responds,

@@ -1,6 +1,6 @@
 /**
  * The options of the inputs, one row each, with InfluxDB's names and defaults. Their sections repeat: each `[[udp]]` is a listener of
- * its own. From the row come the default, the environment variables, the output of `config show`, and docs/configuration.md.
+ * its own. From the row come the default, the environment variables, the output of `config show`, and docs/reference/configuration.md.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Renders the tables of docs/metrics.md; a test compares them with the file. */
+/** Renders the tables of docs/reference/metrics.md; a test compares them with the file. */
 
 import { snakeName } from '../../client/documents/read-shape.js'
 import type { MetricGroup } from '../../client/sections/metric-group.js'

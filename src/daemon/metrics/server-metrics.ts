@@ -20,7 +20,7 @@ interface Sources extends ListenerServices, Viewer {
 
 const CAUSES = Object.keys(REFUSAL_CAUSES) as readonly RefusalCause[]
 
-/** By their headings in docs/metrics.md. */
+/** By their headings in docs/reference/metrics.md. */
 export const SERVER_METRICS: Readonly<Record<string, readonly MetricGroup<Sources>[]>> = {
   'Databases and refusals': [
     metricGroup(['database'], databasesOf, {

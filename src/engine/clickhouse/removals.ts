@@ -1,5 +1,5 @@
 /**
- * Removes rows, and then the names that have no rows left. docs/decisions/names-in-clickhouse.md shows why a concurrent write keeps its
+ * Removes rows, and then the names that have no rows left. docs/internals/decisions/names-in-clickhouse.md shows why a concurrent write keeps its
  * names. Only the node that was asked runs these steps. After a crash nobody repeats them, which would delete later writes.
  */
 

@@ -1,4 +1,4 @@
-/** The tables, which are made once and never altered. docs/formats/clickhouse.md describes them. */
+/** The tables, which are made once and never altered. docs/internals/formats/clickhouse.md describes them. */
 
 import { hash } from 'node:crypto'
 import type { FieldType } from '../domain/field-type.js'

@@ -1,6 +1,6 @@
 /**
  * The server describes each of its own numbers in one row of a table. `/metrics`, the dashboard's sample, `/debug/vars`,
- * `hyperbyte debug metrics` and docs/metrics.md are made from these rows. The key of a row is the number's name in JSON
+ * `hyperbyte debug metrics` and docs/reference/metrics.md are made from these rows. The key of a row is the number's name in JSON
  * documents.
  */
 

@@ -1,2 +1,2 @@
-/** How a directory arranges its Parquet files: small measurements share files, or each has its own. See docs/formats/parquet.md. */
+/** How a directory arranges its Parquet files: small measurements share files, or each has its own. See docs/internals/formats/parquet.md. */
 export type Layout = 'shared' | 'per-measurement'

@@ -1,4 +1,4 @@
-/** Opens the DuckDB that answers queries, and the one for work in the background. See docs/decisions/two-duckdbs.md. */
+/** Opens the DuckDB that answers queries, and the one for work in the background. See docs/internals/decisions/two-duckdbs.md. */
 
 import { rm, statfs } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-/** What the metadata has in addition when the rows are in ClickHouse. docs/decisions/names-in-clickhouse.md explains renewals. */
+/** What the metadata has in addition when the rows are in ClickHouse. docs/internals/decisions/names-in-clickhouse.md explains renewals. */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaCommand, MetaState, RetentionPolicy } from './meta-state.js'

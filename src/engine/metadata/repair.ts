@@ -1,6 +1,6 @@
 /**
  * Repairs in the metadata: what each one does, how far it has come, and the slice that it has locked. The old points of a repair are in
- * the database `_repairs`, in a policy that is named by its id. docs/decisions/repairs-in-place.md has the reasons.
+ * the database `_repairs`, in a policy that is named by its id. docs/internals/decisions/repairs-in-place.md has the reasons.
  */
 
 import { compileRegex } from '../domain/compile-regex.js'

@@ -1,5 +1,5 @@
 /**
- * Parses columnar MessagePack (docs/formats/write-msgpack.md). Each block has a measurement, tags, timestamps and a column per
+ * Parses columnar MessagePack (docs/internals/formats/write-msgpack.md). Each block has a measurement, tags, timestamps and a column per
  * field. When a body has any other form, none of it is stored.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Parses points as MessagePack (docs/formats/write-msgpack.md). Each point is a map or an array. When a body has any
+ * Parses points as MessagePack (docs/internals/formats/write-msgpack.md). Each point is a map or an array. When a body has any
  * other form, none of it is stored, and the error names the place of the first fault.
  */
 

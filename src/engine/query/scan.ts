@@ -168,7 +168,7 @@ export interface PresenceRequest {
   readonly found: Uint8Array
 }
 
-/** How storage reads a request, and why; see docs/reading.md. */
+/** How storage reads a request, and why; see docs/internals/reading.md. */
 export interface PlannedRead {
   readonly table: TableName
   readonly kind: string

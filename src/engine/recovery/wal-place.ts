@@ -44,7 +44,7 @@ export function walDirectoryOf(dataDir: string): string {
 }
 
 export function placeConflict(text: string): HyperbyteError {
-  return new HyperbyteError('conflict', text, { hint: 'see "A disk for the WAL" in docs/configuration.md' })
+  return new HyperbyteError('conflict', text, { hint: 'see "A disk for the WAL" in docs/reference/configuration.md' })
 }
 
 /** The data directory, and the home of its WAL when that is another directory and within reach. Never throws. */

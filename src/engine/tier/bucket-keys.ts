@@ -1,4 +1,4 @@
-/** The keys in the bucket, relative to its prefix. docs/formats/tier.md describes the objects. */
+/** The keys in the bucket, relative to its prefix. docs/internals/formats/tier.md describes the objects. */
 
 import { posix } from 'node:path'
 import type { FileEntry } from '../registry/file-entry.js'

@@ -11,7 +11,7 @@
  *   4. Free the series that still have their mark.
  *
  * Refused series were never in the index or in a memtable. Their sweep runs apart, without step 2 and without waiting for queries.
- * docs/decisions/reused-ordinals.md lists everything that holds an ordinal.
+ * docs/internals/decisions/reused-ordinals.md lists everything that holds an ordinal.
  */
 
 import { SerialQueue } from '../domain/work/serial-queue.js'

@@ -16,7 +16,7 @@
  *
  *   text, bytes: | length u32 | UTF-8 |
  *
- * All numbers are little-endian. docs/formats/wal.md describes the format for other readers of WAL files.
+ * All numbers are little-endian. docs/internals/formats/wal.md describes the format for other readers of WAL files.
  */
 
 import { crc32 } from 'node:zlib'

@@ -163,7 +163,7 @@ function panelsOf(scale: LoadScale): Panel[] {
       `SELECT non_negative_difference(last("value")) AS "used" FROM ${sensor(r, 'kWh')} AND ${days(r, 365)} GROUP BY time(1d) fill(none) tz('Europe/Berlin')`,
     'a week of total power': (r) => {
       const time = days(r, 7)
-      // With fill(previous) in the subquery, influxd repeats buckets (docs/compatibility.md), and answers cannot be compared.
+      // With fill(previous) in the subquery, influxd repeats buckets (docs/reference/compatibility.md), and answers cannot be compared.
       return `SELECT sum("power") FROM (SELECT mean("value") AS "power" FROM "W" WHERE ${time} GROUP BY time(1h), "entity_id" fill(none)) WHERE ${time} GROUP BY time(1h) fill(none)`
     },
     'a week of strings from ten measurements': (r) => {

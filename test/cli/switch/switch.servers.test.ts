@@ -1,4 +1,4 @@
-/** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/migrating.md. */
+/** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/start/migrating.md. */
 
 import {
   cpSync,
@@ -25,7 +25,7 @@ import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 
 const IS_LONG = process.env['HYPERBYTE_TEST'] === 'long'
-const PAGE = readFileSync(new URL('../../../docs/migrating.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../../docs/start/migrating.md', import.meta.url), 'utf8')
 const PAUSE = fileURLToPath(new URL('pause-at.cjs', import.meta.url))
 const PARTS = ['meta', 'data', 'wal']
 const ANY_PORT = ['--bind', '127.0.0.1:0']

@@ -1,5 +1,5 @@
 /**
- * Differences that docs/compatibility.md tells, recognised in the two answers to a statement. Each rule forgives one of them
+ * Differences that docs/reference/compatibility.md tells, recognised in the two answers to a statement. Each rule forgives one of them
  * and what follows from it, nothing else.
  */
 

@@ -41,7 +41,7 @@ export interface Request {
 
 /**
  * Answers that agree; agree but for an order that influxd leaves open; agree with influxd's other index alone; differ as
- * docs/compatibility.md says; differ otherwise. `panic`: influxd has no answer, it fails inside.
+ * docs/reference/compatibility.md says; differ otherwise. `panic`: influxd has no answer, it fails inside.
  */
 export type Verdict =
   | { readonly kind: 'identical' }

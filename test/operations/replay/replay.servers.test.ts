@@ -102,7 +102,7 @@ needs('influxd').describe('backfill replay', () => {
     while (!isDone) await writeNow()
     const { results, verdicts } = await replaying
     const alarms = results.filter(({ verdict }) => ['different', 'target_refused', 'unchecked'].includes(verdict))
-    // Some generated statements meet the differences in docs/compatibility.md. Those remain when the writes have stopped.
+    // Some generated statements meet the differences in docs/reference/compatibility.md. Those remain when the writes have stopped.
     for (const { statement, database } of alarms) {
       expect(database, statement).not.toBe('panels')
       expect(await query(target, statement, database), statement).not.toEqual(await query(source, statement, database))

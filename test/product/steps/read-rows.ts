@@ -210,7 +210,7 @@ function compareLists(text: string, found: readonly string[], wanted: readonly s
   throw new Error(`${text}\nlacks: ${only(wanted, found).slice(0, 5)}\nhas: ${only(found, wanted).slice(0, 5)}`)
 }
 
-/** Leaves out our extensions, and the differences that docs/compatibility.md lists. */
+/** Leaves out our extensions, and the differences that docs/reference/compatibility.md lists. */
 function isInInfluxd(question: Question): boolean {
   const { interval, seriesLimit } = question
   if (question.fill === 'prior') return false

@@ -1,7 +1,7 @@
 /**
  * Translates a SELECT with PostgreSQL's meaning into DuckDB's SQL. It gives every expression its type, and writes out each cast, check
  * and time zone. The result is still a client's text to the engine, so its privileges, its limits and its list of allowed functions hold.
- * docs/decisions/typed-translation.md has the reasons.
+ * docs/internals/decisions/typed-translation.md has the reasons.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
  * A rollup is a materialized view with a summary for each field, series and bucket. It has a policy of its own, with the view's name.
- * A query reads it before its seam, and raw points from there on. docs/decisions/rollups.md has the reasons.
+ * A query reads it before its seam, and raw points from there on. docs/internals/decisions/rollups.md has the reasons.
  */
 
 import type { RangeSet } from '../../domain/range-set.js'

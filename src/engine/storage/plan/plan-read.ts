@@ -1,6 +1,6 @@
 /**
  * Chooses the way in which storage reads a request. The choice is pure: it depends on the request, the facts and the limits.
- * Every way gives the same result. docs/reading.md describes the ways.
+ * Every way gives the same result. docs/internals/reading.md describes the ways.
  *
  * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
  */

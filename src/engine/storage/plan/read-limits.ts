@@ -1,4 +1,4 @@
-/** Every threshold of the read plan. docs/reading.md explains the plan. Tests change these values to force a way. */
+/** Every threshold of the read plan. docs/internals/reading.md explains the plan. Tests change these values to force a way. */
 
 export const READ_LIMITS = {
   /** Our loops read this many rows while DuckDB plans a statement and opens its files. */

@@ -1,6 +1,6 @@
 /**
  * A backup repository: sets, and the blobs that they name. The key of a blob is the SHA-256 of its bytes.
- * docs/formats/backup-repository.md describes every key.
+ * docs/internals/formats/backup-repository.md describes every key.
  *
  *   hyperbyte-backup        marks a repository      sets/ID.json     manifest, written last
  *   blobs/AB/ABCD…          bytes, by SHA-256       sets/ID.partial  a backup that has begun

@@ -1,6 +1,6 @@
 /**
  * Reads the points of a shard as columns, series by series in the order of their keys, and each series by time. Each value
- * occurs once. docs/formats/influxdb-shards.md says when the fields of a point come in separate rows.
+ * occurs once. docs/internals/formats/influxdb-shards.md says when the fields of a point come in separate rows.
  */
 
 import type { PointColumns } from '../../../engine/index.js'

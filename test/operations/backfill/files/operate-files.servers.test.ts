@@ -258,9 +258,9 @@ needs('influxd').describe("a backfill from InfluxDB's files", () => {
   })
 })
 
-/** Against docs/json-output.md. */
+/** Against docs/reference/json-output.md. */
 function faultsIn({ code, stderr, schema, ...document }: Record<string, unknown>): string[] {
-  const page = readFileSync(new URL('../../../../docs/json-output.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../../docs/reference/json-output.md', import.meta.url), 'utf8')
   const lines = /```text\n(.*?)\n```/s.exec(page.slice(page.indexOf(`## ${schema}\n`)))![1].split('\n')
   return faultsOf(document, parseShape(lines))
 }
