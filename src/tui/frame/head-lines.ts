@@ -94,32 +94,40 @@ export interface TabLine {
   readonly tabs: readonly Tab[]
 }
 
-/** All titles if they fit, else only the numbers and the title of the current view. */
+interface TabStyle {
+  readonly gap: string
+  /** Returns the text after the number of a tab. */
+  label(view: ViewId, isShown: boolean): string
+}
+
+/** The widest style comes first. The second fits into 80 columns, and the last names only the current view. */
+const TAB_STYLES: readonly TabStyle[] = [
+  { gap: '  ', label: (view) => ` ${VIEW_TITLES[view]}` },
+  { gap: ' ', label: (view) => (view === 'replication' ? 'Repl.' : VIEW_TITLES[view]) },
+  { gap: ' ', label: (view, isShown) => (isShown ? ` ${VIEW_TITLES[view]}` : '') },
+]
+
 export function tabLine(state: TopState, width: number): TabLine {
   const filterText = lookOf(state).filter
   const right =
     filterText === '' ? [] : lineOf(span('filter: ', 'dim'), span(cut(clean(filterText), 24), 'accent'), ' ')
-  for (const isShort of [false, true]) {
-    const built = buildTabs(state, isShort)
-    if (isShort || lineWidth(built.line) + lineWidth(right) + 1 <= width) {
-      return { ...built, line: spread(built.line, right, width) }
-    }
-  }
-  throw new Error('unreachable: the short tabs are always taken')
+  const candidates = TAB_STYLES.map((style) => buildTabs(state, style))
+  const built = candidates.find(({ line }) => lineWidth(line) + lineWidth(right) + 1 <= width) ?? candidates.at(-1)!
+  return { ...built, line: spread(built.line, right, width) }
 }
 
-function buildTabs(state: TopState, isShort: boolean): TabLine {
+function buildTabs(state: TopState, { gap, label }: TabStyle): TabLine {
   const line: Span[] = [span(' ')]
   const tabs: Tab[] = []
   let from = 1
   for (const view of VIEW_IDS) {
     const isShown = view === state.view
-    const text = isShort && !isShown ? keyOfView(view) : `${keyOfView(view)} ${VIEW_TITLES[view]}`
+    const text = keyOfView(view) + label(view, isShown)
     const isEmpty = state.sample?.product === 'influxdb' && !INFLUXDB_VIEWS.has(view)
     const title: Span = { text, tone: isEmpty ? 'dim' : isShown ? 'bold' : 'plain', isInverse: isShown }
-    line.push(title, span(isShort ? ' ' : '  '))
+    line.push(title, span(gap))
     tabs.push({ view, from, to: from + text.length })
-    from += text.length + (isShort ? 1 : 2)
+    from += text.length + gap.length
   }
   return { line, tabs }
 }

@@ -104,7 +104,7 @@ describe('on a terminal', () => {
     try {
       const terminal = openTerminal(['-H', silent.url, '--no-mouse', '--timeout', '1h'])
       terminals.push(terminal)
-      await terminal.waitFor('a frame', (text) => text.includes('1 Overview') && text.includes('◌ connecting'))
+      await terminal.waitFor('a frame', (text) => text.includes('Overview') && text.includes('◌ connecting'))
       terminal.type('q')
       expect(await terminal.ended).toBe(0)
       await terminal.waitFor('the last word', (text) => text.includes(`${silent.url}: not asked yet`))
