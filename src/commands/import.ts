@@ -15,7 +15,7 @@ import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
 import { runStatement } from '../client/run-statement.js'
 import { quoteName } from '../engine/client.js'
-import { coarseUnitOf } from '../operations/transfer/format-of-text.js'
+import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
 import { TIME_UNITS } from '../operations/transfer/table/values/read-time.js'
@@ -254,8 +254,6 @@ function refuseCoarseTimes(files: readonly string[]): void {
     })
   }
 }
-
-const UNIT_NAMES = { s: 'seconds', ms: 'milliseconds', u: 'microseconds' } as const
 
 /** An export of InfluxDB names its databases itself, so without --database its content decides, not its name. */
 function formatOf(file: string, { database }: { readonly database?: string }): FileFormat {

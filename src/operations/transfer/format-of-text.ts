@@ -6,7 +6,7 @@ import { isShellOutput } from './table/sources/shell-source.js'
 /** `cpu,host=a v=1 1700000000`: behind the first blank that is not escaped comes a field. */
 const LINE = /^(?:\\.|[^\\\s])+ +(?:\\.|[^\\\s=,])+=/
 /** The last number of a line that has a time. */
-const LINE_TIME = /^(?:\\.|[^\\\s])+ +.*[^\s,=] (\d+)\s*$/
+const LINE_TIME = /[^\s,=] (\d+)\s*$/
 const JSON_START = /^\s*(?:\{\s*["}]|\[\s*[[{])/
 
 /** `line` for a file that cannot be read: the import reports that when it opens the file. */
@@ -31,7 +31,13 @@ export function coarseUnitOf(path: string): 's' | 'ms' | 'u' | null {
   const lines = readStart(path).split('\n')
   // Only `export` writes this comment, and its times are always nanoseconds.
   if (lines.some((each) => each.startsWith('# POLICY-SETTINGS: '))) return null
-  const line = lines.find((each) => LINE.test(each))
-  const [, time = ''] = LINE_TIME.exec(line ?? '') ?? []
+  return coarseUnitOfLine(lines.find((each) => LINE.test(each)) ?? '')
+}
+
+export const UNIT_NAMES = { s: 'seconds', ms: 'milliseconds', u: 'microseconds' } as const
+
+/** Does for one line what `coarseUnitOf` does for a file. */
+export function coarseUnitOfLine(line: string): keyof typeof UNIT_NAMES | null {
+  const [, time = ''] = LINE_TIME.exec(line) ?? []
   return UNIT_OF_DIGITS.get(time.length) ?? null
 }
