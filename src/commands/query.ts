@@ -12,6 +12,7 @@ import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
+import { noteEmptyResults } from '../cli/query/note-empty-results.js'
 import { type PrintFormat, printAnswer } from '../cli/query/print-answer.js'
 import { RowLimit } from '../cli/query/row-limit.js'
 import { readWholeFile } from '../cli/read-input.js'
@@ -190,7 +191,7 @@ EXIT CODES
       // As bytes, because the sink masks the codes of colours in a string.
       return void (await output.sink.write(Buffer.from(paintCharts(charts, output.chart))))
     }
-    if (format !== 'xlsx') return await printAnswer(target, call, { format, ...output })
+    if (format !== 'xlsx') return await printAnswer(noteEmptyResults(target), call, { format, ...output })
     const { writeWorkbook } = await import('../cli/query/write-workbook.js')
     return await writeWorkbook(target, call, output)
   }

@@ -14,7 +14,7 @@ The server creates the data directory if it does not exist, and refuses one with
 configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here.
 
 With --from-influxdb the first start copies InfluxDB's files and users, verifies the copy, and only then listens. It resumes after
-an interruption, and never changes those files. InfluxDB's environment variables apply only with this flag.
+an interruption, and never changes those files. InfluxDB's environment variables for inputs always apply, and the others only with this flag.
 
 With --demo it takes no options from configuration files or environment variables, and accepts PostgreSQL clients on 127.0.0.1:15432.
 

@@ -4,9 +4,12 @@ import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
+import { checkPrecision } from '../cli/check-precision.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { fileFailure } from '../cli/failure/file-failure.js'
 import { OperationError } from '../cli/failure/operation-error.js'
+import { repairHint } from '../cli/failure/repair-hint.js'
+import { syntaxHint } from '../cli/failure/syntax-hint.js'
 import { databaseFlags } from '../cli/flags/connection-flags.js'
 import { parseErrorLimit } from '../cli/import/error-limit.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
@@ -71,8 +74,10 @@ EXIT CODES
     'dry-run': Flags.boolean({ summary: 'Read and count the lines, but send nothing.' }),
   }
 
+  readonly #givenAdvice = new Set<string>()
+
   async run() {
-    const { flags, args } = await this.parse(Write)
+    const { flags, args, metadata } = await this.parse(Write)
     const isStdinImplied = flags.file === undefined && args.points === undefined
     if (isStdinImplied && process.stdin.isTTY) throw nothingToWrite()
     const sources = [...(flags.file ?? []), ...(isStdinImplied || args.points === '-' ? ['-'] : [])]
@@ -82,12 +87,13 @@ EXIT CODES
     }
     const errorsFile = flags['errors-file'] === undefined ? null : new ErrorsFile(flags['errors-file'])
     const checkLimit = parseErrorLimit(flags['max-errors'])
+    const isPrecisionImplied = metadata.flags['precision']?.setFromDefault === true
     const startedMs = performance.now()
     try {
       return await withTarget(flags, async (target) => {
         const batching = {
           batchLineCount: flags.batch,
-          onRefusal: (reason: string) => this.trouble(`refused: ${firstReasonOf(reason)}`),
+          onRefusal: (reason: string) => this.#reportRefusal(firstReasonOf(reason)),
           onRejected: errorsFile === null ? null : (rejected: RejectedLine) => errorsFile.add(rejected),
         }
         if (flags.changes) {
@@ -106,6 +112,7 @@ EXIT CODES
           onBatch: (lines) => {
             const warning = checkOverwrites(lines)
             if (warning !== null) this.trouble(`warning: ${warning}`)
+            if (isPrecisionImplied) this.#adviseOnce('warning', checkPrecision(lines[0], '--precision'))
           },
           send: async (lines) => {
             if (flags.rate !== undefined) await sleepToRate(writer.totals.lineCount, flags.rate, startedMs)
@@ -131,6 +138,18 @@ EXIT CODES
     } finally {
       errorsFile?.close()
     }
+  }
+
+  #reportRefusal(reason: string): void {
+    this.trouble(`refused: ${reason}`)
+    this.#adviseOnce('  hint', repairHint(reason) ?? syntaxHint(reason))
+  }
+
+  /** A file often has the same mistake in every batch. */
+  #adviseOnce(label: string, advice: string | null): void {
+    if (advice === null || this.#givenAdvice.has(advice)) return
+    this.#givenAdvice.add(advice)
+    this.trouble(`${label}: ${advice}`)
   }
 
   #report(totals: WriteTotals, isDryRun: boolean, elapsedMs: number) {

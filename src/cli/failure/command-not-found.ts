@@ -3,9 +3,22 @@
 import type { Hook } from '@oclif/core'
 import { withoutPassword } from '../../client/address-login.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { suggestName } from '../../config/suggest-name.js'
 
 const UNKNOWN_COMMAND = 127
+
+/** Commands of other programs, and what does their work here. */
+const SYNONYMS: readonly (readonly [readonly string[], string])[] = [
+  [['start', 'run', 'daemon'], 'hyperbyte serve runs the server'],
+  [['stop'], 'Ctrl-C or SIGTERM stops the server; for the service, run systemctl stop hyperbyte'],
+  [['status', 'info'], 'hyperbyte debug status shows the state of a server'],
+  [['migrate'], 'hyperbyte backfill copies databases from InfluxDB'],
+  [['repair'], "the statement REPAIR corrects stored points: hyperbyte query 'REPAIR …'; see docs/operate/repair.md"],
+  [['sql'], "hyperbyte query --sql 'SELECT …'"],
+  [['insert'], 'hyperbyte write stores points'],
+  [['dump'], 'hyperbyte export writes a database to files'],
+]
 
 const hook: Hook.CommandNotFound = async ({ id, argv = [], config }) => {
   const typed = wordsOf(id, process.argv.slice(2)) ?? id.replaceAll(':', config.topicSeparator)
@@ -37,11 +50,20 @@ export function explainUnknownCommand(typed: string, commands: readonly string[]
       hint: `hyperbyte backfill run --source ${source} --to ${target}`,
     }
   }
+  const words = typed.split(' ')
+  const synonym = SYNONYMS.find(([names]) => names.includes(words[0]))
+  if (synonym !== undefined) return { message: `there is no command "${words[0]}"`, hint: synonym[1] }
+  const [, owner, repository] = /^(backup(?: [a-z]+)?) (\.+|\S*\/.*)$/.exec(typed) ?? []
+  if (commands.includes(owner)) {
+    return {
+      message: `${owner} takes the repository as --repo`,
+      hint: `hyperbyte ${owner} --repo ${quoteForShell(repository)}`,
+    }
+  }
   const near = suggestName(typed, commands)
   if (near !== null) {
     return { message: `there is no command "${typed}"; did you mean "${near}"?`, hint: `hyperbyte ${near} --help` }
   }
-  const words = typed.split(' ')
   // oclif also comes here for `ping db1`: `ping` takes no argument, so it looks for a command `ping db1`.
   const command = words.map((_, index) => words.slice(0, index).join(' ')).findLast((name) => commands.includes(name))
   if (command === undefined) return { message: `there is no command "${typed}"`, hint: 'hyperbyte help' }

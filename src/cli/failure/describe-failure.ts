@@ -14,6 +14,7 @@ import { Interruption } from '../../operations/interruption.js'
 import { type ExitName, exitCode } from './exit-codes.js'
 import { OperationError } from './operation-error.js'
 import { repairHint } from './repair-hint.js'
+import { syntaxHint } from './syntax-hint.js'
 
 export interface Failure {
   readonly exit: number
@@ -104,8 +105,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (message === NO_CLUSTER) return 'start a cluster with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
-  const ofRepair = repairHint(message)
-  if (ofRepair !== null) return ofRepair
+  const ofInput = repairHint(message) ?? syntaxHint(message)
+  if (ofInput !== null) return ofInput
   if (message.includes('query-timeout limit exceeded')) return HINT_OF_TIMEOUT
   if (/ file system is read-only/.test(message)) return 'repair the disk of the server, or remount it read-write'
   if (/ while the server ran\b/.test(message))

@@ -7,7 +7,7 @@ const TYPE_CONFLICT =
 
 /** Null for other errors. */
 export function repairHint(message: string): string | null {
-  if (message.endsWith('fields not supported in WHERE clause during deletion')) {
+  if (message.includes('fields not supported in WHERE clause during deletion')) {
     return 'REPAIR deletes by value: REPAIR MEASUREMENT DELETE WHERE …; EXPLAIN REPAIR … shows the points first'
   }
   if (/; repair \d+ (goes on|waits)/.test(message)) return 'do not send the statement again; SHOW REPAIRS shows its job'

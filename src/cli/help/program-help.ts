@@ -3,10 +3,13 @@
  * exit codes, related commands. oclif loads this class only when the user asks for help.
  */
 
+import { existsSync } from 'node:fs'
+import path from 'node:path'
 import { type Command, CommandHelp, Help, type Interfaces } from '@oclif/core'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { suggestName } from '../../config/suggest-name.js'
 import { exitCode } from '../failure/exit-codes.js'
+import { COMMAND_GROUPS, FIRST_STEPS, GUIDES } from './command-groups.js'
 import { splitDescription } from './exit-code-section.js'
 import { groupOfFlag, orderOfGroup, summaryOfFlag } from './flag-groups.js'
 import { pageName } from './man-page.js'
@@ -15,11 +18,13 @@ import { SEE_ALSO } from './see-also.js'
 type Section = ReturnType<CommandHelp['sections']>[number]
 type FlagsOfHelp = Parameters<CommandHelp['groupFlags']>[0]
 
-const GUIDES = [
-  ['help exit-codes', 'What the exit codes mean'],
-  ['help errors', 'What errors mean and what to do about them'],
-  ['help config', 'Where settings come from, and their precedence'],
-] as const
+/** The Debian package keeps the manual apart from the program. */
+const DEBIAN_DOCS = '../../share/doc/hyperbyte/docs'
+
+/** Joins the lines of each paragraph. Indented lines are lists, and keep their breaks. */
+function unwrap(text: string): string {
+  return text.replace(/^\S.*(\n\S.*)+/gm, (paragraph) => paragraph.replaceAll('\n', ' '))
+}
 
 class CommandPage extends CommandHelp {
   protected override sections(): Section[] {
@@ -33,7 +38,7 @@ class CommandPage extends CommandHelp {
   }
 
   protected override description(): string {
-    return this.wrap(splitDescription(this.command.description ?? '').about)
+    return this.wrap(unwrap(splitDescription(this.command.description ?? '').about))
   }
 
   /** The usage line has only required flags, because all flags are listed below it. */
@@ -105,17 +110,37 @@ export default class ProgramHelp extends Help {
   }
 
   protected override async showRootHelp(): Promise<void> {
-    await super.showRootHelp()
-    this.log(
-      this.section(
-        'GUIDES',
-        this.renderList(
-          GUIDES.map(([id, text]) => [id, text]),
-          { indentation: 2, spacer: '\n' },
-        ),
-      ),
+    this.log(`${this.formatRoot()}\n`)
+    this.#list(
+      'GET STARTED',
+      FIRST_STEPS.map(([args, text]) => [`$ ${this.config.bin} ${args}`, text]),
     )
-    this.log('')
+    const width = Math.max(
+      ...Object.values(COMMAND_GROUPS)
+        .flat()
+        .map((id) => id.length),
+    )
+    for (const [task, ids] of Object.entries(COMMAND_GROUPS)) {
+      this.#list(
+        task,
+        ids.map((id) => [id.padEnd(width), this.config.findTopic(id)?.description]),
+      )
+    }
+    this.#list(
+      'GUIDES',
+      GUIDES.map((row) => [...row]),
+    )
+    // A wrapped path could not be copied.
+    this.log(`${this.section('MANUAL', `man ${this.config.bin}`)}\n${this.indent(this.#manual())}\n`)
+  }
+
+  #list(header: string, rows: (string | undefined)[][]): void {
+    this.log(`${this.section(header, this.renderList(rows, { indentation: 2, spacer: '\n' }))}\n`)
+  }
+
+  #manual(): string {
+    const pages = ['docs', DEBIAN_DOCS].map((folder) => path.join(this.config.root, folder, 'README.md'))
+    return pages.find((page) => existsSync(page)) ?? 'docs/README.md in the source code'
   }
 
   protected override getCommandHelpClass(command: Command.Loadable): CommandHelp {

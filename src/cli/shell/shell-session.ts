@@ -11,9 +11,12 @@ import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { quoteName } from '../../engine/client.js'
+import { checkPrecision } from '../check-precision.js'
 import { OperationError } from '../failure/operation-error.js'
+import { noteEmptyResults } from '../query/note-empty-results.js'
 import type { RepairConsole } from '../repair/repair-console.js'
 import { withRepairs } from '../repair/with-repairs.js'
+import { talk } from '../talk/talk.js'
 import { openPrinter } from './format-results.js'
 import { CLEAR_HELP, type InsertPlace, type MetaCommand, parseMetaCommand } from './meta-command.js'
 import { renderSettings, SHELL_HELP, type ShellSettings } from './shell-settings.js'
@@ -179,7 +182,7 @@ export class ShellSession {
     }
     const { kind, name } = this.#target
     const query = (each: QueryCall) => (isChunked ? this.#target.query(each) : this.#wholeAnswer(each))
-    return withRepairs({ kind, name, query }, this.#ports.repairConsole(signal)).query(call)
+    return withRepairs(noteEmptyResults({ kind, name, query }), this.#ports.repairConsole(signal)).query(call)
   }
 
   async *#wholeAnswer(call: QueryCall): AsyncGenerator<QueryAnswer> {
@@ -195,13 +198,16 @@ export class ShellSession {
       })
     }
     if (line.trim() === '') throw new OperationError('there is no point to insert', { exit: 'usage' })
+    const precision = this.settings.precision === 'rfc3339' ? 'ns' : this.settings.precision
     await this.#target.write({
       database,
       retentionPolicy: place?.retentionPolicy ?? this.settings.retentionPolicy,
-      precision: this.settings.precision === 'rfc3339' ? 'ns' : this.settings.precision,
+      precision,
       body: Buffer.from(`${line}\n`),
       isCompressed: false,
     })
+    const warning = precision === 'ns' ? checkPrecision(line, 'precision') : null
+    if (warning !== null) talk.trouble(`warning: ${warning}`)
   }
 
   /** Refuses a name that does not exist. Users who may not list databases can use any name. */

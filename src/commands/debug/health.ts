@@ -1,5 +1,6 @@
 /** Probes each part of the server and shows how long each probe took. */
 
+import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import {
   type CheckOutcome,
@@ -38,7 +39,12 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --check-format prometheus',
   ]
-  static override flags = { ...targetFlags, ...nodeFlag, ...checkFlags }
+  static override flags = {
+    ...targetFlags,
+    ...nodeFlag,
+    ...checkFlags,
+    check: Flags.boolean({ summary: 'Changes nothing: a failed probe exits with code 8 without this flag too.' }),
+  }
 
   async run() {
     const { flags } = await this.parse(DebugHealth)

@@ -1,0 +1,33 @@
+/**
+ * Hints for common mistakes in InfluxQL and line protocol, most of them habits from SQL and Flux.
+ * The server's messages are InfluxDB's and must stay so, which is why the client adds the hints.
+ */
+
+const OR_SQL = 'for SQL, use query --sql, or "language sql" in the shell'
+
+/** The first pattern that matches the message gives the hint. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
+  [/undefined function (avg|average)\(\)$/, `InfluxQL calls it mean(); ${OR_SQL}`],
+  [/undefined function \w+\(\)$/, `InfluxQL has no such function; ${OR_SQL}`],
+  [/found tables, expected CONTINUOUS/i, `InfluxQL calls it SHOW MEASUREMENTS; ${OR_SQL}`],
+  [
+    /found (columns, expected CONTINUOUS|(desc|describe), expected SELECT)/i,
+    `SHOW FIELD KEYS and SHOW TAG KEYS list the columns; ${OR_SQL}`,
+  ],
+  [/found (join|having|union), expected ;/i, `InfluxQL has no such clause; ${OR_SQL}`],
+  [/found update, expected SELECT/i, 'REPAIR changes stored values: REPAIR MEASUREMENT SET FIELD = VALUE WHERE …'],
+  [/found insert, expected SELECT/i, "write points in line protocol: hyperbyte write -d DATABASE 'cpu usage=42.5'"],
+  [/found (from|import|buckets), expected SELECT/i, `Flux is not supported; write SELECT … FROM …; ${OR_SQL}`],
+  [/': invalid boolean\b/, 'a string needs double quotes, as in state="ok"; a boolean is true or false'],
+  [/': invalid number\b/, 'a number has no unit, and a string needs double quotes, as in size="5kB"'],
+  [/': bad timestamp\b/, 'a timestamp is an integer, and commas separate the fields: cpu user=1,idle=99'],
+  [
+    /': (missing fields|invalid field format)\b/,
+    'a line is MEASUREMENT,TAG=VALUE FIELD=VALUE; a space in a name or tag needs a backslash before it',
+  ],
+]
+
+/** Returns null for other errors. */
+export function syntaxHint(message: string): string | null {
+  return HINTS.find(([pattern]) => pattern.test(message))?.[1] ?? null
+}

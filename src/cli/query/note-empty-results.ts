@@ -1,0 +1,24 @@
+/** InfluxQL responds to a wrong name with an empty result, which prints nothing. A user at a terminal gets a note instead. */
+
+import type { QueryTarget } from '../../client/target.js'
+import { talk } from '../talk/talk.js'
+
+/** The responses pass unchanged. In a pipe or script, there is no note and no further request. */
+export function noteEmptyResults(target: QueryTarget): QueryTarget {
+  if (!process.stdout.isTTY || !process.stderr.isTTY) return target
+  return {
+    kind: target.kind,
+    name: target.name,
+    async *query(call) {
+      let isEmpty = true
+      for await (const answer of target.query(call)) {
+        if (answer.error || answer.results?.some(({ series, error }) => series?.length || error)) isEmpty = false
+        yield answer
+      }
+      if (!isEmpty || call.isSql || !/\b(select|show)\b/i.test(call.text)) return
+      const { explainEmptyResult } = await import('./explain-empty-result.js')
+      const note = await explainEmptyResult(target, call)
+      if (note !== null) talk.note(note)
+    },
+  }
+}
