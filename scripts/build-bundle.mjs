@@ -1,11 +1,13 @@
-// Writes bundle/, the program that ships: src and its libraries as CommonJS, with source maps, compiled code and licences.
+// Writes bundle/, the program that ships: src and its libraries as CommonJS, with source maps, compiled code, licences and an SBOM.
 // Only the `dependencies` of package.json stay outside. See docs/internals/decisions/one-bundle.md.
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+
+import { copyFileSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'rolldown'
 import { writeCache } from '../bin/load-bundle.js'
+import { listLibraries, printNotices, printSbom } from './build-notices.mjs'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const BUNDLE = path.join(ROOT, 'bundle')
@@ -115,7 +117,11 @@ const chunks = output
   .map(({ fileName, moduleIds }) => ({ fileName, moduleIds: moduleIds.map(withSlashes) }))
 writeFileSync(path.join(BUNDLE, 'package.json'), '{ "type": "commonjs" }\n')
 for (const file of ASSETS.map((name) => resolve(name))) copyFileSync(file, path.join(BUNDLE, path.basename(file)))
-writeFileSync(path.join(BUNDLE, 'LICENSES.txt'), librariesOf(chunks).map(describeLicense).join('\n\n'))
+// The kernel contains parts of AssemblyScript's standard library.
+const libraries = listLibraries(ROOT, [...librariesOf(chunks), 'node_modules/assemblyscript'])
+const program = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
+writeFileSync(path.join(BUNDLE, 'LICENSES.txt'), printNotices(libraries))
+writeFileSync(path.join(BUNDLE, 'sbom.cdx.json'), printSbom(program, libraries))
 for (const { fileName, moduleIds } of chunks) {
   const file = path.join(BUNDLE, fileName)
   if (fileName.includes('/') && moduleIds.some((id) => PATCHES.some(([end]) => id.endsWith(`/${end}`)))) {
@@ -179,19 +185,11 @@ function optimizingLate(instantiate) {
   }
 }
 
-/** Returns their folders. */
+/** Returns their folders, as keys of package-lock.json. */
 function librariesOf(chunks) {
+  // The bundler resolves links, and node_modules may be one.
+  const modules = withSlashes(realpathSync(path.join(ROOT, 'node_modules')))
   const folderOf = (id) => /^(?:\w:)?\/.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []
-  return [...new Set(chunks.flatMap(({ moduleIds }) => moduleIds.flatMap(folderOf)))].sort()
-}
-
-function describeLicense(folder) {
-  const read = (name) => readFileSync(path.join(folder, name), 'utf8').trim()
-  const { name, version, license, author } = JSON.parse(read('package.json'))
-  const texts = readdirSync(folder)
-    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
-    .map(read)
-  if (license === undefined && texts.length === 0) throw new Error(`${name} names no licence`)
-  const head = [`${name} ${version}`, license, author?.name ?? author].filter(Boolean).join(', ')
-  return ['='.repeat(80), head, '', ...texts].join('\n')
+  const folders = new Set(chunks.flatMap(({ moduleIds }) => moduleIds.flatMap(folderOf)))
+  return [...folders].map((folder) => folder.replace(modules, 'node_modules'))
 }

@@ -131,7 +131,7 @@ function removeCompiledCode(tree) {
 }
 
 function addManuals(tree) {
-  copy(['README.md', 'CHANGELOG.md', 'docs'], path.join(tree, DOC))
+  copy(['README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs'], path.join(tree, DOC))
   for (const name of fs.readdirSync(path.join(ROOT, 'man'))) {
     write(path.join(tree, `usr/share/man/man1/${name}.gz`), gzipSync(read(`man/${name}`), { level: 9 }))
   }

@@ -27,6 +27,7 @@ export function prepare() {
     'package-lock.json',
     ...listFiles('bin'),
     ...listFiles('scripts').filter((name) => path.basename(name).startsWith('build')),
+    ...listFiles('scripts/notices'),
     ...listFiles('src'),
   ]
   // The bundle has code that this version of Node has compiled.

@@ -47,6 +47,7 @@ function checkPackage(prefix) {
   assert.match(succeed(`${bin} query --data-dir ${prefix}-data -d db "SELECT v FROM m"`), /\b42\b/)
   const home = `${prefix}/lib/node_modules/hyperbyte`
   succeed(`test ! -L ${home}; test ! -e ${home}/node_modules/@oclif; test -s ${home}/bundle/LICENSES.txt`)
+  succeed(`test -s ${home}/bundle/sbom.cdx.json`)
   const megabytes = (Number.parseInt(succeed(`du -sk ${home}`), 10) * 1024) / 1e6
   console.log(`installed: ${megabytes.toFixed(0)} MB`)
   assert.ok(megabytes <= MEGABYTES_MAX)

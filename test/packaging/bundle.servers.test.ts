@@ -160,3 +160,17 @@ test('the licences of the bundled libraries come with them', () => {
     expect(text).toMatch(new RegExp(`^${name} \\d.*\\n\\n[^=]{200}`, 'm'))
   }
 })
+
+test.each(['LICENSES.txt', 'sbom.cdx.json'])('%s covers bundled, native and WebAssembly code', (file) => {
+  const text = readFileSync(`${ROOT}bundle/${file}`, 'utf8')
+  for (const name of [
+    'undici',
+    'llhttp',
+    'Zstandard',
+    'LevelDB',
+    'assemblyscript',
+    '@duckdb/node-bindings-linux-arm64',
+  ]) {
+    expect(text).toContain(name)
+  }
+})
