@@ -3,7 +3,7 @@ import { matchesOutput } from './examples/matches-output.js'
 import { parseExamples } from './examples/parse-examples.js'
 import { USER_PAGES } from './examples/user-pages.js'
 
-const CHECKED = USER_PAGES.filter(({ page }) => page.includes('tutorial'))
+const CHECKED = USER_PAGES.filter(({ page }) => !page.startsWith('docs/operate/'))
 
 test.each(CHECKED)('each shell example of $page is run, or marked with a reason', ({ examples, sceneFile }) => {
   expect(examples.filter(({ reason }) => reason === null && sceneFile === null)).toEqual([])

@@ -84,7 +84,7 @@ function openVolume() {
 function recipe(title: string, urls: Record<string, string>): string[][] {
   const section = PAGE.split(`### ${title}\n`)[1]
     .split('\n#')[0]
-    .replace(/http:\/\/(old|new):8086/g, (_, name) => urls[name])
+    .replace(/http:\/\/127\.0\.0\.1:(8086|8087)/g, (_, port) => urls[port === '8086' ? 'new' : 'old'])
   return Array.from(section.matchAll(/[$|] hyperbyte ([^|\n]*)/g), ([, line]) =>
     Array.from(line.matchAll(/'(.*?)'|\S+/g), ([word, quoted]) => quoted ?? word),
   )

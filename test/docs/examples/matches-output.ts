@@ -19,6 +19,9 @@ const VARYING: Kind[] = [
   { shown: String.raw`\b${NUMBER} ?(?:µs|ms|s)\b`, real: `(?:${NUMBER} ?(?:µs|ms|s|min|m) ?)+` },
   { shown: String.raw`\b${NUMBER} ?(?:[kKMGT]i?)?B\b` },
   { shown: String.raw`\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b` },
+  { shown: String.raw`\b${NUMBER}[kMG]?(?= \w+/s\b)` },
+  // A slow pipe is sent in more requests.
+  { shown: String.raw`(?<=lines in )\d+ requests?` },
   { shown: String.raw`(?<=trace:? )[\da-f]+\b` },
   { shown: String.raw`\b(?=\d*[a-f])[\da-f]{8,}\b`, real: String.raw`[\da-f]{8,}` },
   { shown: String.raw`(?<![\d.])\d+\.\d+\.\d+(?!\.?\d)` },

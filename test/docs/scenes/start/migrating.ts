@@ -1,0 +1,36 @@
+import { expect } from 'vitest'
+import {
+  CHOWN_TO_SELF,
+  expectSample,
+  INFLUXD_READY,
+  serveInfluxSample,
+  startService,
+} from '../../examples/sample-servers.js'
+import type { Scene } from '../../examples/scene.js'
+
+const INFLUXD = '127.0.0.1:8087'
+
+export default {
+  needs: ['curl', 'influxd'],
+  async setUp(box) {
+    await box.file('/etc/default/hyperbyte', '')
+    await serveInfluxSample(box, '127.0.0.1:8086')
+    // Step 1 of the switch. influxd must still accept the file on the way back.
+    await box.run('echo "insecure = true" >> /etc/influxdb/influxdb.conf')
+  },
+  steps: [
+    CHOWN_TO_SELF,
+    { at: '--check', before: (box) => box.stop('./trial'), after: (box) => box.stop('influxd -config') },
+    { at: '--from-influxdb', nth: 2, after: (_, output) => expect(output).toContain('the copy is finished') },
+    { at: 'chown', before: (box) => box.stop('serve') },
+    { at: 'count(usage)', before: startService, after: (box) => box.write('telegraf', 'mem used=1 1735736400') },
+    { at: 'influxd -config', until: INFLUXD_READY },
+    {
+      at: '--follow',
+      until: /^/,
+      after: (box) => expect.poll(() => box.rows('telegraf', 'SELECT * FROM mem', INFLUXD)).toHaveLength(1),
+    },
+    { at: 'DROP DATABASE', before: (box) => box.stop('--follow') },
+  ],
+  check: (box) => expectSample(box, INFLUXD),
+} satisfies Scene

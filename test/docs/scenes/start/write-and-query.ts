@@ -1,0 +1,8 @@
+import { expect } from 'vitest'
+import type { Scene } from '../../examples/scene.js'
+
+export default {
+  needs: ['curl'],
+  setUp: (box) => box.run('hyperbyte serve'),
+  check: async (box) => expect(await box.rows('home', 'SELECT * FROM climate')).toHaveLength(4),
+} satisfies Scene
