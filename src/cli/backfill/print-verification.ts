@@ -93,7 +93,7 @@ function nextSteps(
   if (computed !== undefined) {
     steps.push(
       `next: the continuous query ${writerOf(computed)} writes ${computed.measurement} on both servers. After a switch, do not copy it again:`,
-      '      use hyperbyte cq run on the target for the time of the switch, see "Continuous queries" in docs/start/migrating.md',
+      '      use hyperbyte cq run on the target for the time of the switch, see "Continuous queries" in docs/start/backfill.md',
     )
   }
   if (copied !== undefined) {

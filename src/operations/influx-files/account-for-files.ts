@@ -82,7 +82,7 @@ function wayToArchive(path: string, backups: readonly Backup[], sourceKind: Infl
 function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
   const directory = directoryOfFile(file)
   if (directory !== null && recogniseInfluxFiles(directory) === '2.x') {
-    return { database: null, reason: 'it is a file of InfluxDB 2.x; see "From 2.x" in docs/start/migrating.md' }
+    return { database: null, reason: 'it is a file of InfluxDB 2.x; see "From 2.x" in docs/start/backfill.md' }
   }
   const root = rootOf(file)
   const database = basename(join(file.path, '../../..'))
