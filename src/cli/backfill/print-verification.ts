@@ -37,7 +37,7 @@ export function printVerification(
   { sliceCount, readSliceCount, pointCount, differences }: Verification,
   facts: NextStepFacts,
 ): string {
-  const read = `${sliceCount} slices, ${readSliceCount} of them value by value, ${formatCount(pointCount)} values`
+  const read = `${sliceCount} slice${sliceCount === 1 ? '' : 's'}, ${readSliceCount} of them value by value, ${formatCount(pointCount)} values`
   if (differences.length === 0) return `no difference: ${read}`
   const rows = differences
     .slice(0, SHOWN_MAX)

@@ -114,7 +114,9 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
   for (const difference of differences) print(renderDifference(difference))
   for (const each of files ?? []) if (flags.level === 'file' || each.rows_differ) print(renderFiles(each))
   const word = differences.length === 0 ? '✓ no difference' : `✗ ${differences.length} differences`
-  print(`${word} in ${measurementCount} measurements, ${rowCounts.a} and ${rowCounts.b} rows`)
+  print(
+    `${word} in ${measurementCount} measurement${measurementCount === 1 ? '' : 's'}, ${rowCounts.a} and ${rowCounts.b} rows`,
+  )
   if (retryCount > 0) print(`  ${retryCount} queries were repeated, which does not change the result`)
   const equalCount = files?.filter(({ rows_differ }) => !rows_differ).length ?? 0
   if (equalCount > 0)

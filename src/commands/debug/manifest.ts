@@ -47,5 +47,5 @@ function renderFiles(files: readonly DebugFile[], options: ListOptions): string 
   ])
   const heading = ['#ID', 'TABLE', 'BUCKET', '#LEVEL', '#ROWS', '#SIZE', 'FROM', 'TO', 'NOTES', 'SHA-256']
   const total = files.reduce((sum, { bytes }) => sum + bytes, 0)
-  return `${textColumns(heading, rows, options)}\n${files.length} files, ${formatBytes(total)}`
+  return `${textColumns(heading, rows, options)}\n${files.length} file${files.length === 1 ? '' : 's'}, ${formatBytes(total)}`
 }
