@@ -374,9 +374,9 @@ export const OPTIONS = {
   }),
   'data.cache-snapshot-memory-size': option<number>({
     parser: size({ min: MIB, max: TIB }),
-    // 64 MiB hold about 600 k rows of ten fields. Their flush needs a copy of them, and 36 bytes more for each row.
-    default: memoryShare(1 / 24, 16 * MIB, 64 * MIB),
-    defaultText: 'a 24th of memory.limit, at most 64m',
+    // 32 MiB hold about 300,000 rows of ten fields. Their flush needs a copy of them, and 36 bytes more for each row.
+    default: memoryShare(1 / 24, 16 * MIB, 32 * MIB),
+    defaultText: 'a 24th of memory.limit, at most 32m',
     scope: 'start',
     text: 'The server flushes rows to Parquet files when they take more memory than this. A flush needs up to as much again. At most half of cache-max-memory-size.',
   }),

@@ -5,7 +5,7 @@
  */
 
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** V8 collects young buffers at 32 MiB. With twice this room, thousands of small writes at once take 80 MiB more, and 6 % less time. */
@@ -17,12 +17,30 @@ const SMALL_MEMORY_BYTES = 4 * 2 ** 30
 const SMALL_GROWTH_PERCENT = 40
 const GROWTH_PERCENT = 100
 
+/** The size of both semi-spaces on Node 20. Node 24 lets them grow to 128 MiB, whatever `memory.limit` says. */
+const YOUNG_BYTES_MAX = 32 * 2 ** 20
+/** The last major version of V8 that is known to have `--semi-space-growth-factor`. */
+const V8_VERSION_MAX = 13
+
 /** Begins with the first full collection: once a flag has changed, V8 refuses the compiled code of the files that a start loads. */
 export function paceGarbage(memoryBytes: number): void {
   new PerformanceObserver((list) => {
     const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
     if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return
     setFlagsFromString(`--heap-growing-percent=${growthPercentOf(getHeapStatistics().used_heap_size, memoryBytes)}`)
+  }).observe({ entryTypes: ['gc'] })
+}
+
+/** A running process cannot set the maximum size of its young generation, but it can set the factor by which that grows. */
+export function limitYoungGeneration(): void {
+  if (Number.parseInt(process.versions.v8, 10) > V8_VERSION_MAX) return
+  let wasFull = false
+  new PerformanceObserver(() => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!
+    // `space_size` omits the second semi-space while V8 has released it.
+    const isFull = 2 * (young.space_used_size + young.space_available_size) > 0.75 * YOUNG_BYTES_MAX
+    if (isFull !== wasFull) setFlagsFromString(`--semi-space-growth-factor=${isFull ? 1 : 2}`)
+    wasFull = isFull
   }).observe({ entryTypes: ['gc'] })
 }
 

@@ -1,4 +1,4 @@
-/** Returns memory to the system when the server is quiet. Otherwise V8 and the allocator would keep the peak of the last import for good. */
+/** Returns memory to the system, most of all when the server is quiet. Otherwise V8 and the allocator would keep the peak of the last import for good. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
@@ -31,15 +31,24 @@ export function isReleaseDue(now: ProcessUse, before: ProcessUse, released: Proc
   return now.atMs - released.atMs >= (now.rssBytes - released.rssBytes > GROWTH_BYTES ? GAP_MS_MIN : GAP_MS_MAX)
 }
 
+/** A busy server returns only free pages. Each writer thread that has ended leaves some 30 MiB of them in its arena. */
+export function isTrimDue(now: ProcessUse, trimmed: ProcessUse): boolean {
+  return now.atMs - trimmed.atMs >= GAP_MS_MIN && now.rssBytes - trimmed.rssBytes > GROWTH_BYTES
+}
+
 /** Returns the function that ends it. */
-export function releaseMemoryWhenQuiet(): () => Promise<void> {
+export function releaseUnusedMemory(): () => Promise<void> {
   let before = readUse()
   let released = before
+  let trimmed = before
   let looking = Promise.resolve()
   const look = async (): Promise<void> => {
     if (isReleaseDue(readUse(), before, released)) {
       await releaseMemory()
-      released = readUse()
+      released = trimmed = readUse()
+    } else if (isTrimDue(readUse(), trimmed)) {
+      await trimAllocators()
+      trimmed = readUse()
     }
     before = readUse()
   }

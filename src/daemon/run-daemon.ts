@@ -33,12 +33,13 @@ import { type ListenerServices, makeListenerServices } from './listener-services
 import { NodeRefusalLog } from './node-refusal-log.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import { paceCompiler } from './pace-compiler.js'
-import { paceGarbage } from './pace-garbage.js'
+import { limitYoungGeneration, paceGarbage } from './pace-garbage.js'
 import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
-import { releaseMemoryWhenQuiet } from './release-memory.js'
+import { releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
+import { writeGarbage } from './write-garbage.js'
 
 export interface RunningServer {
   /** `http://127.0.0.1:8086`, with the port that was really bound. */
@@ -146,8 +147,12 @@ async function serve(
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   const faults = openFaults(values, options, log)
   const cluster = await makeClusterNode(values, version, log)
+  const onEvent: typeof activity.record = (event) => {
+    if (event.kind === 'flush') writeGarbage.noteFlush()
+    activity.record(event)
+  }
   // Only a server moves the WAL. Commands use it where it is.
-  const engineOptions = { ...toEngineOptions(values, log, activity.record, faults), walPath: values['data.wal-path'] }
+  const engineOptions = { ...toEngineOptions(values, log, onEvent, faults), walPath: values['data.wal-path'] }
   if (options.isAdopting) engineOptions.clickhouse &&= { ...engineOptions.clickhouse, ifOwned: 'adopt' }
   await cluster?.prepare(engineOptions)
   const shared = {
@@ -161,6 +166,7 @@ async function serve(
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
     if (signals.received() !== null) return
     paceCompiler()
+    limitYoungGeneration()
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
@@ -168,7 +174,7 @@ async function serve(
     await options.demo?.writer.writeHistory(engine, signals)
     if (signals.received() !== null) return
     const background = parts.startServices(engine, values, log)
-    const stopReleasing = releaseMemoryWhenQuiet()
+    const stopReleasing = releaseUnusedMemory()
     try {
       const services = makeListenerServices(
         { engine, log, activity, clients: new ClientRecords(log), faults },

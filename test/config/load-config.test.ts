@@ -166,10 +166,10 @@ describe('rules between options', () => {
   })
 
   test('a chosen flush size above half of the memory for rows is refused, a default one follows', () => {
-    const small = '[data]\ncache-max-memory-size = "64m"\n'
+    const small = '[data]\ncache-max-memory-size = "48m"\n'
     expect(faultsOf({ files: [file(small + 'cache-snapshot-memory-size = "40m"')] })).toHaveLength(1)
     const { values } = loadConfig(sources({ files: [file(small)] }))
-    expect(values['data.cache-snapshot-memory-size']).toBe(32 * 2 ** 20)
+    expect(values['data.cache-snapshot-memory-size']).toBe(24 * 2 ** 20)
   })
 })
 

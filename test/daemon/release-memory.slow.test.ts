@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isReleaseDue, releaseMemory } from '../../src/daemon/release-memory.js'
+import { isReleaseDue, isTrimDue, releaseMemory } from '../../src/daemon/release-memory.js'
 
 import { needs } from '../support/needs.js'
 
@@ -15,6 +15,15 @@ test.each([
   const now = { atMs: 1000 * seconds, cpuMs, rssBytes: mebibytes * MIB }
   const before = { ...now, atMs: now.atMs - 15_000, cpuMs: 0 }
   expect(isReleaseDue(now, before, { atMs: 0, cpuMs: 0, rssBytes: 120 * MIB })).toBe(isDue)
+})
+
+test.each([
+  [60, 400, true],
+  [30, 400, false],
+  [900, 130, false],
+])('a busy server that had 120 MiB %i s ago, and now has %i, returns free pages: %s', (seconds, mebibytes, isDue) => {
+  const now = { atMs: 1000 * seconds, cpuMs: 1000 * seconds, rssBytes: mebibytes * MIB }
+  expect(isTrimDue(now, { atMs: 0, cpuMs: 0, rssBytes: 120 * MIB })).toBe(isDue)
 })
 
 needs('glibc').test('the pages between live buffers go back to the system', async () => {

@@ -1,4 +1,4 @@
-/** Lends a thread of writer-thread.ts to one flush or merge at a time. A thread ends when it has been idle for a while. */
+/** Lends a thread of writer-thread.ts to one flush or merge at a time. Idle threads end when no work has begun for a while. */
 
 import { statSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
@@ -33,6 +33,8 @@ export function canLeaseThread(): boolean {
 export async function leaseThread<T>(watch: ThreadWatch, work: (thread: WriterThread) => Promise<T>): Promise<T> {
   const thread = IDLE[watch.kind].pop() ?? new WriterThread(IDLE[watch.kind])
   thread.begin(watch)
+  // Flushes lead to merges. A new thread would compile its code again, and fill another arena of glibc's allocator.
+  for (const idle of IDLE.merge) idle.keepAlive()
   try {
     const result = await work(thread)
     thread.rest()
@@ -111,6 +113,11 @@ export class WriterThread {
     this.#timer = setTimeout(() => void this.end(), IDLE_MS).unref()
     this.#worker.unref()
     this.#idle.push(this)
+  }
+
+  /** Restarts the idle timeout. */
+  keepAlive(): void {
+    this.#timer?.refresh()
   }
 
   async end(): Promise<void> {

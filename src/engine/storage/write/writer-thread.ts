@@ -36,7 +36,7 @@ export type WriterAnswer =
  */
 const ADDED_NICENESS = 5
 /** The thread collects its garbage when its buffers have grown by so much. That takes about 5 ms; V8 would wait for 64 MiB. */
-const GARBAGE_BYTES_MAX = 12 * 2 ** 20
+const GARBAGE_BYTES_MAX = 8 * 2 ** 20
 
 const port = parentPort!
 /** 1 while time matters more than the size of the files. */
