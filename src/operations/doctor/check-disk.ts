@@ -17,6 +17,7 @@ import {
   writeSync,
 } from 'node:fs'
 import path from 'node:path'
+import { nearestDirectory } from '../disk-space.js'
 import { readIfThere } from './check-process.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 
@@ -27,13 +28,6 @@ const FREE_WANTED = 5 * GIB
 const FREE_SHARE_WANTED = 0.1
 const SYNC_COUNT = 12
 const SYNC_WANTED_MS = 20
-
-/** The directory itself, or the nearest one above it that exists. */
-export function nearestDirectory(dataDir: string): string {
-  let place = path.resolve(dataDir)
-  while (!existsSync(place)) place = path.dirname(place)
-  return place
-}
 
 export function checkPermissions(dataDir: string): Finding {
   const place = nearestDirectory(dataDir)

@@ -8,7 +8,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { open, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import {
   abandonWal,
@@ -52,6 +52,7 @@ import { withLock } from '../backup/repository/repository-lock.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isDatabaseIn, isFileIn, NO_RENAMES, type Renames, toRegistrySelection } from '../backup/selection.js'
 import { formatTimeNs, parseTimeNs } from '../backup/set-id.js'
+import { bytesBelow, freeBytesAt } from '../disk-space.js'
 import { runParallel } from '../run-parallel.js'
 import { chooseSet, type SetChoice } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
@@ -483,8 +484,7 @@ class DirectoryRestore {
     const batchBytes = old.reduce((max, { size }) => Math.max(max, size), 0) + (this.#options.tier?.batchBytes ?? 0)
     const fileBytes = bytesOf(local) + Math.min(bytesOf(old), batchBytes)
     const needed = Math.ceil(fileBytes + (await log.diskBytes(this.#options.selection)))
-    const { bavail, bsize } = await statfs(await nearestDirectory(this.#into))
-    const room = bavail * bsize + (await bytesBelow(this.#stage))
+    const room = freeBytesAt(this.#into) + bytesBelow(this.#stage)
     if (room >= needed) return
     throw new HyperbyteError('no-space', `${this.#into} has ${room} bytes free; files and WAL need ${needed}`)
   }
@@ -643,20 +643,4 @@ async function writeSynced(file: string, pieces: AsyncIterable<Uint8Array>): Pro
 async function moveIfThere(from: string, to: string): Promise<void> {
   const isThere = await stat(from).catch(() => null)
   if (isThere !== null) await rename(from, to)
-}
-
-async function bytesBelow(directory: string): Promise<number> {
-  const names = await readdir(directory, { recursive: true }).catch(() => [])
-  let byteCount = 0
-  for (const name of names) {
-    const found = await stat(path.join(directory, name)).catch(() => null)
-    if (found?.isFile() === true) byteCount += found.size
-  }
-  return byteCount
-}
-
-async function nearestDirectory(directory: string): Promise<string> {
-  for (let at = directory; ; at = path.dirname(at)) {
-    if ((await stat(at).catch(() => null))?.isDirectory() === true || at === path.dirname(at)) return at
-  }
 }
