@@ -19,9 +19,31 @@ const EMSCRIPTEN = [
   ['musl', 'MIT', 'scripts/notices/musl.txt'],
 ]
 const SNAPPY = ['Snappy', 'BSD-3-Clause', 'node_modules/classic-level/deps/snappy/snappy/COPYING']
+const ZSTANDARD = ['Zstandard', 'BSD-3-Clause', 'scripts/notices/zstandard.txt']
+/** The libraries in DuckDB's source tree whose notices share one file, by their main licence. */
+const DUCKDB_VENDORED = {
+  'Apache-2.0': ['ADBC', 'FastPFor', 'Mbed TLS', 'nanoarrow', 'parquet-format', 'PCG', 't-digest', 'Thrift'],
+  'BSD-2-Clause': ['concurrentqueue', 'jemalloc'],
+  'BSD-3-Clause': ['HyperLogLog', 'RE2'],
+  'BSL-1.0': ['ska_sort'],
+  MIT: ['cpp-httplib', 'fast_float', 'fmt', 'FSST', 'jaro_winkler', 'miniz', 'skiplist', 'utf8proc', 'vergesort'],
+  Zlib: ['pdqsort'],
+}
 /** The projects that are compiled into a package's WebAssembly or native code: name, licence and text. */
 const EMBEDDED = {
-  '@foxglove/wasm-zstd': [['Zstandard', 'BSD-3-Clause', 'scripts/notices/zstandard.txt'], ...EMSCRIPTEN],
+  '@duckdb/node-bindings': [
+    ...Object.entries(DUCKDB_VENDORED).flatMap(([license, names]) =>
+      names.map((name) => [name, license, 'scripts/notices/duckdb.txt']),
+    ),
+    ['Brotli', 'MIT', 'scripts/notices/brotli.txt'],
+    ['ICU', 'ICU', 'scripts/notices/icu.txt'],
+    ['LZ4', 'BSD-2-Clause', 'scripts/notices/lz4.txt'],
+    ['PostgreSQL parser', 'PostgreSQL', 'scripts/notices/postgresql.txt'],
+    ['yyjson', 'MIT', 'scripts/notices/yyjson.txt'],
+    SNAPPY,
+    ZSTANDARD,
+  ],
+  '@foxglove/wasm-zstd': [ZSTANDARD, ...EMSCRIPTEN],
   'classic-level': [
     ['LevelDB', 'BSD-3-Clause', 'node_modules/classic-level/deps/leveldb/leveldb-1.20/LICENSE'],
     SNAPPY,
@@ -56,11 +78,16 @@ function describeLibrary(root, folder, locked) {
 }
 
 export function printNotices(libraries) {
-  const notice = (title, { license, text }) => `${'='.repeat(80)}\n${title}, ${license}\n\n${text}\n`
+  const notice = (titles, text) => `${'='.repeat(80)}\n${titles.join('\n')}\n\n${text}\n`
   return libraries
-    .flatMap((library) => [
-      notice(`${library.name} ${library.version}`, library),
-      ...library.parts.map((part) => notice(`${part.name} in ${library.name}`, part)),
+    .flatMap(({ name, version, license, text, parts }) => [
+      notice([`${name} ${version}, ${license}`], text),
+      ...Array.from(new Set(parts.map((part) => part.text)), (shared) => {
+        const titles = parts
+          .filter((part) => part.text === shared)
+          .map((part) => `${part.name} in ${name}, ${part.license}`)
+        return notice(titles, shared)
+      }),
     ])
     .join('\n')
 }
