@@ -31,7 +31,9 @@ export function targetToCheck<T extends TargetFlagValues>(
   warn: (text: string) => void,
 ): T {
   if (!isOtherTarget(flags, settings)) return withRemembered(flags, settings)
-  warn(`comparing with ${nameOf(settings)}, the target of the backfill, not with the one that the flags name`)
+  warn(
+    `comparing with ${nameOf(settings)}, the target of the backfill, not with the one that the flags or settings name`,
+  )
   return withRemembered({ ...flags, host: undefined }, settings)
 }
 
