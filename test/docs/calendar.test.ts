@@ -6,9 +6,11 @@ import CqRun from '../../src/commands/cq/run.js'
 import { runInProcess } from '../commands/run-in-process.js'
 import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 
-const PAGE = readFileSync(new URL('../../docs/operate/downsampling.md', import.meta.url), 'utf8')
-const [SELECT, CREATE] = /Months and years\n.*?```influxql\n(.*?)\n```/s.exec(PAGE)![1].split('\n')
-const [, ARGUMENTS, PRINTED] = /\$ hyperbyte cq run (.*)\n(.*\n)/.exec(PAGE)!
+const PAGES = ['meters', 'continuous-queries']
+  .map((name) => readFileSync(new URL(`../../docs/operate/${name}.md`, import.meta.url), 'utf8'))
+  .join('')
+const [SELECT, CREATE] = /Months and years\n.*?```influxql\n(.*?)\n```/s.exec(PAGES)![1].split('\n')
+const [, ARGUMENTS, PRINTED] = /\$ hyperbyte cq run (.*)\n(.*\n)/.exec(PAGES)!
 
 test('cq run stores the monthly sums that SELECT returns', async () => {
   const db = await openTestEngine()

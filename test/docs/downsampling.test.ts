@@ -1,12 +1,14 @@
-/** The recipes of docs/operate/downsampling.md work as the page says. */
+/** The recipes for rollups, views and fill(prior) work as the manual says. */
 
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine, TEST_NOW_NS } from '../engine/open-test-engine.js'
 import { runTurns } from '../engine/views/run-turns.js'
 
-const PAGE = readFileSync(new URL('../../docs/operate/downsampling.md', import.meta.url), 'utf8')
-const [RECIPE, LATE, [PRIOR], VIEW] = [...PAGE.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) =>
+const PAGES = ['downsampling', 'late-history', 'meters', 'views']
+  .map((name) => readFileSync(new URL(`../../docs/operate/${name}.md`, import.meta.url), 'utf8'))
+  .join('')
+const [RECIPE, LATE, [PRIOR], , VIEW] = [...PAGES.matchAll(/```influxql\n(.*?)\n```/gs)].map(([, text]) =>
   text.split('\n'),
 )
 const DAY_NS = 86_400_000_000_000n
