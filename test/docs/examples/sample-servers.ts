@@ -55,3 +55,16 @@ bind-address = "${host}"
   await box.run(`curl -f -A Grafana/10.4.2 'http://${host}/query?db=telegraf&q=SELECT+count(usage)+FROM+cpu'`)
   await expect.poll(() => box.run('cat influxd.log')).toContain('SELECT')
 }
+
+/** Checks the sample in a data directory that no server uses. */
+export async function expectSampleIn(box: Sandbox, directory: string): Promise<void> {
+  const output = await box.run(`hyperbyte query --data-dir ${directory} -d telegraf --format csv --epoch s 'SELECT * FROM cpu'`)
+  expect(output.match(/\d+,\w,\d+$/gm)).toEqual(['1735732800,a,40', '1735732800,b,80', '1735732860,a,45'])
+}
+
+export async function untilReady(box: Sandbox, ...hosts: string[]): Promise<void> {
+  for (const host of hosts) {
+    const url = await box.translate(`http://${host}/health/ready`)
+    await expect.poll(async () => (await fetch(url)).status).toBe(200)
+  }
+}
