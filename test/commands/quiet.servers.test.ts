@@ -67,7 +67,7 @@ test('a prune warns when it removes nothing for lack of --yes', async () => {
   await backup()
   expect(await quietly(BackupPrune, '--keep-last', '1')).toMatchObject(SILENT)
   await backup()
-  expect(await quietly(BackupPrune, '--keep-last', '1')).toMatchObject(warned('add --yes to remove 1 sets'))
+  expect(await quietly(BackupPrune, '--keep-last', '1')).toMatchObject(warned('add --yes to remove 1 set and'))
   expect(await quietly(BackupPrune, '--keep-last', '1', '--yes')).toMatchObject(SILENT)
 })
 
@@ -103,7 +103,7 @@ test('a restore counts the rows of the WAL, and warns of a database that it remo
   await database.ask('CREATE DATABASE later')
   await backup()
   const { stdout, document } = await runInProcess(Restore, '--repo', at('repo'), '--into', at('copy'))
-  expect(stdout).toContain(': 900 rows in 0 files, 0 B, and 1 records of the WAL')
+  expect(stdout).toContain(': 900 rows in 0 files, 0 B, and 1 record of the WAL')
   expect(document).toMatchObject({ rows: '900', rows_exact: true })
   const older = await quietly(Restore, '--set', '20231114T221420Z', '--into', at('copy'), '--if-exists', 'replace')
   expect(older).toMatchObject(warned('removed the database later'))

@@ -2,7 +2,7 @@
 
 import { pushAll } from '../../engine/client.js'
 import type { RestoreRowsOutcome } from '../../operations/restore/restore-rows.js'
-import { formatBytes, formatCount, formatSeconds } from '../progress/format-quantity.js'
+import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progress/format-quantity.js'
 import type { Restored } from './run-restore-command.js'
 
 /** Whether some data of the set was left out. */
@@ -24,9 +24,9 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   if (restored.clickhouseDatabase !== undefined) return describeTables(restored, isDryRun)
   const { set, time, files, bytes, rows, logRecords, replaced, removedDatabases, elapsedMs, place, rowOutcome } =
     restored
-  const log = logRecords === 0 ? '' : `, and ${formatCount(logRecords)} records of the WAL`
+  const log = logRecords === 0 ? '' : `, and ${formatCounted(logRecords, 'record')} of the WAL`
   const bound = restored.isRowCountExact ? '' : 'at most '
-  const size = `${bound}${formatCount(rows)} rows in ${files} files, ${formatBytes(bytes)}${log}`
+  const size = `${bound}${formatCounted(rows, 'row')} in ${formatCounted(files, 'file')}, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))

@@ -1,5 +1,6 @@
 /** Finds the format of a file from its name. */
 
+import { existsSync } from 'node:fs'
 import { archiveOf } from '../../operations/transfer/archive-of.js'
 import { formatOfText } from '../../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../../operations/transfer/is-influx-export.js'
@@ -45,6 +46,7 @@ export function formatOfFile(path: string): FileFormat {
   if (path === '-') return 'line'
   const format = formatOfName(path)
   if (format !== null) return format
+  if (!existsSync(path)) throw new OperationError(`cannot find ${path}`, { exit: 'usage', hint: 'check the path' })
   if (isInfluxExport(path)) return 'influx-export'
   const archive = archiveOf(readHead(path) ?? Buffer.alloc(0))
   if (archive !== null) throw new OperationError(`${path} is ${archive.what}`, { exit: 'usage', hint: archive.hint })

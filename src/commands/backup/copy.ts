@@ -4,7 +4,7 @@ import { Flags } from '@oclif/core'
 import { paceFlags, repoFlags } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
-import { formatBytes } from '../../cli/progress/format-quantity.js'
+import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
 
@@ -77,7 +77,7 @@ EXIT CODES
       const verb = flags['dry-run'] ? 'would copy' : 'copied'
       if (!flags.quiet) {
         this.log(
-          `${verb} ${copied.length} sets, ${blobs} blobs, ${formatBytes(bytes)}; ${present.length} sets existed already`,
+          `${verb} ${formatCounted(copied.length, 'set')}, ${formatCounted(blobs, 'blob')}, ${formatBytes(bytes)}; ${formatCounted(present.length, 'set')} existed already`,
         )
       } else if (present.length === 0 && copied.length > 1) {
         progress.warn(

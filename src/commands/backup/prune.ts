@@ -5,7 +5,7 @@ import { keepFlags, repoFlags, toRetentionRules } from '../../cli/backup/backup-
 import { BaseCommand } from '../../cli/base-command.js'
 import { yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
-import { formatBytes } from '../../cli/progress/format-quantity.js'
+import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
 import type { PruneOutcome } from '../../operations/backup/prune-repository.js'
@@ -80,7 +80,9 @@ EXIT CODES
     const { kept, removed, partial, removedBlobs, removedBytes } = outcome
     const setCount = removed.length + partial.length
     if (flags.quiet && !flags.yes && setCount + removedBlobs > 0) {
-      progress.warn(`nothing was removed; add --yes to remove ${setCount} sets and ${formatBytes(removedBytes)}`)
+      progress.warn(
+        `nothing was removed; add --yes to remove ${formatCounted(setCount, 'set')} and ${formatBytes(removedBytes)}`,
+      )
     }
     return {
       schema: 'hyperbyte.backup.prune/1',
@@ -100,7 +102,7 @@ function describe({ kept, removed, partial, removedBlobs, removedBytes }: PruneO
     ...kept.map(({ id, reasons }) => `keep    ${id}  ${reasons.join(', ')}`),
     ...removed.map((id) => `remove  ${id}`),
     ...partial.map((id) => `remove  ${id}  partial`),
-    `${isDone ? 'removed' : 'would remove'} ${removed.length + partial.length} sets and ${removedBlobs} blobs, ${formatBytes(removedBytes)}`,
+    `${isDone ? 'removed' : 'would remove'} ${formatCounted(removed.length + partial.length, 'set')} and ${formatCounted(removedBlobs, 'blob')}, ${formatBytes(removedBytes)}`,
   ]
   if (!isDone && removed.length + partial.length + removedBlobs > 0) lines.push('add --yes to do it')
   return lines.join('\n')

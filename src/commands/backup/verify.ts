@@ -5,7 +5,7 @@ import { paceFlags, repoFlags } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseShareFlag } from '../../cli/flags/parse-share-flag.js'
-import { formatBytes } from '../../cli/progress/format-quantity.js'
+import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
 import type { Fault, SetReport, VerifyOutcome } from '../../operations/backup/verify-repository.js'
@@ -104,7 +104,7 @@ function describe({ sets, faults }: VerifyOutcome): string {
 function describeSet({ id, files, checkedBytes, faults, writer }: SetReport): string[] {
   const read = writer ? `only sizes checked: ${writer} wrote them` : `${formatBytes(checkedBytes)} read`
   const word = faults.length === 0 ? 'good' : `BAD, ${faults.length} errors`
-  return [`${id}  ${word}  (${files} files, ${read})`, ...faults.map(describeFault)]
+  return [`${id}  ${word}  (${formatCounted(files, 'file')}, ${read})`, ...faults.map(describeFault)]
 }
 
 function describeFault({ stage, name, reason }: Fault): string {

@@ -24,7 +24,7 @@ export function parquetSet({ files, registry, log, added, verified }: Manifest):
     ],
     describeCreation: ({ newFiles, newFileBytes, newLogBytes, newRegistryBytes, elapsedMs }, isDryRun) => [
       `  registry     ${formatBytes(newRegistryBytes)}`,
-      `  WAL          ${formatBytes(newLogBytes)}   (${log.records} records, through ${log.lastSequence})`,
+      `  WAL          ${formatBytes(newLogBytes)}   (${log.records} record${log.records === 1 ? '' : 's'}, through ${log.lastSequence})`,
       `  parquet      new ${newFiles} of ${files.length} files   ${formatBytes(newFileBytes)} of ${formatBytes(bytesIn(files))}`,
       isDryRun
         ? `would write ${formatBytes(added.bytes)} before compression`

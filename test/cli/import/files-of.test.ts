@@ -31,3 +31,8 @@ test('an export of InfluxDB may have any name', () => {
   writeFileSync(path, gzipSync('# INFLUXDB EXPORT: 1677 - 2262\n# DDL\n'))
   expect(formatOfFile(path)).toBe('influx-export')
 })
+
+test('a mistyped directory is reported as missing, not as a file of unknown format', () => {
+  expect(() => formatOfFile(join(folder, 'otu'))).toThrow('cannot find')
+  expect(() => formatOfFile(join(folder, 'out', 'README'))).toThrow('does not show the format')
+})
