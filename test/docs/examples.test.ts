@@ -3,10 +3,15 @@ import { matchesOutput } from './examples/matches-output.js'
 import { parseExamples } from './examples/parse-examples.js'
 import { USER_PAGES } from './examples/user-pages.js'
 
-const CHECKED = USER_PAGES.filter(({ page }) => !page.startsWith('docs/operate/'))
-
-test.each(CHECKED)('each shell example of $page is run, or marked with a reason', ({ examples, sceneFile }) => {
+test.each(USER_PAGES)('each shell example of $page is run, or marked with a reason', ({ examples, sceneFile }) => {
   expect(examples.filter(({ reason }) => reason === null && sceneFile === null)).toEqual([])
+})
+
+test('at least 80 % of the examples run, and at least 40 of those show their output', () => {
+  const all = USER_PAGES.flatMap(({ examples }) => examples)
+  const run = all.filter(({ reason }) => reason === null)
+  expect(run.length / all.length).toBeGreaterThanOrEqual(0.8)
+  expect(run.filter(({ commands }) => commands.some(({ shown }) => shown)).length).toBeGreaterThanOrEqual(40)
 })
 
 test('a command may have several lines, and its output ends at the next prompt', () => {

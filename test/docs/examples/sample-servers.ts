@@ -58,7 +58,9 @@ bind-address = "${host}"
 
 /** Checks the sample in a data directory that no server uses. */
 export async function expectSampleIn(box: Sandbox, directory: string): Promise<void> {
-  const output = await box.run(`hyperbyte query --data-dir ${directory} -d telegraf --format csv --epoch s 'SELECT * FROM cpu'`)
+  const output = await box.run(
+    `hyperbyte query --data-dir ${directory} -d telegraf --format csv --epoch s 'SELECT * FROM cpu'`,
+  )
   expect(output.match(/\d+,\w,\d+$/gm)).toEqual(['1735732800,a,40', '1735732800,b,80', '1735732860,a,45'])
 }
 

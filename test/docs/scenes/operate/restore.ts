@@ -6,59 +6,82 @@ const SERVE = 'hyperbyte serve --data-dir /var/lib/hyperbyte'
 const BACK_UP = 'hyperbyte backup --repo /backup/hb'
 
 export default {
-async setUp(box) {
-await serveSample(box)
-await box.write('telegraf', 'mem used=7 1735732800')
-// A stop flushes the points, so the set has data files.
-await box.stop('serve')
-await box.run('hyperbyte serve')
-await box.run(BACK_UP)
-await box.stop('serve')
-},
-steps: [
-{ at: SERVE, async after(box) {
-await expectSample(box)
-await box.write('other', 'kept v=1 1')
-await box.write('telegraf', 'cpu,host=c usage=1 1735732800')
-await box.stop('serve')
-}},
-{ at: '--if-exists replace', async after(box) {
-await box.run(SERVE)
-await expectSample(box)
-expect(await box.rows('other', 'SELECT v FROM kept')).toHaveLength(1)
-await box.rows('', 'DROP DATABASE telegraf')
-}},
-{ at: '--host', nth: 1, async after(box) {
-await expectSample(box)
-await box.stop('serve')
-}},
-{ at: '--data-dir n3', async after(box) {
-await untilReady(box, '127.0.0.1:8088')
-await expectSample(box, '127.0.0.1:8088')
-await box.stop('--cluster')
-}},
-{ at: BACK_UP, async before(box) {
-await box.run('hyperbyte serve')
-await box.write('telegraf', 'cpu,host=a usage=50 1735732920')
-await box.run(`AT=$(node -p 'new Date().toISOString()')`)
-await box.run(`hyperbyte query -d telegraf --yes 'DELETE FROM cpu'`)
-await box.write('telegraf', 'cpu,host=a usage=55 1735732980')
-}},
-{ at: '--at', rewrite: (command) => command.replace(/--at \S+/, '--at $AT') },
-{ at: '--if-exists merge', async after(box) {
-const rows = await box.rows('telegraf', 'SELECT usage FROM cpu GROUP BY host')
-expect(rows.map(([, usage]) => usage)).toEqual([40, 45, 50, 55, 80])
-}},
-{ at: '--skip-damaged', exit: 3,
-async before(box) {
-await box.rows('', 'DROP DATABASE telegraf')
-await box.write('home', 'temp value=21 1735732800')
-await box.stop('serve')
-await box.run('hyperbyte serve')
-// The sample stays in the WAL, so the only data file is that of `home`.
-await writeSample(box)
-await box.run(`rm -r /backup/hb && ${BACK_UP} && find /backup/hb -name '*.parquet' -delete`)
-},
-after: (box) => expectSampleIn(box, 'rescued') },
-],
+  varying: [/\d+_\d+\.parquet/],
+  async setUp(box) {
+    await serveSample(box)
+    await box.write('telegraf', 'mem used=7 1735732800')
+    // A stop flushes the points, so the set has data files.
+    await box.stop('serve')
+    await box.run('hyperbyte serve')
+    await box.run(BACK_UP)
+    await box.stop('serve')
+  },
+  steps: [
+    {
+      at: SERVE,
+      async after(box) {
+        await expectSample(box)
+        await box.write('other', 'kept v=1 1')
+        await box.write('telegraf', 'cpu,host=c usage=1 1735732800')
+        await box.stop('serve')
+      },
+    },
+    {
+      at: '--if-exists replace',
+      async after(box) {
+        await box.run(SERVE)
+        await expectSample(box)
+        expect(await box.rows('other', 'SELECT v FROM kept')).toHaveLength(1)
+        await box.rows('', 'DROP DATABASE telegraf')
+      },
+    },
+    {
+      at: '--host',
+      nth: 1,
+      async after(box) {
+        await expectSample(box)
+        await box.stop('serve')
+      },
+    },
+    {
+      at: '--data-dir n3',
+      async after(box) {
+        await untilReady(box, '127.0.0.1:8088')
+        await expectSample(box, '127.0.0.1:8088')
+        await box.stop('--cluster')
+      },
+    },
+    {
+      at: BACK_UP,
+      async before(box) {
+        await box.run('hyperbyte serve')
+        await box.write('telegraf', 'cpu,host=a usage=50 1735732920')
+        await box.run(`AT=$(node -p 'new Date().toISOString()')`)
+        await box.run(`hyperbyte query -d telegraf --yes 'DELETE FROM cpu'`)
+        await box.write('telegraf', 'cpu,host=a usage=55 1735732980')
+      },
+    },
+    { at: '--at', rewrite: (command) => command.replace(/--at \S+/, '--at $AT') },
+    {
+      at: '--if-exists merge',
+      async after(box) {
+        const rows = await box.rows('telegraf', 'SELECT usage FROM cpu GROUP BY host')
+        expect(rows.map(([, usage]) => usage)).toEqual([40, 45, 50, 55, 80])
+      },
+    },
+    {
+      at: '--skip-damaged',
+      exit: 3,
+      async before(box) {
+        await box.rows('', 'DROP DATABASE telegraf')
+        await box.write('home', 'temp value=21 1735732800')
+        await box.stop('serve')
+        await box.run('hyperbyte serve')
+        // The sample stays in the WAL, so the only data file is that of `home`.
+        await writeSample(box)
+        await box.run(`rm -r /backup/hb && ${BACK_UP} && rm $(grep -rl PAR1 /backup/hb/blobs)`)
+      },
+      after: (box) => expectSampleIn(box, 'rescued'),
+    },
+  ],
 } satisfies Scene

@@ -3,11 +3,11 @@ import { writeSample } from '../../examples/sample-servers.js'
 import type { Scene } from '../../examples/scene.js'
 
 export default {
-async setUp(box) {
-await box.run('HYPERBYTE_RETENTION_CHECK_INTERVAL=1s hyperbyte serve')
-await writeSample(box)
-await box.rows('', 'CREATE ROLLUP ON telegraf.autogen EVERY 1h DURATION INF')
-await box.rows('', 'ALTER RETENTION POLICY autogen ON telegraf DURATION 30d')
-await expect.poll(() => box.rows('telegraf', 'SELECT * FROM cpu')).toEqual([])
-},
+  async setUp(box) {
+    await box.run('HYPERBYTE_RETENTION_CHECK_INTERVAL=1s hyperbyte serve')
+    await writeSample(box)
+    await box.rows('', 'CREATE ROLLUP ON telegraf.autogen EVERY 1h DURATION INF')
+    await box.rows('', 'ALTER RETENTION POLICY autogen ON telegraf DURATION 30d')
+    await expect.poll(() => box.rows('telegraf', 'SELECT * FROM cpu')).toEqual([])
+  },
 } satisfies Scene

@@ -4,23 +4,31 @@ import type { Scene } from '../../examples/scene.js'
 const SERVE = 'hyperbyte serve --data-dir /var/lib/hyperbyte'
 
 export default {
-async setUp(box) {
-await box.run(SERVE)
-await writeSample(box)
-await fetch(await box.translate('http://127.0.0.1:8086/write?db=demo'), { method: 'POST', body: 'cpu usage=1' })
-},
-steps: [
-{ at: '--repair', async before(box) {
-await box.stop('serve')
-await box.run('rm -r /var/lib/hyperbyte/meta')
-}},
-{ at: 'hyperbyte import', async before(box) { await box.run(SERVE); console.log(await box.run('find /var/lib/hyperbyte/damaged; hyperbyte debug damage; true')) }, after: (box) => expectSample(box) },
-{ at: '--level row', async before(box) {
-await box.stop('serve')
-await box.run('rm -r /var/lib/hyperbyte')
-await box.run(`${SERVE} --bind old:8086`)
-await box.run('hyperbyte serve --data-dir /restored/hyperbyte --bind new:8086')
-for (const host of ['old:8086', 'new:8086']) await writeSample(box, host)
-}, after: (box) => box.stop('serve') },
-],
+  varying: [/damaged-\d+/],
+  async setUp(box) {
+    await box.run(SERVE)
+    await writeSample(box)
+    await fetch(await box.translate('http://127.0.0.1:8086/write?db=demo'), { method: 'POST', body: 'cpu usage=1' })
+  },
+  steps: [
+    {
+      at: '--repair',
+      async before(box) {
+        await box.stop('serve')
+        await box.run('rm -r /var/lib/hyperbyte/meta')
+      },
+    },
+    { at: 'hyperbyte import', before: (box) => box.run(SERVE), after: (box) => expectSample(box) },
+    {
+      at: '--level row',
+      async before(box) {
+        await box.stop('serve')
+        await box.run('rm -r /var/lib/hyperbyte')
+        await box.run(`${SERVE} --bind old:8086`)
+        await box.run('hyperbyte serve --data-dir /restored/hyperbyte --bind new:8086')
+        for (const host of ['old:8086', 'new:8086']) await writeSample(box, host)
+      },
+      after: (box) => box.stop('serve'),
+    },
+  ],
 } satisfies Scene
