@@ -15,6 +15,7 @@ import type { EngineLog, EngineOptions } from '../engine/index.js'
 import { checkDataDirectory } from './check-data-directory.js'
 import { type ServerFlagValues, serverFlags } from './flags/connection-flags.js'
 import { openClient } from './open-client.js'
+import { eraseBar } from './progress/bar-line.js'
 
 /** The flags of a server, and `--data-dir` as the alternative. */
 export const targetFlags = {
@@ -116,5 +117,6 @@ function logToStderr(level: string, message: string, fields: Record<string, unkn
   const details = Object.entries(fields).map(
     ([name, value]) => ` ${name}=${value instanceof Error ? value.message : value}`,
   )
+  eraseBar()
   process.stderr.write(maskFor(process.stderr, `${level}: ${message}${details.join('')}\n`))
 }

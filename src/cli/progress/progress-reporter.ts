@@ -12,6 +12,7 @@
 import { Flags } from '@oclif/core'
 import { maskFor } from '../../client/text/mask-controls.js'
 import type { Progress, ProgressSink } from '../../operations/progress.js'
+import { drawBar, eraseBar } from './bar-line.js'
 import { RateWindow } from './rate-window.js'
 import { type Pace, renderBar, renderLine, renderStatus } from './render-progress.js'
 
@@ -44,7 +45,6 @@ export type ProgressSummary = Readonly<Record<string, string | number | boolean 
 
 const HIDDEN_MS = 1000
 const INTERVAL_MS = { bar: 100, plain: 30_000, json: 1000 } as const
-const CLEAR_LINE = '\r\u001b[2K'
 
 export class ProgressReporter implements ProgressSink {
   readonly #mode: Exclude<ProgressMode, 'auto'>
@@ -55,7 +55,6 @@ export class ProgressReporter implements ProgressSink {
   #progress: Progress | null = null
   #timer: NodeJS.Timeout | null = null
   #shownMs = Number.NEGATIVE_INFINITY
-  #isBarShown = false
 
   constructor({ mode, stream, nowMs }: ProgressReporterOptions) {
     this.#mode = mode === 'auto' ? (stream.isTTY === true ? 'bar' : 'plain') : mode
@@ -81,7 +80,7 @@ export class ProgressReporter implements ProgressSink {
   }
 
   warn(message: string): void {
-    this.#clear()
+    eraseBar()
     const text = this.#mode === 'json' ? line({ type: 'warning', message }) : `warning: ${message}\n`
     this.#stream.write(maskFor(this.#stream, text))
   }
@@ -89,14 +88,14 @@ export class ProgressReporter implements ProgressSink {
   /** Prints information for people that is no warning. */
   note(message: string): void {
     if (this.#mode === 'none' || this.#mode === 'json') return
-    this.#clear()
+    eraseBar()
     this.#stream.write(maskFor(this.#stream, `${message}\n`))
   }
 
   /** May be called several times. Only `--progress json` prints `summary`; the command itself prints one for people. */
   finish(summary: ProgressSummary = {}): void {
     if (this.#timer !== null) clearInterval(this.#timer)
-    this.#clear()
+    eraseBar()
     if (this.#mode === 'json' && this.#timer !== null) {
       this.#stream.write(line({ type: 'summary', elapsed_s: Number(this.#elapsedSeconds().toFixed(3)), ...summary }))
     }
@@ -121,10 +120,7 @@ export class ProgressReporter implements ProgressSink {
     }
     switch (this.#mode) {
       case 'bar':
-        this.#stream.write(
-          CLEAR_LINE + maskFor(this.#stream, renderBar(progress, pace, (this.#stream.columns ?? 80) - 1)),
-        )
-        this.#isBarShown = true
+        drawBar(this.#stream, maskFor(this.#stream, renderBar(progress, pace, (this.#stream.columns ?? 80) - 1)))
         break
       case 'plain':
         this.#stream.write(`${renderLine(progress, pace)}\n`)
@@ -132,11 +128,6 @@ export class ProgressReporter implements ProgressSink {
       case 'json':
         this.#stream.write(`${renderStatus(progress, pace)}\n`)
     }
-  }
-
-  #clear(): void {
-    if (this.#isBarShown) this.#stream.write(CLEAR_LINE)
-    this.#isBarShown = false
   }
 
   #elapsedSeconds(): number {

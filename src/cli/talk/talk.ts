@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Exchanged, RequestTrace } from '../../client/request-trace.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { eraseBar } from '../progress/bar-line.js'
 import { LogFile } from './log-file.js'
 
 export interface TalkOptions {
@@ -95,6 +96,7 @@ export class Talk {
 
 /** Masks control characters, because messages quote names, lines and statements. */
 function say(text: string): void {
+  eraseBar()
   process.stderr.write(`${maskFor(process.stderr, text)}\n`)
 }
 

@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { STDERR_LOG } from '../../../src/cli/open-target.js'
 import { type ProgressMode, ProgressReporter } from '../../../src/cli/progress/progress-reporter.js'
+import { Talk } from '../../../src/cli/talk/talk.js'
 import type { Progress } from '../../../src/operations/progress.js'
 
 function start(mode: ProgressMode, isTTY = false) {
@@ -64,4 +66,18 @@ test('a warning does not steer the terminal', () => {
   reporter.warn('lost \u001b[2J')
   reporter.finish()
   expect(written).toEqual(['warning: lost \ufffd[2J\n'])
+})
+
+test.each([
+  ['a note\n', () => new Talk().note('a note')],
+  ['error: of the engine\n', () => STDERR_LOG.error('of the engine')],
+])('the message %j erases the bar first', (message, print) => {
+  const { clock, written, reporter } = start('bar', true)
+  const spy = vi.spyOn(process.stderr, 'write').mockImplementation((text) => written.push(String(text)) > 0)
+  onTestFinished(() => spy.mockRestore())
+  clock.ms = 1000
+  reporter.update(at(1))
+  print()
+  reporter.finish()
+  expect(written.slice(-2)).toEqual(['\r\u001b[2K', message])
 })
