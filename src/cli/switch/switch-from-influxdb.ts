@@ -17,6 +17,7 @@ import { toEngineOptions } from '../../daemon/engine-options.js'
 import { refuseForeignDirectory } from '../../daemon/foreign-directory.js'
 import { quoteName } from '../../engine/client.js'
 import { isDataDirectory, makePrivateDirectory, missingRegistry, unfinishedSwitch } from '../../engine/index.js'
+import { checkPort } from '../../operations/doctor/check-surroundings.js'
 import { checkSwitch } from '../../operations/doctor/check-switch.js'
 import { fingerprintOf, type ShardStates } from '../../operations/switch/source-state.js'
 import {
@@ -69,6 +70,7 @@ export async function switchFromInfluxdb(
   refuseSharedStorage(values)
   const fill = await planFill(dataDir, source, values, call)
   if (call.isCheck) return []
+  if (source.files !== null) await refuseTakenPort(values)
   await fillDirectory(dataDir, source, values, fill).catch((error) => {
     throw withFreeSpace(error, [dataDir])
   })
@@ -118,6 +120,16 @@ function refuseSharedStorage(values: ConfigValues): void {
       hint: 'use it on the first node, without --join; the other nodes get the data from that one',
     })
   }
+}
+
+/** An influxd that still listens would accept points after the copy, and no later start would copy them. */
+async function refuseTakenPort(values: ConfigValues): Promise<void> {
+  const { state, text } = await checkPort(values['http.bind-address'], values['http.https-enabled'])
+  if (state === 'ok') return
+  throw new OperationError(`nothing is copied, because the server could not listen afterwards: ${text}`, {
+    exit: 'failed',
+    hint: 'if InfluxDB still runs, stop it first; otherwise choose another address with --bind',
+  })
 }
 
 /** Makes all checks that need no database. */

@@ -239,6 +239,14 @@ needs('influxd').describe('serve --from-influxdb', () => {
     expect(existsSync(dataDir)).toBe(false)
   })
 
+  test('nothing is copied while InfluxDB still listens on the address', async () => {
+    const { old, dataDir } = openVolume()
+    await old.start()
+    const flags = ['--from-influxdb', old.folder, '--data-dir', dataDir, '--bind', new URL(old.process.url).host]
+    expect(await runHere(['serve', ...flags])).toMatchObject(failure(1, 'if InfluxDB still runs, stop it first'))
+    expect(existsSync(dataDir)).toBe(false)
+  })
+
   test('after a switch, writes and deletes, both ways back leave no difference', async () => {
     const { cwd, old, serve } = openVolume()
     const server = await serve({ HYPERBYTE_DATA_LOG_KEEP_AGE: '7d' })
