@@ -32,7 +32,7 @@ export async function readNewPassword(flags: {
   }
   const password = await askHidden('password: ')
   if ((await askHidden('again: ')) === password) return password
-  throw new OperationError('the two passwords differ', { exit: 'usage' })
+  throw new OperationError('the two passwords differ', { exit: 'usage', hint: 'run the command again' })
 }
 
 /** Asks on stderr. The terminal does not show the typed text. */

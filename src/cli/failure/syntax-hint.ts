@@ -18,7 +18,25 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   [/found update, expected SELECT/i, 'REPAIR changes stored values: REPAIR MEASUREMENT SET FIELD = VALUE WHERE …'],
   [/found insert, expected SELECT/i, "write points in line protocol: hyperbyte write -d DATABASE 'cpu usage=42.5'"],
   [/found (from|import|buckets), expected SELECT/i, `Flux is not supported; write SELECT … FROM …; ${OR_SQL}`],
-  [/': invalid boolean\b/, 'a string needs double quotes, as in state="ok"; a boolean is true or false'],
+  [
+    /query: invalid duration|found (second|minute|hour|day|week|month|year)s?, expected|duration must be at least 1h/i,
+    'write a duration without a space, in s, m (minutes), h, d or w: 18 months are 548d',
+  ],
+  [/, expected string at /, "a password or another string needs single quotes: 'text'"],
+  [
+    /found (,|TO), expected ON at /,
+    'a grant has one privilege and one database: GRANT READ|WRITE|ALL ON DATABASE TO USER',
+  ],
+  [/, expected REPLICATION at /, 'add REPLICATION 1 after the duration'],
+  [
+    /GROUP BY requires at least one aggregate/,
+    'say how to combine the points of an interval, as in SELECT mean(usage)',
+  ],
+  [
+    /retention policy conflicts with an existing policy$/,
+    'the database exists; change it with ALTER RETENTION POLICY autogen ON DATABASE DURATION …',
+  ],
+  [/': invalid boolean\b/, 'a string needs double quotes, and a tag follows a comma: cpu,host=a state="ok",up=true'],
   [/': invalid number\b/, 'a number has no unit, and a string needs double quotes, as in size="5kB"'],
   [/': bad timestamp\b/, 'a timestamp is an integer, and commas separate the fields: cpu user=1,idle=99'],
   [

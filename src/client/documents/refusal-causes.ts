@@ -4,7 +4,8 @@
  */
 
 export const REFUSAL_CAUSES = {
-  login: "correct the client's credentials, or set the password: hyperbyte user password NAME",
+  login:
+    "correct the client's credentials, or set the password: hyperbyte user password NAME; collectd's is in its auth-file",
   privilege: 'grant the privilege: hyperbyte user grant NAME',
   database: 'correct the name in the client, or run hyperbyte db create NAME',
   policy: 'correct the name in the client, or run CREATE RETENTION POLICY',
