@@ -85,12 +85,13 @@ function blankBrackets(text: string): string {
 }
 
 /**
- * Whether docs/reference/compatibility.md allows another answer than influxd's. SHOW looks at whole shards there. And when series share their
- * times (`hasTies`), the order of their rows decides what a limit, a selector or a transformation of points returns.
+ * Whether docs/reference/compatibility.md allows another answer than influxd's. SHOW looks at whole shards there, and the limit of a grouped
+ * subquery counts by series. When series share their times (`hasTies`), the order of their rows decides what a limit, a selector or a transformation of points returns.
  */
 export function isAnswerOpen(text: string, hasTies: boolean): boolean {
   if (text.startsWith('SHOW')) return /\btime [<>]/.test(text)
   const outer = blankBrackets(text)
+  if (/\(SELECT .* GROUP BY .* (LIMIT|OFFSET) [1-9]\d*\)/.test(text)) return true
   if (text.includes('(SELECT'))
     return (/\b(LIMIT|OFFSET) [1-9]/.test(text) && (hasTies || REDUCER.test(text))) || (hasTies && ORDERED.test(text))
   if (!hasTies || / GROUP BY .*\*/.test(outer)) return false

@@ -38,6 +38,10 @@ export type TimedStatement = {
   difference: string | undefined
   /** Whether the statement has more than one right answer; see `isAnswerOpen`. */
   isOpen: boolean
+  /** The reference was stopped. Its time is a lower bound, and there is no answer to compare. */
+  isCut: boolean
+  /** We gave no answer in time, or an error that the reference did not confirm. That counts as slow. */
+  isUnanswered: boolean
 }
 
 export type StatementsResult = {
@@ -48,6 +52,8 @@ export type StatementsResult = {
   newestValueMs: [short: number, long: number]
 }
 
+type TimedAnswer = HttpAnswer & { ms: number }
+
 type Options = { workDir: string; seed: number; scale: number; statementCount: number; statementSeconds: number }
 
 const WARM_UP_COUNT = 600
@@ -55,7 +61,9 @@ const RUNS_MAX = 3
 /** A statement is not repeated when we are faster, and the reference takes longer than this. */
 const REPEATED_MS_MAX = 50
 /** Both servers stop a statement after this time, so that a few of them cannot take the whole run. */
-const TIMEOUT = '2s'
+const TIMEOUT_MS = 2000
+/** The reference is stopped sooner once it has taken this long, and longer than we did. Waiting could only improve our ratio. */
+const PATIENCE_MS = 200
 
 export async function measureStatements(
   kinds: readonly ServerKind[],
@@ -83,7 +91,8 @@ export async function measureStatements(
 }
 
 function withTimeout(kind: ServerKind): ServerKind {
-  const env = { INFLUXDB_COORDINATOR_QUERY_TIMEOUT: TIMEOUT, HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: TIMEOUT }
+  const timeout = `${TIMEOUT_MS}ms`
+  const env = { INFLUXDB_COORDINATOR_QUERY_TIMEOUT: timeout, HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: timeout }
   return {
     ...kind,
     command(request) {
@@ -119,9 +128,9 @@ async function remove(server: BenchServer): Promise<void> {
   rmSync(server.folder, { recursive: true })
 }
 
-/** A statement's time is the best of its runs. Statements that all servers refuse do not count. */
+/** A statement's time is the best of its runs. Statements that all servers refuse as invalid do not count. */
 async function timeStatements(
-  servers: readonly Server[],
+  servers: readonly BenchServer[],
   load: StatementLoad,
   options: Options,
 ): Promise<TimedStatement[]> {
@@ -131,28 +140,58 @@ async function timeStatements(
   const timed: TimedStatement[] = []
   for (const text of generateStatements(measurements, scaleOf(load, options))) {
     if (timed.length >= statementCount || performance.now() > endMs) break
-    const answers: (HttpAnswer & { ms: number })[] = []
-    for (const server of servers) answers.push(await time(server, text))
-    if (answers.every(({ body }) => body.includes('"error":'))) continue
+    const ours = await time(servers.at(-1)!, text)
+    const isUnanswered = hasError(ours)
+    const patienceMs = isUnanswered ? TIMEOUT_MS : Math.min(TIMEOUT_MS, Math.max(PATIENCE_MS, ours.ms))
+    const answers: TimedAnswer[] = []
+    for (const server of servers.slice(0, -1)) answers.push(await timeAtMost(server, text, patienceMs))
+    answers.push(ours)
+    const reference = answers[0]!
+    // A killed statement may end with a part of its rows, and without an error.
+    const isCut = reference.ms >= patienceMs
+    if (answers.every(hasError) && !isCut && ours.ms < TIMEOUT_MS) continue
     const ms = answers.map((answer) => answer.ms)
-    for (let run = 1; run < RUNS_MAX && ms[0]! <= Math.max(REPEATED_MS_MAX, ms.at(-1)!); run++) {
+    for (let run = 1; run < RUNS_MAX && !isCut && ms[0]! <= Math.max(REPEATED_MS_MAX, ms.at(-1)!); run++) {
       for (const [i, server] of servers.entries()) ms[i] = Math.min(ms[i]!, (await time(server, text)).ms)
     }
-    const difference = compare(text, answers[0]!, answers.at(-1)!)
-    const isOpen = isAnswerOpen(text, load === 'fleet') && !answers.at(-1)!.body.includes('"error":')
-    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isOpen })
+    const difference = isCut ? undefined : compare(text, reference, ours)
+    const isOpen = isAnswerOpen(text, load === 'fleet') && !isUnanswered
+    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isOpen, isCut, isUnanswered })
   }
   return timed
 }
 
-async function time(server: Server, text: string): Promise<HttpAnswer & { ms: number }> {
+function hasError({ body }: HttpAnswer): boolean {
+  return body.includes('"error":')
+}
+
+/** Waits until a killed statement has ended, so that it takes no CPU time from the next one. */
+async function timeAtMost(server: BenchServer, text: string, patienceMs: number): Promise<TimedAnswer> {
+  let killed: Promise<void> | undefined
+  const timer = setTimeout(() => {
+    killed = killStatements(server)
+  }, patienceMs)
+  const answer = await time(server, text)
+  clearTimeout(timer)
+  await killed
+  return killed === undefined ? answer : { ...answer, ms: patienceMs }
+}
+
+async function killStatements({ port }: BenchServer): Promise<void> {
+  const post = async (q: string) =>
+    (await fetch(`http://127.0.0.1:${port}/query`, { method: 'POST', body: new URLSearchParams({ q }) })).text()
+  for (const [id, text] of JSON.parse(await post('SHOW QUERIES')).results[0].series?.[0].values ?? []) {
+    if (text !== 'SHOW QUERIES') await post(`KILL QUERY ${id}`)
+  }
+}
+
+async function time(server: Server, text: string): Promise<TimedAnswer> {
   const startMs = performance.now()
   const answer = await server.query(text)
   return { ms: performance.now() - startMs, ...answer }
 }
 
 function compare(text: string, expected: HttpAnswer, actual: HttpAnswer): string | undefined {
-  if (expected.body.includes('query-timeout limit exceeded')) return undefined
   const difference = findDifference(expected.body, actual.body)
   if (difference === undefined) return undefined
   const [influxd, ours] = [expected, actual].map(({ status, body }) => ({

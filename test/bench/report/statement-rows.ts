@@ -28,6 +28,8 @@ export function statementRows({
       tenth,
     ),
     atMost('  above 3 x + 3 ms', countAbove(statements, 3), 0),
+    limited('  of these, without an answer from us', [statements.filter((each) => each.isUnanswered).length], whole),
+    limited('  not compared, because influxd was stopped', [statements.filter(({ isCut }) => isCut).length], whole),
     atMost('  answers that differ', differing.length - openCount, 0),
     limited('  answers that differ where ties or shards allow it', [openCount], whole),
     limited('  the newest value under a condition: ms', [longMs], hundredth),
@@ -38,7 +40,7 @@ export function statementRows({
 }
 
 function countAbove(statements: readonly TimedStatement[], factor: number): number {
-  return statements.filter(({ ms }) => ms.at(-1)! > factor * ms[0]! + MARGIN_MS).length
+  return statements.filter(({ ms, isUnanswered }) => isUnanswered || ms.at(-1)! > factor * ms[0]! + MARGIN_MS).length
 }
 
 function meanRow(what: string, statements: readonly TimedStatement[]): Row {
