@@ -255,7 +255,9 @@ export class FieldTypes {
 
   #runsIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeRun[] {
     const runs = this.#policies.get(retentionPolicy)?.tables.get(measurement)?.runs ?? []
-    return runs.filter((run) => intersects(run, range))
+    // As in InfluxDB, a range that ends before it starts touches a shard group only if both ends are in it.
+    const isInverted = range.startNs >= range.endNs
+    return runs.filter((run) => intersects(run, range) && (!isInverted || groupsOfRun(run, range).length > 0))
   }
 
   #openPolicy(name: string): Policy {

@@ -18,3 +18,12 @@ test.each([
     `m | time=${MONDAY_NS} c=${expected}`,
   ])
 })
+
+test('a range that ends in an earlier shard group than it starts knows no types, as in influxd', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(`m s="a" ${MONDAY_NS - 1n}\nm s="b" ${MONDAY_NS}`)
+  await db.engine.flush()
+  const range = `time >= ${MONDAY_NS + DAY_NS} AND time < ${DAY_NS}`
+  expect(await db.ask(`SELECT first(s) + last(s) FROM m WHERE ${range}`)).toEqual([])
+})
