@@ -37,7 +37,11 @@ export class ClickHouseReader implements Scanner {
     onPlan?.({ table, kind: 'clickhouse', reason: 'the rows are in ClickHouse' })
     const isFew = rowLimitPerGroup > 0 && rowLimitPerGroup * groups.length * fields.length <= HELD_VALUES_MAX
     if (!isFew) return yield* scanValues(read, request)
-    yield* searchRows(request, this.#spansOf(request.range, request.isDescending), (part) => scanValues(read, part))
+    yield* searchRows(
+      request,
+      () => this.#spansOf(request.range, request.isDescending),
+      (part) => scanValues(read, part),
+    )
   }
 
   async aggregate(

@@ -10,8 +10,8 @@ import type { TimeRange } from '../domain/time-range.js'
 import { countUp } from '../domain/work/sort-in-steps.js'
 import type { AggregateRequest, GroupAggregates, GroupRows, ScanRequest } from '../query/scan.js'
 
-/** Adjacent ranges that cover all rows of a request, the nearest first. */
-export type Spans = Iterable<TimeRange> | AsyncIterable<TimeRange>
+/** Returns adjacent ranges that cover all rows of a request, the nearest first. `hasFound` tells whether those so far had a row. */
+export type SpansOf = (isDescending: boolean, hasFound: () => boolean) => Iterable<TimeRange> | AsyncIterable<TimeRange>
 
 export function wantsOnlyEnds({ window, calls }: AggregateRequest): boolean {
   return window === null && calls.every((call) => call.function === 'first' || call.function === 'last')
@@ -20,13 +20,14 @@ export function wantsOnlyEnds({ window, calls }: AggregateRequest): boolean {
 /** The request must have a limit. The rows of all groups but the first stay in memory until the search is over. */
 export async function* searchRows(
   request: ScanRequest,
-  spans: Spans,
+  spansOf: SpansOf,
   scan: (part: ScanRequest) => AsyncIterable<GroupRows>,
 ): AsyncGenerator<GroupRows> {
   const { groups, rowLimitPerGroup } = request
   const found = groups.map(() => ({ pieces: [] as GroupRows[], room: rowLimitPerGroup }))
   let lacking = [...groups.keys()]
-  for await (const range of spans) {
+  const hasFound = () => found.some(({ room }) => room < rowLimitPerGroup)
+  for await (const range of spansOf(request.isDescending, hasFound)) {
     for await (const rows of scan({ ...request, range, groups: lacking.map((group) => groups[group]) })) {
       const group = lacking[rows.group]
       const rowCount = Math.min(rows.rowCount, found[group].room)
@@ -54,7 +55,7 @@ function trim(rows: GroupRows): GroupRows {
 /** The request must want only ends. `first` and `last` each have a search of their own. */
 export async function* searchEnds(
   request: AggregateRequest,
-  spansOf: (isDescending: boolean) => Spans,
+  spansOf: SpansOf,
   aggregate: (part: AggregateRequest) => AsyncIterable<GroupAggregates>,
 ): AsyncGenerator<GroupAggregates> {
   const { groups, calls } = request
@@ -65,7 +66,7 @@ export async function* searchEnds(
     const own = [...calls.keys()].filter((call) => calls[call].function === end)
     const ofEnd = { ...request, calls: own.map((call) => calls[call]) }
     let lacking = [...groups.keys()]
-    for await (const range of spansOf(end === 'last')) {
+    for await (const range of spansOf(end === 'last', () => lacking.length < groups.length)) {
       for await (const further of aggregate({ ...ofEnd, range, groups: lacking.map((group) => groups[group]) })) {
         const group = lacking[further.group]
         const ends = (found[group] ??= noEnds(request, group))

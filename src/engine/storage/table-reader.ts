@@ -26,7 +26,7 @@ import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
 import { findMember } from '../registry/file-members.js'
 import { aggregateEnds, endsOfRows } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
-import { findPresent } from './blocks/find-present.js'
+import { findPresent, hasEndIn } from './blocks/find-present.js'
 import { locateSeries } from './blocks/locate-series.js'
 import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
@@ -49,11 +49,12 @@ import {
   planSearch,
   type ReadFacts,
   type ReadPlan,
+  type SearchPlan,
 } from './plan/plan-read.js'
 import { planSpans } from './plan/plan-spans.js'
 import { type GroupSurvey, type MemoryFacts, surveyGroups, surveySources } from './plan/read-facts.js'
 import type { ReadLimits } from './plan/read-limits.js'
-import { type Spans, searchEnds, searchRows, wantsOnlyEnds } from './search-spans.js'
+import { type SpansOf, searchEnds, searchRows, wantsOnlyEnds } from './search-spans.js'
 import {
   EMPTY_SOURCE_SET,
   type FileSource,
@@ -91,9 +92,9 @@ export class TableReader implements Scanner {
       if (request.rowLimitPerGroup === 0) return readNarrowed(request, read, scan)
       const { readLimits } = this.#parts.options
       const facts = this.#factsOf(request, read.set, read.groups)
-      const depths = planSearch(request, planScan(request, facts, readLimits), facts, readLimits)
-      if (depths.length === 0) return readNarrowed(request, read, scan)
-      return searchRows(request, this.#spansOf(request, read, depths), (part) => readSpan(part, read, scan))
+      const search = planSearch(request, planScan(request, facts, readLimits), facts, readLimits)
+      if (search === null) return readNarrowed(request, read, scan)
+      return searchRows(request, this.#spansOf(request, read, search), (part) => readSpan(part, read, scan))
     })
   }
 
@@ -115,11 +116,11 @@ export class TableReader implements Scanner {
       if (bucketStarts === null) return null
       request = { ...request, range, bucketStarts }
     }
-    const depths = wantsOnlyEnds(request)
+    const search = wantsOnlyEnds(request)
       ? planSearch(request, planAggregate(request, facts, readLimits), facts, readLimits)
-      : []
-    if (depths.length > 0)
-      return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, depths))
+      : null
+    if (search !== null)
+      return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, search))
     if (!isWorthAggregating(request, facts, readLimits)) return null
     return this.#read(request, groups, signal, onPlan, (read) =>
       readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, density)),
@@ -128,9 +129,15 @@ export class TableReader implements Scanner {
 
   /** Leaves cold files to a scan, which fetches them together. */
   findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
-    return this.#withSources(request.table, request.range, async ({ sources }) => {
+    const { table, range, series, found } = request
+    return this.#withSources(table, range, async ({ sources }) => {
+      // All rows belong to the only series, so no file needs to be read.
+      if (series.length === 1 && this.#seriesCountOf(request) === 1 && sources.some((each) => hasEndIn(each, range))) {
+        found[series[0]] = 1
+        return true
+      }
       const local = sources.filter((source) => source.kind === 'memtable' || !isCold(source.file))
-      await findPresent(this.#contextOf(request.table, signal), local, request)
+      await findPresent(this.#contextOf(table, signal), local, request)
       return local.length === sources.length
     })
   }
@@ -334,16 +341,15 @@ export class TableReader implements Scanner {
     return { reader, seriesTable, heldBytes: this.#heldBytes, pause: this.#pauseOf(signal), places: null }
   }
 
-  #searchEnds(request: AggregateRequest, read: OpenRead, depths: readonly number[]): AsyncIterable<GroupAggregates> {
+  #searchEnds(request: AggregateRequest, read: OpenRead, search: SearchPlan): AsyncIterable<GroupAggregates> {
     const aggregate = async (part: AggregateRequest, ofPart: OpenRead) =>
       isWorthAggregating(part, this.#factsOf(part, ofPart.set, ofPart.groups), this.#parts.options.readLimits)
         ? await this.#aggregate(part, ofPart, undefined)
         : endsOfRows(await this.#scan(part, ofPart), part)
-    const spansOf = (isDescending: boolean) => this.#spansOf({ ...request, isDescending }, read, depths)
-    return searchEnds(request, spansOf, (part) => readSpan(part, read, aggregate))
+    return searchEnds(request, this.#spansOf(request, read, search), (part) => readSpan(part, read, aggregate))
   }
 
-  #spansOf(request: ScanRequest, { set, groups, context }: OpenRead, depths: readonly number[]): Spans {
+  #spansOf(request: ScanRequest, { set, groups, context }: OpenRead, search: SearchPlan): SpansOf {
     const { readLimits: limits } = this.#parts.options
     const isCached = async (touched: SourceSet, range: TimeRange): Promise<boolean> => {
       const part = { ...request, range }
@@ -352,7 +358,8 @@ export class TableReader implements Scanner {
       const rowBytes = 8 * part.fields.length + (await weighStrings(context.reader, touched, part.fields))
       return facts.sources.fileRowCount * facts.sources.share * rowBytes <= facts.memory.cacheBytes
     }
-    return planSpans(set, request, { depths, limits, isCached })
+    return (isDescending, hasFound) =>
+      planSpans(set, { ...request, isDescending }, { hasFound, limits, isCached, ...search })
   }
 
   async #scan(request: ScanRequest, read: OpenRead): Promise<AsyncIterable<GroupRows>> {
@@ -449,7 +456,7 @@ export class TableReader implements Scanner {
     return 2 * this.#parts.fileReader.scanByteCountMax
   }
 
-  #seriesCountOf({ table }: ScanRequest): number {
+  #seriesCountOf({ table }: Pick<ScanRequest, 'table'>): number {
     return this.#parts.options.seriesCountOf(table.database, table.measurement)
   }
 

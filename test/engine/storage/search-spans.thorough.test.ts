@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { SeriesReader } from '../../../src/engine/storage/blocks/series-reader.js'
 import { Random } from '../../conformance/harness/random.js'
 import { BY_SQL, IN_SPANS, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { askAllRows } from './ask-all-rows.js'
@@ -102,6 +103,37 @@ describe.each([
     expect(await own.ask('SELECT v FROM m, n WHERE v <= -1 OR w != 3')).toEqual(['m | time=2 v=-1'])
     expect(await analyse(own, 'SELECT v FROM m WHERE v > 9 AND time < 10')).not.toContain('way:')
   })
+})
+
+test('SHOW is exact for the only series of a measurement', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  await db.write('m,t=a v=1 10\nm,t=a v=1 20\nm,t=a v=1 30\nn,t=a v=1 10\nn,t=b v=1 40')
+  await db.engine.flush()
+  await db.ask("DROP SERIES FROM n WHERE t = 'b'")
+  const count = async (where: string) => (await db.ask(`SHOW SERIES WHERE ${where}`)).length
+  const ranges = ['time <= 10', 'time > 10 AND time < 20', 'time > 10 AND time < 30', 'time >= 30', 'time > 30']
+  expect(await Promise.all(ranges.map(count))).toEqual([2, 0, 1, 1, 0])
+  await db.ask('DELETE FROM m WHERE time = 30')
+  expect(await count('time >= 30')).toBe(0)
+})
+
+test('a search goes on in short spans only after one has matched', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 8000 }, (_, time) => `m,host=${time % 2} v=${time} ${time}`).join('\n'))
+  for (const [least, spanCount] of [
+    [400, 3],
+    [600, 2],
+  ]) {
+    const text = `SELECT v FROM m WHERE v = ${least} OR v > 7000 GROUP BY host LIMIT 200`
+    const scans = vi.spyOn(SeriesReader.prototype, 'among')
+    const rows = await db.ask(text)
+    const readers = new Set(scans.mock.contexts)
+    scans.mockRestore()
+    expect(readers.size).toBe(spanCount)
+    expect(rows).toEqual(await askAllRows(db, text))
+  }
 })
 
 test('a transformation reads all rows when its first ones give no result', async () => {

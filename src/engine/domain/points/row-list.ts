@@ -13,6 +13,7 @@ import type { NumberedShapes } from './shape-list.js'
 const FEW = new ArrayBuffer(8 * INLINE_VALUES_MAX)
 const FEW_HALVES = new Int32Array(FEW)
 const FEW_VALUES = { float: new Float64Array(FEW), integer: new BigInt64Array(FEW), unsigned: new BigUint64Array(FEW) }
+const COMPARED_BYTES_MAX = 64
 
 export class RowList {
   readonly #list: NumberedShapes
@@ -97,14 +98,32 @@ function readBooleans(words: readonly Int32Array[], { rows, places, count }: Fou
   return values
 }
 
+/** Most strings of a series repeat the one before. Comparing a short one is faster than decoding it again. */
 function readTexts(words: readonly Int32Array[], { rows, places, count }: FoundValues, length: number): string[] {
   const texts = new Array<string>(length).fill('')
   let bytes: Buffer | null = null
+  let text = ''
+  let textStart = 0
+  let textBytes = -1
   for (let i = 0; i < count; i++) {
     const row = rows[i]
-    if (bytes === null || words[row] !== words[rows[i - 1]]) bytes = bytesOf(words[row])
+    if (bytes === null || words[row] !== words[rows[i - 1]]) {
+      bytes = bytesOf(words[row])
+      textBytes = -1
+    }
     const start = 4 * places[row] + words[row][places[row]]
-    texts[length > count ? row : i] = bytes.toString('utf8', start, start + words[row][places[row] + 1])
+    const byteCount = words[row][places[row] + 1]
+    if (byteCount !== textBytes || byteCount > COMPARED_BYTES_MAX || !isRepeated(bytes, textStart, start, byteCount)) {
+      text = bytes.toString('utf8', start, start + byteCount)
+      textStart = start
+      textBytes = byteCount
+    }
+    texts[length > count ? row : i] = text
   }
   return texts
+}
+
+function isRepeated(bytes: Buffer, first: number, second: number, byteCount: number): boolean {
+  for (let i = byteCount - 1; i >= 0; i--) if (bytes[first + i] !== bytes[second + i]) return false
+  return true
 }

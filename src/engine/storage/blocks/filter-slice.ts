@@ -6,13 +6,17 @@ import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import type { VarRef } from '../../influxql/walk-expr.js'
 import { compileRowCondition } from '../../query/operators/row-condition.js'
-import { referredField, type ScanField } from '../../query/scan.js'
+import { referredField, type ScanRequest } from '../../query/scan.js'
 import { findPassing } from '../filter-rows.js'
-import { columnOf, type RowSlice, segmentOf } from './row-slice.js'
+import { columnOf, type RowSlice, segmentOf, timesIn } from './row-slice.js'
 import type { SeriesSegment } from './series-segment.js'
 
-/** Returns null when no row passes. */
-export function* filterSlice(slice: RowSlice, filter: Expr, fields: readonly ScanField[]): Steps<SeriesSegment | null> {
+/** Returns the output fields, or null when no row passes. */
+export function* filterSlice(
+  slice: RowSlice,
+  filter: Expr,
+  { fields, outputFieldCount }: ScanRequest,
+): Steps<SeriesSegment | null> {
   const read: Column[] = []
   const lookUp = (reference: VarRef): Column | null => {
     const index = referredField(fields, reference)
@@ -20,8 +24,11 @@ export function* filterSlice(slice: RowSlice, filter: Expr, fields: readonly Sca
   }
   const kept = yield* findPassing(slice.to - slice.from, compileRowCondition(filter, lookUp, 'missing'))
   if (kept.length === 0) return null
+  const outputs = fields.slice(0, outputFieldCount)
+  if (kept.length === slice.to - slice.from)
+    return { times: timesIn(slice), columns: outputs.map((field, i) => read[i] ?? columnOf(slice, i, field)) }
   const first = kept[0]
-  const hull = segmentOf({ ...slice, from: slice.from + first, to: slice.from + kept.at(-1)! + 1 }, fields)
+  const hull = segmentOf({ ...slice, from: slice.from + first, to: slice.from + kept.at(-1)! + 1 }, outputs)
   if (kept.length === hull.times.length) return hull
   return yield* takeRows(
     hull,

@@ -10,14 +10,14 @@ import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { PresenceRequest } from '../../query/scan.js'
-import type { FileSource, MemtableSource, Source } from '../source-set.js'
+import { type FileSource, type MemtableSource, type Source, spanOf } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
-import { type Block, blocksOf } from './file-reader.js'
+import type { Block } from './file-reader.js'
 import { findMemtableRows } from './read-memtable-series.js'
 import type { BlockContext } from './series-reader.js'
 import { searchIds } from './series-runs.js'
 import { cutHidden } from './visible-runs.js'
-import { allBlocks, SEARCH_STEPS } from './visible-series.js'
+import { chooseBlocks, SEARCH_STEPS } from './visible-series.js'
 
 const SERIES_PER_STEP = 256
 
@@ -36,6 +36,12 @@ export async function findPresent(
     else await finishWith(findInMemtable(context.seriesTable, source, rest), context.pause)
     await context.pause()
   }
+}
+
+/** Whether the oldest or newest row of a file is visible and in the range. */
+export function hasEndIn(source: Source, range: TimeRange): boolean {
+  const { minNs, maxNs } = spanOf(source)
+  return source.kind === 'file' && source.hidden.length === 0 && (isInside(range, minNs) || isInside(range, maxNs))
 }
 
 function* findInMemtable(
@@ -67,11 +73,7 @@ async function findInFile(
   const { series, range } = request
   const layout = await reader.layout(file)
   const bounds = layout.column(TIME_COLUMN).bounds
-  const blocks =
-    series.length < layout.groupStarts.length
-      ? new Set([...series].flatMap((ordinal) => blocksOf(layout, seriesTable.idOf(ordinal), range)))
-      : allBlocks(layout)
-  for (const block of blocks) {
+  for (const block of chooseBlocks(layout, series.length, () => Array.from(series, (each) => seriesTable.idOf(each)))) {
     const [minNs, maxNs] = bounds === null ? [file.minNs, file.maxNs] : [bounds.min[block], bounds.max[block]]
     if (maxNs < range.startNs || minNs >= range.endNs) continue
     const place = { file, layout, block }

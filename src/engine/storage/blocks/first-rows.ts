@@ -10,7 +10,7 @@ import { type Source, type SourceSet, spanOf } from '../source-set.js'
 import { expandColumn } from './compact-column.js'
 import type { SeriesSegment } from './series-segment.js'
 
-/** Rows of a series from one source. `isCut`: the source has more rows after these, in the order of the answer. */
+/** Rows of a series from one source. `isCut`: the source may have more rows after these, in the order of the answer. */
 export interface SeriesRead {
   readonly segment: SeriesSegment
   readonly isCut: boolean

@@ -4,6 +4,7 @@
  */
 
 import type { Column } from '../../domain/columns/column.js'
+import { orderByTime } from '../../domain/columns/order-by-time.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
 import type { Pieces, Steps } from '../../domain/work/steps.js'
@@ -11,7 +12,6 @@ import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } 
 import { cutSpans, type SeriesSlices } from './cut-spans.js'
 import { isAnyValid } from './first-rows.js'
 import { joinField, joinTimes } from './join-slices.js'
-import { orderByTime } from './order-by-time.js'
 import { type RowSlice, segmentOf } from './row-slice.js'
 
 /**

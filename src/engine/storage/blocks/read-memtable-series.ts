@@ -1,23 +1,27 @@
 /**
- * Reads the rows of one series in a memtable part into a segment. It follows the links of the series, beginning with
- * the newest row.
+ * Reads the rows of one series in a memtable part into a segment. It follows the links of the series, beginning at
+ * the end of the range.
  */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
+import { orderByTime } from '../../domain/columns/order-by-time.js'
 import { RowList } from '../../domain/points/row-list.js'
-import { isInside, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { earlier, isInside, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
-import { mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
-import type { HiddenRows, MemtableChunk, MemtableTable } from '../../memtable/memtable-table.js'
-import type { ScanField } from '../../query/scan.js'
+import { eachInSteps, mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
+import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
+import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource } from '../source-set.js'
+import type { SeriesRead } from './first-rows.js'
 import type { SeriesSegment } from './series-segment.js'
+import { holds, SKIPPED_ROWS, skipListOf } from './skip-list.js'
 
-export interface MemtableRead {
-  readonly segment: SeriesSegment
-  /** Whether rows older than the segment's first row were left out. */
+/** The numbers of rows, in the order of time. `isCut`: the range may have further rows beyond the far end of these. */
+interface FoundRows {
+  readonly found: number[]
   readonly isCut: boolean
 }
 
@@ -26,35 +30,69 @@ const BOUNDS = new BigInt64Array(2)
 const BOUND_HALVES = halvesOf(BOUNDS)
 
 /**
- * Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. Each field is
+ * Returns at least the first `countMax` rows of the range, in the order of the request. Rows with the same time stay together. Each field is
  * in at most one column. Returns null when there are no rows.
  */
 export function* readMemtableSeries(
   source: MemtableSource,
   series: number,
   seriesId: bigint,
-  range: TimeRange,
-  fields: readonly ScanField[],
-  newestCountMax: number,
-): Steps<MemtableRead | null> {
-  const { found, isCut } = yield* findMemtableRows(source, series, seriesId, range, newestCountMax)
+  { range, fields, isDescending }: Pick<ScanRequest, 'range' | 'fields' | 'isDescending'>,
+  countMax: number,
+): Steps<SeriesRead | null> {
+  const find = isDescending || countMax >= source.rowCount ? findMemtableRows : findOldestRows
+  const { found, isCut } = yield* find(source, series, seriesId, range, countMax)
   return found.length === 0 ? null : { segment: yield* copyMemtableRows(source, found, fields), isCut }
 }
 
-/** As `readMemtableSeries`, but returns the numbers of the rows, in the order of time. */
+/** Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. */
 export function* findMemtableRows(
   { rows, rowCount, hidden }: MemtableSource,
   series: number,
   seriesId: bigint,
   range: TimeRange,
   newestCountMax: number,
-): Steps<{ readonly found: number[]; readonly isCut: boolean }> {
+): Steps<FoundRows> {
+  let start = rows.newestRowOf(series)
+  if (start < 0) return { found: [], isCut: false }
+  if (rows.isOrdered && timeOf(rows, start) >= range.endNs) {
+    const entries = yield* skipListOf(rows, series)
+    start = entries.at(firstFrom(rows, entries, range.endNs)) ?? start
+  }
   const hiding = hidden.filter(({ tombstone }) => hidesSeries(tombstone, seriesId))
-  const walk = new SeriesWalk(rows, series, { rowCount, range, hiding, newestCountMax })
+  const walk = new SeriesWalk(rows, start, { rowCount, range, hiding, newestCountMax })
   while (!walk.goOn()) yield null
   walk.found.reverse()
-  if (!rows.isOrdered) sortByTime(rows, walk.found)
+  if (!rows.isOrdered) yield* sortByTime(rows, walk.found)
   return walk
+}
+
+/** The same for the oldest rows. The skip list tells where they end, unless deletes hide some of them. */
+function* findOldestRows(
+  source: MemtableSource,
+  series: number,
+  seriesId: bigint,
+  range: TimeRange,
+  countMax: number,
+): Steps<FoundRows> {
+  const { rows } = source
+  const entries = rows.isOrdered ? yield* skipListOf(rows, series) : []
+  const first = firstFrom(rows, entries, range.startNs)
+  for (let reach = Math.ceil((countMax - 1) / SKIPPED_ROWS); ; reach = 4 * reach + 1) {
+    const last = entries.at(first + reach)
+    const endNs = last === undefined ? range.endNs : earlier(range.endNs, timeOf(rows, last) + 1n)
+    const { found } = yield* findMemtableRows(source, series, seriesId, { ...range, endNs }, Number.POSITIVE_INFINITY)
+    if (found.length >= countMax) {
+      const count = firstFrom(rows, found, timeOf(rows, found[countMax - 1]) + 1n)
+      return { found: found.slice(0, count), isCut: count < found.length || endNs < range.endNs }
+    }
+    if (endNs === range.endNs) return { found, isCut: false }
+  }
+}
+
+/** Returns the position of the first of these rows that is not before `timeNs`. */
+function firstFrom(rows: MemtableTable, ascending: readonly number[], timeNs: bigint): number {
+  return firstNotBelow((i) => timeOf(rows, ascending[i]), 0, ascending.length, timeNs)
 }
 
 export function* copyMemtableRows(
@@ -85,10 +123,6 @@ export function listRows(rows: MemtableTable, found: readonly number[], list: Ro
   return times
 }
 
-function holds({ firstRow, rowCount }: MemtableChunk, row: number): boolean {
-  return row >= firstRow && row < firstRow + rowCount
-}
-
 interface WantedRows {
   readonly rowCount: number
   readonly range: TimeRange
@@ -107,10 +141,10 @@ class SeriesWalk {
   readonly #times: readonly number[]
   readonly #earliest: [low: number, high: number] = [0, Number.POSITIVE_INFINITY]
 
-  constructor(rows: MemtableTable, series: number, wanted: WantedRows) {
+  constructor(rows: MemtableTable, start: number, wanted: WantedRows) {
     this.#rows = rows
     this.#wanted = wanted
-    this.#next = rows.newestRowOf(series)
+    this.#next = start
     // A range may reach beyond the timestamps.
     const { startNs, endNs } = wanted.range
     if (startNs > TIMESTAMP_NS_MAX || endNs <= TIMESTAMP_NS_MIN) this.#next = -1
@@ -193,9 +227,15 @@ export function hasVisibleRow(rows: MemtableTable, series: number, seriesId: big
   return false
 }
 
-/** Sorts by time, then by arrival. */
-function sortByTime(rows: MemtableTable, found: number[]): void {
-  const order = found.map((row) => ({ row, timeNs: timeOf(rows, row) }))
-  order.sort((a, b) => (a.timeNs < b.timeNs ? -1 : a.timeNs > b.timeNs ? 1 : a.row - b.row))
-  for (let k = 0; k < order.length; k++) found[k] = order[k].row
+/** Rows with the same time are in order of arrival, and stay so. */
+function* sortByTime(rows: MemtableTable, found: number[]): Steps<void> {
+  if (found.length < 2) return
+  const times = new BigInt64Array(found.length)
+  const unsorted = new Uint32Array(found)
+  let count = 0
+  yield* eachInSteps(unsorted, (row) => {
+    times[count++] = timeOf(rows, row)
+  })
+  const order = yield* orderByTime(times)
+  for (let i = 0; i < order.length; i++) found[i] = unsorted[order[i]]
 }

@@ -78,10 +78,10 @@ async function* scanGroups(
   }
 }
 
-function* copySlices(slices: readonly RowSlice[], filter: Expr | null, { fields }: ScanRequest): Steps<RowSlice[]> {
+function* copySlices(slices: readonly RowSlice[], filter: Expr | null, request: ScanRequest): Steps<RowSlice[]> {
   const copies: RowSlice[] = []
   for (const slice of slices) {
-    const segment = filter === null ? segmentOf(slice, fields) : yield* filterSlice(slice, filter, fields)
+    const segment = filter === null ? segmentOf(slice, request.fields) : yield* filterSlice(slice, filter, request)
     if (segment !== null) copies.push(sliceOf(segment))
     if (slice.to - slice.from > SHORT_ROWS_MAX) yield null
   }

@@ -10,7 +10,15 @@ import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import { type FileColumn, isCold } from '../../registry/file-entry.js'
-import { type FileSource, isRanked, type MemtableSource, repeatsOf, rowCountOf, type SourceSet } from '../source-set.js'
+import {
+  type FileSource,
+  isRanked,
+  type MemtableSource,
+  repeatsOf,
+  rowCountOf,
+  type SourceSet,
+  spanOf,
+} from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
@@ -72,6 +80,8 @@ export class SeriesReader {
   readonly #request: ScanRequest
   /** Whether one source may have a point twice. */
   readonly #hasRepeats: boolean
+  /** Whether each source begins after the one before has ended. */
+  readonly #isSequential: boolean
   /** The held blocks, oldest first. */
   readonly #held = new Set<{ readonly file: OpenFile; readonly number: number }>()
   /** By age, the block of a memtable that was copied last. The series come in the order of these blocks. */
@@ -85,6 +95,7 @@ export class SeriesReader {
     this.#set = set
     this.#request = request
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
+    this.#isSequential = set.sources.map(spanOf).every((span, i, all) => i === 0 || all[i - 1].maxNs < span.minNs)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
     this.#sources = set.sources.map((source) => {
       if (source.kind === 'memtable') return source
@@ -172,7 +183,7 @@ export class SeriesReader {
   }
 
   #isInOrder({ length }: readonly RowSlice[]): boolean {
-    return length === 0 || (!this.#hasRepeats && (length === 1 || this.#sources.length === 1))
+    return length === 0 || (!this.#hasRepeats && (length === 1 || this.#isSequential))
   }
 
   /** `slices` begin with the oldest source. */
@@ -237,7 +248,7 @@ export class SeriesReader {
         if (isUnopenedCold(source)) await this.#openCold(source, nearestFirst, i)
         const read = await (source.kind === 'file'
           ? this.#readFileEnd(source, ordinal, rowCountMax)
-          : this.#readMemtable(source, ordinal, range, isDescending ? rowCountMax : Number.POSITIVE_INFINITY))
+          : this.#readMemtable(source, ordinal, range, rowCountMax))
         if (read?.isCut) cutReads.push(read)
         if (read !== null && this.#hasValue(read.segment)) {
           valued.push({ segment: read.segment, age })
@@ -271,10 +282,11 @@ export class SeriesReader {
     source: MemtableSource,
     ordinal: number,
     range: TimeRange,
-    newestCountMax: number,
+    countMax: number,
   ): Promise<SeriesRead | null> {
     const { seriesTable, pause } = this.#context
-    const steps = readMemtableSeries(source, ordinal, seriesTable.idOf(ordinal), range, this.#fields, newestCountMax)
+    const wanted = { range, fields: this.#fields, isDescending: this.#request.isDescending }
+    const steps = readMemtableSeries(source, ordinal, seriesTable.idOf(ordinal), wanted, countMax)
     return finishWith(steps, pause)
   }
 

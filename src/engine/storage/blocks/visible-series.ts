@@ -29,10 +29,8 @@ export async function findVisibleSeries(
 ): Promise<void> {
   const { file } = source
   const layout = await access.fileReader.layout(file)
-  const isFew = candidates.size < layout.groupStarts.length
-  const blocks = isFew ? new Set([...candidates].flatMap((id) => blocksOf(layout, id, ALL_TIME))) : allBlocks(layout)
   const isVisible = visibilityIn(access, source)
-  for (const block of blocks) {
+  for (const block of chooseBlocks(layout, candidates.size, () => [...candidates])) {
     const place = { file, layout, block }
     for (const id of membersAmong((await access.fileReader.seriesOf(place)).ids, candidates)) {
       if (!found.has(id) && (source.hidden.length === 0 || (await isVisible(place, id)))) found.add(id)
@@ -84,7 +82,13 @@ function visibilityIn({ fileReader, pause }: Access, source: FileSource) {
   }
 }
 
-export function allBlocks({ groupStarts }: FileLayout): number[] {
+/** Returns the blocks that may have one of these series. With more series than blocks, a search for each would save nothing. */
+export function chooseBlocks(layout: FileLayout, seriesCount: number, listIds: () => bigint[]): Iterable<number> {
+  if (seriesCount >= layout.groupStarts.length) return allBlocks(layout)
+  return new Set(listIds().flatMap((id) => blocksOf(layout, id, ALL_TIME)))
+}
+
+function allBlocks({ groupStarts }: FileLayout): number[] {
   return Array.from({ length: groupStarts.length - 1 }, (_, block) => block)
 }
 

@@ -10,6 +10,7 @@ import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
 import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
+import { wantsOnlyEnds } from '../search-spans.js'
 import { isPushable } from '../sql/aggregate-by-sql.js'
 import type { BlockEstimate } from './estimate-blocks.js'
 import type { GroupSurvey, MemoryFacts, SourceFacts } from './read-facts.js'
@@ -60,6 +61,13 @@ export type AggregatePlan = { readonly reason: string } & (
 
 export type ReadPlan = ScanPlan | AggregatePlan
 
+/** How far each short span of a search reaches from the near end, in rows of all series. */
+export interface SearchPlan {
+  readonly depths: readonly number[]
+  /** A search that has found nothing yet skips deeper spans, and reads the rest at once. */
+  readonly blindDepthMax: number
+}
+
 /** Why a way does not fit; null when it does. */
 type Objection = string | null
 
@@ -99,11 +107,8 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
 
 export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
   if (facts.isFetchTooLarge) return { kind: 'sql-aggregate', reason: LARGE_FETCH }
-  const { calls, window } = request
   if (facts.sources.hasMixedTypes) return { kind: 'sql-aggregate', reason: MIXED_TYPES }
-  const isFirstNear = facts.sources.memtableRowsMax <= limits.firstInMemtableRowsMax
-  const wantsEnds = calls.every((call) => call.function === 'last' || (call.function === 'first' && isFirstNear))
-  const fitsEnds = window === null && wantsEnds && canReadEnds(1, 1, facts, limits)
+  const fitsEnds = wantsOnlyEnds(request) && canReadEnds(1, 1, facts, limits)
   const buckets = bucketsOf(request, facts)
   // `ends` fetches only the cold files that it reaches.
   if (!(fitsEnds && facts.sources.hasColdFiles) && fitsSparse(request, buckets, facts, limits)) {
@@ -132,21 +137,28 @@ export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, 
 
 /**
  * Plans a search from the near end for a request with a limit, or with only `first` and `last`. `plan` would read the whole range.
- * Returns how far each short span reaches, in rows of all series. Without any, a search does not pay.
+ * Returns null when a search does not pay.
  */
-export function planSearch(request: ScanRequest, plan: ReadPlan, facts: ReadFacts, limits: ReadLimits): number[] {
+export function planSearch(
+  request: ScanRequest,
+  plan: ReadPlan,
+  facts: ReadFacts,
+  limits: ReadLimits,
+): SearchPlan | null {
   const { groups, sources } = facts
   const rowsPerGroup = Math.max(1, request.rowLimitPerGroup)
   const wanted = rowsPerGroup * request.groups.length
-  if (plan.kind === 'ends' || plan.kind === 'sparse' || wanted * request.outputFieldCount > limits.searchedValuesMax)
-    return []
+  const keptValues = (wanted - rowsPerGroup) * request.outputFieldCount
+  if (plan.kind === 'ends' || plan.kind === 'sparse' || keptValues > limits.searchedValuesMax) return null
   const first = Math.max(limits.searchedRowsMin, wanted * limits.searchedRowsPerWanted)
+  const depthMax = sources.rowCount / 2
   // `first-rows` stops early too, but only after it has read the limit from each series of a group.
-  if (plan.kind === 'first-rows' && groups.seriesCount * rowsPerGroup < 2 * first) return []
-  const depthMax = sources.rowCount * (groups.filter === null ? 1 / 2 : limits.searchedShareMax)
-  const depths: number[] = []
-  for (let depth = first; depth <= depthMax; depth *= limits.searchGrowth) depths.push(depth / sources.share)
-  return depths
+  if (first > depthMax || (plan.kind === 'first-rows' && groups.seriesCount * rowsPerGroup < 2 * first)) return null
+  const blindMax =
+    groups.filter === null ? depthMax : Math.max(limits.searchedRowsMin, sources.rowCount * limits.searchedShareMax)
+  const depths = first > blindMax ? [limits.searchedRowsMin] : []
+  for (let depth = first; depth <= depthMax; depth *= limits.searchGrowth) depths.push(depth)
+  return { depths: depths.map((depth) => depth / sources.share), blindDepthMax: blindMax / sources.share }
 }
 
 function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {

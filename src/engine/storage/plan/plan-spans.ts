@@ -1,5 +1,5 @@
 /**
- * Cuts a range into growing spans for a search from its near end. All spans but the last are a small part of the work. So a search
+ * Cuts a range into growing spans for a search from its near end. Until one has a row, they are a small part of the work. So a search
  * that finds nothing costs little more than one read of the whole range.
  */
 
@@ -8,11 +8,12 @@ import type { ScanRequest } from '../../query/scan.js'
 import { sortByNearEnd } from '../blocks/first-rows.js'
 import { estimateRows, rowCountOf, type SourceSet, selectSources, spanOf } from '../source-set.js'
 import { clipSpan } from '../time-span.js'
+import type { SearchPlan } from './plan-read.js'
 import type { ReadLimits } from './read-limits.js'
 
-export interface SpanOptions {
-  /** The rows of all series from the near end to the end of each span but the last; see `planSearch`. */
-  readonly depths: readonly number[]
+export interface SpanOptions extends SearchPlan {
+  /** Whether a span so far had a row. */
+  hasFound(): boolean
   readonly limits: ReadLimits
   /** Whether the block reader would read these sources, and the cache can keep them. */
   isCached(set: SourceSet, range: TimeRange): Promise<boolean>
@@ -21,10 +22,11 @@ export interface SpanOptions {
 export async function* planSpans(
   set: SourceSet,
   request: ScanRequest,
-  { depths, limits, isCached }: SpanOptions,
+  { depths, blindDepthMax, hasFound, limits, isCached }: SpanOptions,
 ): AsyncGenerator<TimeRange> {
   let rest = request.range
   for (const depth of depths) {
+    if (depth > blindDepthMax && !hasFound()) break
     const cutNs = findCut(set, request, depth)
     if (cutNs === null || cutNs <= rest.startNs || cutNs >= rest.endNs) continue
     const before = { ...rest, endNs: cutNs }

@@ -31,8 +31,6 @@ export interface SourceFacts {
   readonly share: number
   /** The rows that must be copied one by one: those in memory, and those that may repeat a point. */
   readonly copiedRowCount: number
-  /** All rows of the largest memtable. */
-  readonly memtableRowsMax: number
   /** The part of the requested range that has rows. */
   readonly storedRange: TimeRange
   /** Whether a source has a requested field in two types. */
@@ -82,7 +80,6 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     fileRowCount: files.reduce((sum, { file }) => sum + file.rowCount, 0),
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
-    memtableRowsMax: memtables.reduce((max, { rowCount }) => Math.max(max, rowCount), 0),
     storedRange: clipToSources(sources, range) ?? range,
     hasMixedTypes: sources.some((source) => findFields(storedFieldsOf(source), fields) === null),
     hasColdFiles: files.some(({ file }) => isCold(file)),

@@ -25,14 +25,12 @@ export const READ_LIMITS = {
   lookupBytes: 256,
   /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, DuckDB is faster. */
   decodesPerBlockMax: 8,
-  /** A memtable links the rows of a series from the newest to the oldest. DuckDB finds the first of more rows sooner. */
-  firstInMemtableRowsMax: 50_000,
   /** The first span of a search from the near end has at least this many rows, and this many for each wanted row. */
   searchedRowsMin: 512,
   searchedRowsPerWanted: 3,
   /** Each span reaches this many times as far as the one before. */
   searchGrowth: 16,
-  /** A condition may match nothing. DuckDB filters many times as fast as the block reader, so short spans reach only this share of the rows. */
+  /** A condition may match nothing. DuckDB filters many times as fast as the block reader, so spans reach only this share of the rows until one matches. */
   searchedShareMax: 1 / 64,
   /** A short span that the cache cannot serve may touch this share of the sources' rows. */
   searchedFileShareMax: 1 / 6,

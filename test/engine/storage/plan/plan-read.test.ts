@@ -34,7 +34,7 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
     rowLimitPerGroup: 0,
   }
   const bytes = { byteCount: 24 * MIB, firstFieldBytes: 24 * MIB, groupBytesMax: 24 * MIB, blockStringBytesMax: 0 }
-  const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, memtableRowsMax: 0, storedRange: RANGE }
+  const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, storedRange: RANGE }
   return [
     { ...scan, calls: callsOf('mean'), needsTimes: false, window: null, ...request },
     {
@@ -119,11 +119,7 @@ test.each<[string, Changes, string]>([
     { request: { calls: callsOf('last'), window: { intervalNs: 10n, offsetNs: 0n } } },
     'kernel',
   ],
-  [
-    'a first in a large memtable',
-    { request: { calls: callsOf('first') }, sources: { memtableRowsMax: 1e6, copiedRowCount: 1e6 } },
-    'sql-aggregate',
-  ],
+  ['a first in a large memtable', { request: { calls: callsOf('first') }, sources: { copiedRowCount: 1e6 } }, 'ends'],
   ['a median', { request: { calls: callsOf('median') } }, 'sql-aggregate'],
   ['a median of few rows', { request: { calls: callsOf('median') }, sources: { rowCount: 5000 } }, 'operators'],
   [

@@ -1,11 +1,15 @@
 /** A stable radix sort of timestamps. It makes no bigint, and needs only one pass for series that share a grid of times. */
 
-import { halvesOf } from '../../domain/columns/halves-of.js'
-import { countUp } from '../../domain/work/sort-in-steps.js'
-import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { countUp } from '../work/sort-in-steps.js'
+import { PIECE_ROWS, type Steps } from '../work/steps.js'
+import { halvesOf } from './halves-of.js'
+
+/** Fewer times are sorted before the arrays of a radix sort are made. */
+const INSERTED_MAX = 32
 
 /** Returns the positions of the times in ascending order. Equal times keep their order. */
 export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
+  if (times.length <= INSERTED_MAX) return orderByInsertion(times)
   const halves = halvesOf(times)
   const isLong = times.length > PIECE_ROWS
   const digitCount = isLong ? 2 ** 12 : 2 ** 8
@@ -21,6 +25,16 @@ export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
       order = sortByDigit(order, digits, digitCount)
       bits &= ~((digitCount - 1) << shift)
     }
+  }
+  return order
+}
+
+function orderByInsertion(times: BigInt64Array): Int32Array {
+  const order = new Int32Array(times.length)
+  for (let row = 1; row < times.length; row++) {
+    let at = row
+    for (; at > 0 && times[order[at - 1]] > times[row]; at--) order[at] = order[at - 1]
+    order[at] = row
   }
   return order
 }
