@@ -139,6 +139,8 @@ function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext
 }
 
 async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
+  // SOFFSET without SLIMIT leaves no group.
+  if (plan.seriesOffset > 0 && plan.seriesLimit === 0) return
   const scans = await planScans(plan, plan.tables.flat(), context)
   const pieces = [
     ...scans.map((scan) => scannedPieces(plan, scan, context)),

@@ -15,12 +15,12 @@ const RUN_LENGTH = 8192
  */
 export function* sortInSteps<T extends Sortable>(values: T, compare?: Compare<T[number]>): Steps<T> {
   const { length } = values
+  if (length <= RUN_LENGTH) return values.sort(compare as never) as T
   for (let from = 0; from < length; from += RUN_LENGTH) {
     const run = values.subarray(from, from + RUN_LENGTH)
     run.sort(compare as never)
-    if (length > RUN_LENGTH) yield null
+    yield null
   }
-  if (length <= RUN_LENGTH) return values
   const isBefore = compare === undefined ? isLess : (a: T[number], b: T[number]) => compare(a, b) <= 0
   let source = values
   let target = values.slice() as T

@@ -5,14 +5,20 @@
 
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
+import { INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 
 /**
- * Returns the rows `[start, end)`. The values are a view. The bitmap is a view too when `start` is at the beginning of
+ * Returns the rows `[start, end)`. The values are a view, unless they are few. A long bitmap is a view too when `start` is at the beginning of
  * a word; else it is a shifted copy.
  */
 export function sliceColumn(column: Column, start: number, end: number): Column {
-  const values = column.type === 'string' ? column.values.slice(start, end) : column.values.subarray(start, end)
+  const values = column.type === 'string' ? column.values.slice(start, end) : sliceValues(column.values, start, end)
   return { type: column.type, values, validity: sliceValidity(column.validity, start, end) } as Column
+}
+
+/** Copies from a short array, because a view would move it out of V8's heap. */
+export function sliceValues<T extends Exclude<Column['values'], string[]>>(values: T, start: number, end: number): T {
+  return (values.length <= INLINE_VALUES_MAX ? values.slice(start, end) : values.subarray(start, end)) as T
 }
 
 export function sliceValidity(validity: Uint32Array | null, start: number, end: number): Uint32Array | null {
@@ -20,11 +26,12 @@ export function sliceValidity(validity: Uint32Array | null, start: number, end: 
   const firstWord = start >>> 5
   const wordCount = validityWordCount(end - start)
   const shift = start & 31
-  if (shift === 0) return validity.subarray(firstWord, firstWord + wordCount)
+  if (shift === 0 && wordCount > 1) return validity.subarray(firstWord, firstWord + wordCount)
   const out = new Uint32Array(wordCount)
   for (let word = 0; word < wordCount; word++) {
     const low = validity[firstWord + word] >>> shift
-    const high = firstWord + word + 1 < validity.length ? validity[firstWord + word + 1] << (32 - shift) : 0
+    const high =
+      shift > 0 && firstWord + word + 1 < validity.length ? validity[firstWord + word + 1] << (32 - shift) : 0
     out[word] = low | high
   }
   return out

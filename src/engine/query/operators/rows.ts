@@ -6,7 +6,7 @@
 
 import type { Column } from '../../domain/columns/column.js'
 import type { Pieces } from '../../domain/work/steps.js'
-import { sliceColumn } from './column-slice.js'
+import { sliceColumn, sliceValues } from './column-slice.js'
 
 export interface Rows {
   readonly rowCount: number
@@ -38,7 +38,7 @@ export function sliceSeries(series: Series, from: number, to: number): Series {
   if (from === 0 && to === series.count) return series
   return {
     count: to - from,
-    times: series.times.subarray(from, to),
+    times: sliceValues(series.times, from, to),
     column: sliceColumn(series.column, from, to),
     auxiliary: series.auxiliary.map((column) => sliceColumn(column, from, to)),
   }

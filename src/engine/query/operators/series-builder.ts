@@ -2,13 +2,14 @@
 
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn } from '../../domain/columns/empty-column.js'
-import { sliceColumn } from './column-slice.js'
+import { INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
+import { sliceColumn, sliceValues } from './column-slice.js'
 import type { Rows, Series } from './rows.js'
 
 export type Value = number | bigint | string
 
-/** Enough for the buckets of a usual dashboard panel. The capacity doubles when it is full. */
-const CAPACITY_START = 16
+/** Many groups have a single point, and a longer array would take a microsecond to make. The capacity doubles when it is full. */
+const CAPACITY_START = INLINE_VALUES_MAX
 
 export class SeriesBuilder {
   #count = 0
@@ -52,7 +53,7 @@ export class SeriesBuilder {
     const count = this.#count
     return {
       count,
-      times: this.#times.subarray(0, count),
+      times: sliceValues(this.#times, 0, count),
       column: sliceColumn(this.#values, 0, count),
       auxiliary: this.#auxiliary.map(({ type, values }) => columnOfNullable(type, values)),
     }

@@ -117,8 +117,7 @@ function* collect(
 
 export function compareValues(a: readonly string[], b: readonly string[]): number {
   for (let i = 0; i < a.length; i++) {
-    const order = compareBytewise(a[i], b[i])
-    if (order !== 0) return order
+    if (a[i] !== b[i]) return compareBytewise(a[i], b[i])
   }
   return 0
 }
@@ -133,7 +132,10 @@ function* cut(
   { seriesLimit, seriesOffset }: GroupOptions,
 ): Steps<TagSetGroup[]> {
   if (seriesLimit === 0 && seriesOffset === 0) return groups
-  const labelled = yield* mapInSteps(groups, (group) => ({ group, order: limitOrder(keys, group.values) }))
+  // When all groups have all tags, their keys are the same and decide nothing.
+  const isComplete = groups.every(({ values }) => !values.includes(''))
+  const orderOf = ({ values }: TagSetGroup) => (isComplete ? values.join('|') : limitOrder(keys, values))
+  const labelled = yield* mapInSteps(groups, (group) => ({ group, order: orderOf(group) }))
   const ordered = yield* sortListInSteps(labelled, (a, b) => compareBytewise(a.order, b.order))
   return ordered.slice(seriesOffset, seriesOffset + seriesLimit).map(({ group }) => group)
 }

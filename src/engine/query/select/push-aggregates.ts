@@ -7,6 +7,7 @@ import { type Column, isValid } from '../../domain/columns/column.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { sliceValues } from '../operators/column-slice.js'
 import type { Series } from '../operators/rows.js'
 import { isCalendar, type Window } from '../operators/window.js'
 import type { CallInput, PlanCall, SelectPlan } from '../plan/select-plan.js'
@@ -140,7 +141,7 @@ function bucketOfAll(plan: SelectPlan, rowCount: number): BigInt64Array {
 
 /** As in the operators, a bucket of a fixed interval that would start at the smallest timestamp has the time 0. */
 function bucketTimes({ buckets, rowCount }: GroupAggregates, window: Window): BigInt64Array {
-  const times = buckets.subarray(0, rowCount)
+  const times = sliceValues(buckets, 0, rowCount)
   const isEarliest = rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN && !isCalendar(window)
   return isEarliest ? times.with(0, aggregateTime(times[0])) : times
 }

@@ -2,7 +2,7 @@
 
 import { isValid } from '../../../domain/columns/column.js'
 import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
-import type { Steps } from '../../../domain/work/steps.js'
+import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'
 import { appendRow, type BucketReducer, type ReduceSpec } from './bucket-reducer.js'
@@ -53,12 +53,10 @@ export abstract class CollectingReducer implements BucketReducer {
 
   protected abstract emit(series: SeriesBuilder, bucketStartNs: bigint): void
 
-  /** Returns the positions of the collected values, sorted by value. Equal values stay in time order. */
-  protected byValue(): Steps<Int32Array> {
+  /** Sorts positions of the collected values by value. Equal values stay in time order. */
+  protected byValue(positions = countUp(this.values.length)): Steps<Int32Array> {
     const { values } = this
-    return sortInSteps(countUp(values.length), (a, b) =>
-      values[a] < values[b] ? -1 : values[a] > values[b] ? 1 : a - b,
-    )
+    return sortInSteps(positions, (a, b) => (values[a] < values[b] ? -1 : values[a] > values[b] ? 1 : a - b))
   }
 
   /** Appends the point with its own time and auxiliary values. */
@@ -76,19 +74,47 @@ export abstract class CollectingReducer implements BucketReducer {
   }
 }
 
+/** Up to this many values, a second array costs more than it saves. */
+const COMPARED_VALUES_MAX = 32
+
 export class PercentileReducer extends CollectingReducer {
-  #order: Int32Array = new Int32Array(0)
+  /** The position of the result among the collected values. Null when no value has the rank. */
+  #chosen: number | null = null
 
   protected override *arrange(): Steps<void> {
-    this.#order = yield* this.byValue()
+    const count = this.values.length
+    const rank = Math.floor((count * this.spec.argument) / 100 + 0.5) - 1
+    this.#chosen = null
+    if (rank < 0 || rank >= count) return
+    const ties = count > COMPARED_VALUES_MAX ? yield* findTies(this.values, rank) : null
+    this.#chosen = (yield* this.byValue(ties?.positions))[rank - (ties?.firstRank ?? 0)]
   }
 
   protected emit(series: SeriesBuilder, bucketStartNs: bigint): void {
-    const rank = Math.floor((this.values.length * this.spec.argument) / 100 + 0.5) - 1
-    if (rank < 0 || rank >= this.values.length) return
-    const { rows, row } = this.originOf(this.#order[rank])
+    if (this.#chosen === null) return
+    const { rows, row } = this.originOf(this.#chosen)
     appendRow(series, this.spec, rows, row, bucketStartNs)
   }
+}
+
+/**
+ * Finds the values that are equal as floats to the one with this rank. Floats sort several times as fast, because they need no
+ * comparison in JavaScript. Returns null when a value is NaN, which has no rank.
+ */
+function* findTies(values: readonly Value[], rank: number): Steps<{ positions: Int32Array; firstRank: number } | null> {
+  const floats = new Float64Array(values.length)
+  for (let i = 0; i < values.length; i++) {
+    floats[i] = Number(values[i])
+    if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
+  }
+  yield* sortInSteps(floats)
+  if (Number.isNaN(floats.at(-1))) return null
+  const positions: number[] = []
+  for (let i = 0; i < values.length; i++) {
+    if (Number(values[i]) === floats[rank]) positions.push(i)
+    if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
+  }
+  return { positions: new Int32Array(positions), firstRank: floats.indexOf(floats[rank]) }
 }
 
 /** Returns N points with their own times, evenly spread over the points of the bucket. The choice is not random. */

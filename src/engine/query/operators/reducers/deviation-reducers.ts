@@ -1,6 +1,7 @@
 /** Standard deviation and median. They keep all numbers of the bucket in typed arrays. */
 
 import { type Column, isValid } from '../../../domain/columns/column.js'
+import { INLINE_VALUES_MAX } from '../../../domain/columns/halves-of.js'
 import { assert } from '../../../domain/errors.js'
 import { sortInSteps } from '../../../domain/work/sort-in-steps.js'
 import type { Steps } from '../../../domain/work/steps.js'
@@ -12,7 +13,7 @@ import { type BucketReducer, difference, type ReduceSpec } from './bucket-reduce
 /** Keeps the values of the open bucket as floats. */
 export class StddevReducer implements BucketReducer {
   readonly #column: number
-  #values = new Float64Array(64)
+  #values = new Float64Array(INLINE_VALUES_MAX)
   #count = 0
 
   constructor(spec: ReduceSpec) {
