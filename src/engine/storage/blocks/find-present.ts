@@ -13,7 +13,7 @@ import type { PresenceRequest } from '../../query/scan.js'
 import { type FileSource, type MemtableSource, type Source, spanOf } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import type { Block } from './file-reader.js'
-import { findMemtableRows } from './read-memtable-series.js'
+import { findMemtableRows, mayReach } from './read-memtable-series.js'
 import type { BlockContext } from './series-reader.js'
 import { searchIds } from './series-runs.js'
 import { cutHidden } from './visible-runs.js'
@@ -53,8 +53,8 @@ function* findInMemtable(
   for (let i = 0; i < series.length; i++) {
     if (i % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
     const ordinal = series[i]
+    if (!mayReach(rows, ordinal, range.startNs)) continue
     const newest = rows.newestRowOf(ordinal)
-    if (newest < 0) continue
     const { timestamps, firstRow } = rows.chunkOf(newest)
     if (newest < rowCount && hidden.length === 0 && isInside(range, timestamps[newest - firstRow])) found[ordinal] = 1
     else {

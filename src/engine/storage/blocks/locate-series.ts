@@ -11,7 +11,7 @@ import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource, SourceSet } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import type { Block } from './file-reader.js'
-import { findMemtableRows } from './read-memtable-series.js'
+import { findMemtableRows, mayReach } from './read-memtable-series.js'
 import type { BlockContext } from './series-reader.js'
 import type { RowRun } from './visible-runs.js'
 
@@ -124,7 +124,7 @@ function* locateInMemtable(
       for (let i = 0; i < series.length; i++) {
         if (++seriesCount % SERIES_PER_STEP === 0) yield null
         const ordinal = series[i]
-        if (source.rows.newestRowOf(ordinal) < 0) continue
+        if (!mayReach(source.rows, ordinal, range.startNs)) continue
         const { found } = yield* findMemtableRows(
           source,
           ordinal,

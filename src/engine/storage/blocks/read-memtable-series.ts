@@ -45,6 +45,12 @@ export function* readMemtableSeries(
   return found.length === 0 ? null : { segment: yield* copyMemtableRows(source, found, fields), isCut }
 }
 
+/** Whether a series may have a row at this time or later. It is much cheaper than a walk, and most short-lived series have none. */
+export function mayReach(rows: MemtableTable, series: number, timeNs: bigint): boolean {
+  const newest = rows.newestRowOf(series)
+  return newest >= 0 && (!rows.isOrdered || timeOf(rows, newest) >= timeNs)
+}
+
 /** Returns at least the `newestCountMax` newest rows of the range. Rows with the same time stay together. */
 export function* findMemtableRows(
   { rows, rowCount, hidden }: MemtableSource,
@@ -53,8 +59,8 @@ export function* findMemtableRows(
   range: TimeRange,
   newestCountMax: number,
 ): Steps<FoundRows> {
+  if (!mayReach(rows, series, range.startNs)) return { found: [], isCut: false }
   let start = rows.newestRowOf(series)
-  if (start < 0) return { found: [], isCut: false }
   if (rows.isOrdered && timeOf(rows, start) >= range.endNs) {
     const entries = yield* skipListOf(rows, series)
     start = entries.at(firstFrom(rows, entries, range.endNs)) ?? start
