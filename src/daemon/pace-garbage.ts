@@ -18,7 +18,9 @@ const SMALL_GROWTH_PERCENT = 40
 const GROWTH_PERCENT = 100
 
 /** The size of both semi-spaces on Node 20. Node 24 lets them grow to 128 MiB, whatever `memory.limit` says. */
-const YOUNG_BYTES_MAX = 32 * 2 ** 20
+const YOUNG_BYTES_MIN = 32 * 2 ** 20
+/** Thousands of small writes at once are a tenth faster with 128 MiB, so a large server may take them. */
+const YOUNG_SHARE_OF_MEMORY = 1 / 32
 /** The last major version of V8 that is known to have `--semi-space-growth-factor`. */
 const V8_VERSION_MAX = 13
 
@@ -32,13 +34,14 @@ export function paceGarbage(memoryBytes: number): void {
 }
 
 /** A running process cannot set the maximum size of its young generation, but it can set the factor by which that grows. */
-export function limitYoungGeneration(): void {
+export function limitYoungGeneration(memoryBytes: number): void {
+  const bytesMax = Math.max(YOUNG_BYTES_MIN, memoryBytes * YOUNG_SHARE_OF_MEMORY)
   if (Number.parseInt(process.versions.v8, 10) > V8_VERSION_MAX) return
   let wasFull = false
   new PerformanceObserver(() => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!
     // `space_size` omits the second semi-space while V8 has released it.
-    const isFull = 2 * (young.space_used_size + young.space_available_size) > 0.75 * YOUNG_BYTES_MAX
+    const isFull = 2 * (young.space_used_size + young.space_available_size) > 0.75 * bytesMax
     if (isFull !== wasFull) setFlagsFromString(`--semi-space-growth-factor=${isFull ? 1 : 2}`)
     wasFull = isFull
   }).observe({ entryTypes: ['gc'] })

@@ -166,7 +166,7 @@ async function serve(
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
     if (signals.received() !== null) return
     paceCompiler()
-    limitYoungGeneration()
+    limitYoungGeneration(values['memory.limit'])
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
