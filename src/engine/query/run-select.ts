@@ -11,7 +11,7 @@ import { isPriorFill } from '../influxql/prior-fill.js'
 import { hasRollups } from '../metadata/materialized-view.js'
 import { mergeRows } from './operators/merge-rows.js'
 import type { Rows } from './operators/rows.js'
-import { planSelect } from './plan/plan-select.js'
+import { isComputed, planSelect } from './plan/plan-select.js'
 import { withPriorTypes } from './plan/prior-types.js'
 import type { SelectPlan } from './plan/select-plan.js'
 import { planTableScan, type TableScan } from './plan/table-scan.js'
@@ -142,9 +142,11 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
   // SOFFSET without SLIMIT leaves no group.
   if (plan.seriesOffset > 0 && plan.seriesLimit === 0) return
   const scans = await planScans(plan, plan.tables.flat(), context)
+  // SLIMIT also counts the groups of a subquery that no function reads.
+  const subqueries = plan.subqueries.filter((inner) => plan.seriesLimit > 0 || isComputed(inner, plan))
   const pieces = [
     ...scans.map((scan) => scannedPieces(plan, scan, context)),
-    ...plan.subqueries.map(
+    ...subqueries.map(
       (inner) =>
         leadingSubqueryPieces(plan, inner, (limited) => runPlan(limited, context), context) ??
         subqueryPieces(plan, inner, runSubquery(inner, context)),

@@ -50,7 +50,7 @@ function* faultOf(
 /**
  * Without functions, the outer select reads every subquery. Functions read only subqueries that have their argument.
  */
-function isComputed({ columns, ownDimensions }: SelectPlan, { refs, calls }: SelectPlan): boolean {
+export function isComputed({ columns, ownDimensions }: SelectPlan, { refs, calls }: SelectPlan): boolean {
   if (calls.length === 0) return refs.length > 0
   const names = new Set([...columns.map(({ plainName }) => plainName), ...ownDimensions])
   return calls.some(({ input }) => names.has(refs[input.ref].name))

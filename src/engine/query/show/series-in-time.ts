@@ -4,7 +4,7 @@
  * whose points are up to one shard duration older or newer.
  */
 
-import { keepNumbers } from '../../domain/collections/keep-numbers.js'
+import { keepMarked } from '../../domain/collections/keep-numbers.js'
 import { ALL_TIME, earlier, intersects, type TimeRange } from '../../domain/time-range.js'
 import { eachInSteps, type Steps } from '../../domain/work/steps.js'
 import type { TimeBounds } from '../../influxql/split-time.js'
@@ -31,7 +31,7 @@ export async function seriesInTime(
   for (const { table, range } of tables.flatMap((each) => withBuckets(catalog, each, rangeOf(bounds)))) {
     if (await catalog.scanner.findPresent?.({ table, range, series, found }, pace.signal)) continue
     for (const fields of fieldPasses(catalog, table, range)) {
-      const missing = keepNumbers(series, (ordinal) => found[ordinal] === 0)
+      const missing = keepMarked(series, found, 0)
       if (missing.length === 0) return series
       for (let from = 0; from < missing.length; from += SERIES_PER_REQUEST) {
         const asked = missing.subarray(from, from + SERIES_PER_REQUEST)
@@ -40,7 +40,7 @@ export async function seriesInTime(
       }
     }
   }
-  return keepNumbers(series, (ordinal) => found[ordinal] === 1)
+  return keepMarked(series, found, 1)
 }
 
 /** Returns the highest ordinal, which mostly is that of the series that was created last. */

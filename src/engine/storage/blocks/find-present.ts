@@ -3,7 +3,7 @@
  * inside the range and no delete applies. Otherwise its times decide. The search ends when it has found all series.
  */
 
-import { keepNumbers } from '../../domain/collections/keep-numbers.js'
+import { keepMarked } from '../../domain/collections/keep-numbers.js'
 import { isInside, type TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
@@ -29,7 +29,7 @@ export async function findPresent(
 ): Promise<void> {
   let { series } = request
   for (const source of sources.toReversed()) {
-    series = keepNumbers(series, (ordinal) => request.found[ordinal] === 0)
+    series = keepMarked(series, request.found, 0)
     if (series.length === 0) return
     const rest = { ...request, series }
     if (source.kind === 'file') await findInFile(context, source, rest)
