@@ -159,7 +159,7 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
 
 function runSubquery(inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {
   if (!countsRuns(inner)) return runPlan(inner, context)
-  return limitRuns(inner, runPlan(withoutLimit(inner), context), context.pace)
+  return limitRuns(inner, runPlan(withoutLimit(inner), context), context)
 }
 
 /**

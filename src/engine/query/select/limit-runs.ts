@@ -1,15 +1,17 @@
 /**
  * LIMIT and OFFSET of a subquery that groups by more tags than the outermost select. influxd 1.6.7 first sorts the rows
  * of all series by time. Then it counts rows, and starts again at 1 whenever the next row belongs to another series.
- * Without functions in the subquery, it does this twice.
+ * Without functions in the subquery, it does this twice: first in each shard, and then over all shards.
  */
 
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { mapInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { firstAfter } from '../../metadata/shard-groups.js'
+import type { Catalog } from '../catalog.js'
 import { gatherColumn } from '../operators/column-slice.js'
-import type { Pace } from '../pace.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { SeriesFrame } from '../result.js'
+import type { SelectContext } from '../select-context.js'
 
 /** Whether `inner` counts rows per run of one series instead of per series. */
 export function countsRuns({ limit, offset, dimensions, rootDimensions }: SelectPlan): boolean {
@@ -29,7 +31,7 @@ export function withoutLimit(inner: SelectPlan): SelectPlan {
 export async function* limitRuns(
   inner: SelectPlan,
   frames: AsyncIterable<SeriesFrame>,
-  pace: Pace,
+  { catalog, pace }: SelectContext,
 ): AsyncGenerator<SeriesFrame> {
   const memory = pace.memory.open()
   try {
@@ -39,7 +41,7 @@ export async function* limitRuns(
       memory.take(frame.rowCount * (frame.columns.length * 8 + 8) + FRAME_BYTES)
       all.push(frame)
     }
-    const kept = await pace.run(keptRows(inner, all))
+    const kept = await pace.run(keptRows(inner, all, catalog))
     for (let i = 0; i < all.length; i++) {
       yield gatherFrame(all[i], kept[i])
       if (pace.isPauseDue) await pace.pause()
@@ -52,7 +54,8 @@ export async function* limitRuns(
 const FRAME_BYTES = 500
 
 /** Returns the rows that stay, for each frame. */
-function* keptRows(inner: SelectPlan, frames: readonly SeriesFrame[]): Steps<readonly Int32Array[]> {
+function* keptRows(inner: SelectPlan, frames: readonly SeriesFrame[], catalog: Catalog): Steps<readonly Int32Array[]> {
+  const tables = new Map(inner.tables.map(([table]) => [table.measurement, table]))
   const rows = new AllRows(frames)
   const kept = new Uint8Array(rows.count)
   const timeOf = (number: number): bigint => rows.timeOf(number)
@@ -62,8 +65,11 @@ function* keptRows(inner: SelectPlan, frames: readonly SeriesFrame[]): Steps<rea
       const [first, second] = inner.isDescending ? [timeOf(b), timeOf(a)] : [timeOf(a), timeOf(b)]
       return first < second ? -1 : first > second ? 1 : a - b
     })
-    let remaining = yield* cutRuns(inner, rows, order)
-    if (inner.calls.length === 0) remaining = yield* cutRuns(inner, rows, remaining)
+    const table = tables.get(frames[group[0]].name)
+    const shards = table === undefined ? [] : catalog.shardGroups(table.database, table.retentionPolicy)
+    const runInShard = (row: number): number => firstAfter(shards, timeOf(row)) * frames.length + rows.seriesOf(row)
+    const ofShards = inner.calls.length === 0 ? yield* cutRuns(inner, order, runInShard) : order
+    const remaining = yield* cutRuns(inner, ofShards, (row) => rows.seriesOf(row))
     for (let i = 0; i < remaining.length; i++) kept[remaining[i]] = 1
     yield null
   }
@@ -137,17 +143,17 @@ function framesByGroup(
   return groups
 }
 
-/** A row continues a run when the row before it belongs to the same series. */
-function* cutRuns({ limit, offset }: SelectPlan, rows: AllRows, order: Int32Array): Steps<Int32Array> {
+/** A row continues a run when the row before it has the same key. */
+function* cutRuns({ limit, offset }: SelectPlan, order: Int32Array, keyOf: (row: number) => number): Steps<Int32Array> {
   const remaining = new Int32Array(order.length)
   let count = 0
   let run = -1
   let position = 0
   for (let i = 0; i < order.length; i++) {
     if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
-    const series = rows.seriesOf(order[i])
-    position = series === run ? position + 1 : 1
-    run = series
+    const key = keyOf(order[i])
+    position = key === run ? position + 1 : 1
+    run = key
     if (position > offset && (limit === 0 || position <= offset + limit)) remaining[count++] = order[i]
   }
   return remaining.subarray(0, count)
