@@ -5,6 +5,8 @@
  */
 
 const RELATIVE_TOLERANCE = 1e-12
+/** The difference of two close results keeps their rounding errors, however small it is. */
+const ABSOLUTE_TOLERANCE = 1e-14
 
 /** Where and how the answers differ first, or undefined when they are the same. */
 export function findDifference(expected: Buffer, actual: Buffer): string | undefined {
@@ -39,7 +41,7 @@ function compareValues(expected: unknown, actual: unknown, path: string): string
 }
 
 function isClose(a: number, b: number): boolean {
-  return Math.abs(a - b) <= RELATIVE_TOLERANCE * Math.max(Math.abs(a), Math.abs(b))
+  return Math.abs(a - b) <= ABSOLUTE_TOLERANCE + RELATIVE_TOLERANCE * Math.max(Math.abs(a), Math.abs(b))
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {
