@@ -83,7 +83,7 @@ export type BenchOptions = {
 
 export const HELP = `usage: npm run bench -- [flags]
 
-Prints a table, and leaves all figures in bench-results/. Takes at most 15 minutes on two cores.
+Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes on two cores.
 
   --load NAME[,NAME]   tsbs, fleet, home, devices, events (all)
   --only PART[,PART]   by default, for each load:
