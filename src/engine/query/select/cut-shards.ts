@@ -1,7 +1,7 @@
 /**
  * For OFFSET without LIMIT, influxd 1.6.7 reads at most OFFSET + 1 rows of each group from each shard. This file cuts
- * the rows in the same way; see also `limit-runs.ts`. The rows of a group come in time order, piece by piece, and so do
- * its shards.
+ * the rows in the same way. In the subqueries of `limit-runs.ts`, the cut applies to each series instead. The rows of a
+ * group come in time order, piece by piece, and so do its shards.
  */
 
 import { takeTimes } from '../../domain/columns/take-values.js'
@@ -16,6 +16,7 @@ import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import type { SelectContext } from '../select-context.js'
 import { collectedPieces, type GroupPiece, tablePieces } from './group-pieces.js'
+import { groupsFinerThanRoot } from './limit-runs.js'
 
 interface ShardCut {
   /** For one group in one shard. */
@@ -26,30 +27,48 @@ interface ShardCut {
 /** The first rows of all shards stay in memory: at most this many values. */
 const HELD_VALUES_MAX = 2 ** 17
 
-/** Gives each shard a scan with a limit. If their rows are too many, or the shards have another duration than the policy, it cuts one scan. */
 export function shardPieces(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece> {
+  const { isDescending } = plan
+  const isBySeries = groupsFinerThanRoot(plan)
+  const sources = scanShards(plan, isBySeries ? splitGroups(scan, isDescending) : scan, context)
+  if (sources.length === 1 && !isBySeries) return sources[0]
+  // The scan has applied SLIMIT already.
+  const unlimited = { ...plan, seriesLimit: 0, seriesOffset: 0 }
+  return collectedPieces(unlimited, sources, (rows) => mergeRows(rows, isDescending), context.pace)
+}
+
+/** Each series becomes a group, with the tag values of the group that it was in. */
+function splitGroups(scan: TableScan, isDescending: boolean): TableScan {
+  const groups = scan.groups.flatMap(({ values, parts }) => {
+    const singles = parts.flatMap(({ series, filter }) =>
+      Array.from(series, (_, i) => ({ values, parts: [{ series: series.subarray(i, i + 1), filter }] })),
+    )
+    return isDescending ? singles.reverse() : singles
+  })
+  return { ...scan, groups, request: { ...scan.request, groups } }
+}
+
+/** Gives each shard a scan with a limit. If their rows are too many, or the shards have another duration than the policy, it cuts one scan. */
+function scanShards(plan: SelectPlan, scan: TableScan, context: SelectContext): AsyncIterable<GroupPiece>[] {
   const { catalog, pace } = context
   const { refs, rowsPerShardMax: rowCountMax, isDescending } = plan
   const { table, range, groups } = scan.request
   const policy = catalog.database(table.database)?.retentionPolicies.find(({ name }) => name === table.retentionPolicy)
-  if (policy === undefined) return tablePieces(refs, scan, context)
+  if (policy === undefined) return [tablePieces(refs, scan, context)]
   const shardDurationNs = policy.shardGroupDurationNs
   const shards = catalog.shardGroups(table.database, policy.name).filter((shard) => intersects(shard, range))
   const isAligned =
     shards.length > 0 && shards.every(({ startNs, endNs }) => shardGroupStart(endNs - 1n, shardDurationNs) === startNs)
-  if (!isAligned || shards.length * groups.length * rowCountMax * refs.length > HELD_VALUES_MAX)
-    return cutShards(tablePieces(refs, scan, context), { rowCountMax, shardDurationNs }, pace)
-  const sources = (isDescending ? shards.reverse() : shards).map((shard) => {
-    const request = { ...scan.request, range: intersection(shard, range), rowLimitPerGroup: rowCountMax }
+  if (!isAligned || (shards.length > 1 && shards.length * groups.length * rowCountMax * refs.length > HELD_VALUES_MAX))
+    return [cutShards(tablePieces(refs, scan, context), { rowCountMax, shardDurationNs }, pace)]
+  return (isDescending ? shards.reverse() : shards).map((shard) => {
+    const request = {
+      ...scan.request,
+      range: intersection(shard, range),
+      rowLimitPerGroup: Math.min(rowCountMax, Number.MAX_SAFE_INTEGER),
+    }
     return tablePieces(refs, { ...scan, request }, context)
   })
-  // The scan has applied SLIMIT already.
-  return collectedPieces(
-    { ...plan, seriesLimit: 0, seriesOffset: 0 },
-    sources,
-    (rows) => mergeRows(rows, isDescending),
-    pace,
-  )
 }
 
 async function* cutShards(pieces: AsyncIterable<GroupPiece>, cut: ShardCut, pace: Pace): AsyncGenerator<GroupPiece> {

@@ -14,12 +14,16 @@ import type { SeriesFrame } from '../result.js'
 import type { SelectContext } from '../select-context.js'
 
 /** Whether `inner` counts rows per run of one series instead of per series. */
-export function countsRuns({ limit, offset, dimensions, rootDimensions }: SelectPlan): boolean {
-  return (limit > 0 || offset > 0) && dimensions.some((key) => !rootDimensions.includes(key))
+export function countsRuns(inner: SelectPlan): boolean {
+  return (inner.limit > 0 || inner.offset > 0) && groupsFinerThanRoot(inner)
+}
+
+export function groupsFinerThanRoot({ dimensions, rootDimensions }: SelectPlan): boolean {
+  return dimensions.some((key) => !rootDimensions.includes(key))
 }
 
 /**
- * The plan without LIMIT and OFFSET. Without functions, it reads from each shard at most one row per group more than
+ * The plan without LIMIT and OFFSET. Without functions, it reads from each shard at most one row per series more than
  * the limits could leave.
  */
 export function withoutLimit(inner: SelectPlan): SelectPlan {
