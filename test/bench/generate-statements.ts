@@ -14,8 +14,6 @@ const TIME_COUNT = 100
 /** Without a limit, a statement about points would return millions of rows. */
 const LIMITS = [1, 20, 100, 1000]
 const REDUCER = /\b(count|sum|mean|min|max|first|last|spread|stddev|median|percentile|mode|top|bottom|integral)\(/
-/** Functions whose result depends on the order of rows with the same time. */
-const ORDERED = /\b(first|last|percentile|top|bottom|integral|distinct)\b/i
 const FUNCTIONS: [kind: string, pattern: RegExp][] = [
   ['transformation', /(derivative|difference|moving_average|cumulative_sum|elapsed|integral)\(/],
   ['distinct', /\bdistinct\b/i],
@@ -52,14 +50,17 @@ export function* generateStatements(
     const timesNs = isBounded ? allNs.slice(-random.pick([2, 5, 25])) : allNs
     const chosen = [...new Set([random.pick(large), random.pick(measurements)])]
     const shape: DataShape = { traits: [], measurements: chosen, policies: ['autogen'], timesNs, timeZone: null }
-    const drawn = printPhrase(random.chance(0.2) ? generateShow(random, shape) : generateSelect(random, shape))
+    const drawn = printPhrase(
+      random.chance(0.2) ? generateShow(random, { ...shape, timesNs: allNs }) : generateSelect(random, shape),
+    )
     const text = withLimit(isBounded ? withBound(drawn, timesNs[0]!) : drawn, random.pick(LIMITS))
     if (isAskable(text)) yield text
   }
 }
 
-/** Bounds the outermost statement. */
+/** Bounds the outermost statement. Buckets in a subquery have bounds already, and influxd returns nothing when an outer bound cuts one. */
 function withBound(text: string, startNs: bigint): string {
+  if (/\(SELECT .*\btime\(/.test(text)) return text
   if (!/^(SELECT|SHOW (SERIES|TAG KEYS|TAG VALUES)(?! EXACT))/.test(text)) return text
   const outer = blankBrackets(text)
   const at = outer.search(/ (GROUP BY|fill\(|ORDER BY|S?LIMIT|S?OFFSET|tz\()|$/)
@@ -82,22 +83,6 @@ function blankBrackets(text: string): string {
     if (letter === '(') depth++
     return shown
   })
-}
-
-/**
- * Whether docs/reference/compatibility.md allows another answer than influxd's. SHOW looks at whole shards there, and the limit of a grouped
- * subquery counts by series. When series share their times (`hasTies`), the order of their rows decides what a limit, a selector or a transformation of points returns.
- */
-export function isAnswerOpen(text: string, hasTies: boolean): boolean {
-  if (text.startsWith('SHOW')) return /\btime [<>]/.test(text)
-  const outer = blankBrackets(text)
-  if (/\(SELECT .* GROUP BY .* (LIMIT|OFFSET) [1-9]\d*\)/.test(text)) return true
-  if (text.includes('(SELECT'))
-    return (/\b(LIMIT|OFFSET) [1-9]/.test(text) && (hasTies || REDUCER.test(text))) || (hasTies && ORDERED.test(text))
-  if (!hasTies || / GROUP BY .*\*/.test(outer)) return false
-  return outer.includes('time(')
-    ? /\b(top|bottom|integral|distinct)\b/i.test(text)
-    : !REDUCER.test(text) || ORDERED.test(text)
 }
 
 /** Names the traits that decide how a statement is read. */

@@ -4,14 +4,12 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { isDocumented } from '../conformance/generate/documented.js'
-import { compareAnswers } from '../conformance/harness/compare-answers.js'
 import type { BenchServer } from './bench-server.js'
-import { findDifference } from './compare-answers.js'
-import { generateStatements, isAnswerOpen, kindOf, readMeasurements, type Server } from './generate-statements.js'
+import { compare, explainDifferences, type Retime, retimeRequests } from './explain-differences.js'
+import { generateStatements, kindOf, readMeasurements, type Server } from './generate-statements.js'
 import type { HttpAnswer } from './http-connection.js'
 import { writeRequests } from './load-file.js'
-import type { LoadScale } from './loads/load.js'
+import type { Load, LoadScale } from './loads/load.js'
 import { REAL_LOADS } from './loads/real-loads.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
@@ -36,8 +34,8 @@ export type TimedStatement = {
   /** The times, in the order of the servers. */
   ms: number[]
   difference: string | undefined
-  /** Whether the statement has more than one right answer; see `isAnswerOpen`. */
-  isOpen: boolean
+  /** The answers are equal without the documented cause of the difference; see explain-differences.ts. */
+  isExplained: boolean
   /** The reference was stopped. Its time is a lower bound, and there is no answer to compare. */
   isCut: boolean
   /** We gave no answer in time, or an error that the reference did not confirm. That counts as slow. */
@@ -54,16 +52,22 @@ export type StatementsResult = {
 
 type TimedAnswer = HttpAnswer & { ms: number }
 
-type Options = { workDir: string; seed: number; scale: number; statementCount: number; statementSeconds: number }
+type Options = {
+  workDir: string
+  seed: number
+  scale: number
+  statementCount: number
+  statementSeconds: number
+  /** The reference is stopped once it has taken this long, and longer than we did. Waiting could only improve our ratio. */
+  patienceSeconds: number
+}
 
 const WARM_UP_COUNT = 600
 const RUNS_MAX = 3
 /** A statement is not repeated when we are faster, and the reference takes longer than this. */
 const REPEATED_MS_MAX = 50
 /** Both servers stop a statement after this time, so that a few of them cannot take the whole run. */
-const TIMEOUT_MS = 2000
-/** The reference is stopped sooner once it has taken this long, and longer than we did. Waiting could only improve our ratio. */
-const PATIENCE_MS = 200
+const TIMEOUT_MS = 20_000
 
 export async function measureStatements(
   kinds: readonly ServerKind[],
@@ -81,6 +85,20 @@ export async function measureStatements(
   }
   await remove(short!)
   const statements = await timeStatements(servers, load, options)
+  const differing = statements.filter((each) => each.difference !== undefined && !each.isUnanswered)
+  const explained = await explainDifferences(
+    differing.map(({ text }) => text),
+    {
+      ours: servers.at(-1)!,
+      hasTies: load === 'fleet',
+      async withCopy(retime, work) {
+        const copies = await startLoaded(kinds, REAL_LOADS[load].create(scale), `${workDir}-copy`, retime)
+        await work(copies)
+        for (const copy of copies) await remove(copy)
+      },
+    },
+  )
+  for (const each of differing) each.isExplained = explained.has(each.text)
   for (const server of servers) await remove(server)
   return {
     load,
@@ -109,8 +127,21 @@ async function startWarm(
   scale: LoadScale,
   workDir: string,
 ): Promise<BenchServer[]> {
-  const { requests, connectionCount, panels } = REAL_LOADS[name].create(scale)
-  const file = writeRequests(`${workDir}.txt`, requests())
+  const load = REAL_LOADS[name].create(scale)
+  const servers = await startLoaded(kinds, load, workDir)
+  const random = new SeededRandom(scale.seed)
+  const { panels } = load
+  for (let i = 0; i < WARM_UP_COUNT; i++) await servers.at(-1)!.query(panels[i % panels.length]!.query(random))
+  return servers
+}
+
+async function startLoaded(
+  kinds: readonly ServerKind[],
+  { requests, connectionCount }: Load,
+  workDir: string,
+  retime?: Retime,
+): Promise<BenchServer[]> {
+  const file = writeRequests(`${workDir}.txt`, retime ? retimeRequests(requests(), retime) : requests())
   const servers: BenchServer[] = []
   for (const kind of kinds) {
     const server = await startEmpty(kind, join(workDir, kind.name))
@@ -118,8 +149,6 @@ async function startWarm(
     servers.push(server)
   }
   rmSync(file.path)
-  const random = new SeededRandom(scale.seed)
-  for (let i = 0; i < WARM_UP_COUNT; i++) await servers.at(-1)!.query(panels[i % panels.length]!.query(random))
   return servers
 }
 
@@ -142,7 +171,9 @@ async function timeStatements(
     if (timed.length >= statementCount || performance.now() > endMs) break
     const ours = await time(servers.at(-1)!, text)
     const isUnanswered = hasError(ours)
-    const patienceMs = isUnanswered ? TIMEOUT_MS : Math.min(TIMEOUT_MS, Math.max(PATIENCE_MS, ours.ms))
+    const patienceMs = isUnanswered
+      ? TIMEOUT_MS
+      : Math.min(TIMEOUT_MS, Math.max(1000 * options.patienceSeconds, ours.ms))
     const answers: TimedAnswer[] = []
     for (const server of servers.slice(0, -1)) answers.push(await timeAtMost(server, text, patienceMs))
     answers.push(ours)
@@ -155,8 +186,7 @@ async function timeStatements(
       for (const [i, server] of servers.entries()) ms[i] = Math.min(ms[i]!, (await time(server, text)).ms)
     }
     const difference = isCut ? undefined : compare(text, reference, ours)
-    const isOpen = isAnswerOpen(text, load === 'fleet') && !isUnanswered
-    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isOpen, isCut, isUnanswered })
+    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isExplained: false, isCut, isUnanswered })
   }
   return timed
 }
@@ -189,17 +219,4 @@ async function time(server: Server, text: string): Promise<TimedAnswer> {
   const startMs = performance.now()
   const answer = await server.query(text)
   return { ms: performance.now() - startMs, ...answer }
-}
-
-function compare(text: string, expected: HttpAnswer, actual: HttpAnswer): string | undefined {
-  const difference = findDifference(expected.body, actual.body)
-  if (difference === undefined) return undefined
-  const [influxd, ours] = [expected, actual].map(({ status, body }) => ({
-    status,
-    headers: {},
-    body: body.toString().replaceAll(',"partial":true', ''),
-    isBinary: false,
-  }))
-  const isSame = compareAnswers(influxd!, ours!, [{ kind: 'ties', reason: 'left open by influxd' }]) === null
-  return isSame || isDocumented({ text, influxd: influxd!, ours: ours! }) ? undefined : difference
 }

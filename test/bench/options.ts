@@ -64,6 +64,7 @@ export type BenchOptions = {
   familyNames: string[]
   statementCount: number
   statementSeconds: number
+  patienceSeconds: number
   busySeconds: number
   trickleSeconds: number
   pointSeconds: number
@@ -125,7 +126,8 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --family NAME        only this query family or panel, as the table names it; may be repeated
   --family-seconds N   time for each query family or panel (2)
   --statements N       generated statements for each load (1000)
-  --statement-seconds N  time after which a load gets no further statement (240)
+  --statement-seconds N  time after which a load gets no further statement (400)
+  --patience-seconds N time after which a slower influxd is stopped, and its answer is not compared (0.2)
   --busy-seconds N     time for which each server gets twenty panels at once (8)
   --trickle-minutes N  time for which the trickle runs (20)
   --point-seconds N    time for each round of single-point writes (5)
@@ -152,6 +154,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       scale: { type: 'string' },
       statements: { type: 'string', default: '1000' },
       'statement-seconds': { type: 'string' },
+      'patience-seconds': { type: 'string', default: '0.2' },
       'busy-seconds': { type: 'string' },
       'trickle-minutes': { type: 'string', default: '20' },
       hosts: { type: 'string' },
@@ -187,7 +190,8 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     seed,
     scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),
     statementCount: parsePositive('statements', values.statements),
-    statementSeconds: parsePositive('statement-seconds', values['statement-seconds'] ?? (isQuick ? '30' : '240')),
+    statementSeconds: parsePositive('statement-seconds', values['statement-seconds'] ?? (isQuick ? '30' : '400')),
+    patienceSeconds: parsePositive('patience-seconds', values['patience-seconds']),
     busySeconds: parsePositive('busy-seconds', values['busy-seconds'] ?? (isQuick ? '2' : '8')),
     trickleSeconds: 60 * parsePositive('trickle-minutes', values['trickle-minutes']),
     shape: {

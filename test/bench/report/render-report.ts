@@ -158,7 +158,7 @@ export function listFailures(measured: Measurements): string[] {
     ),
     ...(measured.statements ?? [])
       .flatMap(({ statements }) => statements)
-      .filter(({ difference, isOpen }) => difference !== undefined && !isOpen)
+      .filter(({ difference, isExplained }) => difference !== undefined && !isExplained)
       .map(({ text, difference }) => `${text}: the answers differ\n    ${difference}`),
     ...(measured.visible ?? [])
       .filter(({ visible, written }) => visible < written)

@@ -14,7 +14,7 @@ export function statementRows({
 }: StatementsResult): Row[] {
   const count = statements.length
   const differing = statements.filter(({ difference }) => difference !== undefined)
-  const openCount = differing.filter(({ isOpen }) => isOpen).length
+  const explainedCount = differing.filter(({ isExplained }) => isExplained).length
   const kinds = [...new Set(statements.map(({ kind }) => kind))].map((kind) => {
     const own = statements.filter((each) => each.kind === kind)
     return meanRow(`    ${kind} (${countAbove(own, 1.25)} of ${own.length} slow): ms`, own)
@@ -30,8 +30,8 @@ export function statementRows({
     atMost('  above 3 x + 3 ms', countAbove(statements, 3), 0),
     limited('  of these, without an answer from us', [statements.filter((each) => each.isUnanswered).length], whole),
     limited('  not compared, because influxd was stopped', [statements.filter(({ isCut }) => isCut).length], whole),
-    atMost('  answers that differ', differing.length - openCount, 0),
-    limited('  answers that differ where ties or shards allow it', [openCount], whole),
+    atMost('  answers that differ', differing.length - explainedCount, 0),
+    limited('  answers that differ, but are equal without ties or older points', [explainedCount], whole),
     limited('  the newest value under a condition: ms', [longMs], hundredth),
     atMost('  the same, as a multiple of its time with a tenth of the history', longMs / shortMs, 1.5, hundredth),
     meanRow('  geometric mean of all, and of the slowest kinds: ms', statements),

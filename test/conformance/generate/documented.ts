@@ -68,13 +68,26 @@ const NO_TAGS: ExactJson = { kind: 'object', entries: [] }
 
 /**
  * Rows of several series come out of a subquery with functions in the order of time, as of 1.7.7, and those of one time and series
- * are one: influxd may have one without values as well.
+ * are one: influxd may have one without values as well. Where its rows are out of order, it may give each function a row of its own.
  */
 const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
   if (!/\bFROM \(SELECT [^(]*\w\(.*\bGROUP BY\b/.test(text)) return false
   const isDescending = / ORDER BY time DESC/.test(text)
-  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(rowsWithHead).sort())
-  return rowsOf(ours).every((rows) => isInOrder(rows.map(timeOf), isDescending)) && theirs.join() === all.join()
+  const isOrdered = (answer: Answer) => rowsOf(answer).every((rows) => isInOrder(rows.map(timeOf), isDescending))
+  const listParts = isOrdered(influxd) ? rowsWithHead : distinctCells
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(listParts).sort())
+  return isOrdered(ours) && theirs.join() === all.join()
+}
+
+/** Each value with its series, time and column. */
+function distinctCells(series: ExactJson): string[] {
+  const head = headOf(series)
+  const cells = itemsOf(member(series, 'values')).flatMap((row) =>
+    itemsOf(row)
+      .map(printExactJson)
+      .flatMap((cell, i) => (i === 0 || cell === 'null' ? [] : `${head} ${timeOf(row)} ${i} ${cell}`)),
+  )
+  return [...new Set(cells)]
 }
 
 function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): boolean {
@@ -117,7 +130,10 @@ const choosesAmongEquals: Rule = ({ text, influxd, ours }) =>
  */
 const endsAtMissingRank: Rule = ({ text, influxd, ours }) => {
   if (!/\bpercentile\(/.test(text)) return false
-  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(rowsWithHead))
+  const filled = /\bfill\((-?[\d.]+)\)/.exec(text)?.[1]
+  const unfilled = (body: string) =>
+    body.replace(/(?<=,)-?[\d.]+(?=[,\]])/g, (cell) => (cell === filled ? 'null' : cell))
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(unfilled(body)).flatMap(rowsWithHead))
   return theirs.length <= all.length && theirs.every((row, i) => row === all[i])
 }
 
