@@ -10,6 +10,7 @@
  * repeat a point of earlier memtables. Both are exact while rows arrive nearly in order of time, and otherwise too wide.
  */
 
+import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { withRoom } from '../domain/collections/with-room.js'
 import { copyWords, type MeasurementBatch, type PackedRows } from '../domain/points/point-batch.js'
 import { type Field, shapeOf } from '../domain/points/shape.js'
@@ -98,6 +99,14 @@ export class MemtableTable implements TableContent {
   newestRowOf(series: number): number {
     const number = this.#numbers.find(series)
     return number < 0 ? -1 : this.#heads[2 * number]
+  }
+
+  /** The series that may have a row at this time or later, in no order. */
+  seriesReaching(timeNs: bigint): Uint32Array {
+    const { ordinals } = this.#numbers
+    if (!this.isOrdered || this.span === null || timeNs <= this.span.minNs) return ordinals
+    const [low, high] = [Number(BigInt.asIntN(32, timeNs)), Number(timeNs >> 32n)]
+    return keepNumbers(ordinals, (_, number) => this.#compareTime(this.#heads[2 * number], low, high) >= 0)
   }
 
   /** The series with rows in this table, ascending. */

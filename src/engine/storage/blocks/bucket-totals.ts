@@ -29,7 +29,7 @@ export type Buckets = { readonly baseNs: bigint; readonly count: number } & (
   | { readonly starts: BigInt64Array }
 )
 
-/** The calls are of `FOLDED_FUNCTIONS`, and their fields are floats or integers. */
+/** The calls are of `FOLDED_FUNCTIONS`. Except for `count`, their fields are floats or integers. */
 export function* foldSlices(
   group: number,
   slices: readonly RowSlice[],
@@ -74,10 +74,10 @@ function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: 
     const column = stored.type === type ? stored : castRows(stored, slice.from, slice.to, type)
     const from = column === stored ? slice.from : 0
     const values = column.values as Float64Array
-    const presenceAt = placeValues(values, from, from + rowCount, valuesAt)
+    const presenceAt = name === 'count' ? valuesAt : placeValues(values, from, from + rowCount, valuesAt)
     const presence = sliceValidity(column.validity, from, from + rowCount)
     if (presence !== null) placeValues(presence, 0, presence.length, presenceAt)
-    const size = column.type === 'float' ? 0 : values.BYTES_PER_ELEMENT
+    const size = column.type === 'integer' ? values.BYTES_PER_ELEMENT : 0
     const kind = FOLDED_FUNCTIONS.indexOf(name)
     kernel.foldRows(kind, valuesAt, size, presence === null ? 0 : presenceAt, totalsOf(i, buckets))
   }

@@ -11,7 +11,7 @@ import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource, SourceSet } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import type { Block } from './file-reader.js'
-import { findMemtableRows, mayReach } from './read-memtable-series.js'
+import { findMemtableRows } from './read-memtable-series.js'
 import type { BlockContext } from './series-reader.js'
 import type { RowRun } from './visible-runs.js'
 
@@ -54,14 +54,14 @@ export class SeriesPlaces {
     }
   }
 
-  /** A series without a place has no row in the range. */
-  has(ordinal: number): boolean {
-    return this.#states[ordinal] === FOUND
+  /** Returns those of the series that have a place. The others have no row in the range. */
+  among(series: Uint32Array): number[] {
+    return listMarked(series, this.#states, FOUND)
   }
 
   /** In the order of the sources and their blocks. */
   of(ordinal: number): readonly SeriesPlace[] {
-    return this.has(ordinal) ? this.#places.get(ordinal)! : NO_PLACES
+    return this.#states[ordinal] === FOUND ? this.#places.get(ordinal)! : NO_PLACES
   }
 }
 
@@ -118,13 +118,13 @@ function* locateInMemtable(
 ): Steps<void> {
   const blocks = places.memtableBlocks
   let rows: number[] | null = null
-  let seriesCount = 0
+  let workCount = 0
+  const reaching = markAll(source.rows.seriesReaching(range.startNs), seriesTable.capacity)
   for (const { parts } of groups) {
+    if (++workCount % SERIES_PER_STEP === 0) yield null
     for (const { series } of parts) {
-      for (let i = 0; i < series.length; i++) {
-        if (++seriesCount % SERIES_PER_STEP === 0) yield null
-        const ordinal = series[i]
-        if (!mayReach(source.rows, ordinal, range.startNs)) continue
+      for (const ordinal of listMarked(series, reaching, 1)) {
+        if (++workCount % SERIES_PER_STEP === 0) yield null
         const { found } = yield* findMemtableRows(
           source,
           ordinal,
@@ -142,4 +142,17 @@ function* locateInMemtable(
       }
     }
   }
+}
+
+function markAll(series: Uint32Array, capacity: number): Uint8Array {
+  const marks = new Uint8Array(capacity)
+  for (let i = 0; i < series.length; i++) marks[series[i]] = 1
+  return marks
+}
+
+/** Unlike `keepMarked`, this allocates only for the few series that it keeps. */
+function listMarked(series: Uint32Array, marks: Uint8Array, mark: number): number[] {
+  const kept: number[] = []
+  for (let i = 0; i < series.length; i++) if (marks[series[i]] === mark) kept.push(series[i])
+  return kept
 }

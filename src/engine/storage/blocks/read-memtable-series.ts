@@ -45,7 +45,7 @@ export function* readMemtableSeries(
   return found.length === 0 ? null : { segment: yield* copyMemtableRows(source, found, fields), isCut }
 }
 
-/** Whether a series may have a row at this time or later. It is much cheaper than a walk, and most short-lived series have none. */
+/** Whether a series may have a row at this time or later. It is much cheaper than starting a walk, and most short-lived series have none. */
 export function mayReach(rows: MemtableTable, series: number, timeNs: bigint): boolean {
   const newest = rows.newestRowOf(series)
   return newest >= 0 && (!rows.isOrdered || timeOf(rows, newest) >= timeNs)

@@ -1,6 +1,5 @@
 /** Reads single series without SQL: from cached blocks of the files, and by the links of the memtables. */
 
-import { keepNumbers } from '../../domain/collections/keep-numbers.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges } from '../../domain/tombstone.js'
@@ -105,11 +104,9 @@ export class SeriesReader {
   }
 
   /** Of a long list of series, returns those that may have rows in the range of the request. */
-  among(ordinals: Uint32Array): Uint32Array {
+  among(ordinals: Uint32Array): Iterable<number> {
     const { places } = this.#context
-    return places === null || ordinals.length < SERIES_PER_PAUSE
-      ? ordinals
-      : keepNumbers(ordinals, (each) => places.has(each))
+    return places === null || ordinals.length < SERIES_PER_PAUSE ? ordinals : places.among(ordinals)
   }
 
   /** Returns all rows of a series in the range, in the order of time, each point once. Pauses when it is time to. */

@@ -86,9 +86,7 @@ export async function estimateBlocks(
 }
 
 function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {
-  for (let i = 0; i < series.length; i++) {
-    if (places.has(series[i])) for (const { age, block } of places.of(series[i])) visit(age, block)
-  }
+  for (const ordinal of places.among(series)) for (const { age, block } of places.of(ordinal)) visit(age, block)
 }
 
 /** Returns the bytes of the requested strings in an average row of the files. Reads only footers of files that have them. */

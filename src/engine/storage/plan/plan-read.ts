@@ -261,7 +261,7 @@ function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits:
     const { field, function: name } = call
     const { type } = fields[field]
     if (!FOLDED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
-    if (type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
+    if (name !== 'count' && type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
     if (addsBackwards(request, call)) return 'floats are added backwards'
   }
   return null
@@ -278,6 +278,7 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
     return 'there are many series or files'
   if (sources.copiedRowCount >= limits.fewRows) return 'many rows are in memory, or may repeat a point'
   if (blocks === null) return null
+  if (blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
   if (blocks.decodedRowCount * (request.fields.length + 1) > limits.kernelValuesMax) return 'there are many values'
   return blocks.byteCount > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
 }

@@ -49,6 +49,8 @@ export const READ_LIMITS = {
   listedBucketsMax: 8192,
   /** Decoding this many values takes the event loop a tenth of a second. DuckDB has several threads for more. */
   kernelValuesMax: 30_000_000,
+  /** To count strings, the kernel needs their blocks. Larger ones would displace too much of the cache. */
+  kernelStringBytesMax: 4 * 2 ** 20,
   /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */
   sqlPercentileRowBytes: 128,
   /** For a median, it keeps them twice, and does not count that memory. A million rows take about 64 MiB. */
