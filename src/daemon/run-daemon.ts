@@ -39,7 +39,6 @@ import { toPostgresSettings } from './postgres-options.js'
 import { releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
-import { writeGarbage } from './write-garbage.js'
 
 export interface RunningServer {
   /** `http://127.0.0.1:8086`, with the port that was really bound. */
@@ -147,12 +146,8 @@ async function serve(
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   const faults = openFaults(values, options, log)
   const cluster = await makeClusterNode(values, version, log)
-  const onEvent: typeof activity.record = (event) => {
-    if (event.kind === 'flush') writeGarbage.noteFlush()
-    activity.record(event)
-  }
   // Only a server moves the WAL. Commands use it where it is.
-  const engineOptions = { ...toEngineOptions(values, log, onEvent, faults), walPath: values['data.wal-path'] }
+  const engineOptions = { ...toEngineOptions(values, log, activity.record, faults), walPath: values['data.wal-path'] }
   if (options.isAdopting) engineOptions.clickhouse &&= { ...engineOptions.clickhouse, ifOwned: 'adopt' }
   await cluster?.prepare(engineOptions)
   const shared = {
