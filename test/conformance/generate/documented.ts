@@ -17,6 +17,8 @@ interface Asked {
 type Rule = (asked: Asked) => boolean
 
 export function isDocumented(asked: Asked): boolean {
+  // No rule is about an error that only we return, and some would take it for a result without rows.
+  if (asked.ours.body.includes('"error":') && !asked.influxd.body.includes('"error":')) return false
   return RULES.some((rule) => rule(asked))
 }
 
@@ -158,7 +160,7 @@ const countsUnmadeBuckets: Rule = ({ text, influxd, ours }) =>
 
 /** The last digit of exp() and of long sums, and what is computed from it; where it prints as an integer too. */
 const roundsLastDigits: Rule = ({ text, influxd, ours }) => {
-  const digits = /\bexp\(/.test(text) ? 9 : /\bmean\(/.test(text) ? 15 : null
+  const digits = /\bexp\(|\b(sum|mean)\(\S+ % /.test(text) ? 9 : /\bmean\(/.test(text) ? 15 : null
   if (digits === null) return false
   return compareAnswers(withDigits(influxd, digits), withDigits(ours, digits), [ties]) === null
 }

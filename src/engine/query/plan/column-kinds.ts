@@ -24,8 +24,8 @@ export interface SourceColumns {
   readonly floatValued: ReadonlySet<string>
   /** Tags that a subquery selects under their own names. */
   readonly selectedTags: ReadonlySet<string>
-  /** Columns of a subquery that `*` does not include: the tags by which top and bottom tell points apart. */
-  readonly unlisted: ReadonlySet<string>
+  /** The fields that `*` includes. Of a subquery, it omits the tags by which top and bottom tell points apart. */
+  readonly listedTypes: ReadonlyMap<string, TypeSet>
   /** Columns of a subquery that have a name, but no type and no values. */
   readonly untyped: readonly string[]
   /** GROUP BY tags of a subquery. */
@@ -56,7 +56,7 @@ export function storedColumns(
     tagTyped: NO_NAMES,
     floatValued: NO_NAMES,
     selectedTags: NO_NAMES,
-    unlisted: NO_NAMES,
+    listedTypes: fieldTypes,
     untyped: [],
     groupedBy: [],
     tagKeys,
@@ -69,8 +69,11 @@ export function subqueryColumns(plan: SelectPlan): SourceColumns {
   const tagTyped = new Set<string>()
   const floatValued = new Set<string>()
   const untyped: string[] = []
+  // Of several columns with one name, the outer select sees the first, even if it has no type.
+  const seen = new Set<string>()
   for (const { plainName, staticType, expr, isRankedTag } of plan.columns) {
-    if (fieldTypes.has(plainName) || (isRankedTag && staticType === 'unknown')) continue
+    if (seen.has(plainName) || (isRankedTag && staticType === 'unknown')) continue
+    seen.add(plainName)
     if (staticType === 'integer' && expr.kind !== 'missing' && expr.type === 'float') floatValued.add(plainName)
     if (staticType === 'unknown') untyped.push(plainName)
     else fieldTypes.set(plainName, new Set([staticType === 'tag' ? 'string' : staticType]))
@@ -78,8 +81,7 @@ export function subqueryColumns(plan: SelectPlan): SourceColumns {
   }
   const tags = plan.refs.filter(({ kind, name }) => kind === 'tag' && tagTyped.has(name))
   const selectedTags = new Set(tags.map(({ name }) => name))
-  const listed = new Set(plan.columns.flatMap(({ plainName, isRankedTag }) => (isRankedTag ? [] : [plainName])))
-  const unlisted = new Set([...fieldTypes.keys()].filter((name) => !listed.has(name)))
+  const listedTypes = listTypes(plan)
   const groupedBy = plan.ownDimensions
   return {
     isAnswer: true,
@@ -87,11 +89,24 @@ export function subqueryColumns(plan: SelectPlan): SourceColumns {
     tagTyped,
     floatValued,
     selectedTags,
-    unlisted,
-    untyped,
+    listedTypes,
+    untyped: untyped.filter((name) => !listedTypes.has(name)),
     groupedBy,
     tagKeys: () => groupedBy,
   }
+}
+
+/** Unlike a reference, `*` considers the types of all columns with one name (influxd 1.6.7). */
+function listTypes({ columns }: SelectPlan): ReadonlyMap<string, TypeSet> {
+  const types = new Map<string, Set<FieldType>>()
+  for (const { plainName, staticType, isRankedTag } of columns) {
+    if (isRankedTag || staticType === 'unknown') continue
+    types.set(
+      plainName,
+      (types.get(plainName) ?? new Set<FieldType>()).add(staticType === 'tag' ? 'string' : staticType),
+    )
+  }
+  return types
 }
 
 export class ColumnKinds implements TypedNames {
@@ -177,9 +192,8 @@ export class ColumnKinds implements TypedNames {
   /** All fields that `*` includes, with their types. */
   listedFields(): ReadonlyMap<string, FieldType> {
     const all = new Map<string, FieldType>()
-    for (const { fieldTypes, unlisted } of this.#sources) {
-      for (const [name, types] of fieldTypes) {
-        if (unlisted.has(name)) continue
+    for (const { listedTypes } of this.#sources) {
+      for (const [name, types] of listedTypes) {
         const best = preferred(all.get(name), types)
         if (best !== undefined) all.set(name, best)
       }
