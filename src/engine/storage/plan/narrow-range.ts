@@ -14,7 +14,7 @@ import { referredField, type ScanField, type ScanRequest } from '../../query/sca
 import { isCold } from '../../registry/file-entry.js'
 import type { BlockContext } from '../blocks/series-reader.js'
 import { type SourceSet, spanOf, storedFieldsOf } from '../source-set.js'
-import { comparesAbsentField } from '../sql/compile-filter.js'
+import { neverHolds } from './never-holds.js'
 
 /** Whether a value from `min` to `max` may pass. */
 type BoundsTest = (min: number, max: number, literal: number) => boolean
@@ -47,7 +47,7 @@ export async function narrowRange(
 ): Promise<TimeRange | null> {
   if (filter.kind === 'paren') return await narrowRange(context, set, request, filter.expr)
   if (filter.kind !== 'binary' || (filter.op !== 'AND' && filter.op !== 'OR')) {
-    if (comparesAbsentField(filter, request.fields)) return null
+    if (neverHolds(filter, request.fields)) return null
     const comparison = readComparison(filter, request.fields)
     return comparison === null ? request.range : await findTimes(context, set, request.range, comparison)
   }

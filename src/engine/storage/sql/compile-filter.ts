@@ -9,6 +9,7 @@ import type { FieldType } from '../../domain/field-type.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
 import type { CastType, Expr } from '../../influxql/ast.js'
 import { referredField } from '../../query/scan.js'
+import { neverHolds } from '../plan/never-holds.js'
 import type { RelationField } from './compile-field.js'
 
 export interface CompiledFilter {
@@ -53,17 +54,11 @@ export function compileCondition(expr: Expr, fields: readonly RelationField[], d
         const rhs = lhs === null ? null : compileCondition(expr.rhs, fields, dialect)
         return rhs === null ? null : `(${lhs} ${expr.op} ${rhs})`
       }
-      return comparesAbsentField(expr, fields) ? 'false' : compileComparison(expr, fields, dialect)
+      return neverHolds(expr, fields) ? 'false' : compileComparison(expr, fields, dialect)
     }
     default:
       return null
   }
-}
-
-/** Such a comparison is false for all rows. It occurs when only some measurements of a statement have the field. */
-export function comparesAbsentField(expr: Expr, fields: readonly RelationField[]): boolean {
-  if (expr.kind !== 'binary' || expr.lhs.kind !== 'varref') return false
-  return (expr.op in COMPARISON || expr.op === '=~' || expr.op === '!~') && referredField(fields, expr.lhs) < 0
 }
 
 /**
@@ -85,7 +80,7 @@ function compileComparison(
   const index = referredField(fields, reference)
   if (index < 0 || isCast(reference.type, fields[index].type)) return null
   const value = literalFor(literal, fields[index].type)
-  if (value === null || (typeof value !== 'number' && typeof value !== 'bigint' && !isEquality(operator))) return null
+  if (value === null) return null
   const sides = [`f${index}`, dialect.literal(value)]
   if (!isFieldFirst) sides.reverse()
   const sql = sides.join(` ${operator} `)
