@@ -95,6 +95,10 @@ export class MemtableTable implements TableContent {
    */
   #heads: Int32Array = new Int32Array(0)
 
+  get seriesCount(): number {
+    return this.#numbers.count
+  }
+
   /** Row index of the newest row of a series, or -1. */
   newestRowOf(series: number): number {
     const number = this.#numbers.find(series)

@@ -47,9 +47,10 @@ export function hasEndIn(source: Source, range: TimeRange): boolean {
 function* findInMemtable(
   seriesTable: SeriesTable,
   source: MemtableSource,
-  { series, range, found }: PresenceRequest,
+  { series: asked, range, found }: PresenceRequest,
 ): Steps<void> {
   const { rows, hidden, rowCount } = source
+  const series = rows.seriesCount < asked.length && hidden.length === 0 ? rows.seriesReaching(range.startNs) : asked
   for (let i = 0; i < series.length; i++) {
     if (i % SERIES_PER_STEP === SERIES_PER_STEP - 1) yield null
     const ordinal = series[i]

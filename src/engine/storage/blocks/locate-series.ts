@@ -40,7 +40,7 @@ export class SeriesPlaces {
   constructor(groups: readonly ScanGroup[], capacity: number) {
     this.#states = new Uint8Array(capacity)
     for (const { parts } of groups) {
-      for (const { series } of parts) for (let i = 0; i < series.length; i++) this.#states[series[i]] = WANTED
+      for (const { series } of parts) markAll(series, this.#states)
     }
   }
 
@@ -119,11 +119,12 @@ function* locateInMemtable(
   const blocks = places.memtableBlocks
   let rows: number[] | null = null
   let workCount = 0
-  const reaching = markAll(source.rows.seriesReaching(range.startNs), seriesTable.capacity)
+  const reaching = new Uint8Array(seriesTable.capacity)
+  markAll(source.rows.seriesReaching(range.startNs), reaching)
   for (const { parts } of groups) {
     if (++workCount % SERIES_PER_STEP === 0) yield null
     for (const { series } of parts) {
-      for (const ordinal of listMarked(series, reaching, 1)) {
+      for (const ordinal of listMarked(series, reaching, WANTED)) {
         if (++workCount % SERIES_PER_STEP === 0) yield null
         const { found } = yield* findMemtableRows(
           source,
@@ -144,15 +145,13 @@ function* locateInMemtable(
   }
 }
 
-function markAll(series: Uint32Array, capacity: number): Uint8Array {
-  const marks = new Uint8Array(capacity)
-  for (let i = 0; i < series.length; i++) marks[series[i]] = 1
-  return marks
+function markAll(series: Uint32Array, marks: Uint8Array): void {
+  for (let i = 0, { length } = series; i < length; i++) marks[series[i]] = WANTED
 }
 
 /** Unlike `keepMarked`, this allocates only for the few series that it keeps. */
 function listMarked(series: Uint32Array, marks: Uint8Array, mark: number): number[] {
   const kept: number[] = []
-  for (let i = 0; i < series.length; i++) if (marks[series[i]] === mark) kept.push(series[i])
+  for (let i = 0, { length } = series; i < length; i++) if (marks[series[i]] === mark) kept.push(series[i])
   return kept
 }

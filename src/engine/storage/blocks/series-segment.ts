@@ -5,7 +5,8 @@
 
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
-import { takeTimes } from '../../domain/columns/take-values.js'
+import { readHalves } from '../../domain/columns/halves-of.js'
+import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { concatColumns } from '../concat-columns.js'
 
@@ -35,20 +36,32 @@ function* withoutRepeats(segment: SeriesSegment): Steps<SeriesSegment> {
 }
 
 function* foldRepeats({ times, columns }: SeriesSegment): Steps<SeriesSegment> {
-  const groupStarts: number[] = []
-  for (let i = 0; i < times.length; i++) if (i === 0 || times[i] !== times[i - 1]) groupStarts.push(i)
-  const choose = ({ validity }: Column, group: number): number => {
-    const first = groupStarts[group]
-    const end = groupStarts[group + 1] ?? times.length
-    for (let row = end - 1; row > first; row--) if (isValid(validity, row)) return row
-    return first
-  }
+  const starts = startsOfRuns(times)
   return {
-    times: takeTimes(times, groupStarts),
-    columns: yield* mapColumnsInSteps(columns, groupStarts.length, (column) =>
-      gather(column.type, groupStarts.length, (group) => [column, choose(column, group)]),
+    times: takeTimes(times, starts),
+    columns: yield* mapColumnsInSteps(columns, starts.length, (column) =>
+      takeValues(column, newestValidRows(column, starts, times.length)),
     ),
   }
+}
+
+/** A run has the rows with one time. */
+function startsOfRuns(times: BigInt64Array): number[] {
+  const halves = readHalves(times)
+  const starts = [0]
+  for (let i = 2; i < 2 * times.length; i += 2) {
+    if (halves[i] !== halves[i - 2] || halves[i + 1] !== halves[i - 1]) starts.push(i >> 1)
+  }
+  return starts
+}
+
+/** A run without a value gives its first row. */
+function newestValidRows({ validity }: Column, starts: readonly number[], rowCount: number): number[] {
+  return starts.map((start, run) => {
+    let row = (run + 1 < starts.length ? starts[run + 1] : rowCount) - 1
+    while (row > start && !isValid(validity, row)) row--
+    return row
+  })
 }
 
 function* mergeTwo(older: SeriesSegment, newer: SeriesSegment): Steps<SeriesSegment> {
