@@ -52,7 +52,7 @@ function trim(rows: GroupRows): GroupRows {
   return { group, rowCount, timestamps: timestamps.slice(0, rowCount), series: series.slice(0, rowCount), columns }
 }
 
-/** The request must want only ends. `first` and `last` each have a search of their own. */
+/** The request must want only ends. `first` and `last` each have a search of their own. The second skips the groups in which the first saw no row. */
 export async function* searchEnds(
   request: AggregateRequest,
   spansOf: SpansOf,
@@ -62,23 +62,26 @@ export async function* searchEnds(
   const found = new Array<Ends | undefined>(groups.length)
   const has = (group: number, call: number): boolean =>
     found[group] !== undefined && isValid(found[group].values[call].validity, 0)
+  let searched = [...groups.keys()]
   for (const end of new Set(calls.map((call) => call.function))) {
     const own = [...calls.keys()].filter((call) => calls[call].function === end)
-    const ofEnd = { ...request, calls: own.map((call) => calls[call]) }
-    let lacking = [...groups.keys()]
-    for await (const range of spansOf(end === 'last', () => lacking.length < groups.length)) {
+    const ofEnd = { ...request, calls: calls.map((call) => ({ ...call, function: end })) }
+    let lacking = searched
+    for await (const range of spansOf(end === 'last', () => lacking.length < searched.length)) {
       for await (const further of aggregate({ ...ofEnd, range, groups: lacking.map((group) => groups[group]) })) {
         const group = lacking[further.group]
         const ends = (found[group] ??= noEnds(request, group))
-        for (const [i, call] of own.entries()) {
+        for (const call of own) {
           if (has(group, call)) continue
-          ends.values[call] = further.values[i]
-          ends.times[call] = further.times[i]
+          ends.values[call] = further.values[call]
+          ends.times[call] = further.times[call]
         }
       }
       lacking = lacking.filter((group) => !own.every((call) => has(group, call)))
       if (lacking.length === 0) break
     }
+    searched = searched.filter((group) => found[group] !== undefined)
+    if (searched.length === 0) return
   }
   for (const ends of found) if (ends !== undefined) yield ends
 }

@@ -44,6 +44,7 @@ describe.each([
       for (const text of [
         `SELECT first(v), last(v), last(s) FROM m WHERE ${where} GROUP BY host`,
         `SELECT last(i) FROM m WHERE ${where}`,
+        `SELECT first(v), last(i) FROM m WHERE (${where}) AND i = 7 GROUP BY host`,
         `SELECT v, i, s FROM m WHERE ${where} LIMIT 7 OFFSET 2`,
         `SELECT v, i FROM m WHERE ${where} GROUP BY host ORDER BY time DESC LIMIT 3`,
       ])
@@ -144,4 +145,27 @@ test('a transformation reads all rows when its first ones give no result', async
     expect(await db.ask(`SELECT non_negative_difference(v) AS d FROM ${source} LIMIT 1`)).toEqual([
       'm | time=39999 d=39998',
     ])
+})
+
+test('first and last search once when nothing matches, but not when only one of their fields is missing', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(
+    Array.from({ length: 8000 }, (_, time) => `m ${time === 4000 ? '' : 'v=1,'}w=${time} ${time}`).join('\n'),
+  )
+  const scans = vi.spyOn(SeriesReader.prototype, 'among')
+  onTestFinished(() => scans.mockRestore())
+  expect(await db.ask('SELECT first(v), last(w) FROM m WHERE w = 0.5')).toEqual([])
+  expect(new Set(scans.mock.contexts).size).toBe(2)
+  expect(await db.ask('SELECT first(v), last(w) FROM m WHERE w = 4000')).toEqual([expect.stringContaining('last=4000')])
+})
+
+test('the kernel counts strings and booleans, each point once', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  await db.write('m s="",b=false 1\nm v=1 2\nm s="x" 3')
+  await db.engine.flush()
+  await db.write('m s="y" 3\nm b=true 3\nm s="z" 4')
+  expect(await db.ask('SELECT count(*) FROM m')).toEqual(['m | time=0 count_b=2 count_s=3 count_v=1'])
+  expect(await analyse(db, 'SELECT count(*) FROM m')).toContain('way: kernel')
 })
