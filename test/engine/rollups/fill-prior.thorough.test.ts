@@ -70,6 +70,31 @@ test.each([
   }
 })
 
+test.each([
+  ['blocks', {}],
+  ['SQL', { readLimits: BY_SQL }],
+])('the latest of several series in a rollup bucket wins, read by %s', async (_, options) => {
+  const lines = [
+    `m,dc=x,h=a v=7,s="old" ${day(90)}`,
+    `m,dc=x,h=b v=8 ${day(90) + MINUTE_NS}`,
+    `m,dc=x,h=a v=9,s="on" ${day(40) + MINUTE_NS}`,
+    `m,dc=x,h=b v=1,s="off" ${day(40) + 2n * MINUTE_NS}`,
+    `m,dc=y,h=a v=2 ${day(60) + 59n * MINUTE_NS}`,
+    `m,dc=y,h=b v=8 ${day(60)}`,
+    `m,dc=y,h=b s="raw" ${day(3)}`,
+  ]
+  const rollup = await RollupUnderTest.open(lines.join('\n'), undefined, options)
+  const priorAt = (age: number) =>
+    `SELECT mean(v), last(s) FROM m WHERE time >= ${day(age)} AND time < ${day(age, 1)} GROUP BY time(1h), dc fill(prior)`
+  expect(await rollup.db.ask(priorAt(0))).toEqual([
+    `m dc=x | time=${day(0)} mean=1 last=off`,
+    `m dc=y | time=${day(0)} mean=2 last=raw`,
+  ])
+  for (const age of [20, 50, 70]) await rollup.expectAsRaw(priorAt(age))
+  for (const rest of ['', 'GROUP BY dc', 'GROUP BY dc ORDER BY time DESC'])
+    await rollup.expectAsRaw(`SELECT first(v), last(v), last(s) FROM m ${rest}`)
+})
+
 test('fill(prior) takes the newest type of a field, a condition, and its place in a subquery', async () => {
   const lines = [`m,h=a s=1,v=5 ${day(300)}`, `m,h=a s="on",v=1 ${day(200)}`, `m,h=b v=2 ${day(3)}`]
   const { db } = await RollupUnderTest.open(lines.join('\n'))

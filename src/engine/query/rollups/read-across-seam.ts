@@ -6,13 +6,11 @@
 import { HyperbyteError } from '../../domain/errors.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import { earlier, intersection } from '../../domain/time-range.js'
-import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Catalog } from '../catalog.js'
 import type { Series } from '../operators/rows.js'
 import { bucketCount } from '../operators/window.js'
 import { canReadAs } from '../plan/column-kinds.js'
-import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import type { ScanField, TableName } from '../scan.js'
@@ -20,17 +18,14 @@ import type { GroupCalls } from '../select/group-calls.js'
 import { type CallsRead, type FieldCall, readCalls, withEachGroup } from '../select/read-calls.js'
 import type { SelectContext } from '../select-context.js'
 import { inRollup, isIntegral, joinParts, mergePart, type PartialCall, partsOf } from './partial-calls.js'
-import { needsEnds, readEnds } from './read-ends.js'
 import { type Outline, pointsOfOutline, readOutlines } from './read-outlines.js'
+import { POINT_BYTES, readParts, SERIES_POINTS } from './read-parts.js'
 import { printSeam, type Rollup, rollupField, tableIn } from './rollup.js'
 import { groupsWith } from './rollup-points.js'
 import { groupsInRollup } from './scan-buckets.js'
 
 /** 16 MiB. */
 const WAITING_POINTS_MAX = 2 ** 20
-const POINT_BYTES = 16
-/** What a series takes besides its points, in points. */
-const SERIES_POINTS = 24
 /** What a bucket takes in an outline, in points. */
 const SEGMENT_POINTS = 10
 
@@ -99,27 +94,6 @@ export async function* readAcrossSeam(
   } finally {
     memory.release()
   }
-}
-
-/** Returns the results of one read of the rollup, by group. */
-async function readParts(
-  plan: SelectPlan,
-  read: CallsRead,
-  parts: readonly PartialCall[],
-  groups: readonly TagSetGroup[],
-  context: SelectContext & { readonly memory: MemoryShare },
-): Promise<Map<GroupCalls['values'], Series[]>> {
-  const results = new Map<GroupCalls['values'], Series[]>()
-  for await (const { values, series } of readCalls(plan, read, groups, context)) {
-    context.memory.take(series.reduce((sum, { count }) => sum + (count + SERIES_POINTS) * POINT_BYTES, 0))
-    results.set(values, [...series])
-  }
-  for (const [i, part] of parts.entries()) {
-    if (!needsEnds(part, read, groups, context.catalog)) continue
-    for await (const { values, series } of readEnds(plan, read, part, groups, context))
-      results.get(values)?.splice(i, 1, series[0])
-  }
-  return results
 }
 
 /** Oldest first. Each read has a call for each part. The read of raw points then has one for each integral. */

@@ -6,6 +6,7 @@
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { ALL_TIME, earlier, floorToInterval, later } from '../../domain/time-range.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
 import type { Catalog } from '../catalog.js'
@@ -16,6 +17,7 @@ import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
 import { inRollup, type PartialCall } from '../rollups/partial-calls.js'
+import { readParts } from '../rollups/read-parts.js'
 import { printSeam, type Rollup, tableIn } from '../rollups/rollup.js'
 import type { TableName } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
@@ -28,7 +30,10 @@ type Priors = Map<GroupCalls['values'], readonly Series[]>
 interface Lookup extends CallsRead {
   /** Null for raw points. */
   readonly rollup: Rollup | null
+  readonly calls: readonly PartialCall[]
 }
+
+type PriorContext = SelectContext & { readonly memory: MemoryShare }
 
 const PRIOR_BYTES = 400
 
@@ -45,7 +50,7 @@ export async function* withPriorValues(
   const memory = pace.memory.open()
   try {
     memory.take(scan.groups.length * plan.refs.length * PRIOR_BYTES)
-    const priors = await readPriors(plan, scan, context)
+    const priors = await readPriors(plan, scan, { memory, ...context })
     for await (const [values, own] of withEachGroup(scan.groups, await readRange())) {
       const prior = priors.get(values)
       const series = prior === undefined ? own : await pace.run(prepend(plan, firstNs, prior, own))
@@ -57,28 +62,32 @@ export async function* withPriorValues(
 }
 
 /** Each lookup asks only for the groups that still lack a value. */
-async function readPriors(plan: SelectPlan, scan: TableScan, context: SelectContext): Promise<Priors> {
+async function readPriors(plan: SelectPlan, scan: TableScan, context: PriorContext): Promise<Priors> {
   const priors: Priors = new Map()
   let lacking = scan.groups
-  for (const { rollup, ...read } of planLookups(plan, scan.request.table, context.catalog)) {
-    const isRefused = rollup !== null && lacking.some(({ parts }) => parts.some(({ filter }) => filter !== null))
-    const lookup = { ...plan, window: null, range: read.range, isLoneSelector: false }
-    for await (const { values, series } of readCalls(
-      lookup,
-      read,
-      isRefused ? lacking.map(unfiltered) : lacking,
-      context,
-    )) {
-      if (isRefused) {
-        const text = `fill(prior) with a condition on fields needs raw points; ${printSeam(rollup)}`
-        throw new HyperbyteError('invalid', text)
-      }
+  for (const lookup of planLookups(plan, scan.request.table, context.catalog)) {
+    for await (const { values, series } of lookUp(plan, lookup, lacking, context)) {
       priors.set(values, priors.get(values)?.map((known, i) => (known.count > 0 ? known : series[i])) ?? series)
     }
     lacking = lacking.filter(({ values }) => priors.get(values)?.some(({ count }) => count === 0) ?? true)
     if (lacking.length === 0) break
   }
   return priors
+}
+
+async function* lookUp(
+  own: SelectPlan,
+  { rollup, table, range, calls }: Lookup,
+  groups: readonly TagSetGroup[],
+  context: PriorContext,
+): AsyncGenerator<Omit<GroupCalls, 'name'>> {
+  const plan = { ...own, window: null, range, isLoneSelector: false }
+  if (rollup === null) return yield* readCalls(plan, { table, range, calls }, groups, context)
+  const read = { table, range, calls: calls.map(inRollup) }
+  const results = await readParts(plan, read, calls, groups.map(unfiltered), context)
+  if (results.size > 0 && groups.some(({ parts }) => parts.some(({ filter }) => filter !== null)))
+    throw new HyperbyteError('invalid', `fill(prior) with a condition on fields needs raw points; ${printSeam(rollup)}`)
+  for (const [values, series] of results) yield { values, series }
 }
 
 /**
@@ -103,7 +112,7 @@ function planLookups({ refs, range: { startNs: endNs } }: SelectPlan, table: Tab
     { rollup: null, table, calls, range: { startNs: seamNs, endNs: nearNs } },
     ...rollups.map((rollup) => {
       const range = { ...ALL_TIME, endNs: earlier(floorToInterval(endNs, rollup.intervalNs), rollup.seamNs) }
-      return { rollup, table: tableIn(rollup, table), calls: calls.map(inRollup), range }
+      return { rollup, table: tableIn(rollup, table), calls, range }
     }),
   ]
 }

@@ -1,24 +1,52 @@
 /**
- * Computes `first` or `last` from a rollup for groups of several series. The rows of one bucket all have its time, so only the stored
- * times of their values tell which series was first. Values without such a time count as simultaneous.
+ * Computes partial calls from a rollup. `first` and `last` of several series take a second read: the rows of one bucket all have its
+ * time, so only the stored times of their values tell which series was first. Values without such a time count as simultaneous.
  */
 
+import { earlier, later, type TimeRange } from '../../domain/time-range.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Catalog } from '../catalog.js'
 import { betterOf, type Candidate } from '../operators/choose-row.js'
+import type { Series } from '../operators/rows.js'
 import { SeriesBuilder } from '../operators/series-builder.js'
 import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import { seriesCountOf } from '../scan.js'
 import type { GroupCalls } from '../select/group-calls.js'
 import type { GroupPiece } from '../select/group-pieces.js'
-import { type CallsRead, planOfRead } from '../select/read-calls.js'
+import { type CallsRead, planOfRead, readCalls } from '../select/read-calls.js'
 import { reducedGroups } from '../select/run-aggregate-select.js'
 import type { SelectContext } from '../select-context.js'
-import type { PartialCall } from './partial-calls.js'
+import { inRollup, type PartialCall } from './partial-calls.js'
 import { type RollupValue, rollupField } from './rollup.js'
 import { offsetIn, scanBuckets, valueIn } from './scan-buckets.js'
 
-export function readEnds(
+export const POINT_BYTES = 16
+/** What a series takes besides its points, in points. */
+export const SERIES_POINTS = 24
+
+/** Returns the results of one read of the rollup, by group. */
+export async function readParts(
+  plan: SelectPlan,
+  read: CallsRead,
+  parts: readonly PartialCall[],
+  groups: readonly TagSetGroup[],
+  context: SelectContext & { readonly memory: MemoryShare },
+): Promise<Map<GroupCalls['values'], Series[]>> {
+  const results = new Map<GroupCalls['values'], Series[]>()
+  for await (const { values, series } of readCalls(plan, read, groups, context)) {
+    context.memory.take(series.reduce((sum, { count }) => sum + (count + SERIES_POINTS) * POINT_BYTES, 0))
+    results.set(values, [...series])
+  }
+  for (const [i, part] of parts.entries()) {
+    if (!needsEnds(part, read, groups, context.catalog)) continue
+    for await (const { values, series } of readEnds(plan, read, part, groups, context))
+      results.get(values)?.splice(i, 1, series[0])
+  }
+  return results
+}
+
+function readEnds(
   plan: SelectPlan,
   { table, range }: Pick<CallsRead, 'table' | 'range'>,
   part: PartialCall,
@@ -29,11 +57,24 @@ export function readEnds(
   const values = [name, timeOf(name)]
   const isBetter = betterOf(name, part)
 
+  /** Spans the first or last bucket of each group, which storage finds without reading the others. */
+  async function outermostBuckets(): Promise<TimeRange | null> {
+    let [startNs, endNs] = [range.endNs, range.startNs]
+    const read = { table, range, calls: [inRollup(part)] }
+    for await (const { series } of readCalls({ ...plan, isLoneSelector: true }, read, groups, context)) {
+      const [{ count, times }] = series
+      if (count > 0) [startNs, endNs] = [earlier(startNs, times[0]), later(endNs, times[0] + 1n)]
+    }
+    return startNs < endNs ? { startNs, endNs } : null
+  }
+
   /** Has the winner of each bucket. */
   async function* winners(): AsyncGenerator<GroupPiece> {
     let group = -1
     let best = new Map<bigint, Candidate>()
-    const read = { table, range, field: { name: part.field, type: part.type }, values }
+    const buckets = plan.window === null ? await outermostBuckets() : range
+    if (buckets === null) return
+    const read = { table, range: buckets, field: { name: part.field, type: part.type }, values }
     for await (const rows of scanBuckets(plan, read, groups, context)) {
       if (rows.group !== group && best.size > 0) {
         yield pieceOf(group, best)
@@ -67,7 +108,7 @@ export function readEnds(
 }
 
 /** Whether `readEnds` can give another result for this part than the plain aggregate of its column. */
-export function needsEnds(
+function needsEnds(
   part: PartialCall,
   { table, range }: CallsRead,
   groups: readonly TagSetGroup[],
