@@ -11,21 +11,21 @@ import { formatBytes, formatCount } from '../progress/format-quantity.js'
 const SHOWN_MAX = 5
 
 /** Prints a warning that several plans have only once. */
-export function printPlans(plans: readonly BackfillPlan[]): string[] {
+export function printPlans(product: string, plans: readonly BackfillPlan[]): string[] {
   const isNew = (warning: string, index: number) =>
     plans.findIndex(({ warnings }) => warnings.includes(warning)) === index
   return plans.map((plan, index) =>
-    printPlan({ ...plan, warnings: plan.warnings.filter((warning) => isNew(warning, index)) }),
+    printPlan(product, { ...plan, warnings: plan.warnings.filter((warning) => isNew(warning, index)) }),
   )
 }
 
-function printPlan(plan: BackfillPlan): string {
+function printPlan(product: string, plan: BackfillPlan): string {
   const { source, policies, measurements, continuousQueries, users, subscriptions, warnings } = plan
   const fieldCount = measurements.reduce((sum, { fields }) => sum + fields.length, 0)
   const conflicts = conflictsOf(plan)
   const rangeCount = policies.reduce((sum, { ranges }) => sum + ranges.length, 0)
   const lines = [
-    `source  InfluxDB ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
+    `source  ${product} ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
     `carry   ${count(policies.length, 'policy', 'policies')}   ${count(continuousQueries.length, 'continuous query', 'continuous queries')}   ${count(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
   ]
   if (subscriptions.length > 0) lines.push(`leave   subscriptions ${list(subscriptions)}`)

@@ -303,7 +303,8 @@ class Run {
     const path = join(this.#place.state.path, 'new-passwords')
     const text = users.map(({ name, password }) => `${name}\t${password}\n`).join('')
     writeFileSync(path, text, { mode: 0o600, flag: 'a' })
-    this.#options.reporter.warn(`${users.length} users have new passwords: ${path}`)
+    const news = users.length === 1 ? '1 user has a new password' : `${users.length} users have new passwords`
+    this.#options.reporter.warn(`${news}: ${path}`)
   }
 
   async #tellUsers(): Promise<void> {

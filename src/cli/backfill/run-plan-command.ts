@@ -16,6 +16,7 @@ export interface PlanFlags extends OpenSourceFlags, ScopeFlagValues {
 }
 
 export interface Planned {
+  readonly product: 'InfluxDB' | 'HyperbyteDB'
   readonly plans: readonly BackfillPlan[]
   /** As far as the indexes and the WAL of the source's files show them. */
   readonly damages: readonly SourceDamage[]
@@ -50,6 +51,8 @@ function planAll(flags: PlanFlags, call: Pick<SourceCall, 'progress' | 'signal'>
         }),
       )
     }
-    return { plans, damages: source.kind === 'files' ? source.damages : [] }
+    if (source.kind === 'files') return { product: 'InfluxDB', plans, damages: source.damages }
+    const { isHyperbyte } = await source.client.ping()
+    return { product: isHyperbyte ? 'HyperbyteDB' : 'InfluxDB', plans, damages: [] }
   })
 }

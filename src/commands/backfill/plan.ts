@@ -47,8 +47,8 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(BackfillPlan)
     const { runPlanCommand } = await import('../../cli/backfill/run-plan-command.js')
-    const { plans, damages } = await runPlanCommand(flags)
-    for (const text of [...printPlans(plans), ...describeDamages(damages)]) this.log(text)
+    const { product, plans, damages } = await runPlanCommand(flags)
+    for (const text of [...printPlans(product, plans), ...describeDamages(damages)]) this.log(text)
     const damaged = damages.length > 0 && { damages: damageDocuments(damages) }
     const documents = plans.map((plan) => ({ ...planDocument(plan), slices: sliceCountOf(plan) }))
     if (flags.database === undefined) {

@@ -170,6 +170,14 @@ needs('influxd').describe('a backfill in the hands of an operator', () => {
     expect(shares).toEqual(shares.toSorted((a, b) => a - b))
   })
 
+  test('a plan names the product of its source', async () => {
+    await query(target, 'CREATE DATABASE planned')
+    const planOf = async (url: string, database: string) =>
+      (await runHere(['backfill', 'plan', '--source', url, '-d', database, '--no-estimate'])).stdout
+    expect(await planOf(source.url, DATABASE)).toMatch(/^source {2}InfluxDB 1\./)
+    expect(await planOf(target.url, 'planned')).toMatch(/^source {2}HyperbyteDB \d/)
+  })
+
   test('--users makes users with new passwords that only their keeper may read, once', async () => {
     await query(source, `CREATE USER ada WITH PASSWORD 'old'; CREATE USER "o\\"b" WITH PASSWORD 'old'`)
     await query(source, `GRANT READ ON ${DATABASE} TO ada; GRANT ALL PRIVILEGES TO "o\\"b"`)
