@@ -63,8 +63,14 @@ export class RequestQueue {
 
   #begin(res: ServerResponse): void {
     this.#current = res
+    res.on('close', this.#forgetClosed)
     this.#serving = this.#handler.serve(res.req, res)
     if (this.#isHalfClosed) this.#cancelAfterGrace()
+  }
+
+  /** Otherwise an idle connection would keep its last request, whose listeners hold the body. */
+  readonly #forgetClosed = (): void => {
+    if (this.#current?.closed) this.#current = null
   }
 
   #cancelAfterGrace(): void {
