@@ -51,7 +51,7 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
     case 'restore-database': {
       const flags = ['--data-dir', run.site.dataDir, '--database', 'db', '--if-exists', 'replace']
       await run.restart('restart', undefined, () => run.command(['restore', '--repo', 'repo', ...flags], tierOf(run)))
-      run.model.db = Object.assign(set.db, { repairs: [] })
+      run.model.db = set.db.rewritten()
       break
     }
     case 'restore-renamed': {
