@@ -30,6 +30,7 @@ import { NO_LIMITS } from '../query/catalog.js'
 import type { QueryEvent, SeriesFrame } from '../query/result.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
+import { findOtherWriter, hasSource, isForeign } from '../state/views/other-writers.js'
 import { boundsOf, type PlacedView, type ViewBounds } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
@@ -169,24 +170,13 @@ function measurementsOf(state: ViewState, database: string, view: ViewQuery, run
   return [...new Set([...sources, ...targets.flatMap((target) => view.sourceOf(target) ?? [])])]
 }
 
-/**
- * Whether the view writes the rows of this measurement. A regular expression also matches the measurements of other views. If both have
- * a source for one, the older view keeps it, and this throws for the younger.
- */
+/** Whether the view writes the rows of this measurement. If two views have a source for them, this throws for the younger. */
 function isWriter({ state, database, view }: ComputeContext, measurement: string): boolean {
-  const hasSource = ({ sourcePolicy }: ViewQuery, name: string | null): boolean =>
-    name !== null && state.measurementsOf(database, sourcePolicy).includes(name)
-  let isOlder = true
-  for (const { definition } of state.database(database)?.views ?? []) {
-    isOlder &&= definition.name !== view.name
-    const other = viewQueryOf(definition)
-    if (other.name === view.name || other.targetPolicy !== view.targetPolicy) continue
-    if (!hasSource(other, other.sourceOf(view.targetOf(measurement)))) continue
-    if (!hasSource(view, measurement)) return !view.keepsNames
-    if (isOlder)
-      throw new HyperbyteError('conflict', `view ${other.name} writes the same measurement; drop one of the two views`)
-  }
-  return true
+  const target = view.targetOf(measurement)
+  const other = findOtherWriter(state, database, view, target)
+  if (other?.isOlder && hasSource(state, database, view, target))
+    throw new HyperbyteError('conflict', `view ${other.name} writes the same measurement; drop one of the two views`)
+  return !isForeign(state, database, view, target)
 }
 
 function currentView(state: ViewState, { database, definition }: PlacedView): PlacedView | null {

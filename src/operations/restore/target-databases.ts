@@ -78,6 +78,8 @@ export class TargetDatabases {
   async define(database: Database, states: readonly ViewStatus[]): Promise<string[]> {
     const { name, continuousQueries = [], views = [], subscriptions = [] } = database
     const stateOf = (view: string) => states.find((state) => state.database === name && state.name === view)
+    // Created first, a view with KEEP NAMES could take the rows of another view for its own. A view that fails may have lost such a conflict.
+    const early = views.filter(({ definition }) => !definition.keepsNames && !stateOf(definition.name)?.error)
     const queries = continuousQueries.length === 0 ? [] : await this.#rowsOf('SHOW CONTINUOUS QUERIES', name)
     const knownQueries = new Set(queries.map((values) => values['name']))
     const places = subscriptions.length === 0 ? [] : await this.#rowsOf('SHOW SUBSCRIPTIONS', name)
@@ -87,7 +89,7 @@ export class TargetDatabases {
         .filter((query) => !knownQueries.has(query.name))
         .map((query) => ({ what: `continuous query ${query.name}`, text: query.text })),
       // Creating the same view again is no error.
-      ...views.map(({ definition }) => ({
+      ...[...new Set([...early, ...views])].map(({ definition }) => ({
         what: `materialized view ${definition.name}`,
         text: printView(database, definition, stateOf(definition.name)),
       })),

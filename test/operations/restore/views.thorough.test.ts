@@ -168,3 +168,25 @@ test('a restore of a time range keeps the rows whose raw data it leaves out', as
   expect(await restored.db.ask('SELECT count(v) FROM cpu')).toEqual(['cpu | time=0 count=2'])
   expect(await restored.afterWrite(`cpu,host=a v=1 ${day(20)}`)).toBe('3 3 3')
 })
+
+test('a restored view over a regular expression does not take the older rows of another view for a sign of expiry', async () => {
+  const [own, target] = [await openTestRepository(), await openTestEngine()]
+  onTestFinished(() => own.remove().then(() => target.remove()))
+  await own.source.write(`m v=1 ${day(3)}`)
+  await own.source.ask(
+    `CREATE RETENTION POLICY years ON db ${YEARS};
+    CREATE MATERIALIZED VIEW daily ON db INTO years AS SELECT sum(v) FROM /.*/ GROUP BY time(1d) KEEP NAMES;
+    CREATE MATERIALIZED VIEW yearly ON db INTO years AS SELECT sum(v) FROM old GROUP BY time(1y)`,
+  )
+  await own.source.write(`old v=2 ${day(400)}`)
+  await runTurns(own.source)
+  await own.create()
+  await restoreInto(new ViewUnderTest(target), own)
+  await target.write(`m v=5 ${day(450)}`)
+  await runTurns(target)
+  expect(await target.ask('SELECT v FROM years.m')).toEqual([`m | time=${day(450)} v=5`, `m | time=${day(3)} v=1`])
+  expect(target.engine.views.list()).toMatchObject([
+    { name: 'yearly', frozenNs: null },
+    { name: 'daily', frozenNs: null },
+  ])
+})

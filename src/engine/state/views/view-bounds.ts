@@ -5,6 +5,7 @@ import type { MaterializedView, ViewDefinition } from '../../metadata/materializ
 import type { RetentionPolicy } from '../../metadata/meta-state.js'
 import { type ViewQuery, viewQueryOf } from '../../query/views/view-query.js'
 import { cutBefore, cutFrom } from './bucket-cuts.js'
+import { isForeign } from './other-writers.js'
 import type { ViewState } from './view-state.js'
 
 export interface PlacedView extends MaterializedView {
@@ -82,12 +83,14 @@ function oldestGroupNs({ shardGroups }: ViewState, database: string, policy: str
   return oldest === undefined ? null : later(ALL_TIME.startNs, oldest.startNs)
 }
 
-function hasRowsBefore({ storage }: ViewState, database: string, view: ViewQuery, timeNs: bigint): boolean {
+function hasRowsBefore(state: ViewState, database: string, view: ViewQuery, timeNs: bigint): boolean {
+  const { storage } = state
   return storage.tablesWithin({ database, retentionPolicy: view.targetPolicy, measurement: '' }).some((table) => {
     const { measurement } = table.name
     if (measurement === '' || view.sourceOf(measurement) === null) return false
-    if (table.filesIn({ startNs: ALL_TIME.startNs, endNs: timeNs }).length > 0) return true
-    const { spans } = storage.inMemory(table)
-    return spans.some(({ minNs }) => minNs < timeNs)
+    const hasRows =
+      table.filesIn({ startNs: ALL_TIME.startNs, endNs: timeNs }).length > 0 ||
+      storage.inMemory(table).spans.some(({ minNs }) => minNs < timeNs)
+    return hasRows && !isForeign(state, database, view, measurement)
   })
 }
