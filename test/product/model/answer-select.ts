@@ -259,7 +259,7 @@ export class Select {
 }
 
 /** A difference of aggregates begins one interval earlier. */
-function looksBack({ outer }: Call): boolean {
+export function looksBack({ outer }: Call): boolean {
   return outer !== undefined && outer !== 'cumulative_sum'
 }
 

@@ -3,7 +3,7 @@
  * the data has now. It removes what would be an error, and what the docs leave open.
  */
 
-import { Select } from './answer-select.js'
+import { looksBack, Select } from './answer-select.js'
 import { FOR_ALL_TYPES } from './functions.js'
 import { type Call, type Condition, fieldsOf, type Question, type Reference, referencesOf } from './question.js'
 import type { Table } from './table.js'
@@ -40,6 +40,8 @@ export function fitQuestion(wish: Question, database: readonly Table[]): Questio
       fitted.map((call) => [`${call.name} ${call.field} ${typeOf(call)} ${call.argument} ${call.outer}`, call]),
     ).values(),
   ]
+  // Without the bucket before its range, the question may see other types.
+  if (question.calls.some(looksBack) && !calls.some(looksBack)) return fitQuestion({ ...question, calls }, database)
   const columns =
     question.columns === '*'
       ? question.columns
