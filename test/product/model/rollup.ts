@@ -71,7 +71,9 @@ export class Rollup {
   }
 
   isCutBy(deletion: Deletion): boolean {
-    const cut = [deletion.start, deletion.end].flatMap((time) =>
+    const { start, end } = deletion
+    if (start !== undefined && end !== undefined && start >= end) return false
+    const cut = [start, end].flatMap((time) =>
       time === undefined || time === this.bucketOf(time) ? [] : this.bucketOf(time),
     )
     return this.pastMeant(deletion).some(({ points }) =>
