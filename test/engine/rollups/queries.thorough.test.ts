@@ -126,6 +126,35 @@ test('more groups than wait in memory at a time come in their order', async () =
   await expectAsRaw(await RollupUnderTest.open(lines.join('\n')), text)
 })
 
+test.each([
+  ['the seam is inside it', '405h'],
+  ['it is all in the rollup', '7d'],
+])('a bucket in a repeated hour is one row if a field begins in its second hour, and %s', async (_, duration) => {
+  const rollup = await RollupUnderTest.open('other v=1 1', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
+  await rollup.db.write(`cpu,host=a v=1 ${day(16)}\ncpu,host=b v=3,late=7 ${day(16, 1)}`)
+  await rollup.settle(`${HOURLY}; ALTER RETENTION POLICY autogen ON db DURATION ${duration}`)
+  const range = `time >= ${day(16)} AND time < ${day(15)}`
+  const text = `SELECT mean(v), count(late), last(late) FROM cpu WHERE ${range} GROUP BY time(2h) fill(none) tz('Europe/Berlin')`
+  expect(await rollup.db.ask(text)).toEqual([`cpu | time=${day(16)} mean=2 count=1 last=7`])
+})
+
+test.each([16, 233])(
+  'odd intervals have the rows of raw points around the change of clocks %i days ago',
+  async (age) => {
+    const startNs = day(age + 1, 12)
+    const line = (i: number) =>
+      `m,h=${i % 2} v=${i}${i % 7 === 3 ? ',u=1' : ''} ${startNs + BigInt(15 * i) * MINUTE_NS}`
+    const lines = Array.from({ length: 96 }, (_, i) => line(i)).join('\n')
+    const rollup = await RollupUnderTest.open(
+      lines,
+      `CREATE ROLLUP ON db.autogen EVERY 15m DURATION INF; ${KEEP_A_WEEK}`,
+    )
+    const select = `SELECT mean(v), count(u) FROM m WHERE time >= ${startNs} AND time < ${day(age, 12)}`
+    for (const interval of ['30m', '45m', '1h', '75m', '90m', '2h, 1h', '1d, 2h'])
+      await rollup.expectAsRaw(`${select} GROUP BY time(${interval}) tz('Europe/Berlin')`)
+  },
+)
+
 test('a bucket that starts in a repeated hour stays whole when the seam is inside it', async () => {
   const rollup = await RollupUnderTest.open('other v=1 1', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
   for (const database of ['db', 'all']) await rollup.db.write(pointsOfDays(16, 15), database)

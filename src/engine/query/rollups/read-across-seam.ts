@@ -17,6 +17,7 @@ import type { ScanField, TableName } from '../scan.js'
 import type { GroupCalls } from '../select/group-calls.js'
 import { type CallsRead, type FieldCall, readCalls, withEachGroup } from '../select/read-calls.js'
 import type { SelectContext } from '../select-context.js'
+import { alignStarts } from './align-starts.js'
 import { inRollup, isIntegral, joinParts, mergePart, type PartialCall, partsOf } from './partial-calls.js'
 import { type Outline, pointsOfOutline, readOutlines } from './read-outlines.js'
 import { POINT_BYTES, readParts, SERIES_POINTS } from './read-parts.js'
@@ -172,5 +173,5 @@ function* merge(
     series.push(yield* joinParts(ofCall, merged))
     yield null
   }
-  return series
+  return yield* alignStarts(plan, series)
 }
