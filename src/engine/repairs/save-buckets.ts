@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError } from '../domain/errors.js'
+import { isNumeric } from '../domain/field-type.js'
 import { subtractRanges } from '../domain/range-set.js'
 import { ALL_TIME, earlier, later, type TimeRange } from '../domain/time-range.js'
 import { JOURNALS_LEVEL } from '../metadata/meta-state.js'
@@ -17,7 +18,7 @@ import { encodeBuckets } from '../query/rollups/bucket-rows.js'
 import { Cells } from '../query/rollups/cells.js'
 import { bucketsAround, type Rollup } from '../query/rollups/rollup.js'
 import { addPoints } from '../query/rollups/summarise-points.js'
-import type { Summary } from '../query/rollups/summary.js'
+import { asFloats, type Summary } from '../query/rollups/summary.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { closedBefore, rollupsOf } from '../views/rollup-seams.js'
 import {
@@ -171,8 +172,21 @@ async function* changedBuckets(reader: StateReader, { repair, policy, rollup: { 
         if (!isDeepStrictEqual(summary, became.get(place))) continue
         for (const buckets of [was, became]) buckets.column(place.tags, place.field).delete(place.timeNs)
       }
+      for (const buckets of [was, became]) convertMixedNumbers(buckets)
       yield ['was', [...encodeBuckets(was, measurement)]] as const
       yield ['became', [...encodeBuckets(became, measurement)]] as const
     }
   }
+}
+
+/** A bucket that spans raw shard groups can have integers in one series and floats in another. A journal, like the rollup, stores all as floats. */
+function convertMixedNumbers(buckets: Cells<Summary>): void {
+  const types = new Cells<Summary['type']>()
+  const numeric = [...buckets].filter(([, { type }]) => isNumeric(type))
+  for (const [{ field, timeNs }, { type }] of numeric) {
+    const known = types.column([], field)
+    known.set(timeNs, (known.get(timeNs) ?? type) === type ? type : 'float')
+  }
+  for (const [place, summary] of numeric)
+    if (types.get({ ...place, tags: [] }) !== summary.type) buckets.set(place, asFloats(summary))
 }

@@ -147,6 +147,18 @@ test.each(['UNDO REPAIR 1', WRITE_BACK])('%s brings expired floats back beside i
   expect(await rollup.row('SELECT count(v), max(v) FROM cpu')).toBe('count=2 max=2.5')
 })
 
+test('a repair stays undoable when an expired bucket has integers of one series and floats of another', async () => {
+  const rollup = await RollupUnderTest.open('', 'ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h')
+  await rollup.db.write(`m,h=a v=1i ${day(20)}\nm,h=b v=2i ${day(20)}\nm,h=b v=0.5 ${day(20, 1)}`)
+  await rollup.settle('CREATE ROLLUP ON db.autogen EVERY 3h DURATION INF')
+  await rollup.settle(`REPAIR m SET v = v * 10 WHERE time < ${day(20, 1)} WITH ROLLUPS`)
+  await rollup.settle(KEEP_A_WEEK)
+  const totals = 'SELECT sum(v), max(v) FROM m'
+  expect([await rollup.db.ask('SELECT v FROM m'), await rollup.row(totals)]).toEqual([[], 'sum=30.5 max=20'])
+  await rollup.settle('UNDO REPAIR 1')
+  expect(await rollup.row(totals)).toBe('sum=3.5 max=2')
+})
+
 test('a REPAIR waits when the conversion of a rollup overtakes it', async () => {
   const rollup = await RollupUnderTest.byDay(`cpu v=1i ${day(20)}`, HOURLY)
   await rollup.db.write(`cpu v=2.5 ${day(19)}`)
