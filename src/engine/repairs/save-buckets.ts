@@ -15,7 +15,7 @@ import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { Pace } from '../query/pace.js'
 import { encodeBuckets } from '../query/rollups/bucket-rows.js'
-import { Cells } from '../query/rollups/cells.js'
+import { type CellPlace, Cells } from '../query/rollups/cells.js'
 import { bucketsAround, type Rollup } from '../query/rollups/rollup.js'
 import { addPoints } from '../query/rollups/summarise-points.js'
 import { asFloats, type Summary } from '../query/rollups/summary.js'
@@ -181,12 +181,13 @@ async function* changedBuckets(reader: StateReader, { repair, policy, rollup: { 
 
 /** A bucket that spans raw shard groups can have integers in one series and floats in another. A journal, like the rollup, stores all as floats. */
 function convertMixedNumbers(buckets: Cells<Summary>): void {
-  const types = new Cells<Summary['type']>()
+  const types = new Map<string, Summary['type']>()
+  const keyOf = ({ timeNs, field }: CellPlace): string => `${timeNs} ${field}`
   const numeric = [...buckets].filter(([, { type }]) => isNumeric(type))
-  for (const [{ field, timeNs }, { type }] of numeric) {
-    const known = types.column([], field)
-    known.set(timeNs, (known.get(timeNs) ?? type) === type ? type : 'float')
+  for (const [place, { type }] of numeric) {
+    const key = keyOf(place)
+    types.set(key, (types.get(key) ?? type) === type ? type : 'float')
   }
   for (const [place, summary] of numeric)
-    if (types.get({ ...place, tags: [] }) !== summary.type) buckets.set(place, asFloats(summary))
+    if (types.get(keyOf(place)) !== summary.type) buckets.set(place, asFloats(summary))
 }

@@ -174,7 +174,8 @@ function measurementsOf(state: ViewState, database: string, view: ViewQuery, run
 function isWriter({ state, database, view }: ComputeContext, measurement: string): boolean {
   const target = view.targetOf(measurement)
   const other = findOtherWriter(state, database, view, target)
-  if (other?.isOlder && hasSource(state, database, view, target))
+  if (other === null) return true
+  if (other.isOlder && hasSource(state, database, view, target))
     throw new HyperbyteError('conflict', `view ${other.name} writes the same measurement; drop one of the two views`)
   return !isForeign(state, database, view, target)
 }
