@@ -24,7 +24,7 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 Run the same command again to resume an interrupted restore.
 
 EXIT CODES
-  0 done   2 wrong flags   3 some data was left out: damaged files, rows older than the policy keeps, or users
+  0 done   2 wrong flags   3 some data was left out: damaged files, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
   6 no such repository, set or database   7 the target is not empty, or a newer version wrote the set   8 the set is damaged
   9 a server holds the directory, or another process prunes the repository   11 not enough space`
