@@ -4,6 +4,6 @@ metadata:
   name: metrics
 spec:
   size: 3
-  version: 0.5.0
+  version: 0.6.0
   storage:
     size: 20Gi
