@@ -9,6 +9,7 @@ import type { ChangesPage, ChangesRequest } from './changes/read-changes.js'
 import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
+import type { FailedCheck } from './domain/safety-checks.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
 import type { AcceptedDamage } from './mutations/accept-damages.js'
 import type { EngineInsight } from './observe/engine-insight.js'
@@ -123,6 +124,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly backups: Pick<BackupNotes, 'add' | 'list'>
   /** Rows that are lost or unreadable, until an operator accepts their loss. */
   readonly damages: Damages
+  /** The jobs that a safety check has stopped since the start. */
+  failedChecks(): readonly FailedCheck[]
   /** Shard groups whose expiry waits because the clock has jumped. */
   readonly retention: RetentionControl
   /** What other nodes of a cluster read from this one and bring to it. */

@@ -8,6 +8,7 @@ import { withRowsInClickHouse } from './clickhouse/with-rows-in-clickhouse.js'
 import type { AskedConsistency } from './domain/consistency.js'
 import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
+import type { FailedCheck } from './domain/safety-checks.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
 import type { Damages, Engine, StoredListener, StoredPoints } from './engine.js'
 import { QueryShapes } from './influxql/query-shapes.js'
@@ -325,6 +326,10 @@ export class LocalEngine implements Engine, WritePath {
 
   runningQueries(): readonly QueryInfo[] {
     return this.#queries.list()
+  }
+
+  failedChecks(): readonly FailedCheck[] {
+    return this.#state.safety.list()
   }
 
   forgetStatements(): void {

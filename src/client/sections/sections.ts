@@ -5,6 +5,7 @@ import { optional, type Reader, type Shape, snakeName } from '../documents/read-
 import { clickhouseSection } from './clickhouse-section.js'
 import { continuousQuerySection } from './continuous-query-section.js'
 import { repairSection } from './repair-section.js'
+import { safetySection } from './safety-section.js'
 import type { Section } from './section.js'
 import { tierSection } from './tier-section.js'
 import { viewSection } from './view-section.js'
@@ -16,6 +17,7 @@ const BY_KEY = {
   failedContinuousQueries: continuousQuerySection,
   materializedViews: viewSection,
   repairs: repairSection,
+  failedSafetyChecks: safetySection,
 }
 
 type ByKey = typeof BY_KEY

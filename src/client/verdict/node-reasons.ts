@@ -5,6 +5,7 @@
 
 import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.js'
 import { forecastOf, readNodeSample } from '../documents/server-sample.js'
+import { SAFETY_TROUBLE } from '../sections/safety-section.js'
 import type { Trouble } from '../sections/section.js'
 import { SECTIONS } from '../sections/sections.js'
 import { formatSeconds } from '../text/format-number.js'
@@ -33,6 +34,7 @@ const ASK_THERE = 'hyperbyte debug status on that node says more'
 const PROBE_TROUBLES = new Map<string, Omit<Trouble, 'text'>>([
   ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
   ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
+  ['safety check', SAFETY_TROUBLE],
   ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
   ...SECTIONS.flatMap(({ key, outage }) =>
     outage ? [[key, { code: outage.code, severity: 'critical', hint: ASK_THERE }] as const] : [],

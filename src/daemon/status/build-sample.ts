@@ -10,6 +10,7 @@ import {
   type ServerSample,
   type StorageSample,
 } from '../../client/documents/server-sample.js'
+import { safetySection } from '../../client/sections/safety-section.js'
 import { type FoundSection, measureSections, NODE_SECTIONS, sampleOf } from '../../client/sections/sections.js'
 import { thisMachine } from '../../config/this-machine.js'
 import {
@@ -139,6 +140,9 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
         isPassing: damages.length === 0,
         message: damages.length === 0 ? 'nothing is known to be lost' : describeDamages(damages),
       },
+      ...safetySection
+        .reasons(engine.failedChecks())
+        .map(({ text }) => ({ name: 'safety check', isPassing: false, message: text })),
       ...sections.flatMap(sectionProbes),
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),
       ...(refusal === undefined

@@ -7,6 +7,7 @@ import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import type { Field } from '../domain/points/shape.js'
+import { SafetyChecks } from '../domain/safety-checks.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type Database, EMPTY_META_STATE, type MetaState, type RetentionPolicy } from '../metadata/meta-state.js'
@@ -35,6 +36,7 @@ export class EngineMetadata {
   readonly metadataMemory: MetadataMemory = new MetadataMemory(this)
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()
+  readonly safety = new SafetyChecks()
   /** Made at the first start. */
   ownInstanceId = ''
   /** Index of the last change that the cluster agreed on and `meta` has; 0 on a single node. */

@@ -48,6 +48,7 @@ export class FakeEngine implements Engine {
     }),
   }
   readonly requireFiles = (): FileStore => this.files
+  readonly failedChecks = () => []
   readonly writes: WriteRequest[] = []
   readonly queries: QueryRequest[] = []
   meta: MetaState = { ...EMPTY_META_STATE, databases: new Map([databaseEntry('d'), databaseEntry('d2')]) }
