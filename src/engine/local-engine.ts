@@ -46,6 +46,7 @@ import type { Replica } from './replica/replica.js'
 import { makeCatalog } from './requests/make-catalog.js'
 import { type QueryStage, runQuery } from './requests/run-influxql.js'
 import { SqlRunner } from './requests/run-sql.js'
+import type { TrustedClock } from './state/clock/trusted-clock.js'
 import type { DatabaseRuntime } from './state/database-runtime.js'
 import { EngineState, type EngineStores } from './state/engine-state.js'
 import type { RowStore, StoreRefusals } from './state/row-store.js'
@@ -391,6 +392,10 @@ export class LocalEngine implements Engine, WritePath {
 
   get shardGroups(): ShardGroups {
     return this.#state.shardGroups
+  }
+
+  get trustedClock(): TrustedClock {
+    return this.#state.trustedClock
   }
 
   get locks(): SliceLocks {

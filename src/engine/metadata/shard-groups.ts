@@ -25,11 +25,6 @@ export interface ShardGroupPolicy extends ShardDurations {
 const NO_GROUPS: readonly ShardGroup[] = []
 
 export class ShardGroups {
-  /**
-   * How far the clock may be ahead of the true time, for a policy that keeps rows for `durationNs`. Retention replaces this
-   * function. Its groups expire that much later, so writes have to accept points for them.
-   */
-  clockAheadNs: (durationNs: bigint) => bigint = () => 0n
   #lastId = 0
   /** By database and policy, ascending. The arrays are replaced, never changed in place. */
   readonly #byPolicy = new Map<string, readonly ShardGroup[]>()

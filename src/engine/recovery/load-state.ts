@@ -31,6 +31,8 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   // Files from an older version, which did not number groups, have none yet.
   for (const file of files) state.openShardGroup(file)
   state.storage = state.makeStorage(files, await loadTombstones(state, files))
+  await state.trustedClock.load(files)
+  state.wal.hasPassed = (timeNs, spanNs) => state.trustedClock.hasPassed(timeNs, spanNs)
   return files
 }
 

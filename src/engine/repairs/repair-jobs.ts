@@ -189,12 +189,15 @@ export class RepairJobs {
   }
 
   #isDue(repair: Repair): boolean {
-    const { nowNs, monotonicMs } = this.#parts.state.options
+    const { options, trustedClock } = this.#parts.state
     const { dueMs, seenStop } = this.#attemptsOf(repair)
     if (runningUndoOf(this.#parts.state.meta, repair.id) !== undefined) return false
     const hasWork =
-      repair.endedNs === null || repair.isDropped || repair.isAutomatic || nowNs() >= repair.endedNs + COPY_KEPT_NS
-    return hasWork && (monotonicMs() >= dueMs || repair.stop !== seenStop)
+      repair.endedNs === null ||
+      repair.isDropped ||
+      repair.isAutomatic ||
+      trustedClock.hasPassed(repair.endedNs, COPY_KEPT_NS)
+    return hasWork && (options.monotonicMs() >= dueMs || repair.stop !== seenStop)
   }
 
   async #attempt(repair: Repair, signal: Ending): Promise<void> {
@@ -235,13 +238,10 @@ export class RepairJobs {
 
   /** A wrong clock must not take a copy early. */
   async #dropDueCopy(repair: Repair): Promise<void> {
-    const { options, shardGroups } = this.#parts.state
-    if (!repair.isDropped && !repair.isAutomatic) {
-      const agreedNs = options.agreement?.readTimeNs ? await options.agreement.readTimeNs() : options.nowNs()
-      if (agreedNs === null || agreedNs - shardGroups.clockAheadNs(COPY_KEPT_NS) < repair.endedNs! + COPY_KEPT_NS) {
-        throw new HyperbyteError('unavailable', 'the clock is in doubt')
-      }
-    }
+    const { trustedClock } = this.#parts.state
+    const isDue =
+      repair.isDropped || repair.isAutomatic || (await trustedClock.hasPassedForQuorum(repair.endedNs!, COPY_KEPT_NS))
+    if (!isDue) throw new HyperbyteError('unavailable', 'the clock is in doubt')
     await this.dropCopy(repair)
   }
 

@@ -16,6 +16,7 @@ import { SeriesHolds } from '../metadata/series/series-holds.js'
 import { type ShardGroup, ShardGroups } from '../metadata/shard-groups.js'
 import type { EngineOptions } from '../ports/engine-options.js'
 import type { MetaChange, Registry } from '../registry/registry.js'
+import { TrustedClock } from './clock/trusted-clock.js'
 import { DatabaseRuntime } from './database-runtime.js'
 import { MetadataMemory } from './metadata-memory.js'
 import { SliceLocks } from './slice-locks.js'
@@ -43,12 +44,14 @@ export class EngineMetadata {
   appliedIndex = 0
   /** Rows have stamps: this is a node of a cluster, or what was restored from one. */
   hasStamps = false
+  readonly trustedClock: TrustedClock
   /** The wall clock. */
   readonly nowMs = (): number => Number(this.options.nowNs() / 1_000_000n)
 
   constructor(options: EngineOptions, registry: Registry) {
     this.options = options
     this.registry = registry
+    this.trustedClock = new TrustedClock(this)
   }
 
   /** `EngineState` has the files. */

@@ -184,7 +184,7 @@ export class Housekeeping {
     const isUrgent = this.#state.isReadOnly || this.retention.isWaiting
     const waitMs = isUrgent ? RETENTION_CHECK_URGENT_MS : RETENTION_CHECK_MS
     const isWaitOver = options.monotonicMs() - this.#retentionCheckedAtMs > waitMs
-    return isWaitOver || meta !== this.#checkedMeta || this.retention.hasJumped()
+    return isWaitOver || meta !== this.#checkedMeta || this.#state.trustedClock.hasJumped()
   }
 
   #startCompaction(): void {

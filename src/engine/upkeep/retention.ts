@@ -1,6 +1,6 @@
 /**
  * Drops shard groups that their policy no longer keeps, and logs it. After a jump of the clock these groups wait, see
- * retention-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
+ * trusted-clock.ts. An operator who knows that the clock is right can end the wait. A node of a cluster also asks the others for the time.
  * A group also waits while a materialized view has to compute it, while a repair needs it, and while a query of a rollup reads it.
  */
 
@@ -9,14 +9,6 @@ import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ViewState } from '../state/views/view-state.js'
-import {
-  type ClockNote,
-  type ClockReading,
-  clockAheadNs,
-  isFromSlowClock,
-  lookAtClock,
-  retentionNowNs,
-} from './retention-clock.js'
 import { RollupExpiry } from './rollup-expiry.js'
 
 const NS_PER_MS = 1_000_000n
@@ -36,6 +28,8 @@ type CountedShardGroup = ShardGroup & HeldShardGroup
 export interface RetentionControl {
   /** Shard groups that wait because the clock has jumped ahead, as of the last look at it. */
   held(): readonly HeldShardGroup[]
+  /** Drops expired shard groups, except those that wait. */
+  enforce(): Promise<void>
   /** Trusts the clock: drops the waiting shard groups before it resolves, and returns them. */
   acceptClock(): Promise<readonly HeldShardGroup[]>
 }
@@ -54,7 +48,6 @@ export class Retention implements RetentionControl {
   /** A drop may take long, and must not be begun twice. */
   readonly #rounds = new SharedRounds(() => this.#enforce())
   readonly #rollups: RollupExpiry
-  #note: ClockNote | null = null
   #held: readonly HeldShardGroup[] = []
   #isStopped = false
   /** Shard groups have expired by this node's clock, and wait for the other nodes or for a query. */
@@ -65,7 +58,6 @@ export class Retention implements RetentionControl {
     this.#state = state
     this.#rows = rows
     this.#rollups = new RollupExpiry(state)
-    state.shardGroups.clockAheadNs = (durationNs) => (this.#note === null ? 0n : clockAheadNs(this.#note, durationNs))
   }
 
   held(): readonly HeldShardGroup[] {
@@ -73,35 +65,25 @@ export class Retention implements RetentionControl {
   }
 
   async acceptClock(): Promise<readonly HeldShardGroup[]> {
-    const note = await this.look()
+    await this.look()
     const held = this.#held
-    this.#note = { ...note, jumps: [] }
-    await this.#save()
+    await this.#state.trustedClock.accept()
     await this.enforce()
     const isDropped = ({ database, retentionPolicy, startNs }: HeldShardGroup): boolean =>
       this.#state.shardGroups.ofPolicy(database, retentionPolicy).every((group) => group.startNs !== startNs)
     return held.filter(isDropped)
   }
 
-  /** Whether the clock has jumped since the last look at it. */
-  hasJumped(): boolean {
-    const note = this.#note
-    return (
-      note !== null && lookAtClock(note, this.#readClocks(), Number.POSITIVE_INFINITY).jumps.length > note.jumps.length
-    )
-  }
-
-  /** Drops expired shard groups, except those that wait. */
   enforce(): Promise<void> {
     return this.#rounds.join()
   }
 
   async #enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
-    const note = await this.look()
+    await this.look()
     if (!this.#rows.isExpiring) return
     await this.#holds.prepare()
-    const expired = await this.#count(await this.#groupsToDrop(note))
+    const expired = await this.#count(await this.#groupsToDrop())
     for await (const group of this.#rows.expire(this.#isStopped ? [] : expired)) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
@@ -117,11 +99,11 @@ export class Retention implements RetentionControl {
     this.#isStopped = true
   }
 
-  async #groupsToDrop(note: ClockNote): Promise<readonly ShardGroup[]> {
+  async #groupsToDrop(): Promise<readonly ShardGroup[]> {
     const { agreement } = this.#state.options
     const expired = (): ShardGroup[] => {
       const holds = this.#holds.list()
-      return this.#expiredGroups(note, ({ isHeld }) => !isHeld).filter((group) => !holds.some((needs) => needs(group)))
+      return this.#expiredGroups({ isHeld: false }).filter((group) => !holds.some((needs) => needs(group)))
     }
     const due = expired()
     this.isWaiting = due.length > 0
@@ -133,7 +115,7 @@ export class Retention implements RetentionControl {
       if (agreedNs === undefined || agreedNs === null) return agreedNs === undefined || this.#state.isReadOnly
       return endNs + this.#state.policy(database, retentionPolicy)!.durationNs <= agreedNs
     }
-    // Policies and views may have changed meanwhile.
+    // Policies, views and the clock may have changed meanwhile.
     const groups = expired()
     const ready = new Set(isInformed ? due : [])
     const confirmed = groups.filter(
@@ -145,13 +127,9 @@ export class Retention implements RetentionControl {
   }
 
   /** Reads the clocks, finds the shard groups that have to wait, and saves the reading for the next start. */
-  async look(): Promise<ClockNote> {
+  async look(): Promise<void> {
     const { log } = this.#state.options
-    const clocks = this.#readClocks()
-    const last = this.#note ?? (await this.#firstNote(clocks))
-    const note = lookAtClock(last, clocks, this.#durationMsMax())
-    this.#note = note
-    const held = await this.#count(this.#expiredGroups(note, ({ isHeld }) => isHeld))
+    const held = await this.#count(this.#expiredGroups({ isHeld: true }))
     if (held.length > 0 && this.#held.length === 0) {
       log.warn('the clock has jumped ahead; expired shard groups are kept until as much time has really passed', {
         shardGroups: held.length,
@@ -160,53 +138,21 @@ export class Retention implements RetentionControl {
     }
     this.#held = held
     // Go on when the disk is full, because retention makes room. The next look saves the note again.
-    await this.#save().catch((error) => this.#state.logFault('save the state of the clock', error))
-    return note
-  }
-
-  #readClocks(): ClockReading {
-    const { nowNs, monotonicMs, uptimeMs = monotonicMs } = this.#state.options
-    return { wallNs: nowNs(), uptimeMs: uptimeMs(), lastGroupId: this.#state.shardGroups.lastId }
-  }
-
-  /** In a directory without a note, the newest row that is not in the future counts as the last reading of the clock. */
-  async #firstNote(clocks: ClockReading): Promise<ClockNote> {
-    const kept = (await this.#state.registry.clockNote()) as ClockNote | null
-    if (kept !== null) return kept
-    let newestNs: bigint | null = null
-    for (const { files } of this.#state.storage.tables()) {
-      for (const { maxNs } of files) {
-        if (maxNs <= clocks.wallNs && (newestNs === null || maxNs > newestNs)) newestNs = maxNs
-      }
-    }
-    return { ...clocks, wallNs: newestNs ?? clocks.wallNs, passedMs: 0, jumps: [] }
-  }
-
-  #save(): Promise<void> {
-    return this.#state.registry.apply([{ kind: 'set-clock-note', note: this.#note }])
-  }
-
-  #durationMsMax(): number {
-    let maxNs = 0n
-    for (const { retentionPolicies } of this.#state.meta.databases.values()) {
-      for (const { durationNs } of retentionPolicies) if (durationNs > maxNs) maxNs = durationNs
-    }
-    return Number(maxNs / NS_PER_MS)
+    await this.#state.trustedClock.save().catch((error) => this.#state.logFault('save the state of the clock', error))
   }
 
   /** Shard groups that are expired by the wall clock. `isHeld`: the clock may be wrong, so the group waits. */
-  #expiredGroups(note: ClockNote, isWanted: (expiry: { readonly isHeld: boolean }) => boolean): ShardGroup[] {
-    const { meta, shardGroups } = this.#state
+  #expiredGroups({ isHeld }: { readonly isHeld: boolean }): ShardGroup[] {
+    const { meta, shardGroups, options, trustedClock } = this.#state
+    const wallNs = options.nowNs()
     const expired: ShardGroup[] = []
     for (const { name: database, retentionPolicies } of meta.databases.values()) {
       for (const { name, durationNs } of retentionPolicies) {
         if (durationNs === 0n) continue
-        const certainNs = retentionNowNs(note, durationNs) - durationNs
-        const groups = shardGroups.ofPolicy(database, name).filter(({ endNs }) => endNs <= note.wallNs - durationNs)
-        const isHeld = ({ id, endNs }: ShardGroup) => endNs > certainNs || isFromSlowClock(note, durationNs, id)
+        const groups = shardGroups.ofPolicy(database, name).filter(({ endNs }) => endNs <= wallNs - durationNs)
         pushAll(
           expired,
-          groups.filter((group) => isWanted({ isHeld: isHeld(group) })),
+          groups.filter((group) => trustedClock.hasExpired(group, durationNs) !== isHeld),
         )
       }
     }

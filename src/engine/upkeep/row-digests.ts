@@ -131,12 +131,8 @@ export class RowDigests {
   async #run(): Promise<void> {
     while (!this.#waits.isStopped) {
       await this.#waits.wait(this.#restMs / LOOKS)
-      const { dataDir, monotonicMs, nowNs, agreement } = this.#state.options
-      const confirmMs = async (): Promise<number | null> => {
-        const timeNs = await (agreement?.readTimeNs?.() ?? nowNs())
-        return timeNs === null ? null : Number(timeNs / 1_000_000n)
-      }
-      await forgetReplaced(dataDir, Number(nowNs() / 1_000_000n), confirmMs).catch((error) =>
+      const { dataDir, monotonicMs } = this.#state.options
+      await forgetReplaced(dataDir, this.#state.trustedClock).catch((error) =>
         this.#state.logFault('remove files that others have replaced', error),
       )
       let startedMs = monotonicMs()

@@ -37,7 +37,7 @@ export function closedBefore(state: ViewState, database: string, policy: string)
   let closedNs = ALL_TIME.startNs
   for (const view of rollupViews(state, database, policy)) {
     const source = state.policy(database, policy)!
-    const nowNs = state.options.nowNs() - state.shardGroups.clockAheadNs(source.durationNs)
+    const nowNs = state.trustedClock.nowNs(source.durationNs)
     const groups = state.shardGroups.ofPolicy(database, policy)
     const keptNs = keptSince(source, nowNs)
     const next = firstAfter(groups, keptNs)

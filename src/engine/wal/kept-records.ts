@@ -18,20 +18,21 @@ export interface CutRequest {
   readonly flushed: bigint
   readonly limits: readonly KeepLimits[]
   readonly roomBytes: number
-  readonly nowNs: bigint
+  /** See `TrustedClock`. */
+  readonly hasPassed: (timeNs: bigint, spanNs: bigint) => boolean
 }
 
 /** Returns the last record to remove, and about how many bytes of flushed records stay. */
 export async function planCut(
   segments: Segments,
-  { truncated, flushed, limits, roomBytes, nowNs }: CutRequest,
+  { truncated, flushed, limits, roomBytes, hasPassed }: CutRequest,
 ): Promise<{ end: bigint; keptByteCount: number }> {
   const bytesBehind = (after: bigint): number => segments.bytesBetween(after, flushed)
   let end = flushed
   for (const { ageMsMax, byteCountMax } of limits) {
     const isOld = async (sequence: bigint): Promise<boolean> => {
       const timeNs = ageMsMax === Number.POSITIVE_INFINITY ? null : await timeOf(segments, sequence).catch(() => null)
-      return timeNs !== null && Number(nowNs - timeNs) / 1e6 > ageMsMax
+      return timeNs !== null && hasPassed(timeNs, BigInt(Math.round(ageMsMax * 1e6)))
     }
     const isSurplus = async (sequence: bigint): Promise<boolean> =>
       bytesBehind(sequence) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))

@@ -95,6 +95,8 @@ export interface WalSnapshot {
 }
 
 export class Wal {
+  /** Decides the age of kept records. An engine replaces it by its trusted clock. */
+  hasPassed = (timeNs: bigint, spanNs: bigint): boolean => timeNs + spanNs < this.#options.nowNs()
   readonly #options: WalOptions
   readonly #reserve: Reserve
   readonly #unlock: () => Promise<void>
@@ -386,7 +388,7 @@ export class Wal {
   async #planCut(flushed: bigint): ReturnType<typeof planCut> {
     const limits = this.#keepLimits
     if (limits.length === 0 || this.#isBroken) return { end: flushed, keptByteCount: 0 }
-    const bounds = { truncated: this.#truncatedSequence, flushed, limits, nowNs: this.#options.nowNs() }
+    const bounds = { truncated: this.#truncatedSequence, flushed, limits, hasPassed: this.hasPassed }
     return await planCut(this.#segments!, { roomBytes: await this.#shareOfRoom(), ...bounds })
   }
 

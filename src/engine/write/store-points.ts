@@ -7,7 +7,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {
@@ -22,6 +22,7 @@ import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
+import type { TrustedClock } from '../state/clock/trusted-clock.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
@@ -38,6 +39,7 @@ export interface WritePath {
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   readonly locks: SliceLocks
+  readonly trustedClock: TrustedClock
   /** The time before which the policy's rollups take no points. */
   closedBefore(database: string, retentionPolicy: string): bigint
   /** Null on a single node. */
@@ -186,7 +188,8 @@ function rulesOf(path: WritePath, runtime: DatabaseRuntime, policy: RetentionPol
   // A repair writes back the points that it has just deleted.
   const closedNs = order.isRepair || order.passesSeam ? ALL_TIME.startNs : path.closedBefore(runtime.name, policy.name)
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
-  const clockAheadNs = policy.durationNs === 0n ? 0n : shardGroups.clockAheadNs(policy.durationNs)
+  // After a jump ahead, shard groups expire later, so writes have to accept points for them.
+  const clockAheadNs = policy.durationNs === 0n ? 0n : later(0n, path.trustedClock.jumpedNs(policy.durationNs))
   return { shardGroupAt, clockAheadNs, closedNs, ...policy }
 }
 

@@ -89,7 +89,11 @@ test('expiry is no change', async () => {
 test('the age cuts the WAL, and a consumer before the cut gets the oldest position', async () => {
   let nowNs = TEST_NOW_NS
   const changeFeed = { ageMsMax: 2.5 * 3_600_000, byteCountMax: 2 ** 30 }
-  const { now: source } = await openSource({ changeFeed, nowNs: () => nowNs })
+  const { now: source } = await openSource({
+    changeFeed,
+    nowNs: () => nowNs,
+    uptimeMs: () => Number(nowNs / 1_000_000n),
+  })
   const { next } = await readFeed(source.engine, 'now')
   for (let i = 1; i <= 5; i++) {
     nowNs += HOUR_NS

@@ -29,7 +29,13 @@ export class Tiered {
 
   static async open(tier: Partial<TierOptions> = {}, options: Partial<EngineOptions> = {}): Promise<Tiered> {
     const tiered = new Tiered()
-    tiered.#options = { randomBytes, nowNs: () => tiered.nowNs, hasHousekeeping: false, ...options }
+    tiered.#options = {
+      randomBytes,
+      nowNs: () => tiered.nowNs,
+      uptimeMs: () => Number(tiered.nowNs / 1_000_000n),
+      hasHousekeeping: false,
+      ...options,
+    }
     tiered.db = await openTestEngine(tiered.optionsWith(tier))
     onTestFinished(() => tiered.db.remove())
     return tiered

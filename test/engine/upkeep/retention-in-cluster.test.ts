@@ -8,7 +8,11 @@ const EXPIRY_NS = START_NS + 3n * DAY_NS
 /** A node with one point, which has expired by its own clock. */
 async function openExpired(readTimeNs: (members: TestMembers) => Promise<bigint | null>) {
   let nowNs = START_NS
-  const members = await TestMembers.open(1, () => ({ nowNs: () => nowNs, hasHousekeeping: false }))
+  const members = await TestMembers.open(1, () => ({
+    nowNs: () => nowNs,
+    uptimeMs: () => Number(nowNs / 1_000_000n),
+    hasHousekeeping: false,
+  }))
   await members.restart(1, { agreement: { ...members.agreement(1), readTimeNs: () => readTimeNs(members) } })
   const node = members.at(1)
   await node.ask('ALTER RETENTION POLICY autogen ON db DURATION 2d SHARD DURATION 1d')

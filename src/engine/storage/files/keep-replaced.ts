@@ -23,16 +23,17 @@ export async function keepReplaced(dataDir: string, names: readonly string[], no
   }
 }
 
-/** `confirmMs` returns a time that has surely come, or null. They may be the last copies of rows, so one wrong clock removes none. */
+/** They may be the last copies of rows, so the trusted clock decides. */
 export async function forgetReplaced(
   dataDir: string,
-  nowMs: number,
-  confirmMs: () => Promise<number | null>,
+  clock: { hasPassedForQuorum(timeNs: bigint, spanNs: bigint): Promise<boolean> },
 ): Promise<void> {
   const folder = path.join(dataDir, 'replaced')
   for (const day of await readdir(folder).catch(() => [])) {
-    const isOver = (ms: number | null): boolean => ms !== null && day < dayOf(ms - KEPT_DAYS * DAY_MS)
-    if (isOver(nowMs) && isOver(await confirmMs())) await rm(path.join(folder, day), { recursive: true, force: true })
+    const endMs = Date.parse(day) + DAY_MS
+    if (Number.isNaN(endMs)) continue
+    const isOver = await clock.hasPassedForQuorum(BigInt(endMs) * 1_000_000n, BigInt(KEPT_DAYS * DAY_MS) * 1_000_000n)
+    if (isOver) await rm(path.join(folder, day), { recursive: true, force: true })
   }
 }
 

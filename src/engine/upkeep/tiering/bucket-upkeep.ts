@@ -69,7 +69,9 @@ export class BucketUpkeep {
     const { commits, registry, storage } = this.#state
     const notes = await registry.garbage()
     this.garbageCount = notes.length
-    const isDue = (sinceMs: number | null): boolean => nowMs - (sinceMs ?? nowMs) >= this.#timing.garbageMs
+    const toNs = (ms: number): bigint => BigInt(Math.round(ms)) * 1_000_000n
+    const isDue = (sinceMs: number | null): boolean =>
+      this.#state.trustedClock.hasPassed(toNs(sinceMs ?? nowMs), toNs(this.#timing.garbageMs))
     if (!notes.some(({ sinceMs }) => sinceMs === null || isDue(sinceMs))) return []
     // In its turn, no change is between the registry and memory.
     return await commits.takeTurn(async () => {

@@ -2,7 +2,9 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { EngineMetadata } from '../../../../src/engine/state/engine-metadata.js'
 import { forgetReplaced } from '../../../../src/engine/storage/files/keep-replaced.js'
+import { testEngineOptions } from '../../open-test-engine.js'
 
 test.each([
   ['do not answer', null, 1],
@@ -12,6 +14,8 @@ test.each([
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
   onTestFinished(() => rm(dataDir, { recursive: true }))
   await mkdir(path.join(dataDir, 'replaced', '2020-01-01'), { recursive: true })
-  await forgetReplaced(dataDir, Date.parse('2020-02-01'), async () => agreedMs)
+  const agreement = { readTimeNs: async () => (agreedMs === null ? null : BigInt(agreedMs) * 1_000_000n) } as never
+  const { trustedClock } = new EngineMetadata({ agreement, ...testEngineOptions(dataDir) }, null as never)
+  await forgetReplaced(dataDir, trustedClock)
   expect(await readdir(path.join(dataDir, 'replaced'))).toHaveLength(keptCount)
 })

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
 import {
   type ClockNote,
+  clockAheadNs,
   isFromSlowClock,
   lookAtClock,
-  retentionNowNs,
-} from '../../../src/engine/upkeep/retention-clock.js'
+  undoneJump,
+  wasShownBeforeJump,
+} from '../../../src/engine/state/clock/clock-note.js'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
@@ -41,7 +43,7 @@ class Machine {
 
   /** Days that retention of a week is behind the wall clock. */
   get behind(): number {
-    const behindNs = this.note.wallNs - retentionNowNs(this.note, WEEK)
+    const behindNs = clockAheadNs(this.note, WEEK)
     return Math.round(Number(behindNs / 1_000_000_000n) / 8640) / 10
   }
 }
@@ -67,7 +69,7 @@ test('after a time in which every older row has lived as long as its policy says
 test('a machine that was off for months waits, a policy of a day for a day only', () => {
   const machine = new Machine().off(90).run(2)
   expect(machine.behind).toBe(90)
-  expect(retentionNowNs(machine.note, days(1))).toBe(machine.note.wallNs)
+  expect(clockAheadNs(machine.note, days(1))).toBe(0n)
 })
 
 test('a machine that is off every night keeps what it wrote in its last week of work, not more', () => {
@@ -100,4 +102,24 @@ test('what was written while the clock was behind lives as long as its policy sa
   expect(held()).toEqual([6])
   machine.run(1.2)
   expect(held()).toEqual([])
+})
+
+test('a time that a slow clock has shown is young until the duration has really passed', () => {
+  const machine = new Machine().run(1).setClock(-40).run(1).setClock(40)
+  const young = () => [-45, -38.5, -20].filter((day) => wasShownBeforeJump(machine.note, WEEK, START_NS + days(day)))
+  expect(young()).toEqual([-38.5])
+  machine.run(6.4)
+  expect(young()).toEqual([-38.5])
+  machine.run(0.2)
+  expect(young()).toEqual([])
+})
+
+test('a jump back corrects a jump ahead only if the clock was that far ahead', () => {
+  const fromNs = ({ note }: Machine) => undoneJump(note)?.fromNs
+  expect(fromNs(new Machine().run(1).setClock(10).setClock(30).run(1).setClock(-40))).toBe(START_NS + days(1))
+  expect(fromNs(new Machine().off(3).setClock(-1))).toBe(START_NS)
+  expect(fromNs(new Machine().off(3))).toBeUndefined()
+  expect(fromNs(new Machine().off(3).setClock(-40))).toBeUndefined()
+  expect(fromNs(new Machine().setClock(-40).setClock(40))).toBeUndefined()
+  expect(fromNs(new Machine().setClock(-40).setClock(40).setClock(-40))).toBeUndefined()
 })

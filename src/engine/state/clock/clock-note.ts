@@ -1,5 +1,5 @@
 /**
- * Decides how far retention may trust the wall clock. Pure.
+ * Decides how far the wall clock can be trusted. Pure.
  *
  * Each look at the clocks compares two times since the last look: that of the wall clock, and that of the machine's uptime,
  * which includes sleep and which nobody can set. The difference is a jump. Either the clock was wrong or was corrected, or
@@ -14,7 +14,7 @@
  */
 
 /** Smaller differences are no jumps: they come from network time, leap seconds and drift. */
-const TOLERANCE_NS = 600_000_000_000n
+export const TOLERANCE_NS = 600_000_000_000n
 const NS_PER_MS = 1_000_000
 
 export interface ClockJump {
@@ -22,6 +22,8 @@ export interface ClockJump {
   readonly aheadNs: bigint
   /** `passedMs` at the look that found the jump. */
   readonly atMs: number
+  /** The wall clock at the look before; absent in a note of an earlier version. */
+  readonly fromNs?: bigint
   /** The last shard groups at the look before, and at the look that found the jump; absent in a note of an earlier version. */
   readonly groupIds?: readonly [number, number]
 }
@@ -41,7 +43,7 @@ export interface ClockNote {
 
 export type ClockReading = Required<Pick<ClockNote, 'wallNs' | 'uptimeMs' | 'lastGroupId'>>
 
-/** `durationMsMax`: the longest duration of a policy. Older jumps no longer matter. */
+/** `durationMsMax`: the longest time for which anything is kept. Older jumps no longer matter. */
 export function lookAtClock(
   last: ClockNote,
   { wallNs, uptimeMs, lastGroupId }: ClockReading,
@@ -50,23 +52,22 @@ export function lookAtClock(
   // After a start of the machine at least its uptime has passed.
   const sinceMs = uptimeMs >= last.uptimeMs ? uptimeMs - last.uptimeMs : uptimeMs
   const passedMs = last.passedMs + sinceMs
-  const aheadNs = wallNs - last.wallNs - BigInt(Math.round(sinceMs * NS_PER_MS))
+  const aheadNs = wallNs - last.wallNs - toNs(sinceMs)
   const isJump = aheadNs > TOLERANCE_NS || aheadNs < -TOLERANCE_NS
-  const jumps = isJump
-    ? [...last.jumps, { aheadNs, atMs: passedMs, groupIds: [last.lastGroupId ?? lastGroupId, lastGroupId] as const }]
-    : last.jumps
+  const groupIds = [last.lastGroupId ?? lastGroupId, lastGroupId] as const
+  const jumps = isJump ? [...last.jumps, { aheadNs, atMs: passedMs, fromNs: last.wallNs, groupIds }] : last.jumps
   return { wallNs, uptimeMs, passedMs, lastGroupId, jumps: jumps.filter(({ atMs }) => passedMs - atMs < durationMsMax) }
 }
 
-/** The current time for a policy that keeps rows for `durationNs`; never later than the wall clock. */
-export function retentionNowNs(note: ClockNote, durationNs: bigint): bigint {
-  return note.wallNs - clockAheadNs(note, durationNs)
+/** The sum of the jumps within the last `durationNs`. */
+export function netJumpNs({ passedMs, jumps }: ClockNote, durationNs: bigint): bigint {
+  const durationMs = Number(durationNs) / NS_PER_MS
+  return jumps.reduce((sum, jump) => (passedMs - jump.atMs < durationMs ? sum + jump.aheadNs : sum), 0n)
 }
 
 /** How far the wall clock may be ahead of the true time, for a policy that keeps rows for `durationNs`; at least 0. */
-export function clockAheadNs({ passedMs, jumps }: ClockNote, durationNs: bigint): bigint {
-  const durationMs = Number(durationNs) / NS_PER_MS
-  const aheadNs = jumps.reduce((sum, jump) => (passedMs - jump.atMs < durationMs ? sum + jump.aheadNs : sum), 0n)
+export function clockAheadNs(note: ClockNote, durationNs: bigint): bigint {
+  const aheadNs = netJumpNs(note, durationNs)
   return aheadNs > 0n ? aheadNs : 0n
 }
 
@@ -79,4 +80,48 @@ export function isFromSlowClock({ passedMs, jumps }: ClockNote, durationNs: bigi
     if (!isCorrection || before.groupIds === undefined || jump.groupIds === undefined) return false
     return groupId > before.groupIds[0] && groupId <= jump.groupIds[1]
   })
+}
+
+/** Whether the wall clock has shown this time within the last `durationNs`, and has jumped since. */
+export function wasShownBeforeJump(
+  { wallNs, passedMs, jumps }: ClockNote,
+  durationNs: bigint,
+  timeNs: bigint,
+): boolean {
+  const firstMs = passedMs - Number(durationNs) / NS_PER_MS
+  // What the clock would have shown at `passedMs` 0, without the jumps from `i` on.
+  let originNs = wallNs - toNs(passedMs)
+  for (let i = jumps.length - 1; i >= 0 && jumps[i].atMs > firstMs; i--) {
+    originNs -= jumps[i].aheadNs
+    const startNs = originNs + toNs(Math.max(firstMs, jumps[i - 1]?.atMs ?? firstMs))
+    const endNs = originNs + toNs(jumps[i].atMs)
+    if (timeNs >= startNs - TOLERANCE_NS && timeNs <= endNs + TOLERANCE_NS) return true
+  }
+  return false
+}
+
+export interface UndoneJump {
+  /** The last trusted time before it. */
+  readonly fromNs: bigint
+  readonly aheadNs: bigint
+  /** The sum of this jump and all later ones. The machine may have been off for so long. */
+  readonly restNs: bigint
+}
+
+/** The jump ahead that the last jump back has corrected. Null if the clock has gone back further than it has ever gone ahead. */
+export function undoneJump({ wallNs, passedMs, jumps }: ClockNote): UndoneJump | null {
+  if (jumps.reduce((sum, { aheadNs }) => sum + aheadNs, 0n) < -TOLERANCE_NS) return null
+  const back = jumps.findLastIndex(({ aheadNs }) => aheadNs < 0n)
+  let restNs = 0n
+  for (let i = jumps.length - 1; i >= 0; i--) {
+    const { aheadNs, atMs, fromNs } = jumps[i]
+    restNs += aheadNs
+    if (i > back || restNs < -TOLERANCE_NS) continue
+    return i === back ? null : { fromNs: fromNs ?? wallNs - restNs - toNs(passedMs - atMs), aheadNs, restNs }
+  }
+  return null
+}
+
+function toNs(ms: number): bigint {
+  return BigInt(Math.round(ms * NS_PER_MS))
 }
