@@ -8,15 +8,15 @@ import { fileURLToPath } from 'node:url'
 import { platformFault } from '../bin/platform-fault.js'
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const NODE_NEEDED = [20, 18, 1]
 const INSTALL_STAMP = path.join(ROOT, 'node_modules', '.hyperbyte-install')
 const BUILD_STAMP = path.join(ROOT, 'dist', '.hyperbyte-build')
 
 export function prepare() {
-  checkNode()
-  checkPlatform()
+  checkMachine()
+  // npm chooses optional packages by these, and the bundle has code that this version of Node has compiled.
+  const runtime = `${process.version} ${process.platform} ${process.arch}`
   if (!isShared(path.join(ROOT, 'node_modules'))) {
-    stampedStep('installing packages', INSTALL_STAMP, hashFiles(['package-lock.json']), () =>
+    stampedStep('installing packages', INSTALL_STAMP, `${runtime} ${hashFiles(['package-lock.json'])}`, () =>
       run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error']),
     )
   }
@@ -30,8 +30,7 @@ export function prepare() {
     ...listFiles('scripts/notices'),
     ...listFiles('src'),
   ]
-  // The bundle has code that this version of Node has compiled.
-  stampedStep('building', BUILD_STAMP, `${process.version} ${hashFiles(sources)}`, () =>
+  stampedStep('building', BUILD_STAMP, `${runtime} ${hashFiles(sources)}`, () =>
     run('npm', ['run', '--silent', 'build']),
   )
 }
@@ -49,16 +48,15 @@ function isShared(folder) {
   return lstatSync(folder, { throwIfNoEntry: false })?.isSymbolicLink() === true
 }
 
-function checkNode() {
-  const found = process.versions.node.split('.').map(Number)
-  const difference = NODE_NEEDED.map((part, index) => found[index] - part).find((part) => part !== 0) ?? 0
-  if (difference >= 0) return
-  console.error(`hyperbyte needs Node.js ${NODE_NEEDED.join('.')} or newer, this is ${process.version}`)
-  process.exit(1)
+/** The build tools need a newer Node than the built program. On other versions, npm silently omits their binaries. */
+export function nodeFault(version) {
+  const [major, minor] = version.split('.').map(Number)
+  if ((major === 20 && minor >= 19) || (major === 22 && minor >= 13) || major >= 24) return null
+  return `hyperbyte: the build needs Node.js 20.19+, 22.13+ or 24+, and this is ${version}; install Node.js 24 and try again`
 }
 
-function checkPlatform() {
-  const fault = platformFault(process)
+export function checkMachine() {
+  const fault = nodeFault(process.versions.node) ?? platformFault(process)
   if (fault === null) return
   console.error(fault)
   process.exit(1)

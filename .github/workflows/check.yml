@@ -39,7 +39,7 @@ jobs:
         with:
           node-version: 24
       - run: npm run release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: build/release

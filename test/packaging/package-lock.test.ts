@@ -1,8 +1,11 @@
 import { readFileSync } from 'node:fs'
+import { satisfies } from 'semver'
 import { expect, test } from 'vitest'
+import { nodeFault } from '../../scripts/prepare.mjs'
 
 interface LockedPackage {
   readonly version?: string
+  readonly engines?: { readonly node?: string }
   readonly resolved?: string
   readonly hasInstallScript?: boolean
   readonly optionalDependencies?: Readonly<Record<string, string>>
@@ -25,4 +28,13 @@ test('package-lock.json has the native packages of every platform', () => {
 test('package-lock.json names no place to fetch from, so that any will do', () => {
   const placed = Object.entries(lock.packages).filter(([, { resolved }]) => resolved?.startsWith('http'))
   expect(placed.map(([place]) => place)).toEqual([])
+})
+
+test('the build accepts exactly the versions of Node that all locked packages accept', () => {
+  const ranges = [...new Set(Object.values(lock.packages).flatMap(({ engines }) => engines?.node ?? []))]
+  const versions = [18, 20, 21, 22, 23, 24, 25, 26].flatMap((major) =>
+    Array.from({ length: 25 }, (_, minor) => `${major}.${minor}.1`),
+  )
+  const accepted = versions.filter((version) => ranges.every((range) => satisfies(version, range)))
+  expect(versions.filter((version) => nodeFault(version) === null)).toEqual(accepted)
 })
