@@ -1,6 +1,6 @@
 /** Opens the source of a backfill: a running InfluxDB, or a directory or tar with its files. */
 
-import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { makeDirectorySync } from '../../engine/index.js'
@@ -43,15 +43,11 @@ export async function withBackfillSource<T>(
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
   const name = requireFlag(flags.source ?? call.saved?.url, '--source URL|DIR')
+  if (isSourcePath(name)) return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
   const given = FILE_FLAGS.find((flag) => flags[flag])
-  if (isSourcePath(name) || (given !== undefined && existsSync(name))) {
-    return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
-  }
   if (given !== undefined) {
     throw new OperationError(`--${given} needs a directory as --source, and ${name} is none`, { exit: 'usage' })
   }
-  if (existsSync(name))
-    call.progress.warn(`the directory ${name} has no files of InfluxDB, so ${name} is taken for a host`)
   return await withSource(name, flags, (client) => run(new ServerSource(client)))
 }
 

@@ -4,7 +4,8 @@
  * `…_last_success_timestamp_seconds`. A file holds one repository; figures of another one are dropped.
  */
 
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
+import { replaceFile } from '../../engine/client.js'
 
 export interface BackupFigures {
   readonly repo: string
@@ -59,15 +60,8 @@ export async function writeMetricsFile(file: string, figures: BackupFigures): Pr
     if (value === undefined) continue
     text += `# HELP ${PREFIX}${name} ${help}\n# TYPE ${PREFIX}${name} gauge\n${seriesOf(name, figures.repo)} ${value}\n`
   }
-  // The collector ignores this name, because it reads only *.prom.
-  const temporary = `${file}.${process.pid}.tmp`
-  try {
-    await writeFile(temporary, text)
-    await rename(temporary, file)
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw error
-  }
+  // The collector ignores the draft, because it reads only *.prom.
+  await replaceFile(file, text, `.${process.pid}.tmp`)
 }
 
 function seriesOf(name: string, repo: string): string {

@@ -2,8 +2,8 @@
 
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { parsePosition, syncPath } from '../../engine/index.js'
-import { OutputFile } from '../../operations/transfer/output-file.js'
+import { followLink, replaceFile } from '../../engine/client.js'
+import { makeDirectory, parsePosition } from '../../engine/index.js'
 import { fileFailure } from '../failure/file-failure.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -22,10 +22,8 @@ export async function readPosition(path: string): Promise<string | null> {
 /** After a crash, the file has the old position or the new one. */
 export async function writePosition(path: string, position: string): Promise<void> {
   try {
-    const file = new OutputFile(path, false)
-    await file.write(`${position}\n`)
-    await file.finish()
-    await syncPath(dirname(path))
+    await makeDirectory(dirname(path))
+    await replaceFile(followLink(path), `${position}\n`)
   } catch (cause) {
     throw fileFailure('write', path, cause)
   }

@@ -1,11 +1,9 @@
 /** The flags that name an InfluxDB 1.x to read from, and the client for it. */
 
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { HttpClient } from '../../client/http-client.js'
 import type { Consistency, TimeRange } from '../../engine/index.js'
-import { recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
-import { hasInfluxFiles } from '../../operations/influx-files/walk-source.js'
 import { OperationError } from '../failure/operation-error.js'
 import { talk } from '../talk/talk.js'
 import { toClientOptions } from './connection-flags.js'
@@ -149,31 +147,12 @@ function hintOfDenied(message: string): string {
     : 'give --source-username and HYPERBYTE_SOURCE_PASSWORD or --source-password-file'
 }
 
-/**
- * `influxdb/data` and `influxdb` may also be a host, with and without a path. A folder of that name wins when the address has
- * a path, when the folder holds InfluxDB's files, or when it cannot be read.
- */
+/** `influxdb/data` and `influxdb` may also be a host, with and without a path. An existing file or folder of that name wins. */
 export function isSourcePath(source: string): boolean {
   if (/^https?:\/\//.test(source)) return false
   const [first, ...rest] = source.split('/')
   if (rest.length > 0) return first === '~' || existsSync(first || '/')
-  if (!existsSync(source)) return false
-  return (
-    /^\.\.?$/.test(source) ||
-    statSync(source).isFile() ||
-    !isReadable(source) ||
-    recogniseInfluxFiles(source) !== null ||
-    hasInfluxFiles(source)
-  )
-}
-
-function isReadable(folder: string): boolean {
-  try {
-    accessSync(folder, constants.R_OK | constants.X_OK)
-    return true
-  } catch {
-    return false
-  }
+  return existsSync(source)
 }
 
 /** For a running server. */

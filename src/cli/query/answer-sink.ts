@@ -4,9 +4,10 @@
  */
 
 import { accessSync, constants, statSync } from 'node:fs'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { maskControls } from '../../client/text/mask-controls.js'
+import { FileDraft, followLink } from '../../engine/client.js'
 import { fileFailure } from '../failure/file-failure.js'
 
 export interface AnswerSink {
@@ -61,12 +62,13 @@ const GATHERED_BYTES = 256 * 2 ** 10
 
 export class FileSink implements AnswerSink {
   readonly #path: string
+  readonly #draft: FileDraft
   readonly #file: FileHandle
   #gathered: Uint8Array[] = []
   #gatheredBytes = 0
-  #isClosed = false
 
-  private constructor(path: string, file: FileHandle) {
+  private constructor(path: string, draft: FileDraft, file: FileHandle) {
+    this.#draft = draft
     this.#path = path
     this.#file = file
   }
@@ -74,7 +76,8 @@ export class FileSink implements AnswerSink {
   static async open(path: string): Promise<FileSink> {
     try {
       checkFilePath(path)
-      return new FileSink(path, await open(`${path}.partial`, 'w'))
+      const draft = new FileDraft(followLink(path))
+      return new FileSink(path, draft, await open(draft.path, 'w', draft.mode))
     } catch (cause) {
       throw fileFailure('write', path, cause)
     }
@@ -91,20 +94,16 @@ export class FileSink implements AnswerSink {
   async finish(): Promise<void> {
     await this.#flush()
     try {
-      await this.#file.sync()
-      this.#isClosed = true
       await this.#file.close()
-      await rename(`${this.#path}.partial`, this.#path)
+      await this.#draft.commit()
     } catch (cause) {
       throw fileFailure('write', this.#path, cause)
     }
   }
 
   async abandon(): Promise<void> {
-    if (this.#isClosed) return
-    this.#isClosed = true
     await this.#file.close()
-    await rm(`${this.#path}.partial`, { force: true })
+    await this.#draft.discard()
   }
 
   async #flush(): Promise<void> {
@@ -121,7 +120,7 @@ export class FileSink implements AnswerSink {
 
 /** Finds a missing folder, or a path that is a directory, before the query runs. */
 export function checkFilePath(path: string): void {
-  accessSync(dirname(path), constants.W_OK)
+  accessSync(dirname(followLink(path)), constants.W_OK)
   const there = statSync(path, { throwIfNoEntry: false })
   if (there === undefined || there.isFile()) return
   if (there.isDirectory()) throw Object.assign(new Error(`${path} is a directory`), { code: 'EISDIR' })

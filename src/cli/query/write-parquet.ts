@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { QueryCall } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
+import { followLink } from '../../engine/client.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import { ParquetOutput } from '../../operations/transfer/parquet-output.js'
 import { fileFailure } from '../failure/file-failure.js'
@@ -29,7 +30,7 @@ export async function writeParquet(target: Target, call: QueryCall, { path, limi
   const types = await readColumnTypes(target, select, call)
   const tempDir = mkdtempSync(join(tmpdir(), 'hyperbyte-query-'))
   try {
-    const file = path ?? join(tempDir, 'answer.parquet')
+    const file = path === null ? join(tempDir, 'answer.parquet') : followLink(path)
     const output = await ParquetOutput.open({ path: file, tempDir, tagKeys: [], fields: knownFields(types) })
     const rows = readTypedRows(target, { select, call, declared: declare(types), limit })
     try {

@@ -8,8 +8,9 @@
  */
 
 import { readFileSync, statSync } from 'node:fs'
-import { rename, rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
+import { replaceFile } from '../domain/disk/replace-file.js'
 import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 
@@ -115,7 +116,5 @@ function readDocument<T>(file: string): T | null {
 }
 
 async function writeDocument(file: string, document: WalPlace | WalOwner): Promise<void> {
-  await writeFile(`${file}.tmp`, `${JSON.stringify(document)}\n`, { flush: true })
-  await rename(`${file}.tmp`, file)
-  await syncPath(path.dirname(file))
+  await replaceFile(file, `${JSON.stringify(document)}\n`)
 }

@@ -6,11 +6,11 @@
 
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip, type Gzip } from 'node:zlib'
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
+import { FileDraft } from '../../engine/client.js'
 import { makeDirectory, type PointColumns, syncPath } from '../../engine/index.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import type { Slice } from '../rows/work-list.js'
@@ -31,7 +31,7 @@ export function dumpFileOf({ retentionPolicy, measurement, startNs, endNs }: Sli
 
 export class DumpSink implements SliceSink {
   readonly #options: DumpSinkOptions
-  readonly #path: string
+  readonly #draft: FileDraft
   #gzip: Gzip | null = null
   /** New directories that still have to be synced. */
   #unsynced: readonly string[] = []
@@ -39,7 +39,7 @@ export class DumpSink implements SliceSink {
 
   constructor(options: DumpSinkOptions) {
     this.#options = options
-    this.#path = join(options.directory, dumpFileOf(options.slice))
+    this.#draft = new FileDraft(join(options.directory, dumpFileOf(options.slice)))
   }
 
   async write(columns: PointColumns): Promise<void> {
@@ -58,23 +58,22 @@ export class DumpSink implements SliceSink {
     const gzip = await this.#open()
     gzip.end()
     await this.#written
-    await syncPath(`${this.#path}.partial`)
-    await rename(`${this.#path}.partial`, this.#path)
+    await this.#draft.commit()
     // Sync the names before the journal lists the file.
-    for (const directory of [dirname(this.#path), ...this.#unsynced]) await syncPath(directory)
+    for (const directory of this.#unsynced) await syncPath(directory)
   }
 
   async abandon(): Promise<void> {
     this.#gzip?.destroy()
     await this.#written.catch(() => {})
-    await rm(`${this.#path}.partial`, { force: true })
+    await this.#draft.discard()
   }
 
   async #open(): Promise<Gzip> {
     if (this.#gzip !== null) return this.#gzip
-    this.#unsynced = await makeDirectory(dirname(this.#path))
+    this.#unsynced = await makeDirectory(dirname(this.#draft.path))
     const gzip = createGzip({ level: 1 })
-    this.#written = pipeline(gzip, createWriteStream(`${this.#path}.partial`))
+    this.#written = pipeline(gzip, createWriteStream(this.#draft.path, { mode: this.#draft.mode }))
     this.#written.catch(() => {})
     const { database, slice } = this.#options
     gzip.write(`# DML\n# CONTEXT-DATABASE: ${database}\n# CONTEXT-RETENTION-POLICY: ${slice.retentionPolicy}\n`)

@@ -13,6 +13,7 @@
 import { existsSync, linkSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { withoutLogin } from '../../client/address-login.js'
+import { replaceFileSync } from '../../engine/client.js'
 import { HyperbyteError, makeDirectorySync } from '../../engine/index.js'
 import { livenessOf, ownIdentity, type ProcessIdentity } from '../process-identity.js'
 import { type BackfillPlan, parsePlan, planDocument } from './backfill-plan.js'
@@ -133,9 +134,7 @@ export class StateDirectory {
   }
 
   #write(name: string, document: unknown): void {
-    const path = join(this.path, name)
-    writeFileSync(`${path}.tmp`, JSON.stringify(document, null, 2) + '\n', { flush: true })
-    renameSync(`${path}.tmp`, path)
+    replaceFileSync(join(this.path, name), JSON.stringify(document, null, 2) + '\n')
   }
 }
 

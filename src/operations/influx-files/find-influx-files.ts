@@ -112,7 +112,7 @@ function notFound(path: string, files: readonly SourceFile[]): BackupError {
   return new BackupError('missing', `${path} is neither a data directory nor a backup of InfluxDB`, {
     hint:
       places === undefined
-        ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup'
+        ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup; for a server, write http://HOST:8086'
         : `use ${listSome(
             places.map((place) => `--source ${quoteForShell(place)}`),
             ' or ',

@@ -48,11 +48,6 @@ export function walkSource(root: string): Generator<SourceFile> {
   return walk(root)
 }
 
-export function hasInfluxFiles(folder: string): boolean {
-  for (const { kind } of walkSource(folder)) if (kind !== 'unopened' && kind !== 'unreadable') return true
-  return false
-}
-
 function kindOf(path: string): SourceFile['kind'] | null {
   const name = basename(path)
   if (/^\d+-\d+\.tsm(?:\.bad)?$/.test(name)) return 'tsm'

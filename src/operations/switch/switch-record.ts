@@ -9,8 +9,9 @@
  */
 
 import { existsSync } from 'node:fs'
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { replaceFile } from '../../engine/client.js'
 import { makeDirectory, SWITCH_RECORD, SWITCH_STAGE, syncPath } from '../../engine/index.js'
 import type { InfluxPlace } from '../influx-files/influx-files.js'
 import type { ShardStates } from './source-state.js'
@@ -53,10 +54,4 @@ export async function readFingerprint(dataDir: string): Promise<string | null> {
 
 export async function saveFingerprint(dataDir: string, fingerprint: string): Promise<void> {
   await replaceFile(join(dataDir, SWITCH_STAGE, 'source'), fingerprint)
-}
-
-async function replaceFile(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.tmp`, text, { flush: true })
-  await rename(`${path}.tmp`, path)
-  await syncPath(dirname(path))
 }

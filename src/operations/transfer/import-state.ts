@@ -4,7 +4,8 @@
  * Otherwise the import starts anew.
  */
 
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { replaceFileSync } from '../../engine/client.js'
 import type { ImportPosition } from './import-lines.js'
 import { parseObject } from './table/sources/json-values.js'
 
@@ -72,8 +73,7 @@ export class ImportState {
     const positions = Object.fromEntries(this.#positions)
     const marks = Object.fromEntries(this.#marks)
     const document: Document = { schema: SCHEMA, aim: this.#aim, done: [...this.#done], positions, marks }
-    writeFileSync(`${this.#path}.tmp`, JSON.stringify(document) + '\n')
-    renameSync(`${this.#path}.tmp`, this.#path)
+    replaceFileSync(this.#path, JSON.stringify(document) + '\n')
     this.#savedMs = performance.now()
   }
 

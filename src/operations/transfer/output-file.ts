@@ -5,15 +5,15 @@
 
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { FileDraft } from '../../engine/client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 
 export class OutputFile {
-  readonly #path: string | null
+  readonly #draft: FileDraft | null
   readonly #file: Writable
   readonly #entry: Writable
   /** Rejects when writing to the file fails, which may happen while nobody waits for a write. */
@@ -22,9 +22,9 @@ export class OutputFile {
 
   /** `path` null: stdout, which stays open. */
   constructor(path: string | null, isCompressed: boolean) {
-    this.#path = path
+    this.#draft = path === null ? null : new FileDraft(path)
     if (path !== null) makeDirectorySync(dirname(path))
-    this.#file = path === null ? process.stdout : createWriteStream(`${path}.partial`, { flush: true })
+    this.#file = this.#draft === null ? process.stdout : createWriteStream(this.#draft.path, { mode: this.#draft.mode })
     this.#failed = new Promise((_, reject) => this.#file.once('error', reject))
     this.#failed.catch(() => {})
     this.#entry = this.#file
@@ -42,18 +42,18 @@ export class OutputFile {
   }
 
   async finish(): Promise<void> {
-    if (this.#path === null && this.#entry === this.#file) return
+    if (this.#draft === null && this.#entry === this.#file) return
     this.#entry.end()
-    await Promise.race([finished(this.#path === null ? this.#entry : this.#file), this.#failed])
-    if (this.#path !== null) await rename(`${this.#path}.partial`, this.#path)
+    await Promise.race([finished(this.#draft === null ? this.#entry : this.#file), this.#failed])
+    await this.#draft?.commit()
   }
 
   async abandon(): Promise<void> {
-    if (this.#path === null) return
+    if (this.#draft === null) return
     this.#entry.destroy()
     this.#file.destroy()
     // Wait until the file is closed: before that it may still be created.
     await finished(this.#file).catch(() => {})
-    await rm(`${this.#path}.partial`, { force: true })
+    await this.#draft.discard()
   }
 }

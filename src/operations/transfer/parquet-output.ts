@@ -4,10 +4,11 @@
  * file at the end. A tag or field that was not announced gets its column with the first row that has it.
  */
 
-import { rename, rm } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { DuckDBAppender, DuckDBConnection, DuckDBInstance } from '@duckdb/node-api'
 import { ClientError } from '../../client/client-error.js'
+import { FileDraft } from '../../engine/client.js'
 import {
   duckdbLibrary,
   type FieldType,
@@ -17,7 +18,6 @@ import {
   quoteIdentifier,
   quoteString,
   SQL_TYPE,
-  syncPath,
 } from '../../engine/index.js'
 import { tagColumnNames } from './export-format.js'
 import { noteColumns, PARQUET_KEY } from './table/exported-columns.js'
@@ -40,6 +40,7 @@ type NamedColumn = OutputColumn & { readonly index: number; readonly column: str
 
 export class ParquetOutput {
   readonly #options: ParquetOutputOptions
+  readonly #draft: FileDraft
   readonly #instance: DuckDBInstance
   readonly #connection: DuckDBConnection
   readonly #columns: OutputColumn[] = []
@@ -48,6 +49,7 @@ export class ParquetOutput {
 
   private constructor(options: ParquetOutputOptions, instance: DuckDBInstance, connection: DuckDBConnection) {
     this.#options = options
+    this.#draft = new FileDraft(options.path)
     this.#instance = instance
     this.#connection = connection
   }
@@ -57,10 +59,11 @@ export class ParquetOutput {
     makeDirectorySync(dirname(path))
     const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: '2' })
     const connection = await instance.connect()
+    const output = new ParquetOutput(options, instance, connection)
     for (const setting of [
       `SET memory_limit = '512MiB'`,
       `SET temp_directory = ${quoteString(tempDir)}`,
-      `SET allowed_paths = [${quoteString(`${path}.partial`)}]`,
+      `SET allowed_paths = [${quoteString(output.#draft.path)}]`,
       `SET allowed_directories = [${quoteString(tempDir)}]`,
       'SET autoinstall_known_extensions = false',
       'SET enable_external_access = false',
@@ -69,7 +72,6 @@ export class ParquetOutput {
       await connection.run(setting)
     }
     await connection.run('CREATE TABLE points (ns BIGINT)')
-    const output = new ParquetOutput(options, instance, connection)
     await output.#add([
       ...tagKeys.map((name) => ({ kind: 'tag', name }) as const),
       ...fields.map(({ name, type, column = name }) => ({ kind: 'field', name: column, type }) as const),
@@ -111,18 +113,18 @@ export class ParquetOutput {
   }
 
   async finish(): Promise<void> {
-    const { path } = this.#options
+    const { path, mode } = this.#draft
+    await writeFile(path, '', { mode })
     this.#appender?.closeSync()
-    const file = quoteString(`${path}.partial`)
+    const file = quoteString(path)
     const columns = this.#namedColumns()
     const picks = columns.map(({ index, column }) => `c${index} AS ${quoteIdentifier(column)}`)
     await this.#connection.run(
       `COPY (SELECT ${[await this.#timePick(), ...picks].join(', ')} FROM points) TO ${file}
-      (FORMAT parquet, COMPRESSION zstd, ${await this.#encodingOptions()}, KV_METADATA {${PARQUET_KEY}: ${quoteString(this.#note(columns))}})`,
+      (FORMAT parquet, USE_TMP_FILE false, COMPRESSION zstd, ${await this.#encodingOptions()}, KV_METADATA {${PARQUET_KEY}: ${quoteString(this.#note(columns))}})`,
     )
     this.#close()
-    await syncPath(`${path}.partial`)
-    await rename(`${path}.partial`, path)
+    await this.#draft.commit()
   }
 
   /**
@@ -169,7 +171,7 @@ export class ParquetOutput {
 
   async abandon(): Promise<void> {
     this.#close()
-    await rm(`${this.#options.path}.partial`, { force: true })
+    await this.#draft.discard()
   }
 
   #close(): void {

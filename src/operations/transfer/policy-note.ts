@@ -1,9 +1,11 @@
 /** Tables do not name their retention policy. So `export --all-policies` writes a note into the directory of each policy. */
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
+import { replaceFileSync } from '../../engine/client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 import { measurementOf } from './measurement-file.js'
+import { readSidecar } from './read-sidecar.js'
 
 const NAME = '.retention-policy.json'
 const SCHEMA = 'hyperbyte.export.policy/1'
@@ -16,16 +18,13 @@ export interface PolicyNote {
 
 export function writePolicyNote(directory: string, note: PolicyNote): void {
   makeDirectorySync(directory)
-  writeFileSync(join(directory, NAME), `${JSON.stringify({ schema: SCHEMA, ...note }, null, 2)}\n`)
+  replaceFileSync(join(directory, NAME), `${JSON.stringify({ schema: SCHEMA, ...note }, null, 2)}\n`)
 }
 
 /** Null for any other directory. An export without notes is recognised by the sidecar files in `autogen` and beside it. */
 export function readPolicyNote(directory: string): PolicyNote | null {
+  if (existsSync(join(directory, NAME))) return readSidecar(join(directory, NAME), isNote, '--rp')
   try {
-    if (existsSync(join(directory, NAME))) {
-      const note = JSON.parse(readFileSync(join(directory, NAME), 'utf8'))
-      return note.schema === SCHEMA && typeof note.name === 'string' ? note : null
-    }
     const isPolicy = [join(directory, '../autogen'), directory].every((folder) =>
       readdirSync(folder).some((name) => name.endsWith('.columns.json')),
     )
@@ -33,4 +32,9 @@ export function readPolicyNote(directory: string): PolicyNote | null {
   } catch {
     return null
   }
+}
+
+function isNote(value: unknown): value is PolicyNote {
+  const { schema, name, settings = '' } = Object(value)
+  return schema === SCHEMA && typeof name === 'string' && typeof settings === 'string'
 }

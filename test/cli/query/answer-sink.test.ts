@@ -1,4 +1,14 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -33,4 +43,15 @@ test('the name of a device or a directory is not taken from it', async () => {
   mkdirSync(join(folder, 'directory'))
   await expect(FileSink.open(join(folder, 'directory'))).rejects.toThrow('directory')
   expect(readdirSync(folder)).toEqual(['device', 'directory'])
+})
+
+test('a private file stays private, and a link to it stays a link', async () => {
+  const [file, link] = [join(folder, 'file'), join(folder, 'link')]
+  writeFileSync(file, 'old', { mode: 0o600 })
+  symlinkSync('file', link)
+  const sink = await FileSink.open(link)
+  await sink.write('new')
+  expect(statSync(`${file}.partial`).mode & 0o777).toBe(0o600)
+  await sink.finish()
+  expect([readFileSync(file, 'utf8'), statSync(file).mode & 0o777, readlinkSync(link)]).toEqual(['new', 0o600, 'file'])
 })

@@ -325,3 +325,35 @@ test('an import asks for what a quorum has confirmed', async () => {
   await runCommand(Import, [], ['m.csv', '-d', 'db', '--skip-existing', 'id', '-H', await listen(server)], folder)
   expect(new Set(asked)).toEqual(new Set(['quorum']))
 })
+
+test('a folder without files of InfluxDB is not taken for a host', async () => {
+  const { folder } = await open({ 'notes/a.txt': '' })
+  const outcome = await runCommand(BackfillRun, [], ['--source', 'notes', '--data-dir', 'new'], folder)
+  expect(outcome).toMatchObject({ exit: 6, stderr: expect.stringContaining('neither a data directory nor a backup') })
+})
+
+const SIDECAR = JSON.stringify({
+  schema: 'hyperbyte.export.columns/1',
+  measurement: 'm',
+  tags: { h: 'h' },
+  fields: { v: { name: 'v', type: 'float' } },
+})
+const EXPORTED = { 'm.csv': `time,h,v\n${A},a,1\n` }
+
+test.each([
+  ['.m.columns.json', ''],
+  ['.m.columns.json', SIDECAR.slice(0, -9)],
+  ['.m.columns.json', SIDECAR.replace('float', 'real')],
+  ['.m.columns.json', 'null'],
+  ['.retention-policy.json', ''],
+])('a damaged %s stops the import (%#)', async (name, text) => {
+  const place = await open({ ...EXPORTED, [name]: text })
+  expect(await place.run('m.csv')).toMatchObject({ exit: 1, stderr: expect.stringContaining(name) })
+  expect(await place.points()).toEqual([])
+})
+
+test.each(['utf8', 'utf16le'] as const)('a sidecar file in %s may have a byte order mark', async (encoding) => {
+  const place = await open({ ...EXPORTED, '.m.columns.json': Buffer.from(`\ufeff${SIDECAR}\r\n`, encoding) })
+  await place.run('m.csv')
+  expect(await place.points()).toEqual([`m,h=a v=1 ${A}`])
+})

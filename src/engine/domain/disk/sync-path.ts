@@ -1,3 +1,4 @@
+import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
 
 /**
@@ -12,6 +13,17 @@ export async function syncPath(path: string): Promise<void> {
     await handle.sync()
   } finally {
     await handle.close()
+  }
+}
+
+export function syncPathSync(path: string): void {
+  const isWindows = process.platform === 'win32'
+  if (isWindows && statSync(path).isDirectory()) return
+  const descriptor = openSync(path, isWindows ? 'r+' : 'r')
+  try {
+    fsyncSync(descriptor)
+  } finally {
+    closeSync(descriptor)
   }
 }
 

@@ -3,9 +3,10 @@
  * run reads only the indexes of the shards that have changed.
  */
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { replaceFile } from '../../../engine/client.js'
 import { makeDirectorySync } from '../../../engine/index.js'
 import type { InfluxShard } from '../../influx-files/influx-files.js'
 import type { ShardSurvey } from '../../influx-files/shard.js'
@@ -35,8 +36,7 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   if (kept?.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)) return kept.survey
   const found = await surveyAnew(shard, options)
   makeDirectorySync(folder)
-  writeFileSync(`${path}.${process.pid}`, JSON.stringify(found))
-  renameSync(`${path}.${process.pid}`, path)
+  await replaceFile(path, JSON.stringify(found), `.${process.pid}`)
   return found.survey
 }
 
@@ -50,7 +50,7 @@ async function surveyAnew(shard: InfluxShard, { owner, readers, scratch, signal 
   }
 }
 
-/** A file that is missing, or that a power loss has cut, only costs the time of a survey. */
+/** A file that is missing or damaged only costs the time of a survey. */
 function readKept(path: string): KeptSurvey | null {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as KeptSurvey

@@ -4,20 +4,23 @@
  * `cpu.csv`, or beside the folder `cpu` with its files by day.
  */
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { asyncBufferFromFile, parquetMetadataAsync } from 'hyparquet'
+import { replaceFileSync } from '../../../engine/client.js'
 import {
   type FieldType,
   isStampField,
   makeDirectorySync,
   parseColumnMetadata,
   SERIES_COLUMN,
+  SQL_TYPE,
   shownMeasurement,
   tableOfPath,
 } from '../../../engine/index.js'
+import { readSidecar } from '../read-sidecar.js'
 import type { Heading, Role } from './cell.js'
-import { isObject } from './sources/json-values.js'
+import { isObject, parseObject } from './sources/json-values.js'
 
 /** Key of the note in the metadata of a Parquet file. */
 export const PARQUET_KEY = 'hyperbyte'
@@ -63,15 +66,14 @@ export function noteColumns({ measurement, tags, fields }: ExportedNames): Expor
 export function writeNote(stem: string, note: ExportedColumns): void {
   const path = noteBeside(stem)
   makeDirectorySync(dirname(path))
-  writeFileSync(`${path}.partial`, `${JSON.stringify(note, null, 2)}\n`)
-  renameSync(`${path}.partial`, path)
+  replaceFileSync(path, `${JSON.stringify(note, null, 2)}\n`)
 }
 
-/** null when there is no note, or another program wrote it. */
+/** null when there is no note. Throws when it is damaged. */
 export function readNote(file: string): ExportedColumns | null {
   const folder = dirname(file)
   const path = [noteBeside(join(folder, basename(file).replace(/\..*$/, ''))), noteBeside(folder)].find(existsSync)
-  return path === undefined ? null : parseNote(readFileSync(path, 'utf8'))
+  return path === undefined ? null : readSidecar(path, isNote, '--tags and --map')
 }
 
 /** null when the file has no note or is no Parquet file; the import reports the latter when it reads the rows. */
@@ -79,7 +81,8 @@ export async function readParquetNote(path: string): Promise<ExportedColumns | n
   try {
     const { key_value_metadata: pairs = [] } = await parquetMetadataAsync(await asyncBufferFromFile(path))
     const text = pairs.find(({ key }) => key === PARQUET_KEY)?.value ?? ''
-    return parseNote(text) ?? noteOfDataFile(path, text)
+    const note = parseObject(text)
+    return isNote(note) ? note : noteOfDataFile(path, text)
   } catch {
     return null
   }
@@ -102,13 +105,19 @@ function noteOfDataFile(path: string, text: string): ExportedColumns | null {
   }
 }
 
-function parseNote(text: string): ExportedColumns | null {
-  try {
-    const note = JSON.parse(text) as ExportedColumns
-    return note.schema === SCHEMA && isObject(note.tags) && isObject(note.fields) ? note : null
-  } catch {
-    return null
-  }
+function isNote(value: unknown): value is ExportedColumns {
+  const { schema, measurement, tags, fields } = Object(value)
+  const isName = (name: unknown) => typeof name === 'string' && name !== ''
+  const isField = (field: unknown) =>
+    isObject(field) && isName(field['name']) && Object.hasOwn(SQL_TYPE, String(field['type']))
+  return (
+    schema === SCHEMA &&
+    typeof measurement === 'string' &&
+    isObject(tags) &&
+    Object.values(tags).every(isName) &&
+    isObject(fields) &&
+    Object.values(fields).every(isField)
+  )
 }
 
 function noteBeside(stem: string): string {
