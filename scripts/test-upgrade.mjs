@@ -6,7 +6,7 @@ import path from 'node:path'
 import { prepare, ROOT } from './prepare.mjs'
 
 /** Oldest first. All but the first have materialized views. From the third on, they have rollups and repairs. */
-const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582']
+const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582', 'e2bd38fc']
 
 const bins = RELEASES.map(buildRelease)
 prepare()

@@ -10,6 +10,10 @@
  * Commit 7f31d582 wrote `rollups-repairs` on the tests' clock: a directory, its backup, and that version's answers. Two hosts have three
  * hours of points on each of three days, under an hourly and a daily rollup. Repair 1 has multiplied values of the first day, which has
  * expired since. Repair 2 has deleted points of the second. The third day and one late point are only in the WAL, and in no bucket yet.
+ *
+ * Commit e2bd38fc wrote `shared-journals` in the same way, in the shared layout, after a switch from the files in `influxdb`. The first of
+ * three days has expired into a rollup with areas, and the third is only in the WAL. The dropped measurement `door` is still in shared
+ * files. Repair 1 has multiplied values and buckets, repair 2 has deleted points, and repair 3 has added up overlapping buckets.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -22,7 +26,9 @@ import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { NO_RENAMES } from '../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../src/operations/backup/store/directory-store.js'
+import { checkSwitch } from '../../src/operations/doctor/check-switch.js'
 import { restoreDirectory } from '../../src/operations/restore/restore-directory.js'
+import { readRecord, saveRecord } from '../../src/operations/switch/switch-record.js'
 import { openAt, openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 import { RollupUnderTest } from '../engine/rollups/open-rollup.js'
 import { MemoryBucket } from '../engine/tier/memory-bucket.js'
@@ -190,21 +196,25 @@ test('a position of the released change feed gives the changes after it, and tho
     ])
   }))
 
-async function withRollupsRepairs(place: string, use: (rollup: RollupUnderTest) => Promise<void>): Promise<void> {
-  unpack('rollups-repairs.tar.gz')
+async function withRollups(
+  fixture: string,
+  place: string,
+  use: (rollup: RollupUnderTest) => Promise<void>,
+): Promise<void> {
+  unpack(`${fixture}.tar.gz`)
   if (place === 'restored') await restore()
   const opened = await openAt(path.join(folder, place), { hasHousekeeping: false })
   await use(new RollupUnderTest(opened)).finally(() => opened.engine.close())
 }
 
-function releasedAnswers(): [text: string, rows: string[]][] {
-  return Object.entries(JSON.parse(readFileSync(path.join(folder, 'answers.json'), 'utf8')))
+function releasedAnswers(name = 'answers.json'): [text: string, rows: string[]][] {
+  return Object.entries(JSON.parse(readFileSync(path.join(folder, name), 'utf8')))
 }
 
 test.each(['data', 'restored'])(
   'released rollups give the same answers, and gain areas where raw data is left: %s',
   (place) =>
-    withRollupsRepairs(place, async (rollup) => {
+    withRollups('rollups-repairs', place, async (rollup) => {
       for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
       await rollup.settle()
       for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
@@ -221,7 +231,7 @@ test.each(['data', 'restored'])(
 )
 
 test.each(['7d', '1d'])('writing released copies back undoes their repairs, with raw data for %s', (duration) =>
-  withRollupsRepairs('data', async (rollup) => {
+  withRollups('rollups-repairs', 'data', async (rollup) => {
     await rollup.settle(`ALTER RETENTION POLICY autogen ON db DURATION ${duration}`)
     for (const id of [2, 1]) {
       await expect(rollup.db.ask(`UNDO REPAIR ${id}`)).rejects.toThrow('write its copy back')
@@ -250,4 +260,29 @@ test('a released backup whose rollups are behind restores into a server, and mer
   } finally {
     await db.remove()
   }
+})
+
+test.each(['data', 'restored'])(
+  'released shared files open whole and merge, and released journals undo their repairs: %s',
+  (place) =>
+    withRollups('shared-journals', place, async (rollup) => {
+      const { ask, engine } = rollup.db
+      const expectAnswers = async (name?: string): Promise<void> => {
+        for (const [text, rows] of releasedAnswers(name)) expect(await ask(text), text).toEqual(rows)
+      }
+      await expectAnswers()
+      await engine.flush()
+      await engine.requireFiles().compact()
+      await expectAnswers()
+      await rollup.settle('UNDO REPAIR 3; UNDO REPAIR 2; UNDO REPAIR 1')
+      await expectAnswers('before-repairs.json')
+      expect(engine.damages.list()).toEqual([])
+    }),
+)
+
+test("the released record of a switch recognises InfluxDB's points", async () => {
+  unpack('shared-journals.tar.gz')
+  const dataDir = path.join(folder, 'data')
+  await saveRecord(dataDir, { ...(await readRecord(dataDir)), place: { path: path.join(folder, 'influxdb') } })
+  expect(await checkSwitch(dataDir)).toMatchObject([{ state: 'ok', text: expect.stringContaining('no new points') }])
 })
