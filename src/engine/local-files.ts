@@ -66,6 +66,11 @@ export class LocalFiles implements FileStore {
     for (const part of this.#background) await part?.stop()
   }
 
+  /** Returns the invariants of the tables that do not hold. */
+  checkTables(): string[] {
+    return this.#parts.state.storage.checkTables()
+  }
+
   get #background() {
     return [this.tier, this.#warmUp, this.digests, this.#watch]
   }

@@ -40,6 +40,8 @@ export async function runHistory(world: World, history: History, done = new Set<
         done.add(step.kind)
       // The product's views may have a turn after any step.
       if (run.model.db.hasKeptRows) run.model.db.computeViews()
+      const violations = run.site.violations?.() ?? []
+      if (violations.length > 0) throw new Error(`the product's own checks fail:\n${violations.join('\n')}`)
     }
     await run.rest()
     return null

@@ -15,6 +15,13 @@ export interface FailedCheck {
   readonly violation: string
 }
 
+const MESSAGE_START = 'a safety check has stopped'
+
+/** Takes the message of an error, which may come from another node. */
+export function isFailedCheck(message: string): boolean {
+  return message.startsWith(MESSAGE_START)
+}
+
 export class SafetyChecks {
   readonly #failed = new Map<CheckedJob, FailedCheck>()
 
@@ -22,7 +29,7 @@ export class SafetyChecks {
   enforce(job: CheckedJob, violation: string | null): void {
     if (violation === null) return
     this.#failed.set(job, { job, count: (this.#failed.get(job)?.count ?? 0) + 1, violation })
-    throw new HyperbyteError('internal', `a safety check has stopped the ${job}: ${violation}`)
+    throw new HyperbyteError('internal', `${MESSAGE_START} the ${job}: ${violation}`)
   }
 
   /** One entry for each job that was stopped. */

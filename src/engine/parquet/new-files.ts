@@ -68,10 +68,12 @@ export class NewFiles {
     this.#folders.clear()
   }
 
-  /** Removes all these files. Call it only when none is registered. */
-  async discard(): Promise<void> {
+  /** Removes all these files, and returns those that the disk refuses to remove. Call it only when none is registered. */
+  async discard(): Promise<ReadonlySet<string>> {
     await Promise.all(this.#writing)
-    for (const file of this.#placed.splice(0)) await rm(file, { force: true })
+    const left = new Set<string>()
+    for (const file of this.#placed.splice(0)) await rm(file, { force: true }).catch(() => left.add(file))
+    return left
   }
 }
 

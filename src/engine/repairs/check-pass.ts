@@ -10,6 +10,7 @@ import type { SeriesRows } from '../query/catalog.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
 import { type Action, compileAction } from './actions.js'
 import { compileBucketAction } from './bucket-actions.js'
+import { checkOutcome } from './check-slice.js'
 import { compileColumnAction } from './column-actions.js'
 import { type Piece, type Source, shiftRows } from './read-pieces.js'
 import { printSeries, refusalAt, shorten } from './refusal.js'
@@ -30,9 +31,11 @@ export class CheckPass {
 
   /** Throws `invalid`. Conflicts are only counted. */
   async add(piece: Piece, actions: ReadonlyMap<string, Action>): Promise<readonly RepairedRows[]> {
-    const { pace } = this.#context
+    const { pace, state } = this.#context
     const repaired = await applyActions(this.#context, piece, actions)
-    for (const { old, changed, moved } of repaired) {
+    for (const each of repaired) {
+      const { old, changed, moved } = each
+      state.safety.enforce('repair', checkOutcome(each))
       this.pointCount += countOf(changed)
       this.#checkKey(old, old.ordinal)
       for (const rows of moved) this.#checkMoved(rows)

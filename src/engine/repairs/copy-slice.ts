@@ -9,6 +9,7 @@ import type { JournalRole, Region, Repair, RepairCursor, SliceCopy, SliceTarget 
 import type { SeriesRows } from '../query/catalog.js'
 import type { Action } from './actions.js'
 import { actionsOf, CheckPass } from './check-pass.js'
+import type { SavedValues } from './check-slice.js'
 import { listUnits, openSources, type Unit } from './list-units.js'
 import {
   findMatches,
@@ -52,6 +53,8 @@ export interface CopiedSlice {
   /** The result, if it is one piece. Then the journals need not be read. */
   readonly result: PieceResult | null
   readonly rowCount: number
+  /** Absent: the copy has all values that the slice deletes. */
+  readonly saved?: SavedValues
 }
 
 type SliceContext = RepairContext & { readonly state: RepairState }

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
+import { isFailedCheck } from '../domain/safety-checks.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { Ending } from '../domain/work/ending.js'
@@ -224,7 +225,8 @@ export class RepairStatements {
   }
 
   async #awaitEnd(id: number, { signal }: QueryRequest): Promise<Repair> {
-    const isOver = (repair: Repair): boolean => !isRunning(repair) || repair.failure?.isRefusal === true
+    const isOver = (repair: Repair): boolean =>
+      !isRunning(repair) || repair.failure?.isRefusal === true || isFailedCheck(repair.failure?.error ?? '')
     const repair = await this.#jobs.waitFor(id, isOver, signal).catch((error) => {
       const { code, message } = signal.aborted ? reasonOfEnd(signal) : (error as HyperbyteError)
       const failure = findRepair(this.#parts.state.meta, id)?.failure
@@ -239,7 +241,8 @@ export class RepairStatements {
       )
     }
     if (!isRunning(repair)) return repair
-    const text = `repair ${id} has met newer points that it cannot change, and waits after ${repair.pointCount} points`
+    const cause = repair.failure?.isRefusal ? 'has met newer points that it cannot change, and ' : ''
+    const text = `repair ${id} ${cause}waits after ${repair.pointCount} points`
     throw new HyperbyteError('conflict', `${text}: ${repair.failure?.error}. STOP REPAIR ${id} ends it`)
   }
 

@@ -54,8 +54,10 @@ export interface Reverted {
   /** All rows, including those that do not change. */
   readonly rows: SeriesRows
   readonly changed: Mask
-  /** Some value goes, so that a write alone cannot give this result. */
-  readonly hasRemoval: boolean
+  /** The values that go. If there are any, a write alone cannot give this result. */
+  readonly removedCount: number
+  /** The values that come back to an empty place. */
+  readonly addedCount: number
   /** The values that stay, because a client has written them since. */
   readonly newerCount: number
 }
@@ -73,7 +75,7 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
   const deleted = kind === 'shift' ? noRows(rowCount) : without(rowsOf(after), rowsOf(current))
   const candidates = without(union(rowsOf(before), rowsOf(after)), deleted)
   const fields: ResultColumn[] = []
-  let [changed, hasRemoval, newerCount] = [noRows(rowCount), false, 0]
+  let [changed, removedCount, addedCount, newerCount] = [noRows(rowCount), 0, 0, 0]
   for (const name of new Set([...current.keys(), ...before.keys()])) {
     const [now, old, made] = [current.get(name), before.get(name), after.get(name)]
     const slackAt = kind === 'bucket' ? slackOf(name, current) : null
@@ -97,7 +99,8 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
     const reverted = rowsWhere(candidates, isReverted)
     const [restored, staying] = [withValue(reverted, old), without(withValue(allRows(rowCount), now), reverted)]
     changed = union(changed, reverted)
-    hasRemoval ||= countOf(restored) < countOf(reverted)
+    removedCount += countOf(reverted) - countOf(restored)
+    addedCount += countOf(restored) - countOf(withValue(restored, now))
     const sides = [
       { column: old!, mask: restored },
       { column: now!, mask: staying },
@@ -114,7 +117,7 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
     })
     fields.push({ name, column: second === undefined ? first : overlay(second, first, restored, rowCount) })
   }
-  return { rows: { ...frame, fields }, changed, hasRemoval, newerCount }
+  return { rows: { ...frame, fields }, changed, removedCount, addedCount, newerCount }
 }
 
 type Columns = ReadonlyMap<string, Column>

@@ -114,6 +114,11 @@ export function presentRows({ rowCount, fields }: SeriesRows): Mask {
   return fields.reduce((mask, { column }) => union(mask, withValue(allRows(rowCount), column)), noRows(rowCount))
 }
 
+export function countValues({ rowCount, fields }: SeriesRows): number {
+  const all = allRows(rowCount)
+  return fields.reduce((sum, { column }) => sum + countOf(withValue(all, column)), 0)
+}
+
 /** The distinct times of all parts, in ascending order. */
 export function timesOf(parts: readonly SeriesRows[]): BigInt64Array {
   const times = new BigInt64Array(parts.reduce((sum, { rowCount }) => sum + rowCount, 0))

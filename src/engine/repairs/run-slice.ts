@@ -25,6 +25,7 @@ import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import type { Pace } from '../query/pace.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
 import { compileAction } from './actions.js'
+import { checkRemoval } from './check-slice.js'
 import { checkRoom, findSlice, resultOf, type SliceTask } from './copy-slice.js'
 import { AS_REPAIR, journalOf, openJournal, readerOf, type StateReader } from './journals.js'
 import { openSources, type Unit } from './list-units.js'
@@ -121,7 +122,7 @@ export class SliceRun {
     // If another leader takes over, this node is not ready before it has stopped copying.
     const leave = state.locks.force((region) => region.database === regions[0].database)
     try {
-      const { cursor, copy, result, rowCount } = await task.copy({
+      const { cursor, copy, result, rowCount, saved } = await task.copy({
         clear: (role, policy, measurement, range) =>
           this.#clear(journalOf(this.#repair, role, policy, measurement), range),
         write: async (role, policy, rows) => {
@@ -133,6 +134,12 @@ export class SliceRun {
       if (copy === null) {
         await this.#advance({ kind: 'unlock', runId, cursor })
         return null
+      }
+      for (const rows of copy.removals) {
+        const violation = await checkRemoval(this.#reader, this.#repair, rows, saved ?? { role: 'old', growth: 0 })
+        // Once the lock is lost, clients may write, and the journal may be dropped.
+        this.#checkOwn()
+        state.safety.enforce('repair', violation)
       }
       await makeDurable()
       const recorded = {

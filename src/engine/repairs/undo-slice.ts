@@ -18,7 +18,7 @@ import { findChanges, readChanges, type SeriesChanges } from './read-changes.js'
 import { sizeOf, wholeSource } from './read-pieces.js'
 import { type GroupTypes, RepairPlan } from './repair-plan.js'
 import { type Reverted, type RevertRules, revertRows } from './revert-rows.js'
-import { allRows, countOf, only, rowsWhere } from './row-masks.js'
+import { allRows, countOf, countValues, only, rowsWhere } from './row-masks.js'
 
 export interface UndoUnit {
   readonly undone: Repair
@@ -119,10 +119,10 @@ async function survey(reader: StateReader, unit: UndoUnit, mayRetype: boolean): 
   const isWhole = freed.length > 0
   const plan = { rules, freed, range: isWhole ? group : found, isRewrite: isWhole, pointCount: 0, newerCount: 0 }
   for await (const piece of revertPieces(reader, unit, plan)) {
-    for (const { changed, hasRemoval, newerCount } of piece) {
+    for (const { changed, removedCount, newerCount } of piece) {
       plan.pointCount += countOf(changed)
       plan.newerCount += newerCount
-      plan.isRewrite ||= hasRemoval
+      plan.isRewrite ||= removedCount > 0
     }
   }
   if (plan.isRewrite && plan.pointCount > 0) checkKeptRows(reader.state, table, plan.range)
@@ -159,15 +159,13 @@ async function* revertPieces(
           rowsWhere(allRows(rows.rowCount), (row) => rows.timestamps[row] >= computedNs),
         )
   for await (const piece of readChanges(reader, { table, range, journals, isAllSeries: isRewrite })) {
-    const revert = ({ current, recorded }: SeriesChanges): Reverted =>
-      revertRows(
-        {
-          current: current.map(withoutFreed),
-          before: recorded(undone, ROLES_BEFORE),
-          after: recorded(undone, ROLES_AFTER),
-        },
-        rules,
-      )
+    const revert = ({ current: stored, recorded }: SeriesChanges): Reverted => {
+      const current = stored.map(withoutFreed)
+      const versions = { current, before: recorded(undone, ROLES_BEFORE), after: recorded(undone, ROLES_AFTER) }
+      const result = revertRows(versions, rules)
+      const freedCount = stored.reduce((sum, rows, i) => sum + countValues(rows) - countValues(current[i]), 0)
+      return { ...result, removedCount: result.removedCount + freedCount }
+    }
     const reverted: Reverted[] = []
     for (const series of piece) {
       reverted.push(revert(series))
@@ -185,13 +183,15 @@ async function copyUndo(reader: StateReader, unit: UndoUnit, journals: JournalWr
   const { range, pointCount, newerCount } = plan
   const isRewrite = plan.isRewrite && pointCount > 0
   await journals.clear('kept', policy, measurement, group)
+  let growth = 0
   for await (const piece of revertPieces(reader, unit, plan)) {
     const result = piece.map(({ rows, changed }) => (isRewrite ? rows : only(rows, changed)))
     await checkRoom(reader.state, 2 * 8 * result.reduce((sum, rows) => sum + sizeOf(rows), 0))
     await journals.write('kept', policy, result)
+    for (const { addedCount, removedCount } of piece) growth += addedCount - removedCount
   }
   const removals = isRewrite ? [removalOf(unit, range, null)] : []
   const results = [{ role: 'kept', policy, measurement, shiftNs: 0n } as const]
   const copy = { range, sources: [], removals, pointCount, conflictCount: newerCount, cursor, results }
-  return { cursor, copy, result: null, rowCount: pointCount }
+  return { cursor, copy, result: null, rowCount: pointCount, saved: { role: 'kept', growth } }
 }

@@ -212,6 +212,8 @@ export class EngineState extends EngineMetadata implements FileState {
         fileFaults: this.fileDamages,
         isMember: Boolean(this.options.agreement),
         onRemoved: (file) => this.commits.noteGone(file),
+        onLeftover: (file) => this.commits.noteLeftover(file),
+        safety: this.safety,
         seriesTableOf: (database) => this.runtime(database).seriesTable,
         seriesCountOf: (database, measurement) => this.runtime(database).seriesIndex.seriesCount(measurement),
         sharingLimits: () => this.layout.sharingLimits,

@@ -6,7 +6,7 @@
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import type { Holds } from '../metadata/series/series-holds.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { MetaChange, Registry } from '../registry/registry.js'
+import type { MetaChange, Registry, RemovedFile } from '../registry/registry.js'
 import type { FileChange, FileRemoval } from '../storage/write/file-change.js'
 import type { Wal } from '../wal/wal.js'
 
@@ -48,6 +48,11 @@ export class FileCommits {
   /** Call it when a file has left the disk. One that has only moved does not count: that would erase the note of its later removal. */
   noteGone({ id }: FileEntry): void {
     if (this.#removedIds.delete(id)) this.#goneIds.push(id)
+  }
+
+  /** The next change records the file as removed, before the WAL can lose its rows. A start then deletes it, and reports no loss. */
+  noteLeftover({ id, sha256 }: RemovedFile): void {
+    this.owe([{ kind: 'remove-file', id, sha256 }])
   }
 
   #noteRemoved(changes: readonly MetaChange[]): void {

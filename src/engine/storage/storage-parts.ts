@@ -6,6 +6,7 @@ import type { SharingLimits } from '../compaction/pack-tables.js'
 import type { Bucket } from '../domain/bucket.js'
 import type { Layout } from '../domain/layout.js'
 import type { Field } from '../domain/points/shape.js'
+import type { SafetyChecks } from '../domain/safety-checks.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
@@ -19,7 +20,7 @@ import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
 import type { ReadLimits } from './plan/read-limits.js'
 import type { Tables } from './tables.js'
-import type { FilesWriter } from './write/files-writer.js'
+import type { FileIdentity, FilesWriter } from './write/files-writer.js'
 
 export interface StorageOptions {
   readonly dataDir: string
@@ -56,6 +57,9 @@ export interface StorageOptions {
   readonly isMember: boolean
   /** Called when a file that is no longer needed has left the disk. */
   readonly onRemoved: (file: FileEntry) => void
+  /** Called when the disk refuses to remove a file that no table has. */
+  readonly onLeftover: (file: FileIdentity) => void
+  readonly safety: SafetyChecks
   readonly log: { error(message: string, fields?: Record<string, unknown>): void }
 }
 

@@ -20,6 +20,7 @@ import { ColumnCache } from './blocks/column-cache.js'
 import type { TableUse } from './blocks/column-use.js'
 import { type CachedPiece, FileReader, type WarmColumns } from './blocks/file-reader.js'
 import { findVisibleSeries } from './blocks/visible-series.js'
+import { checkTables } from './check-tables.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
@@ -127,6 +128,11 @@ export class Storage {
 
   table(name: TableName): TableState | undefined {
     return this.#parts.tables.find(name)
+  }
+
+  /** See `checkTables`. */
+  checkTables(): string[] {
+    return checkTables(this.#parts.tables)
   }
 
   /** False when it is certain that these tables have no rows. */
@@ -386,6 +392,14 @@ export class Storage {
         emptied.noteRemoved(files.pathOf(file))
         onRemoved(file)
       },
+      beforeRemoval(file) {
+        const violation = tables.has(file) ? `queries still need ${file.path}` : null
+        options.safety.enforce('file removal', violation)
+      },
+      onFailedRemoval(file) {
+        // A file that has moved to or from the bucket keeps its id.
+        if (!tables.find(file.table)?.files.some(({ id }) => id === file.id)) options.onLeftover(file)
+      },
       log,
       forget: (file) => this.#cache.forget(file),
       cold: options.cold,
@@ -410,6 +424,7 @@ export class Storage {
         folderLayout: () => this.#parts.options.folderLayout?.(),
         pause: ofBackground,
         removeEmptyFolders: () => emptied.removeSome(),
+        onLeftover: options.onLeftover,
         isFlushBehind: () => this.#parts.generations.isCatchingUp,
         monotonicMs,
         firstFileId,

@@ -1,6 +1,15 @@
 /**
  * All tables with their files and tombstones. A shared file belongs to the shared table of its policy, so that whatever lists, checks or
  * moves files sees it once. Its members refer to it, and each has its own tombstones for it.
+ *
+ * The `files` of the tables are the truth, and all else is an index of them. These invariants hold between calls. The generated test
+ * checks them after each step, with check-tables.ts.
+ *
+ *   - A table is found by its key and by its name. `withFiles` has it exactly if it has files of its own.
+ *   - A file has a unique id. It is in the `files` of its own table, oldest first, and in its group, where it is not after `latest`.
+ *   - Each member of a shared file has a table, and exactly these tables have the file in `sharedFiles`.
+ *   - `hiddenIn` finds each tombstone that a member has for a file.
+ *   - `counts` has the number of all files, and of the members of the shared ones.
  */
 
 import { bySequence } from '../compaction/plan-compaction.js'

@@ -112,7 +112,7 @@ async function encode(table: Table) {
   }
   const [{ pieces, written }] = finish(
     encodeRows(source, { codecs, compression: DEFAULT_COMPRESSION, isHurried: () => false }),
-  )
+  ).files
   const { columns } = written
   const bytes = new Uint8Array(Buffer.concat(pieces))
   values.set('t', Array.from(series, tagOf))

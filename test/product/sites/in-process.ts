@@ -9,6 +9,7 @@ import path from 'node:path'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import { SHARING_LIMITS, type SharingLimits } from '../../../src/engine/compaction/pack-tables.js'
 import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
+import type { LocalEngine } from '../../../src/engine/local-engine.js'
 import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
@@ -147,6 +148,11 @@ class InProcessSite implements Site {
 
   errors(): readonly string[] {
     return this.#served?.logged ?? []
+  }
+
+  violations(): readonly string[] {
+    const engine = this.#served!.engine as LocalEngine
+    return [...(engine.files?.checkTables() ?? []), ...engine.failedChecks().map(({ violation }) => violation)]
   }
 
   async close(): Promise<void> {

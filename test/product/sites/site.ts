@@ -46,5 +46,7 @@ export interface Site {
   askPostgres?(statement: string): Promise<Answer>
   /** The errors that the server has logged since its start. */
   errors?(): readonly string[]
+  /** The broken invariants of the tables, and what safety checks have found. */
+  violations?(): readonly string[]
   close(): Promise<void>
 }

@@ -37,6 +37,9 @@ export interface StoredFilesOptions {
   readonly isMember: boolean
   /** Called when a file that is no longer needed has left the disk. */
   readonly onRemoved?: (file: FileEntry) => void
+  /** Called before a file is removed. The file stays if this throws. */
+  readonly beforeRemoval: (file: FileEntry) => void
+  readonly onFailedRemoval: (file: FileEntry) => void
   /** Removes what the cache has of the file. */
   readonly forget: (file: FileEntry) => void
   /** Absent: no file is cold. */
@@ -221,11 +224,13 @@ export class StoredFiles {
   async remove(files: readonly FileEntry[]): Promise<void> {
     for (const file of files) {
       try {
+        this.#options.beforeRemoval(file)
         await this.bytesOf(file).remove(file)
         // A query or an upload may still read the local copy.
         if (!isCold(file) || !this.disk.exists(file)) this.#options.onRemoved?.(file)
       } catch (error) {
         this.#options.log.error('could not remove a Parquet file', { error: (error as Error).message })
+        this.#options.onFailedRemoval(file)
       }
     }
   }

@@ -26,6 +26,7 @@ import { type InputGroup, keyOfColumn, type MergedFile, MergeInput } from './mer
 import { orderByStamp } from './order-by-stamp.js'
 import { type Picks, pickRows } from './pick-rows.js'
 import { countRows, LINK } from './plan-file.js'
+import type { LeftOutRows } from './row-balance.js'
 
 export interface MergeJob {
   /** Oldest first. */
@@ -37,16 +38,24 @@ export interface MergeJob {
   readonly decodedBytesMax: number
 }
 
+export interface EncodedMerge {
+  /** Null when no row remains. Then nothing is written. */
+  readonly written: WrittenFile | null
+  /** By measurement. */
+  readonly leftOut: ReadonlyMap<string, LeftOutRows>
+}
+
 interface MergedColumn extends EncodedColumn {
   /** Indexes; see `ColumnRule`. */
   readonly rivals: readonly number[]
 }
 
-/** Returns null, and writes nothing, when no row remains. */
-export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePiece): Steps<WrittenFile | null> {
+export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePiece): Steps<EncodedMerge> {
   const members = job.notes.table.measurement === '' ? new MemberCounts() : null
   const columns = mergeColumns(job.files, members === null ? [] : [MEASUREMENT_COLUMN])
-  const room = { codecs: options.codecs, columns, freeBytes: job.decodedBytesMax }
+  const names = new Set(job.files.flatMap((file) => [...file.members.keys()]))
+  const leftOut = new Map(Array.from(names, (name) => [name, { overwrittenCount: 0, deletedCount: 0 }]))
+  const room = { codecs: options.codecs, columns, leftOut, freeBytes: job.decodedBytesMax }
   const inputs = job.files.map((file, index) => new MergeInput(index, file, room))
   const stamp = columns.findIndex(isStampField)
   const fields = columns.flatMap(({ kind }, index) => (kind === 'field' && index !== stamp ? index : []))
@@ -55,13 +64,41 @@ export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePi
   for (const picked of pickRows(inputs, rowGroupRowsOf(job.files.reduce((sum, file) => sum + file.rowCount, 0)))) {
     const picks = stamp < 0 ? picked : orderByStamp(picked, stamp, fields)
     if (picks !== picked) repeats = widenByRepeats(repeats, picks)
+    countOverwritten(picked, picks, leftOut)
     if (members !== null) countMembers(picks, members)
     encoder ??= new ParquetEncoder(packerOf(options, job.valueBytes), write)
     encoder.addRowGroup(yield* encodePicks(countPicks(picks), columns))
     yield null
   }
-  const written = encoder?.finish(columns, job.notes) ?? null
-  return written && { ...(repeats && { repeats }), ...written, ...(members && { members: members.finish() }) }
+  const file = encoder?.finish(columns, job.notes) ?? null
+  const written = file && { ...(repeats && { repeats }), ...file, ...(members && { members: members.finish() }) }
+  return { written, leftOut }
+}
+
+/** Compares the keys of joined rows again. A row that `ordered` keeps for its stamp is not overwritten. */
+function countOverwritten(picked: Picks, ordered: Picks, leftOut: EncodedMerge['leftOut']): void {
+  if (!picked.links.includes(LINK.sameRow)) return
+  const countsOf = ({ groups, sources, rows }: Picks, pick: number) =>
+    leftOut.get(groups[sources[pick]].measurementOf(rows[pick]))!
+  for (let pick = 1; pick < picked.rows.length; pick++) {
+    if (repeatsPoint(picked, pick)) countsOf(picked, pick).overwrittenCount++
+  }
+  for (let pick = 1; pick < ordered.rows.length; pick++) {
+    if (ordered.links[pick] === LINK.newStamp) countsOf(ordered, pick).overwrittenCount--
+  }
+}
+
+function repeatsPoint({ groups, sources, rows }: Picks, pick: number): boolean {
+  const a = groups[sources[pick - 1]]
+  const b = groups[sources[pick]]
+  const i = 2 * rows[pick - 1]
+  const j = 2 * rows[pick]
+  return (
+    a.times[i] === b.times[j] &&
+    a.times[i + 1] === b.times[j + 1] &&
+    a.series[i] === b.series[j] &&
+    a.series[i + 1] === b.series[j + 1]
+  )
 }
 
 function countMembers({ groups, sources, rows, links }: Picks, members: MemberCounts): void {

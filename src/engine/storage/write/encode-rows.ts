@@ -12,7 +12,9 @@ import { type EncodedColumn, ParquetEncoder, type WrittenFile } from '../../parq
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
 import { MEASUREMENT_COLUMN } from '../../parquet/name-columns.js'
 import { type FileMembers, MemberCounts } from '../../registry/file-members.js'
-import { countRows, type FilePlan, planFile } from './plan-file.js'
+import { countHiddenRows, countRepeatedRows } from './check-flush.js'
+import { countRows, type FilePlan, LINK, planFile } from './plan-file.js'
+import type { LeftOutRows } from './row-balance.js'
 import { RowGroup } from './row-group.js'
 import { END, RANK, type RowChunk, type RowKeys, readKeys, SHAPE, type ShapedRows, START } from './row-keys.js'
 import { keyOfRank, type SeriesList } from './series-list.js'
@@ -35,6 +37,11 @@ export interface EncodedFile {
   readonly written: WrittenFile
 }
 
+export interface EncodedRows {
+  readonly files: readonly EncodedFile[]
+  readonly leftOut: LeftOutRows
+}
+
 /** A step encodes about this many values, in a millisecond or two. */
 const STEP_VALUES = 65_536
 /** The cost of a chunk besides its values, counted in values. */
@@ -42,20 +49,30 @@ const CHUNK_VALUES = 200
 const SERIES_PER_STEP = 1024
 const KEPT_KEYS_MAX = 32_768
 
-export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedFile[]> {
+export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedRows> {
   const { notes, chunks, series } = source
   const rows = { chunks, shapes: source.shapes }
   const keys = yield* readKeys(chunks, series)
   const group = new RowGroup(rows, keys)
   const files: EncodedFile[] = []
   const keyOf = keyReader(series, source.shardGroups.length)
+  const leftOut = { overwrittenCount: 0, deletedCount: yield* countHiddenRows(chunks, series, source.hidden) }
   for (const { shardGroup, order } of yield* sortRows(keys, source.hidden, source.shardGroups)) {
+    const repeatedCount = yield* countRepeatedRows(keys, order)
     const plan = yield* planFile(rows, keys, order)
+    leftOut.overwrittenCount += repeatedCount - countFurtherStamps(plan)
     const { pieces, written } = yield* encodeFile({ notes, rows, keyOf, keys, group, plan }, options)
     files.push({ bucketStartNs: shardGroup.startNs, pieces, written })
     yield null
   }
-  return files
+  return { files, leftOut }
+}
+
+/** In a cluster, a point keeps a row for each stamp that still has a value. */
+function countFurtherStamps({ order, links, repeats }: FilePlan): number {
+  let count = 0
+  for (let i = 0; repeats !== null && i < order.length; i++) if (links[i] === LINK.newStamp) count++
+  return count
 }
 
 type KeyReader = (rank: number) => ReturnType<typeof keyOfRank>

@@ -25,7 +25,11 @@ export interface FilesWriterOptions {
   readonly isFlushBehind: () => boolean
   /** Called before a write, while no other one runs. */
   readonly removeEmptyFolders: () => Promise<void>
+  /** Called for each file of a failed write that the disk refuses to remove. */
+  readonly onLeftover: (file: FileIdentity) => void
 }
+
+export type FileIdentity = Pick<FileEntry, 'id' | 'path' | 'sha256'>
 
 /** The names of a file that will be written. */
 export interface NewFile {
@@ -44,6 +48,8 @@ export interface WriteContext
   /** Where the rows of the new files come from. */
   readonly origin: FileOrigin
   readonly nextFile: (table: TableName, bucketStartNs: bigint) => NewFile
+  /** Call it as soon as the hash of a new file is known. `onLeftover` needs it. */
+  readonly noteWritten: (file: FileIdentity) => void
   /** Throws when the work has to end. `pause` does so too. */
   readonly checkOpen: () => void
 }
@@ -70,7 +76,7 @@ export class FilesWriter {
   }
 
   /**
-   * When this resolves, the files that `work` makes are complete and on disk. When it rejects, none of them is left.
+   * When this resolves, the files that `work` makes are complete and on disk. When it rejects, each is removed or passed to `onLeftover`.
    */
   async write<T>(
     origin: FileOrigin,
@@ -91,6 +97,7 @@ export class FilesWriter {
     // A stop cancels a merge, so that always has time.
     const isHurried = (): boolean => kind === 'flush' && (isFlushBehind() || monotonicMs() > hurryAtMs)
     const newFiles = new NewFiles()
+    const written: FileIdentity[] = []
     const nextFile = (table: TableName, bucketStartNs: bigint): NewFile => {
       const id = this.#nextFileId++
       const relative = filePath(table, bucketStartNs, id, this.#options.folderLayout())
@@ -110,11 +117,13 @@ export class FilesWriter {
         newFiles,
         origin,
         nextFile,
+        noteWritten: (file) => written.push(file),
       })
       await newFiles.settle()
       return result
     } catch (error) {
-      await newFiles.discard()
+      const left = await newFiles.discard()
+      for (const file of written) if (left.has(pathOf(file))) this.#options.onLeftover(file)
       throw error
     } finally {
       this.#runningCount--

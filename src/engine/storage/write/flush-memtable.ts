@@ -20,6 +20,7 @@ import { addFiles, type DroppedRows, findDropped } from './add-files.js'
 import type { FileChange } from './file-change.js'
 import type { WriteContext } from './files-writer.js'
 import { type FlushedTable, joinTables, packMemtable } from './pack-memtable.js'
+import { checkBalance, printTable } from './row-balance.js'
 import { listSeries } from './series-list.js'
 import { type Encoder, withEncoder } from './with-encoder.js'
 
@@ -91,6 +92,8 @@ export async function flushMemtable(
       }
     }
     for (const { place } of begun) written.push(await place())
+    const skipped = wanted.find(({ table }) => isAlive(table) && !left.has(table))
+    options.safety.enforce('flush', skipped ? `${printTable(skipped.table.name)} is in no file` : null)
     return options.sharingLimits() === null ? written.flat() : asOnePacking(written.flat())
   }
   const added = await filesWriter.write({ records }, (context) =>
@@ -137,7 +140,7 @@ interface BegunTable {
 }
 
 async function beginPack(
-  { origin, pause, nextFile, newFiles }: WriteContext,
+  { origin, pause, nextFile, newFiles, noteWritten }: WriteContext,
   encoder: Encoder,
   { options }: StorageParts,
   { memtable, pack, unregistered }: FlushedPack,
@@ -148,6 +151,7 @@ async function beginPack(
   const allGroups = [...options.shardGroupsOf(table.database, table.retentionPolicy)]
   const lateSpans = unionSpans(pack.flatMap((each) => findLate(each, unregistered)))
   const all = pack.map(({ rows }) => rows)
+  const readCount = all.reduce((sum, { rowCount }) => sum + rowCount, 0)
   const rows =
     pack.length === 1
       ? all[0].indexed()
@@ -165,12 +169,16 @@ async function beginPack(
   const notes = { table, origin }
   // A file takes memory for each of its columns, however few rows it has.
   const fileBytes = COLUMN_BYTES * (rows.fields.length + 2) * Math.min(shardGroups.length, rows.rowCount)
-  const encoded = await encoder.beginRows({ notes, chunks, shapes, series, hidden, shardGroups })
+  const { encoded } = await encoder.beginRows({ notes, chunks, shapes, series, hidden, shardGroups })
   const place = async (): Promise<FileEntry[]> => {
+    const { files, leftOut } = await encoded
+    const writtenCount = files.reduce((sum, { written }) => sum + written.rowCount, 0)
+    options.safety.enforce('flush', checkBalance(table, { readCount, writtenCount, ...leftOut }))
     const entries: FileEntry[] = []
-    for (const { bucketStartNs, pieces, written } of await encoded.files) {
+    for (const { bucketStartNs, pieces, written } of files) {
       await pause()
       const { id, path, absolute } = nextFile(table, bucketStartNs)
+      noteWritten({ id, path, sha256: written.sha256 })
       await newFiles.placeBytes(absolute, pieces)
       const range = { startNs: written.minNs, endNs: written.maxNs + 1n }
       entries.push({

@@ -27,7 +27,9 @@ export async function measureRows(
     shardGroups: [ALL_TIME],
   }
   const options = { codecs: await openCodecs(), compression, isHurried: () => false }
-  const [{ pieces, written }] = await finishWith(encodeRows(source, options), pause)
+  const {
+    files: [{ pieces, written }],
+  } = await finishWith(encodeRows(source, options), pause)
   const footerBytes = pieces.at(-1)!.length
   return { dataBytes: written.byteCount - footerBytes, footerBytes }
 }

@@ -1,19 +1,18 @@
 /**
  * Merges some files of one shard group. The new file has each of their points once, or in a cluster once for each stamp, without
- * the rows that deletes have hidden. The caller has compared the inputs with their SHA-256. Where no point can be repeated or hidden, the row count of
- * the new file must be the sum of theirs.
+ * the rows that deletes have hidden. The caller has compared the inputs with their SHA-256.
  */
 
 import { bySequence, type CompactionPlan } from '../../compaction/plan-compaction.js'
 import type { FileRun, MergeOutput } from '../../compaction/plan-outputs.js'
-import { assert } from '../../domain/errors.js'
-import { ALL_TIME, earlier, type TimeSpan } from '../../domain/time-range.js'
+import type { SafetyChecks } from '../../domain/safety-checks.js'
+import { earlier, type TimeSpan } from '../../domain/time-range.js'
 import type { Tombstone } from '../../domain/tombstone.js'
 import { shortHash } from '../../parquet/column-metadata.js'
 import { type FileEntry, internLists, rowsIn } from '../../registry/file-entry.js'
 import type { FileReader } from '../blocks/file-reader.js'
-import { type FileSource, selectSources } from '../source-set.js'
 import { hullOf, spansOverlap, unionSpans } from '../time-span.js'
+import { checkMergedRows } from './check-merge.js'
 import type { WriteContext } from './files-writer.js'
 import { type Encoder, withEncoder } from './with-encoder.js'
 
@@ -24,6 +23,7 @@ export interface MergeInputs {
   readonly pathOf: (file: FileEntry) => string
   readonly hiddenIn: (file: FileEntry, measurement: string) => readonly Tombstone[]
   readonly reader: FileReader
+  readonly safety: SafetyChecks
 }
 
 /** Leaves out the files in which no row remains. */
@@ -53,19 +53,15 @@ async function writeOutput(
   context: WriteContext,
   encoder: Encoder,
   output: MergeOutput & { readonly valueBytes: number },
-  { pathOf, hiddenIn }: MergeInputs,
+  { pathOf, hiddenIn, safety }: MergeInputs,
 ): Promise<FileEntry | null> {
   const { runs, position, valueBytes } = output
   const { bucketStartNs, maxSequence, copyOrder } = position
   const plan = filesOf(output)
   const table = { ...position.table, measurement: runs.length === 1 ? runs[0].measurement : '' }
   const taken = new Map(plan.map((file) => [file, new Map<string, readonly Tombstone[]>()]))
-  let rowCount = 0
   for (const { measurement, files } of runs) {
-    for (const file of files) {
-      taken.get(file)!.set(measurement, hiddenIn(file, measurement))
-      rowCount += rowsIn(file, measurement).rowCount
-    }
+    for (const file of files) taken.get(file)!.set(measurement, hiddenIn(file, measurement))
   }
   const files = Array.from(taken, ([file, members]) => ({
     path: pathOf(file),
@@ -76,19 +72,14 @@ async function writeOutput(
   }))
   const notes = { table, origin: { merged: plan.map(shortHash) } }
   const place = context.nextFile(table, bucketStartNs)
-  const written = await encoder.merge(
+  const merged = await encoder.merge(
     { files, notes, valueBytes, decodedBytesMax: context.mergeBytesMax },
     place.absolute,
   )
-  const mayLose = ({ measurement, files: own }: FileRun): boolean => {
-    const sources = own.map(
-      (file): FileSource => ({ kind: 'file', file, path: '', hidden: hiddenIn(file, measurement) }),
-    )
-    return selectSources(sources, ALL_TIME).dirtySpans.length > 0 || sources.some(({ hidden }) => hidden.length > 0)
-  }
-  assert(written?.rowCount === rowCount || runs.some(mayLose), 'a merge without duplicates and deletes keeps every row')
+  const { written } = merged
+  if (written !== null) context.noteWritten({ sha256: written.sha256, ...place })
+  safety.enforce('merge', checkMergedRows(output, merged))
   if (written === null) return null
-  assert(written.rowCount <= rowCount, 'a merge makes no rows')
   return {
     id: place.id,
     table,

@@ -1,6 +1,7 @@
 /** One file of a merge: the row that comes next, and the decoded columns of its row group. It skips rows that a delete hides. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
+import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
 import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
 import type { WordColumn } from '../../parquet/decode-sparse.js'
 import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
@@ -9,6 +10,7 @@ import type { Codecs } from '../../parquet/open-codecs.js'
 import { readRowGroups, type StoredRowGroup } from '../../parquet/row-group-reader.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { cutHidden } from '../blocks/visible-runs.js'
+import type { LeftOutRows } from './row-balance.js'
 
 export interface MergedFile {
   readonly path: string
@@ -26,6 +28,8 @@ export interface MergeRoom {
   readonly columns: readonly EncodedColumn[]
   /** For decoded columns. Beyond it, a column is decoded again for each row group of the new file. */
   freeBytes: number
+  /** By measurement, for the safety check. */
+  readonly leftOut: ReadonlyMap<string, LeftOutRows>
 }
 
 /** A tag is stored once for many rows, so its bytes hardly count against the size of a row group. */
@@ -79,6 +83,8 @@ export class InputGroup {
   readonly #measurements: WordColumn
   /** By their start in the texts of that column. */
   readonly #names = new Map<number, string>()
+  /** The measurement of a file that is not shared. */
+  readonly #onlyName: string | null
   #keptBytes = 0
 
   constructor(stored: StoredRowGroup, columns: readonly (FileColumn | undefined)[], file: MergedFile, room: MergeRoom) {
@@ -95,11 +101,9 @@ export class InputGroup {
     this.#measurements = isShared
       ? stored.decode(MEASUREMENT_COLUMN.column, 'string')
       : repeatText(name, isNamed ? this.rowCount : 0)
-    const hiddenAt = isShared ? (row: number) => file.members.get(this.measurementOf(row)) : () => hidden
+    this.#onlyName = isShared ? null : name
     this.isVisible =
-      isShared || hidden.length > 0
-        ? findVisible(this.series, this.times, hiddenAt)
-        : new Uint8Array(this.rowCount).fill(1)
+      isShared || hidden.length > 0 ? findVisible(this, file, room) : new Uint8Array(this.rowCount).fill(1)
     this.textBytes = new Uint32Array(this.rowCount)
     for (const [index, column] of columns.entries()) {
       if (column?.type !== 'string') continue
@@ -107,8 +111,8 @@ export class InputGroup {
     }
   }
 
-  /** Only if this file or the new one is shared. */
   measurementOf(row: number): string {
+    if (this.#onlyName !== null) return this.#onlyName
     const { halves, texts } = this.#measurements
     const start = halves[2 * row]
     if (!this.#names.has(start))
@@ -152,13 +156,9 @@ function repeatText(text: string, rowCount: number): WordColumn {
   return { halves, rows: null, texts }
 }
 
-/** `hiddenAt` returns undefined for a row whose measurement the merge does not take. */
-function findVisible(
-  series: Int32Array,
-  times: Int32Array,
-  hiddenAt: (row: number) => readonly Tombstone[] | undefined,
-): Uint8Array {
-  const rowCount = series.length / 2
+/** Also hides the rows of measurements that the merge does not take. It counts deleted rows one by one, apart from `cutHidden`. */
+function findVisible(group: InputGroup, { members }: MergedFile, { leftOut }: MergeRoom): Uint8Array {
+  const { series, times, rowCount } = group
   const isVisible = new Uint8Array(rowCount)
 
   const ids = new BigUint64Array(series.buffer, series.byteOffset, rowCount)
@@ -166,14 +166,26 @@ function findVisible(
   const timeOf = (row: number): bigint => timestamps[row]
   for (let from = 0, to = 0; from < rowCount; from = to) {
     while (to < rowCount && series[2 * to] === series[2 * from] && series[2 * to + 1] === series[2 * from + 1]) to++
-    const hidden = hiddenAt(from)
+    const measurement = group.measurementOf(from)
+    const hidden = members.get(measurement)
     if (hidden?.length === 0) isVisible.fill(1, from, to)
     if (!hidden?.length) continue
-    for (const run of cutHidden({ from, to }, timeOf, hiddenRanges(hidden, ids[from]))) {
-      isVisible.fill(1, run.from, run.to)
-    }
+    const ranges = hiddenRanges(hidden, ids[from])
+    for (const run of cutHidden({ from, to }, timeOf, ranges)) isVisible.fill(1, run.from, run.to)
+    if (ranges.length > 0)
+      leftOut.get(measurement)!.deletedCount += countInside(timestamps.subarray(from, to), rangeSetOf(ranges))
   }
   return isVisible
+}
+
+/** The times are ascending. */
+function countInside(times: BigInt64Array, ranges: RangeSet): number {
+  let count = 0
+  let row = 0
+  for (const { startNs, endNs } of ranges) {
+    for (; row < times.length && times[row] < endNs; row++) if (times[row] >= startNs) count++
+  }
+  return count
 }
 
 function addLengths({ halves, rows }: WordColumn, shift: number, sums: Uint32Array): void {

@@ -13,6 +13,7 @@ import type { StorageParts } from '../storage-parts.js'
 import type { TableState } from '../table-state.js'
 import { idsOf, joinRemoved, type RemovedFiles, type Tables } from '../tables.js'
 import { addFiles, findDropped } from './add-files.js'
+import { checkOutputs } from './check-merge.js'
 import type { FileChange } from './file-change.js'
 import { mergeFiles } from './merge-files.js'
 import { moveTombstones } from './move-tombstones.js'
@@ -48,6 +49,7 @@ export async function mergeNext(
 
 async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Promise<FileChange> {
   const { tables, files, filesWriter, fileReader: reader } = parts
+  const { safety } = parts.options
   const members = mergedTablesOf(tables, merge.plan)
   const planning = outputsOf(parts, merge)
   const hiddenIn = ({ id }: FileEntry, measurement: string) =>
@@ -56,8 +58,11 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
   const merged = await files.withRehashed(merge.plan, ({ pathOf }) =>
     filesWriter.write(
       { merged: [] },
-      async (context) =>
-        await mergeFiles(context, await finishWith(planning, context.pause), { pathOf, hiddenIn, reader }),
+      async (context) => {
+        const outputs = await finishWith(planning, context.pause)
+        safety.enforce('merge', await finishWith(checkOutputs(merge.plan, outputs), context.pause))
+        return await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety })
+      },
       'merge',
     ),
   )

@@ -4,10 +4,9 @@
  */
 
 import { finishWith } from '../../domain/work/steps.js'
-import type { WrittenFile } from '../../parquet/encode/parquet-encoder.js'
 import { openCodecs } from '../../parquet/open-codecs.js'
-import { encodeMerge, type MergeJob } from './encode-merge.js'
-import { type EncodedFile, encodeRows, type TableRows } from './encode-rows.js'
+import { type EncodedMerge, encodeMerge, type MergeJob } from './encode-merge.js'
+import { type EncodedRows, encodeRows, type TableRows } from './encode-rows.js'
 import type { WriteContext } from './files-writer.js'
 import { canLeaseThread, leaseThread, type WriterThread } from './lease-thread.js'
 
@@ -15,10 +14,10 @@ import { canLeaseThread, leaseThread, type WriterThread } from './lease-thread.j
 export const THREAD_BYTES_MIN = 2 ** 20
 
 export interface Encoder {
-  /** Resolves when the next table may begin. `files` is resolved later. */
-  beginRows(rows: TableRows): Promise<{ readonly files: Promise<EncodedFile[]> }>
+  /** Resolves when the next table may begin. `encoded` is resolved later. */
+  beginRows(rows: TableRows): Promise<{ readonly encoded: Promise<EncodedRows> }>
   /** Gives the file to the context's `newFiles`, unless no row remains. */
-  merge(job: MergeJob, file: string): Promise<WrittenFile | null>
+  merge(job: MergeJob, file: string): Promise<EncodedMerge>
 }
 
 /** `byteCount`: of the rows before compression. */
@@ -34,13 +33,13 @@ export async function withEncoder<T>(
 async function encoderHere({ compression, isHurried, pause, newFiles }: WriteContext): Promise<Encoder> {
   const options = { codecs: await openCodecs(), compression, isHurried }
   return {
-    beginRows: async (rows) => ({ files: Promise.resolve(await finishWith(encodeRows(rows, options), pause)) }),
+    beginRows: async (rows) => ({ encoded: Promise.resolve(await finishWith(encodeRows(rows, options), pause)) }),
     async merge(job, file) {
       const pieces: Uint8Array[] = []
       const steps = encodeMerge(job, options, (piece) => pieces.push(Buffer.from(piece)))
-      const written = await finishWith(steps, pause)
-      if (written !== null) await newFiles.placeBytes(file, pieces)
-      return written
+      const merged = await finishWith(steps, pause)
+      if (merged.written !== null) await newFiles.placeBytes(file, pieces)
+      return merged
     },
   }
 }
@@ -52,18 +51,18 @@ function encoderIn(thread: WriterThread, { compression, pause, newFiles }: Write
         thread.send({ firstRow, rowCount, series, timeHalves, shapeOfRow, starts, words })
         await pause()
       }
-      const files = thread.run<EncodedFile[]>({ kind: 'rows', rows, compression })
+      const encoded = thread.run<EncodedRows>({ kind: 'rows', rows, compression })
       // After another error, nobody waits for them.
-      files.catch(() => {})
-      return { files }
+      encoded.catch(() => {})
+      return { encoded }
     },
     async merge(job, file) {
-      let written: WrittenFile | null = null
+      let merged!: EncodedMerge
       await newFiles.place(file, async (target) => {
-        written = await thread.run<WrittenFile | null>({ kind: 'merge', job, target, compression })
-        return written !== null
+        merged = await thread.run<EncodedMerge>({ kind: 'merge', job, target, compression })
+        return merged.written !== null
       })
-      return written
+      return merged
     },
   }
 }

@@ -11,10 +11,9 @@ import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Compression } from '../../parquet/compression.js'
 import type { PackOptions } from '../../parquet/encode/pack-pages.js'
-import type { WrittenFile } from '../../parquet/encode/parquet-encoder.js'
 import { openCodecs } from '../../parquet/open-codecs.js'
-import { encodeMerge, type MergeJob } from './encode-merge.js'
-import { type EncodedFile, encodeRows, type TableRows } from './encode-rows.js'
+import { type EncodedMerge, encodeMerge, type MergeJob } from './encode-merge.js'
+import { type EncodedRows, encodeRows, type TableRows } from './encode-rows.js'
 import type { RowChunk } from './row-keys.js'
 
 export type WriterTask = { readonly compression: Compression } & (
@@ -79,20 +78,20 @@ function lowerPriority(): void {
   }
 }
 
-function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedFile[] {
+function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedRows {
   const source = { chunks: chunks.splice(0), ...rows }
-  const files = finish(encodeRows(source, options))
+  const encoded = finish(encodeRows(source, options))
   const buffers = source.chunks.map(({ words }) => words.buffer as ArrayBuffer)
   closedPort.postMessage(null, buffers)
-  return files
+  return encoded
 }
 
-function merge(job: MergeJob, options: PackOptions, target: string): WrittenFile | null {
+function merge(job: MergeJob, options: PackOptions, target: string): EncodedMerge {
   const file = openSync(target, 'w')
   try {
-    const written = finish(encodeMerge(job, options, (piece) => writeFileSync(file, piece)))
+    const merged = finish(encodeMerge(job, options, (piece) => writeFileSync(file, piece)))
     fsyncSync(file)
-    return written
+    return merged
   } finally {
     closeSync(file)
   }

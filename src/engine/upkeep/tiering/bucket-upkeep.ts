@@ -14,6 +14,7 @@ import type { ColdFiles } from '../../storage/cold/cold-files.js'
 import { unlessDamage } from '../../storage/cold/cold-objects.js'
 import { catalogKeyOf, heartbeatKeyOf, indexKeyOf, keysOfFiles, tokenKeyOf } from '../../tier/bucket-keys.js'
 import type { TierTiming } from '../../tier/tier-options.js'
+import { checkGarbage } from './check-tiering.js'
 
 const DELETES_AT_A_TIME = 8
 /** Of one round, so that uploads get their turn. */
@@ -92,6 +93,7 @@ export class BucketUpkeep {
   async deleteGarbage(keys: readonly string[], owner: string): Promise<void> {
     const { requests } = this.#cold
     if (this.isCatalogDue(true)) await this.uploadCatalog(owner)
+    this.#state.safety.enforce('tiering', await checkGarbage(this.#state, keys))
     const done: MetaChange[] = []
     try {
       await eachAtOnce(keys, DELETES_AT_A_TIME, async (key) => {

@@ -21,6 +21,7 @@ import { dataFolderOf } from '../../storage/files/data-folder.js'
 import type { FileMove } from '../../storage/write/move-files.js'
 import { objectKeyOf } from '../../tier/bucket-keys.js'
 import { timingOf } from '../../tier/tier-timing.js'
+import { checkMove } from './check-tiering.js'
 import { uploadFile } from './upload-file.js'
 
 const FILES_AT_A_TIME = 8
@@ -120,16 +121,18 @@ export class FileMover {
     prepare: ((files: readonly FileEntry[]) => Promise<void>) | null,
     copy: (file: FileEntry) => Promise<FileMove>,
   ): Promise<readonly FileEntry[]> {
-    const { storage, commits, registry } = this.#state
+    const { storage, commits, registry, safety } = this.#state
     const files = wanted.filter((file) => storage.has(file) && this.mayMove(file))
     const moves: FileMove[] = []
     const errors: unknown[] = []
     const unpin = storage.files.pin(files)
     try {
       await prepare?.(files)
-      await eachAtOnce(files, FILES_AT_A_TIME, async (file) => moves.push(await copy(file))).catch((error) =>
-        errors.push(error),
-      )
+      await eachAtOnce(files, FILES_AT_A_TIME, async (file) => {
+        const move = await copy(file)
+        safety.enforce('tiering', await checkMove(this.#state, move))
+        moves.push(move)
+      }).catch((error) => errors.push(error))
       const change = storage.move(moves, (file) => !this.#isHeld(file))
       await commits.takeTurn(async () => {
         const feature = await registry.withFeature('cold')

@@ -63,7 +63,7 @@ async function readRows(file: string): Promise<Row[]> {
 function merge(files: readonly MergedFile[], decodedBytesMax = 2 ** 27) {
   const pieces: Buffer[] = []
   const job = { files, notes: { table: TABLE, origin: { merged: [] } }, valueBytes: 0, decodedBytesMax }
-  const written = finish(encodeMerge(job, OPTIONS, (piece) => pieces.push(Buffer.from(piece))))
+  const { written } = finish(encodeMerge(job, OPTIONS, (piece) => pieces.push(Buffer.from(piece))))
   const file = path.join(folder, `${fileCount++}.parquet`)
   const bytes = new Uint8Array(Buffer.concat(pieces))
   writeFileSync(file, bytes)

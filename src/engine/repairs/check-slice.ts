@@ -1,0 +1,58 @@
+/** The safety checks of a repair and of its undo. They run before a slice changes its source, and return the violation, or null. */
+
+import type { TableName } from '../domain/table-name.js'
+import { intersection, type TimeRange } from '../domain/time-range.js'
+import { formatTime } from '../influxql/print-expr.js'
+import { seriesMeant } from '../metadata/leave-out-removed.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import type { JournalRole, Repair } from '../metadata/repair.js'
+import { groupsWith } from '../query/rollups/rollup-points.js'
+import { journalOf } from './journals.js'
+import { fieldsOf, type Reader, readSeries, wholeSource } from './read-pieces.js'
+import { printSeries } from './refusal.js'
+import type { RepairedRows } from './repair-piece.js'
+import { countValues, except } from './row-masks.js'
+
+/** Where a slice has saved the values that it deletes. */
+export interface SavedValues {
+  readonly role: JournalRole
+  /** How many more values the journal should have than the source. It is negative if an undo removes values. */
+  readonly growth: number
+}
+
+/** The points that do not match must keep all their values. */
+export function checkOutcome({ old, kept }: RepairedRows): string | null {
+  if (kept === old) return null
+  const [before, after] = [old, kept].map((rows) => countValues(except(rows, old.matches)))
+  return before === after
+    ? null
+    : `the points of ${printSeries(old)} that do not match have ${before} values, and would have ${after}`
+}
+
+/** Reads what the delete would remove, and reads the journal back. The journal must have as many values. */
+export async function checkRemoval(
+  reader: Reader,
+  repair: Repair,
+  rows: RemovedRows,
+  saved: SavedValues,
+): Promise<string | null> {
+  const { database, retentionPolicy, measurement, range, condition } = rows
+  const index = reader.catalog.seriesIndex(database)
+  const series = condition === null ? undefined : await reader.pace.run(seriesMeant(index, measurement, condition))
+  const storedCount = await countStored(reader, { database, retentionPolicy, measurement }, range, series)
+  const savedCount = await countStored(reader, journalOf(repair, saved.role, retentionPolicy, measurement), range)
+  const lostCount = storedCount + saved.growth - savedCount
+  if (lostCount <= 0) return null
+  const place = `${database}.${retentionPolicy}.${measurement} from ${formatTime(range.startNs)} on`
+  return `repair ${repair.id} would delete ${storedCount} values of ${place}, and its journal lacks ${lostCount} of them`
+}
+
+async function countStored(reader: Reader, table: TableName, range: TimeRange, chosen?: Uint32Array): Promise<number> {
+  let count = 0
+  for (const group of [...groupsWith(reader.catalog, table, range)]) {
+    const { series, types } = wholeSource(reader.catalog, table, group, chosen)
+    for await (const rows of readSeries(reader, table, series, fieldsOf(types), intersection(group, range)))
+      count += countValues(rows)
+  }
+  return count
+}
