@@ -156,9 +156,7 @@ export class LocalBuckets implements ReplicaBuckets {
     const files = this.#ownFiles(bucket).filter(isReplaced)
     // The object of a cold file stays in the bucket for a day.
     const names = files.filter(({ cold }) => cold === undefined).map((file) => file.path)
-    await keepReplaced(options.dataDir, names, Number(options.nowNs() / 1_000_000n)).catch((error) =>
-      this.#parts.state.logFault('keep the files that are replaced', error),
-    )
+    await keepReplaced(options.dataDir, names, Number(options.nowNs() / 1_000_000n))
   }
 
   /** No flush, delete or drop of rows runs meanwhile. */

@@ -3,23 +3,28 @@
  * week, so that an operator can see what was wrong.
  */
 
-import { link, readdir, rm } from 'node:fs/promises'
+import { copyFile, link, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { makeDirectory } from '../../domain/disk/make-directory.js'
+import { syncPath } from '../../domain/disk/sync-path.js'
 import { dataFolderOf } from './data-folder.js'
 
 const KEPT_DAYS = 7
 const DAY_MS = 86_400_000
 
-/** `names` are relative to `data`. They go into a folder for the day. */
+/** `names` are relative to `data`. They go into a folder for the day. If this fails, the files must not be replaced. */
 export async function keepReplaced(dataDir: string, names: readonly string[], nowMs: number): Promise<void> {
   for (const name of names) {
     const place = path.join(dataDir, 'replaced', dayOf(nowMs), name)
     await makeDirectory(path.dirname(place))
-    // A shared file may be replaced for one measurement after the other.
-    await link(path.join(dataFolderOf(dataDir), name), place).catch((error) =>
-      error.code === 'EEXIST' ? undefined : Promise.reject(error),
-    )
+    const source = path.join(dataFolderOf(dataDir), name)
+    await link(source, place).catch(async ({ code }) => {
+      // A shared file may be replaced for one measurement after the other. A lost file has nothing to keep.
+      if (code === 'EEXIST' || code === 'ENOENT') return
+      // `data` is on another disk, or the file system has no links.
+      await copyFile(source, place)
+      await syncPath(place)
+    })
   }
 }
 

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { EngineMetadata } from '../../../../src/engine/state/engine-metadata.js'
-import { forgetReplaced } from '../../../../src/engine/storage/files/keep-replaced.js'
+import { forgetReplaced, keepReplaced } from '../../../../src/engine/storage/files/keep-replaced.js'
 import { testEngineOptions } from '../../open-test-engine.js'
 
 test.each([
@@ -18,4 +18,14 @@ test.each([
   const { trustedClock } = new EngineMetadata({ agreement, ...testEngineOptions(dataDir) }, null as never)
   await forgetReplaced(dataDir, trustedClock)
   expect(await readdir(path.join(dataDir, 'replaced'))).toHaveLength(keptCount)
+})
+
+test('a lost file does not keep the others from being saved, but a failure is thrown', async () => {
+  const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  await mkdir(path.join(dataDir, 'data', 'unreadable'), { recursive: true })
+  await writeFile(path.join(dataDir, 'data', 'intact'), 'rows')
+  await keepReplaced(dataDir, ['lost', 'intact'], 0)
+  expect(await readdir(path.join(dataDir, 'replaced', '1970-01-01'))).toEqual(['intact'])
+  await expect(keepReplaced(dataDir, ['unreadable'], 0)).rejects.toThrow()
 })
