@@ -35,7 +35,7 @@ import { checkDataFolder } from './recovery/check-data-folder.js'
 import { loadState } from './recovery/load-state.js'
 import { giveToOwner } from './recovery/owners.js'
 import { replayLog } from './recovery/replay-wal.js'
-import { guardWriter } from './repairs/guard-writer.js'
+import { guardWriter, recordingDeletes } from './repairs/guard-writer.js'
 import { RepairJobs } from './repairs/repair-jobs.js'
 import type { RepairParts } from './repairs/repair-parts.js'
 import { RepairStatements } from './repairs/repair-statements.js'
@@ -148,11 +148,12 @@ export class LocalEngine implements Engine, WritePath {
     this.repairs = new RepairJobs(repairParts)
     this.#repairStatements = new RepairStatements(repairParts, this.repairs)
     changes.onChange = () => this.repairs.look()
-    this.#writer = {
+    const writer: CatalogWriter = {
       ...guardWriter(repairParts, this.repairs),
       writeRows: (target, rows, nowNs) =>
         this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs))),
     }
+    this.#writer = recordingDeletes(repairParts, writer)
     this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
     const lateWrites = new LateWrites(state, this)
     const digests = this.files?.digests ?? null
@@ -196,7 +197,7 @@ export class LocalEngine implements Engine, WritePath {
       state,
       propose: (command) => this.#changes.propose(command),
       // The statistics of statements are for those of clients.
-      query: (request) => runQuery(request, this.#stage()),
+      query: (request) => runQuery(request, { ...this.#stage(), writer }),
       writeRows: this.#writer.writeRows,
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
       makeDurable,

@@ -73,6 +73,6 @@ function sampleOf(rows: readonly AnswerRow[]): Sample {
 function conflictsRefusal(): OperationError {
   return new OperationError('different values would land on the same series, time and field; nothing was done', {
     exit: 'failed',
-    hint: 'add ON CONFLICT KEEP to keep the values that are there, or ON CONFLICT REPLACE to take the moved ones',
+    hint: 'add ON CONFLICT KEEP to keep the values that are there, or ON CONFLICT REPLACE to take the moved ones. ON CONFLICT ADD adds up expired buckets that have separate points',
   })
 }

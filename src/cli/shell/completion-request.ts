@@ -212,7 +212,7 @@ function inRepair(statement: string, measurement: string | null): Candidates | n
   if (/\bWITH\s+ROLLUPS$/i.test(rest)) return {}
   if (/\bCONFLICT\s+\w+$|^CAST\b.*\bAS\s+\w+$/i.test(rest)) return { words: ['WITH ROLLUPS'] }
   if (/\bON$/i.test(rest)) return { words: ['CONFLICT'] }
-  if (/\bON\s+CONFLICT$/i.test(rest)) return { words: ['KEEP', 'REPLACE'] }
+  if (/\bON\s+CONFLICT$/i.test(rest)) return { words: ['ADD', 'KEEP', 'REPLACE'] }
   if (/\b(WHERE|AND|OR)$|^SET(\s+time\s*=)?$/i.test(rest)) return { sources: names, words: ['time'] }
   if (/\bWHERE\b/i.test(rest)) return { words: ['AND', 'ON CONFLICT', 'OR', 'WITH ROLLUPS', 'tz('] }
   if (/^CAST$/i.test(rest)) return { sources: [fields] }

@@ -157,13 +157,10 @@ export interface CreateRollup extends ViewHistory {
   readonly intervalNs: bigint
   /** 0 = forever. */
   readonly durationNs: bigint
-  readonly onConflict: LateChoice | null
+  readonly onConflict: ConflictRule | null
   /** With EXPLAIN. */
   readonly isPreview: boolean
 }
-
-/** What becomes of a rollup's bucket that raw values overlap: it stays, they replace it, or they are added to it. */
-export type LateChoice = ConflictRule | 'ADD'
 
 /** Where the raw data of a materialized view is missing. */
 export interface ViewHistory {
@@ -193,7 +190,8 @@ export type RepairAction =
   | { readonly kind: 'cast'; readonly name: ColumnName; readonly type: FieldType }
   | { readonly kind: 'move'; readonly target: MeasurementRef }
 
-export type ConflictRule = 'KEEP' | 'REPLACE'
+/** What is there stays, or is replaced. ADD is for a rollup's bucket, and adds the overlapping values to it. */
+export type ConflictRule = 'KEEP' | 'REPLACE' | 'ADD'
 
 export interface RepairStatement {
   readonly kind: 'repair'

@@ -50,7 +50,7 @@ export function parseCreateRollup(cursor: TokenCursor, isPreview: boolean): Stat
   cursor.expect('DURATION')
   const durationNs = parseSpan(cursor)
   const { frozenNs, keptRanges } = parseViewClauses(cursor)
-  const clauses = { frozenNs, keptRanges, onConflict: parseConflictRule(cursor, ['KEEP', 'REPLACE', 'ADD']) }
+  const clauses = { frozenNs, keptRanges, onConflict: parseConflictRule(cursor) }
   return { kind: 'create-rollup', database, retentionPolicy, intervalNs, durationNs, isPreview, ...clauses }
 }
 

@@ -1,12 +1,12 @@
 /**
  * The statements of repairs. Their words are identifiers, and not keywords, so that they stay valid as names.
  *
- *   [EXPLAIN] REPAIR source action [WHERE …] [tz(…)] [ON CONFLICT KEEP | REPLACE] [WITH ROLLUPS]
+ *   [EXPLAIN] REPAIR source action [WHERE …] [tz(…)] [ON CONFLICT KEEP | REPLACE | ADD] [WITH ROLLUPS]
  *   DROP | STOP | UNDO REPAIR id
  */
 
 import { FIELD_TYPE_PRECEDENCE } from '../domain/field-type.js'
-import type { Assignment, ColumnName, RepairAction, RepairStatement, Statement } from './ast.js'
+import type { Assignment, ColumnName, ConflictRule, RepairAction, RepairStatement, Statement } from './ast.js'
 import { integerOf } from './integer-literal.js'
 import { parseExpr, parseVarRef } from './parse-expr.js'
 import { parseCondition, parseMeasurement, parseTargetName, parseTimeZone } from './parse-select.js'
@@ -27,7 +27,7 @@ export function parseRepair(cursor: TokenCursor, isPreview: boolean): RepairStat
   }
   const timeZone = parseTimeZone(cursor)
   hasRollups ||= acceptRollups(cursor)
-  const onConflict = parseConflictRule(cursor, ['KEEP', 'REPLACE'])
+  const onConflict = parseConflictRule(cursor)
   hasRollups ||= acceptRollups(cursor)
   return { kind: 'repair', isPreview, source, action, condition, timeZone, onConflict, hasRollups }
 }
@@ -88,11 +88,12 @@ function parseName(cursor: TokenCursor): ColumnName {
   throw cursor.errorAt(start, `found ::${type}, expected ::field or ::tag`)
 }
 
-export function parseConflictRule<Rule extends string>(cursor: TokenCursor, rules: readonly Rule[]): Rule | null {
+export function parseConflictRule(cursor: TokenCursor): ConflictRule | null {
   if (!cursor.accept('ON')) return null
   const word = cursor.next()
   if (!isWord(word, 'CONFLICT')) throw cursor.unexpected(word, ['CONFLICT'])
   const token = cursor.next()
+  const rules = ['KEEP', 'REPLACE', 'ADD'] as const
   const rule = rules.find((each) => isWord(token, each))
   if (rule === undefined) throw cursor.unexpected(token, rules)
   return rule

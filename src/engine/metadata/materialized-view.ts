@@ -6,7 +6,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
-import type { LateChoice } from '../influxql/ast.js'
+import type { ConflictRule } from '../influxql/ast.js'
 import {
   addBuckets,
   type BucketList,
@@ -46,7 +46,7 @@ export interface RollupDefinition {
 }
 
 export interface LateRules {
-  readonly onConflict: LateChoice | null
+  readonly onConflict: ConflictRule | null
   /** At CREATE, raw points before this time were older than their policy's duration. */
   readonly expiredNs: bigint
 }

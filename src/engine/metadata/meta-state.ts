@@ -133,6 +133,8 @@ export const SEGMENTS_LEVEL = 6
 export const TIMED_BUCKETS_LEVEL = 7
 /** From this level on, a repair has journals, which WITH ROLLUPS, SET time and UNDO REPAIR need. */
 export const JOURNALS_LEVEL = 7
+/** From this level on, a repair treats overlapping buckets as conflicts, and records later deletes for its undo. */
+export const OVERLAPS_LEVEL = 8
 /** From this level on, nodes can copy and read shared files. */
 export const SHARED_FILES_LEVEL = 7
 

@@ -13,3 +13,15 @@ export interface RemovedRows {
   /** The types of the fields go too, in the shard groups that lie wholly in the range. */
   readonly isDrop: boolean
 }
+
+export function covers(rows: RemovedRows, other: RemovedRows): boolean {
+  return (
+    rows.database === other.database &&
+    (rows.retentionPolicy === '' || rows.retentionPolicy === other.retentionPolicy) &&
+    (rows.measurement === '' || rows.measurement === other.measurement) &&
+    rows.range.startNs <= other.range.startNs &&
+    rows.range.endNs >= other.range.endNs &&
+    (rows.condition === null || rows.condition === other.condition) &&
+    (rows.isDrop || !other.isDrop)
+  )
+}

@@ -10,10 +10,12 @@ import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { MeasurementRef } from '../influxql/ast.js'
-import type { RemovedRows } from './removed-rows.js'
+import { covers, type RemovedRows } from './removed-rows.js'
 import type { ShardDurations } from './shard-durations.js'
 
 export const COPIES_DATABASE = '_repairs'
+/** Each change of the metadata stores all recorded deletes again. */
+export const LATER_DELETES_MAX = 1000
 
 /** What a repair does. It never changes. */
 export interface RepairDefinition {
@@ -72,6 +74,8 @@ export interface Repair extends RepairDefinition {
   readonly bucketCount?: number
   /** The keys are the names of rollups. */
   readonly saved?: ReadonlyMap<string, SavedBuckets>
+  /** What clients have deleted from its rows since, each with a policy. An undo leaves these rows out. */
+  readonly deleted?: readonly RemovedRows[] | 'too-many'
   readonly isUndone?: true
   /** A restore may have left out some of its journals or points, or the entries of later repairs. */
   readonly isPartlyRestored?: true
@@ -173,6 +177,7 @@ export type RepairStep =
   /** Also gives up a lock without a copy. */
   | { readonly kind: 'fail'; readonly failure: RepairFailure | null }
   | { readonly kind: 'note-drop'; readonly rows: RemovedRows }
+  | { readonly kind: 'note-delete'; readonly rows: readonly RemovedRows[] }
   | { readonly kind: 'drop' }
   | { readonly kind: 'stop' }
   | { readonly kind: 'add-journal'; readonly name: string; readonly durations: ShardDurations }
@@ -251,6 +256,12 @@ export function withStep(repair: Repair, step: RepairStep): Repair {
       return isRunning(repair) ? { ...withoutIdleLock(repair), failure: step.failure } : repair
     case 'note-drop':
       return afterDrop(repair, step.rows)
+    case 'note-delete': {
+      const { deleted = [] } = repair
+      if (deleted === 'too-many') return repair
+      const all = [...deleted.filter((known) => !step.rows.some((rows) => covers(rows, known))), ...step.rows]
+      return { ...repair, deleted: all.length > LATER_DELETES_MAX ? 'too-many' : all }
+    }
     case 'drop':
       return { ...withoutIdleLock(repair), stop: repair.stop ?? 'DROP REPAIR has ended it', isDropped: true }
     case 'stop':

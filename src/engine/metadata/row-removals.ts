@@ -8,7 +8,7 @@
 
 import { ALL_TIME } from '../domain/time-range.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
-import type { RemovedRows } from './removed-rows.js'
+import { covers, type RemovedRows } from './removed-rows.js'
 
 /** Tells the records that were written before a removal from those that came later. */
 export interface RemovalBounds {
@@ -121,17 +121,5 @@ export function removalsAfter(
       removal.index > agreedIndex &&
       removal.database === database &&
       (removal.retentionPolicy === '' || removal.retentionPolicy === retentionPolicy),
-  )
-}
-
-function covers(rows: RemovedRows, other: RemovedRows): boolean {
-  return (
-    rows.database === other.database &&
-    (rows.retentionPolicy === '' || rows.retentionPolicy === other.retentionPolicy) &&
-    (rows.measurement === '' || rows.measurement === other.measurement) &&
-    rows.range.startNs <= other.range.startNs &&
-    rows.range.endNs >= other.range.endNs &&
-    (rows.condition === null || rows.condition === other.condition) &&
-    (rows.isDrop || !other.isDrop)
   )
 }

@@ -20,13 +20,14 @@ import { Conflicts } from './settle-conflicts.js'
 
 export class CheckPass {
   pointCount = 0
-  readonly conflicts = new Conflicts()
+  readonly conflicts: Conflicts
   readonly #context: RepairContext
   /** What the pass has brought to the shard groups of the target. */
   readonly #newTypes = new Map<string, FieldType>()
 
   constructor(context: RepairContext) {
     this.#context = context
+    this.conflicts = new Conflicts(context.plan.onConflict)
   }
 
   /** Throws `invalid`. Conflicts are only counted. */

@@ -149,7 +149,7 @@ async function copySlice(
   if (isOneSlice(plan, unit)) await clear(unit.range)
   for await (const piece of readPieces(context, sources, range, length)) {
     const repaired = await pass.add(piece, actions)
-    if (plan.onConflict === null) pass.conflicts.refuse()
+    pass.conflicts.refuse()
     const { rows, ...own } = await rowsToCopy(context, unit, sources, repaired)
     if (own.range !== null) {
       await checkRoom(state, COPY_COUNT * 8 * rows.reduce((sum, each) => sum + sizeOf(each), 0))
@@ -196,7 +196,12 @@ export async function resultOf(
   piece: Piece,
   actions: ReadonlyMap<string, Action>,
 ): Promise<PieceResult> {
-  return await landRows(context, piece, await applyActions(context, piece, actions), new Conflicts())
+  return await landRows(
+    context,
+    piece,
+    await applyActions(context, piece, actions),
+    new Conflicts(context.plan.onConflict),
+  )
 }
 
 /** What a piece adds to the copy, and what has to be deleted before its result is written. */

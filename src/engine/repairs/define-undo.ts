@@ -4,7 +4,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { subtractRanges } from '../domain/range-set.js'
 import { ALL_TIME, earlier, intersects, later } from '../domain/time-range.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
-import { isRunning, isUndoable, type Repair, type Stage } from '../metadata/repair.js'
+import { isRunning, isUndoable, LATER_DELETES_MAX, type Repair, type Stage } from '../metadata/repair.js'
 import { laterRepairs } from '../metadata/repair-changes.js'
 import { bucketsAround, printSeam, tableIn } from '../query/rollups/rollup.js'
 import { hasPoints } from '../query/rollups/rollup-points.js'
@@ -57,6 +57,11 @@ export async function previewUndo(reader: StateReader, undone: Repair): Promise<
     throw undoRefusal(undone, 'an earlier version has made it, and recorded only the old points; write its copy back')
   if (undone.isPartlyRestored)
     throw undoRefusal(undone, 'a restore may have brought back only a part of what it recorded; write its copy back')
+  if (undone.deleted === 'too-many')
+    throw undoRefusal(
+      undone,
+      `more than ${LATER_DELETES_MAX} deletes have reached its points since; write its copy back`,
+    )
   const stages = undoStages(state, undone)
   const gone = undone.stages.find(
     ({ policy }) => stages.every((stage) => stage.policy !== policy) && state.policy(undone.database, policy),

@@ -1,4 +1,4 @@
-/** What other statements owe to repairs: a DROP ends the repair of its points, and only repairs change their copies. */
+/** What other statements owe to repairs: a DROP ends the repair of its points, an undo learns of deletes, and only repairs change their copies. */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
@@ -8,6 +8,7 @@ import { allRowsOf } from '../metadata/row-removals.js'
 import { rowsOfGroup } from '../mutations/row-deletions.js'
 import type { RowStore } from '../state/row-store.js'
 import { numberedGroupOf } from '../write/catalog-writers.js'
+import { recordDelete } from './later-deletes.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
 
@@ -45,6 +46,32 @@ export function guardWriter({ state, rows: { writer } }: RepairParts, jobs: Repa
       const group = numberedGroupOf(state, Number(id))
       if (group !== undefined) await noteDrop(rowsOfGroup(group))
       await writer.dropShard(id)
+    },
+  }
+}
+
+/** For the statements of clients. A view deletes its rows only to compute them again, which must not limit an undo. */
+export function recordingDeletes<Writer extends RowStore['writer']>(parts: RepairParts, writer: Writer): Writer {
+  const { state } = parts
+  return {
+    ...writer,
+    applyMeta: async (command) => {
+      await writer.applyMeta(command)
+      if (command.kind === 'drop-retention-policy')
+        await recordDelete(parts, { ...allRowsOf(command.database), retentionPolicy: command.name })
+    },
+    dropMeasurement: async (database, measurement, retentionPolicy = '') => {
+      await writer.dropMeasurement(database, measurement, retentionPolicy)
+      await recordDelete(parts, { ...allRowsOf(database), retentionPolicy, measurement })
+    },
+    deleteRows: async (deletions, everywhere) => {
+      await writer.deleteRows(deletions, everywhere)
+      if (repairsOf(state.meta).length > 0) await recordDelete(parts, everywhere())
+    },
+    dropShard: async (id) => {
+      const group = numberedGroupOf(state, Number(id))
+      await writer.dropShard(id)
+      if (group !== undefined) await recordDelete(parts, rowsOfGroup(group))
     },
   }
 }

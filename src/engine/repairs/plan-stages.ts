@@ -116,7 +116,7 @@ export async function findSkipped(
   const choice = 'If ALL points of the first bucket need this repair, also those that the condition leaves out, run'
   return {
     skipped: rangeSetOf([...skipped, ...beside]),
-    warnings: [`${problem}. ${choice} ${printForBucket(raw, gridAt(firstNs), starts.get(firstNs)!)}`],
+    warnings: [`${problem}. ${choice} ${printForBucket(reader, raw, gridAt(firstNs), starts.get(firstNs)!)}`],
   }
 }
 
@@ -153,9 +153,17 @@ function spanOf(rows: SeriesRows, row: number): TimeRange | null {
 }
 
 /** `split` is the series whose bucket a condition on fields has split. Null: a time bound has cut the bucket. */
-function printForBucket(plan: RepairPlan, { startNs, endNs }: TimeRange, split: SeriesRows | null): string {
+function printForBucket(
+  { catalog }: StateReader,
+  plan: RepairPlan,
+  { startNs, endNs }: TimeRange,
+  split: SeriesRows | null,
+): string {
   const { statement, condition } = plan
-  const ofSeries = split?.tags.map(([key, value]) => `${quoteIdent(key)}::tag = ${quoteString(value)}`)
+  const tags = new Map(split?.tags)
+  // The tags that the series lacks keep other series out.
+  const keys = split && catalog.seriesIndex(plan.database).tagKeys(split.measurement)
+  const ofSeries = keys?.map((key) => `${quoteIdent(key)}::tag = ${quoteString(tags.get(key) ?? '')}`)
   const terms = [
     ...(ofSeries ?? (condition === null ? [] : [`(${printExpr(condition)})`])),
     `time >= '${formatTime(startNs)}'`,

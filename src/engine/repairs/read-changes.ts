@@ -8,13 +8,15 @@ import type { Catalog, SeriesRows } from '../query/catalog.js'
 import { seriesKey } from '../query/rollups/cells.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
 import type { Journal, StateReader } from './journals.js'
+import { compileDeletes } from './later-deletes.js'
+import type { StoredRows } from './read-pieces.js'
 import { findRows, readPieces, type Source, wholeSource } from './read-pieces.js'
 import { findSeries } from './repair-piece.js'
 
 /** The rows of one series in one piece. Each field has one type in each list. */
 export interface SeriesChanges {
   readonly current: readonly SeriesRows[]
-  /** The rows of these journals of a repair, in the order of the roles. */
+  /** The rows of these journals of a repair, in the order of the roles, without those that clients have deleted since. */
   readonly recorded: (repair: Repair, roles: readonly JournalRole[]) => readonly SeriesRows[]
 }
 
@@ -29,6 +31,12 @@ export interface ChangesRead {
 export async function* readChanges(reader: StateReader, read: ChangesRead): AsyncGenerator<readonly SeriesChanges[]> {
   const { catalog } = reader
   const series = read.isAllSeries ? undefined : touchedSeries(reader, read.table)
+  const withoutDeleted = new Map<Journal, (rows: StoredRows) => StoredRows>()
+  for (const journal of read.journals)
+    withoutDeleted.set(
+      journal,
+      await reader.pace.run(compileDeletes(reader.state, journal, read.table.retentionPolicy)),
+    )
   for (const range of segmentsOf(catalog, read).toReversed()) {
     const own = wholeSource(catalog, read.table, range, series)
     const journals = sourcesOf(catalog, read.journals, range)
@@ -39,7 +47,10 @@ export async function* readChanges(reader: StateReader, read: ChangesRead): Asyn
         current: parts.filter(({ source }) => source === own),
         recorded: ({ id }, roles) =>
           roles.flatMap((role) =>
-            parts.filter(({ source }) => journals.get(source)?.role === role && journals.get(source)!.repair.id === id),
+            parts.flatMap((part) => {
+              const journal = journals.get(part.source)
+              return journal?.role === role && journal.repair.id === id ? withoutDeleted.get(journal)!(part) : []
+            }),
           ),
       }))
     }

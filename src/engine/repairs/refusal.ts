@@ -11,7 +11,7 @@ export function refusalAt(rows: SeriesRows, row: number, problem: string, remedy
   return new HyperbyteError('invalid', `${problem}, at ${placeOf(rows, row)}; ${remedy}`)
 }
 
-export function placeOf(rows: SeriesRows, row: number): string {
+function placeOf(rows: SeriesRows, row: number): string {
   return `${formatTime(rows.timestamps[row])} in ${shorten(printSeries(rows))}`
 }
 

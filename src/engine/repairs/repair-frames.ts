@@ -25,7 +25,7 @@ export function previewFrames([points, ...ofRollups]: readonly Preview[], hasRol
   const buckets = ofRollups.reduce((sum, { pointCount }) => sum + pointCount, 0)
   const counts = countsFrame({
     points: points.pointCount,
-    conflicts: points.conflicts.count,
+    conflicts: ofRollups.reduce((sum, { conflicts }) => sum + conflicts.count, points.conflicts.count),
     ...(hasRollups && { buckets }),
   })
   const frames = [counts, sampleFrame('sample', points.sample)]

@@ -6,15 +6,11 @@ import { groupBy } from '../domain/collections/group-by.js'
 import type { ColumnType } from '../domain/columns/column.js'
 import { takeTimes, takeValues } from '../domain/columns/take-values.js'
 import { intersection, isInside, shiftRange, type TimeRange } from '../domain/time-range.js'
-import type { Steps } from '../domain/work/steps.js'
 import { seriesIdOf } from '../metadata/series/series-id.js'
 import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import type { SeriesRows } from '../query/catalog.js'
-import { type Buckets, decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
-import { Cells } from '../query/rollups/cells.js'
 import { parseRollupField } from '../query/rollups/rollup.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
-import { mergeSummaries } from '../query/rollups/summary.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { Action, Outcome } from './actions.js'
 import {
@@ -30,6 +26,7 @@ import {
 import { printSeries } from './refusal.js'
 import type { RepairPlan } from './repair-plan.js'
 import { allRows, except, forEachRow, isEmpty, only, rowsWhere, timesOf } from './row-masks.js'
+import { settleBuckets } from './settle-buckets.js'
 import { type Conflicts, settleConflicts } from './settle-conflicts.js'
 
 export interface RepairContext extends Reader {
@@ -114,7 +111,7 @@ export async function landRows(
     let arriving = landing.moved.sort((a, b) => compareBytewise(a.origin, b.origin)).map(({ rows }) => rows)
     const present = [...landing.kept, ...landing.there].filter(({ fields }) => fields.length > 0)
     if (plan.kind !== 'points' && (present.length > 0 || landing.isMixed)) {
-      for (const rows of await pace.run(mergeBuckets(present, arriving))) moved.push(rows)
+      for (const rows of await pace.run(settleBuckets({ present, arriving }, plan, conflicts))) moved.push(rows)
       arriving = arriving.map((rows) => ({
         ...rows,
         fields: rows.fields.filter(({ name }) => parseRollupField(name) === null),
@@ -129,21 +126,6 @@ export async function landRows(
     }
   }
   return { kept, moved, met: [...landings.values()].flatMap(({ there }) => there) }
-}
-
-/** Buckets that land in one place do not conflict, because each stands for points of its own. */
-function* mergeBuckets(present: readonly SeriesRows[], arriving: readonly SeriesRows[]): Steps<SeriesRows[]> {
-  const stored = decodeBuckets(present)
-  const merged: Buckets = new Cells()
-  for (const rows of arriving) {
-    for (const [place, summary] of decodeBuckets([rows])) {
-      const known = merged.get(place) ?? stored.get(place)
-      merged.set(place, known === undefined ? summary : mergeSummaries(known, summary))
-    }
-    yield null
-  }
-  for (const [place, summary] of merged) merged.set(place, overwriting(stored.get(place), summary))
-  return [...encodeBuckets(merged, arriving[0].measurement)]
 }
 
 /** Returns the ordinal of the series if it exists in the database, else -1. */

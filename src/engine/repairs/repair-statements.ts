@@ -13,7 +13,7 @@ import { parseStatement } from '../influxql/parse-query.js'
 import { quoteName } from '../influxql/print-expr.js'
 import { printStatement } from '../influxql/print-statement.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
-import { JOURNALS_LEVEL, REPAIRS_LEVEL } from '../metadata/meta-state.js'
+import { JOURNALS_LEVEL, OVERLAPS_LEVEL, REPAIRS_LEVEL } from '../metadata/meta-state.js'
 import { isRunning, isUndoable, type Repair, type RepairDefinition } from '../metadata/repair.js'
 import { checkNewRepair, findRepair, repairsOf } from '../metadata/repair-changes.js'
 import type { QueryRequest } from '../query/catalog.js'
@@ -96,8 +96,19 @@ export class RepairStatements {
       previews.push(await previewRepair(this.#parts, { plan: each, ...reader }, request.nowNs))
     if (defined.doubt !== null && previews.some(({ pointCount }) => pointCount > 0))
       throw new HyperbyteError('invalid', defined.doubt)
-    if (isPreview) return previewFrames(previews, hasRollups)
-    if (plan.onConflict === null) for (const { conflicts } of previews) conflicts.refuse()
+    if (isPreview) {
+      // Without a rule, the count of conflicts tells that the repair would be refused.
+      if (plan.onConflict !== null)
+        pushAll(
+          warnings,
+          previews.flatMap(({ conflicts }) => conflicts.refusal ?? []),
+        )
+      return previewFrames(previews, hasRollups)
+    }
+    // An older leader would add the buckets up.
+    if (plan.onConflict === 'ADD' || previews.some(({ conflicts }) => conflicts.hasOverlaps))
+      this.#requireLevel(OVERLAPS_LEVEL, 'a REPAIR of overlapping buckets')
+    for (const { conflicts } of previews) conflicts.refuse()
     const id = await this.#inTurn(plan.database, hasRollups, request, () => {
       this.#checkNotTwice(plan, lastId)
       if (stages !== undefined && !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()

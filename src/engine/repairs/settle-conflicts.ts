@@ -4,27 +4,81 @@ import { groupBy } from '../domain/collections/group-by.js'
 import type { Column } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Steps } from '../domain/work/steps.js'
-import { quoteIdent } from '../influxql/print-expr.js'
+import type { ConflictRule } from '../influxql/ast.js'
+import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import type { SeriesRows } from '../query/catalog.js'
-import { placeOf } from './refusal.js'
+import { printSeries, shorten } from './refusal.js'
 import { allRows, countOf, forEachRow, type Mask, withValue } from './row-masks.js'
 
-export class Conflicts {
-  count = 0
-  #first: { readonly timeNs: bigint; readonly place: string } | null = null
+/** `equal` buckets have the same points. The winner has `covered` all times of the others, or the overlap is `partial`. */
+export type Overlap = 'equal' | 'covered' | 'partial'
 
-  add(rows: SeriesRows, row: number, field: string): void {
-    this.count++
-    const timeNs = rows.timestamps[row]
-    if (this.#first !== null && this.#first.timeNs <= timeNs) return
-    this.#first = { timeNs, place: `${placeOf(rows, row)}, field ${quoteIdent(field)}` }
+interface Place {
+  readonly rows: SeriesRows
+  readonly timeNs: bigint
+  readonly field: string
+}
+
+export class Conflicts {
+  /** Whether any buckets overlap, even equal ones. */
+  hasOverlaps = false
+  readonly #rule: ConflictRule | null
+  readonly #values = new Tally()
+  readonly #buckets = new Tally()
+  readonly #partial = new Tally()
+
+  constructor(rule: ConflictRule | null) {
+    this.#rule = rule
   }
 
-  /** Throws `invalid` if there are any. */
+  get count(): number {
+    return this.#values.count + this.#buckets.count
+  }
+
+  add(rows: SeriesRows, row: number, field: string): void {
+    this.#values.add({ rows, timeNs: rows.timestamps[row], field })
+  }
+
+  addOverlap(overlap: Overlap, place: Place): void {
+    this.hasOverlaps = true
+    if (overlap !== 'equal' || this.#rule === 'ADD') this.#buckets.add(place)
+    if (overlap === 'partial') this.#partial.add(place)
+  }
+
+  /** Names the conflicts that the rule does not settle, and the choices. Null without any. */
+  get refusal(): string | null {
+    const rule = this.#rule
+    if (this.#values.count > 0 && rule === null) return `${this.#values}; add ON CONFLICT KEEP or REPLACE`
+    if (this.#values.count > 0 && rule === 'ADD')
+      return `${this.#values}; ADD is only for the buckets of rollups, so repair the raw points first, with ON CONFLICT KEEP or REPLACE`
+    if (this.#buckets.count > 0 && rule === null)
+      return `${this.#buckets}; expired buckets overlap in time. Add ON CONFLICT KEEP or REPLACE if they have the same timestamps, or ON CONFLICT ADD if they have separate points`
+    if (this.#partial.count === 0 || rule === 'ADD') return null
+    return (
+      `${this.#partial}; expired buckets overlap in time, and ${rule} cannot tell which points they share. ` +
+      'Use ON CONFLICT ADD for these times if they share none, or DELETE one of the buckets first, or leave these times out with WHERE'
+    )
+  }
+
+  /** Throws `invalid` if there is a refusal. */
   refuse(): void {
-    if (this.#first === null) return
-    const what = this.count === 1 ? '1 conflict, at' : `${this.count} conflicts, the first at`
-    throw new HyperbyteError('invalid', `${what} ${this.#first.place}; add ON CONFLICT KEEP or REPLACE`)
+    if (this.refusal !== null) throw new HyperbyteError('invalid', this.refusal)
+  }
+}
+
+/** Counts conflicts, and remembers the oldest. */
+class Tally {
+  count = 0
+  #first: { readonly timeNs: bigint; readonly text: string } | null = null
+
+  add({ rows, timeNs, field }: Place): void {
+    this.count++
+    if (this.#first !== null && this.#first.timeNs <= timeNs) return
+    this.#first = { timeNs, text: `${formatTime(timeNs)} in ${shorten(printSeries(rows))}, field ${quoteIdent(field)}` }
+  }
+
+  toString(): string {
+    return `${this.count === 1 ? '1 conflict, at' : `${this.count} conflicts, the first at`} ${this.#first?.text}`
   }
 }
 

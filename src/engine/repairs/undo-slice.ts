@@ -18,7 +18,7 @@ import { findChanges, readChanges, type SeriesChanges } from './read-changes.js'
 import { sizeOf, wholeSource } from './read-pieces.js'
 import { type GroupTypes, RepairPlan } from './repair-plan.js'
 import { type Reverted, type RevertRules, revertRows } from './revert-rows.js'
-import { allRows, countOf, countValues, only, rowsWhere } from './row-masks.js'
+import { allRows, countOf, countValues, isEmpty, only, presentRows, rowsWhere } from './row-masks.js'
 
 export interface UndoUnit {
   readonly undone: Repair
@@ -38,6 +38,8 @@ export interface UndoPlan {
   readonly range: TimeRange
   /** Otherwise the old values only overwrite the repaired ones. */
   readonly isRewrite: boolean
+  readonly hasChanges: boolean
+  /** A moved point counts only at its old place. */
   readonly pointCount: number
   readonly newerCount: number
 }
@@ -117,16 +119,25 @@ async function survey(reader: StateReader, unit: UndoUnit, mayRetype: boolean): 
   const kind = stage.kind !== 'points' ? 'bucket' : new RepairPlan(undone).shiftNs === 0n ? 'point' : 'shift'
   const rules = { kind, types: new Map([...before, ...current]) } as const
   const isWhole = freed.length > 0
-  const plan = { rules, freed, range: isWhole ? group : found, isRewrite: isWhole, pointCount: 0, newerCount: 0 }
+  const plan = {
+    rules,
+    freed,
+    range: isWhole ? group : found,
+    isRewrite: isWhole,
+    hasChanges: false,
+    pointCount: 0,
+    newerCount: 0,
+  }
   for await (const piece of revertPieces(reader, unit, plan)) {
-    for (const { changed, removedCount, newerCount } of piece) {
-      plan.pointCount += countOf(changed)
+    for (const { rows, changed, removedCount, newerCount } of piece) {
+      plan.hasChanges ||= !isEmpty(changed)
+      plan.pointCount += countOf(presentRows(only(rows, changed)))
       plan.newerCount += newerCount
       plan.isRewrite ||= removedCount > 0
     }
   }
-  if (plan.isRewrite && plan.pointCount > 0) checkKeptRows(reader.state, table, plan.range)
-  return plan.pointCount + plan.newerCount === 0 ? null : plan
+  if (plan.isRewrite && plan.hasChanges) checkKeptRows(reader.state, table, plan.range)
+  return plan.hasChanges || plan.newerCount > 0 ? plan : null
 }
 
 /** A field with several types gets the one that a SELECT would read. */
@@ -181,7 +192,7 @@ async function copyUndo(reader: StateReader, unit: UndoUnit, journals: JournalWr
   const plan = await planUndo(reader, unit)
   if (plan === null) return { cursor, copy: null, result: null, rowCount: 0 }
   const { range, pointCount, newerCount } = plan
-  const isRewrite = plan.isRewrite && pointCount > 0
+  const isRewrite = plan.isRewrite && plan.hasChanges
   await journals.clear('kept', policy, measurement, group)
   let growth = 0
   for await (const piece of revertPieces(reader, unit, plan)) {

@@ -34,6 +34,7 @@ import { runSelect } from '../query/run-select.js'
 import type { SelectContext } from '../query/select-context.js'
 import { measurementRef } from '../query/views/view-query.js'
 import type { ComputeContext } from '../views/compute-buckets.js'
+import { refuseExpiredTimes } from './check-write-back.js'
 import { RepairPlan, splitRange, targetsOf } from './repair-plan.js'
 
 interface WriteBack {
@@ -55,16 +56,24 @@ export function writeCopyBack(
   const [source] = sources
   if (sources.length > 1 || source.kind !== 'measurement') return null
   const database = source.database || request.database
-  if (!hasCopies(catalog.meta, database)) return null
   if (limit + offset + seriesLimit + seriesOffset > 0 || fields.some(({ expr }) => hasCall(expr))) return null
   const retentionPolicy =
-    source.retentionPolicy || request.retentionPolicy || catalog.database(database)!.defaultRetentionPolicy
-  return run({ statement, copy: { ...source, database, retentionPolicy }, context, into })
+    source.retentionPolicy || request.retentionPolicy || (catalog.database(database)?.defaultRetentionPolicy ?? '')
+  const job = { statement, copy: { ...source, database, retentionPolicy }, context, into }
+  if (hasCopies(catalog.meta, database)) return run(job)
+  return /^\d+$/.test(retentionPolicy) ? runRenamed(job) : null
+}
+
+/** A restore under another name makes `_repairs` an ordinary database. No entry of a repair says which of its buckets are valid. */
+async function* runRenamed({ statement, copy, context, into }: WriteBack): AsyncGenerator<SeriesFrame> {
+  await refuseExpiredTimes(statement, copy, { ...context, ...into })
+  yield* runInto(statement.target!, runSelect(statement, context), into)
 }
 
 async function* run(job: WriteBack): AsyncGenerator<SeriesFrame> {
   const { statement, copy, into } = job
   const seams = rollupsReached(job).map(({ seamNs }) => seamNs)
+  if (seams.length === 0) await refuseExpiredTimes(statement, copy, { ...job.context, ...into })
   const ranges = seams.length === 0 ? [ALL_TIME] : unexpiredTimes(job, seams.reduce(earlier))
   async function* points(): AsyncGenerator<SeriesFrame> {
     for (const range of ranges) {

@@ -55,7 +55,7 @@ test.each([
   ['CREATE ROLLUP ON db EVERY 1h DURATION INF ON CONFLICT ', ['ADD', 'KEEP', 'REPLACE']],
   ["REPAIR cpu DELETE WHERE host = 's", ["'server01'"]],
   ['REPAIR cpu DROP host ON ', ['CONFLICT']],
-  ['REPAIR cpu DROP host ON CONFLICT ', ['KEEP', 'REPLACE']],
+  ['REPAIR cpu DROP host ON CONFLICT ', ['ADD', 'KEEP', 'REPLACE']],
   ['SHOW MEAS', ['MEASUREMENT CARDINALITY', 'MEASUREMENTS']],
   ['SELECT * FROM cp', ['"cpu load"', 'cpu']],
   ['SELECT * FROM "cp', ['"cpu load"', '"cpu"']],

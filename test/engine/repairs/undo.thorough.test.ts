@@ -92,3 +92,39 @@ test('round() fits an integer field, and tz() gives the condition local times', 
   )
   expect(await linesOf(db)).toEqual(['m e=1i,month="Oct" 1667282400000000000', 'm e=2i 1667286000000000000'])
 })
+
+const [A1, A2, B1] = ['m,h=a v=1 1', 'm,h=a v=850 2', 'm,h=b v=900 1']
+
+test.each([
+  ['DELETE WHERE v > 300', "DROP SERIES FROM m WHERE h = 'a'", [B1]],
+  ['DELETE WHERE v > 300', "DROP SERIES FROM /m/ WHERE h = 'b'", [A1, A2]],
+  ['DELETE WHERE v > 300', 'DELETE WHERE time < 2', [A2]],
+  ['DELETE WHERE v > 300', 'DROP MEASUREMENT m', []],
+  ['DELETE WHERE v > 300', 'DROP SHARD 1', []],
+  [
+    'DELETE WHERE v > 300',
+    'DROP RETENTION POLICY autogen ON db; CREATE RETENTION POLICY autogen ON db DURATION INF REPLICATION 1 DEFAULT',
+    [],
+  ],
+  ["SET h = 'c' WHERE h = 'a'", 'DELETE FROM m WHERE time < 2', [A2]],
+  ["SET h = 'c' WHERE h = 'a'", "DROP SERIES WHERE h = 'a'", [A1, A2, B1]],
+  ['MOVE TO k', "DROP SERIES WHERE h = 'a'", [B1]],
+  ['MOVE TO k', 'DROP MEASUREMENT m', [A1, A2, B1]],
+  ['SET time = time + 10ns', 'DELETE FROM m WHERE time < 12', [A2]],
+])('after REPAIR m %s and %s, an undo brings back only what was not deleted', async (action, statement, lines) => {
+  const held = await openRepairs([A1, A2, B1].join('\n'))
+  await held.db.ask(`REPAIR m ${action}; ${statement}`)
+  held.db = await held.db.reopen()
+  await held.db.ask('UNDO REPAIR 1')
+  expect(await linesOf(held.db)).toEqual(lines)
+})
+
+test('dropping the old name of a renamed series limits no earlier undo, and a moved point counts once', async () => {
+  const { db } = await openRepairs(`${A1}\n${A2}`)
+  await db.ask("REPAIR m SET v = v * 2; REPAIR m SET h = 'c'; DROP SERIES WHERE h = 'a'")
+  expect(await db.ask('UNDO REPAIR 2; UNDO REPAIR 1')).toEqual([
+    'repair | id=3 points=2 conflicts=0',
+    'repair | id=4 points=2 conflicts=0',
+  ])
+  expect(await linesOf(db)).toEqual([A1, A2])
+})

@@ -102,7 +102,7 @@ test('a direct repair merges buckets by their arithmetic, and overlapping ones l
   const rollup = await RollupUnderTest.open(
     [hourly('m,id=a v=10'), hourly('m,id=b v=40', 1), hourly('m,id=a v=10', 2)].join('\n'),
   )
-  await rollup.settle(`REPAIR m SET id = 'a'; REPAIR autogen_1h.m SET id = 'a' WHERE ${OLD} ON CONFLICT KEEP`)
+  await rollup.settle(`REPAIR m SET id = 'a'; REPAIR autogen_1h.m SET id = 'a' WHERE ${OLD} ON CONFLICT ADD`)
   expect(await rollup.row(`SELECT count(v), mean(v), last(v) FROM m WHERE ${OLD}`)).toBe('count=1584 mean=20 last=10')
   await expect(rollup.db.ask(`SELECT integral(v) FROM m WHERE time >= ${day(90)}`)).rejects.toThrow('has no area')
 })

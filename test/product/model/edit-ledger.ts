@@ -1,6 +1,16 @@
 /** The repairs of seam histories: those that a rollup can follow before its seam. */
 
-import { type Ledger, lastWins, overlapping, type Reading, type RollupLayer, within, without } from './ledger.js'
+import {
+  type Choice,
+  type Ledger,
+  lastWins,
+  overlapping,
+  placeOf,
+  type Reading,
+  type RollupLayer,
+  within,
+  without,
+} from './ledger.js'
 import { floorTo, isInside, type Range } from './times.js'
 
 export interface Selection extends Range {
@@ -19,7 +29,7 @@ export type EditAction =
 
 export interface Edit extends Selection {
   readonly action: EditAction
-  readonly onConflict: 'KEEP' | 'REPLACE'
+  readonly onConflict: Choice
   readonly hasRollups: boolean
 }
 
@@ -42,17 +52,41 @@ export function splitTimes(rollup: RollupLayer, selection: Selection): bigint[] 
 
 /** The time bounds before the seam must be whole buckets. */
 export function applyEdit(ledger: Ledger, edit: Edit): void {
+  const { rollups, split } = reachOf(ledger, edit)
+  for (const rollup of rollups)
+    rollup.readings = merged(rollup, split(within(rollup.readings, { end: rollup.seam })), edit.onConflict)
+  const [staying, changed] = split(ledger.raw.readings)
+  ledger.setRaw(lastWins(edit.onConflict === 'REPLACE' ? [...staying, ...changed] : [...changed, ...staying]))
+}
+
+/** Whether the repair must be refused: ADD meets different raw values, or KEEP and REPLACE meet buckets that overlap in part. */
+export function hasOpenConflict(ledger: Ledger, edit: Edit): boolean {
+  const { rollups, split } = reachOf(ledger, edit)
+  if (edit.onConflict === 'ADD') {
+    const [staying, changed] = split(ledger.raw.readings)
+    const values = new Map(staying.map((each) => [placeOf(each), each.value]))
+    return changed.some((each) => (values.get(placeOf(each)) ?? each.value) !== each.value)
+  }
+  return rollups.some((rollup) =>
+    overlapsOf(rollup, split(within(rollup.kept, { end: rollup.seam })), edit.onConflict).some(([winner, loser]) => {
+      const [ends, own] = [winner, loser].map((all) => [all[0].time, all.at(-1)!.time])
+      if (loser.length === 1) return !ends.includes(own[0])
+      return `${ends}` !== `${own}` || ![2, winner.length].includes(loser.length)
+    }),
+  )
+}
+
+type Split = [staying: Reading[], changed: Reading[]]
+
+function reachOf(ledger: Ledger, edit: Edit) {
   const rollups = edit.hasRollups ? ledger.rollups : []
   const bucketOf = (time: bigint): bigint => floorTo(time, ledger.interval)
   const skipped = new Set(rollups.flatMap((rollup) => splitTimes(rollup, edit)).map(bucketOf))
-  const split = (readings: readonly Reading[]): [staying: Reading[], changed: Reading[]] => {
+  const split = (readings: readonly Reading[]): Split => {
     const meant = selected(readings, edit).filter(({ time }) => !skipped.has(bucketOf(time)))
     return [without(readings, meant), meant.flatMap((each) => resultOf(each, edit.action))]
   }
-  for (const rollup of rollups)
-    rollup.readings = merged(rollup, ...split(within(rollup.readings, { end: rollup.seam })))
-  const [staying, changed] = split(ledger.raw.readings)
-  ledger.setRaw(lastWins(edit.onConflict === 'KEEP' ? [...changed, ...staying] : [...staying, ...changed]))
+  return { rollups, split }
 }
 
 /** Whether a shift must be refused: it takes a value across a seam, or moves buckets by a part of their length. */
@@ -83,13 +117,21 @@ function resultOf(reading: Reading, action: EditAction): Reading[] {
   }
 }
 
-/** Buckets in one place add up, even where their values have the same time. */
-function merged(rollup: RollupLayer, staying: readonly Reading[], moved: readonly Reading[]): Reading[] {
+/** Buckets in one place add up. Of two that overlap in time, the loser stays only with ADD. */
+function merged(rollup: RollupLayer, split: Split, choice: Choice): Reading[] {
+  const losers = overlapsOf(rollup, split, choice).flatMap(([, loser]) => loser)
+  return [...without(split.flat(), losers), ...(choice === 'ADD' ? losers.map(overlapping) : [])]
+}
+
+function overlapsOf(
+  rollup: RollupLayer,
+  [staying, moved]: Split,
+  choice: Choice,
+): [winner: Reading[], loser: Reading[]][] {
   const buckets = rollup.bucketsOf(staying)
-  const landed = [...rollup.bucketsOf(moved)].flatMap(([key, own]) => {
+  return [...rollup.bucketsOf(moved)].flatMap(([key, own]) => {
     const there = buckets.get(key)
-    const isApart = there === undefined || there.at(-1)!.time < own[0].time || own.at(-1)!.time < there[0].time
-    return isApart ? own : own.map(overlapping)
+    if (there === undefined || there.at(-1)!.time < own[0].time || own.at(-1)!.time < there[0].time) return []
+    return [choice === 'REPLACE' ? [own, there] : [there, own]]
   })
-  return [...staying, ...landed]
 }

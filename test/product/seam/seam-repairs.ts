@@ -1,7 +1,8 @@
 /** REPAIR in seam histories, and the ways to take one back. A refused statement must change nothing, which the next read checks. */
 
-import { applyEdit, type Edit, isBadShift, selected } from '../model/edit-ledger.js'
-import { type Difference, type Ledger, placeOf, type Reading } from '../model/ledger.js'
+import type { Selection } from '../model/edit-ledger.js'
+import { applyEdit, type Edit, hasOpenConflict, isBadShift, selected } from '../model/edit-ledger.js'
+import { type Difference, type Ledger, placeOf, type Reading, without } from '../model/ledger.js'
 import type { Run } from '../run.js'
 import { beginJob, interruptJob } from '../steps/interrupt-job.js'
 import { printEdit } from './print-edit.js'
@@ -26,9 +27,19 @@ export class SeamRepairs {
     this.#ledger = ledger
   }
 
-  /** The model undoes no repair after a delete or a new rollup. */
+  /** The model undoes no repair after a new rollup. */
   forget(): void {
     this.#stack = []
+  }
+
+  /** An undo does not bring these values back. The model undoes no repair that has moved points before a delete. */
+  noteDelete(selection: Selection): void {
+    const moving = this.#stack.findLastIndex(({ edit }) => ['retag', 'move', 'shift'].includes(edit.action.kind))
+    this.#stack = this.#stack.slice(moving + 1)
+    for (const repair of this.#stack) {
+      repair.isWrittenSince = true
+      for (const each of repair.differences) each.removed = without(each.removed, selected(each.removed, selection))
+    }
   }
 
   /** An undo keeps these values. */
@@ -48,9 +59,12 @@ export class SeamRepairs {
   async repair(wish: Edit, patience: number | undefined): Promise<boolean> {
     const ledger = this.#ledger
     const edit = { ...wish, ...ledger.rounded(wish) }
+    const isOpen = hasOpenConflict(ledger, edit)
     const id = await this.#unlessRefused(this.#send(printEdit(edit), patience), this.#refusalsOf(edit))
-    if (id === null) return false
-    if (isBadShift(ledger, edit)) throw new Error(`${printEdit(edit)}\nshould be refused`)
+    // As the refusal advises.
+    if (id === null)
+      return isOpen && edit.onConflict !== 'ADD' && (await this.repair({ ...wish, onConflict: 'ADD' }, patience))
+    if (isOpen || isBadShift(ledger, edit)) throw new Error(`${printEdit(edit)}\nshould be refused`)
     const differences = ledger.record(() => applyEdit(ledger, edit))
     this.#stack.push({ id, edit, differences, isWrittenSince: false, mayBeRefused: false })
     return true
@@ -108,6 +122,8 @@ export class SeamRepairs {
     const { raw, seam } = this.#ledger
     const { action, measurement, start = seam - 1n, hasRollups } = edit
     const refusals = ['rename', 'move', 'shift'].includes(action.kind) ? ['field type conflict'] : []
+    if (hasOpenConflict(this.#ledger, edit))
+      refusals.push(edit.onConflict === 'ADD' ? 'ADD is only for' : 'expired buckets overlap')
     if (action.kind === 'shift')
       return start < seam || start + action.by < seam
         ? [...refusals, 'leave these times out', 'takes no point of this age']

@@ -95,7 +95,7 @@ export class SeamRun {
     await this.#run.say(`DELETE FROM ${selection.measurement} ${printSelection(selection)}`)
     for (const layer of this.#ledger.layers)
       layer.readings = without(layer.readings, selected(layer.readings, selection))
-    this.#repairs.forget()
+    this.#repairs.noteDelete(selection)
     return true
   }
 

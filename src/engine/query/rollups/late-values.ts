@@ -79,7 +79,9 @@ export function judgeLateValues(
   }
   if (rules.onConflict === 'REPLACE') return { kind: 'replaced', summary: all }
   if (rules.onConflict === 'KEEP') return isAddable ? merged(before, stored, after) : merged(stored)
-  return rules.onConflict === 'ADD' && isAddable ? merged(stored, all) : { kind: 'disputed', valueCount: all.count! }
+  // Expiry can leave the newer raw values of a bucket that spans shard groups. ADD would count these twice.
+  const isAdded = rules.onConflict === 'ADD' && isAddable && !sharedEnds(stored, inside!).includes(true)
+  return isAdded ? merged(stored, all) : { kind: 'disputed', valueCount: all.count! }
 }
 
 export function widenDispute(dispute: Dispute | undefined, valueCount: number, bucket: TimeRange): Dispute {
@@ -98,7 +100,8 @@ export function printDispute({ valueCount, bucketCount, range }: Dispute, statem
     `${values} ${buckets} with other values, from ${formatTime(range.startNs)} to ${formatTime(range.endNs)}. ` +
     'Aggregates leave these raw values out, and they do not expire until you choose: ' +
     `run ${statement} ON CONFLICT ADD if they are further points, ` +
-    'or with KEEP to keep the buckets, or with REPLACE to compute the buckets from the raw values alone'
+    'or with KEEP to keep the buckets, or with REPLACE to compute the buckets from the raw values alone. ' +
+    'ADD does not apply to a bucket that is known to have some of the values already'
   )
 }
 
@@ -109,12 +112,19 @@ function canReplace(stored: Summary, inside: Summary): boolean {
 
 /** Whether the bucket has these values already. Expiry can leave the newer values of a bucket, which end as the bucket does. */
 function isCounted(stored: Summary, inside: Summary, isPartlyExpired: boolean): boolean {
-  const startsAlike = inside.start === stored.start && isSameValue(inside.first, stored.first)
+  const [startsAlike, endsAlike] = sharedEnds(stored, inside)
   const hasLastValue = isSameValue(inside.last, stored.last)
-  const endsAlike = inside.end === stored.end && hasLastValue
   if (inside.count! <= Number(startsAlike) + Number(endsAlike)) return true
   const isRest = inside.count! < stored.count! && (stored.end === undefined ? hasLastValue : endsAlike)
   return (isPartlyExpired && isRest) || (stored.late !== undefined && stored.late === fingerprintOf(inside))
+}
+
+/** Whether the raw values have the first point of the bucket, and whether they have its last. */
+function sharedEnds(stored: Summary, inside: Summary): [first: boolean, last: boolean] {
+  return [
+    inside.start === stored.start && isSameValue(inside.first, stored.first),
+    inside.end === stored.end && isSameValue(inside.last, stored.last),
+  ]
 }
 
 /** 48 bits. The sum is rounded, because its last digits depend on the pieces in which the values were read. */

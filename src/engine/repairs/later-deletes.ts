@@ -1,0 +1,103 @@
+/**
+ * Keeps an undo from bringing back what a client has deleted since the repair. The repair's entry records each such delete, and the
+ * undo skips these rows of the journals. The copy itself stays whole.
+ *
+ * A delete counts for a moved point only if it covers both the old place and the new one. Otherwise, dropping the empty old name
+ * after a rename would make the undo lose the points.
+ */
+
+import { intersection, intersects, isInside, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
+import type { Steps } from '../domain/work/steps.js'
+import { finish } from '../domain/work/steps.js'
+import { parseExpr } from '../influxql/parse-query.js'
+import { varRefsOf } from '../influxql/walk-expr.js'
+import { seriesMeant } from '../metadata/leave-out-removed.js'
+import { OVERLAPS_LEVEL } from '../metadata/meta-state.js'
+import { covers, type RemovedRows } from '../metadata/removed-rows.js'
+import { COPIES_DATABASE, isUndoable, type Repair } from '../metadata/repair.js'
+import { findRepair, repairsOf } from '../metadata/repair-changes.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import { type Journal, listJournals } from './journals.js'
+import type { StoredRows } from './read-pieces.js'
+import type { RepairParts } from './repair-parts.js'
+import { RepairPlan, targetsOf } from './repair-plan.js'
+import { allRows, except, rowsWhere } from './row-masks.js'
+
+/** Call it after a client's delete or drop. */
+export async function recordDelete({ state, rows: { writer } }: RepairParts, deleted: RemovedRows): Promise<void> {
+  if (!state.hasLevel(OVERLAPS_LEVEL)) return
+  const repairs = repairsOf(state.meta).filter((each) => each.database === deleted.database && isUndoable(each))
+  let { range } = deleted
+  // Newest first, because a later repair may have moved the points of an earlier one out of the delete's reach.
+  for (const repair of repairs.reverse()) {
+    const hit = journalsHit(state, repair, { ...deleted, range })
+    if (hit.length === 0) continue
+    const plan = new RepairPlan(repair)
+    if (tellsPlacesApart(deleted, plan)) return
+    range = intersection(range, shiftRange(range, -plan.shiftNs))
+    const times = intersection(range, hit.flatMap(({ journal }) => storedTimes(journal)).reduce(rangeAround))
+    const rows = [...new Set(hit.map(({ policy }) => policy))]
+      .map((retentionPolicy) => ({ ...deleted, retentionPolicy, range: times, isDrop: false }))
+      .filter((each) => repair.deleted !== 'too-many' && !repair.deleted?.some((known) => covers(known, each)))
+    if (rows.length === 0 || times.startNs >= times.endNs) continue
+    await writer
+      .applyMeta({ kind: 'advance-repair', id: repair.id, step: { kind: 'note-delete', rows } })
+      .catch((error) => {
+        if (findRepair(state.meta, repair.id) !== undefined) throw error
+      })
+  }
+}
+
+/** Returns a function that takes the deleted values out of rows of a journal of this policy. The rows have their shifted times. */
+export function* compileDeletes(
+  state: Metadata,
+  { repair, table, shiftNs }: Journal,
+  policy: string,
+): Steps<(rows: StoredRows) => StoredRows> {
+  const { seriesIndex } = state.runtime(COPIES_DATABASE)
+  const deletes: { readonly range: TimeRange; readonly series: ReadonlySet<number> | null }[] = []
+  for (const { retentionPolicy, measurement, range, condition } of repair.deleted === 'too-many'
+    ? []
+    : (repair.deleted ?? [])) {
+    if (retentionPolicy !== policy || !['', table.measurement].includes(measurement)) continue
+    const series = condition === null ? null : new Set(yield* seriesMeant(seriesIndex, table.measurement, condition))
+    deletes.push({ range, series })
+  }
+  return (rows) => {
+    const own = deletes.filter(({ series }) => series?.has(rows.ordinal) ?? true)
+    const isDeleted = (row: number): boolean => own.some(({ range }) => isInside(range, rows.timestamps[row] - shiftNs))
+    return own.length === 0 ? rows : except(rows, rowsWhere(allRows(rows.rowCount), isDeleted))
+  }
+}
+
+/** The journals that may have some of the rows. */
+function journalsHit(state: Metadata, repair: Repair, { retentionPolicy, measurement, range, condition }: RemovedRows) {
+  const policies = new Set([...repair.tables.map((table) => table.retentionPolicy), ...(repair.saved?.keys() ?? [])])
+  const hasSeries = (name: string): boolean =>
+    condition === null || finish(seriesMeant(state.runtime(COPIES_DATABASE).seriesIndex, name, condition)).length > 0
+  return [...policies]
+    .filter((policy) => ['', policy].includes(retentionPolicy))
+    .flatMap((policy) =>
+      [...listJournals(state, repair, policy)]
+        .filter(([name]) => ['', name].includes(measurement) && hasSeries(name))
+        .flatMap(([, journals]) => journals.map((journal) => ({ policy, journal }))),
+    )
+    .filter(({ journal }) => storedTimes(journal).some((times) => intersects(times, range)))
+}
+
+function storedTimes({ ranges, shiftNs }: Journal): TimeRange[] {
+  return ranges.map((range) => shiftRange(range, -shiftNs))
+}
+
+/** Whether the delete selects by a policy, measurement or tag that the repair changes. */
+function tellsPlacesApart({ retentionPolicy, measurement, condition }: RemovedRows, plan: RepairPlan): boolean {
+  const { action, sourcePolicy, targetPolicy } = plan
+  const keys = condition === null ? [] : varRefsOf(parseExpr(condition)).map(({ name }) => name)
+  if (action.kind === 'move') {
+    const isByName = measurement !== '' || keys.includes('_name')
+    return (isByName && action.target.name !== '') || (retentionPolicy !== '' && sourcePolicy !== targetPolicy)
+  }
+  return [...targetsOf(action), ...(action.kind === 'rename' ? [action.to] : [])].some(({ name }) =>
+    keys.includes(name),
+  )
+}
