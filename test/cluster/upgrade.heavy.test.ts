@@ -220,7 +220,7 @@ test.for(BINS_WITH_VIEWS)(
   },
 )
 
-test.for(BINS_WITH_VIEWS.slice(1))(
+test.for(BINS_WITH_VIEWS.slice(1, 2))(
   'a rollup and repairs go on during an upgrade from %s, and their new forms wait for the last node',
   { timeout: 900_000 },
   async (bin) => {
@@ -260,5 +260,31 @@ test.for(BINS_WITH_VIEWS.slice(1))(
     await expectSum(108)
     await cluster.ask(1, 'SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."1"./.*/ GROUP BY *')
     await expectSum(104)
+  },
+)
+
+test.for(BINS_WITH_VIEWS.slice(2, 3))(
+  'a repair of overlapping buckets waits for the last node of %s',
+  { timeout: 900_000 },
+  async (bin) => {
+    const cluster = await TestCluster.start({}, undefined, { bin, environment: {} })
+    const expectSum = (sum: number) =>
+      expectEverywhere(cluster, 'SELECT sum(v) FROM m', [['1970-01-01T00:00:00Z', sum]])
+    const old = `${Date.parse('1960-01-01')}000000`
+    await cluster.ask(1, 'CREATE DATABASE db')
+    await change(cluster, 1, ROLLUP)
+    await cluster.writeSurely(1, `m,h=a v=10 ${old}\nm,h=b v=20 ${old}\nm,h=c v=850 0\nm,h=d v=900 0`)
+    await change(cluster, 1, KEEP_SINCE_1965)
+    await expectEverywhere(cluster, 'SELECT v FROM m WHERE time < 0', undefined)
+    await change(cluster, 1, 'REPAIR m DELETE WHERE v > 300')
+    const join = "REPAIR m SET h = 'a' WHERE h = 'b' ON CONFLICT KEEP WITH ROLLUPS"
+    await restart(cluster, 1, NEWER)
+    await expect(cluster.ask(1, join)).rejects.toThrow('finish the upgrade first')
+    for (const node of [2, 3]) await restart(cluster, node, NEWER)
+    await expect.poll(() => cluster.ask(1, join)).toHaveLength(1)
+    await expectSum(10)
+    await change(cluster, 2, "DROP SERIES WHERE h = 'c'")
+    await cluster.ask(3, 'UNDO REPAIR 1')
+    await expectSum(910)
   },
 )
