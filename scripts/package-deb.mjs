@@ -21,7 +21,7 @@ const MAINTAINER = process.env.DEBEMAIL ?? 'HyperbyteDB maintainers <root@localh
 /** The files of deploy/debian, where they go, and their modes. */
 const FILES = [
   ...['preinst', 'postinst', 'prerm', 'postrm'].map((name) => [name, `DEBIAN/${name}`, 0o755]),
-  ...['.service', '-backup.service', '-backup.timer'].map((end) => [
+  ...['.service', '-backup.service', '-backup.timer', '-backup-log.service', '-backup-log.timer'].map((end) => [
     `hyperbyte${end}`,
     `lib/systemd/system/hyperbyte${end}`,
     0o644,

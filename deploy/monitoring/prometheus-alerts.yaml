@@ -110,6 +110,22 @@ groups:
           summary: 'The PostgreSQL certificate of {{ $labels.instance }} expires within 14 days.'
           description: Replace the file, and send SIGHUP.
 
+      - alert: HyperbyteBackupSetOld
+        expr: hyperbyte_backup_set_age_seconds > 26 * 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old.'
+          description: Run hyperbyte backup by hand, and read its error.
+
+      # In a cluster, only one node's WAL is archived. If the job may change nodes, wrap the metric in min by (job).
+      - alert: HyperbyteBackupArchiveOld
+        expr: hyperbyte_backup_archive_age_seconds > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The WAL of {{ $labels.instance }} was last archived {{ $value | humanizeDuration }} ago.'
+          description: Check that hyperbyte backup --log runs every minute. Run it by hand, and read its error.
+
       - alert: HyperbyteNodeAway
         expr: max by (job) (hyperbyte_cluster_nodes_away) > 0
         for: 5m

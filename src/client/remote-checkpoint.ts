@@ -11,7 +11,7 @@ const PATH = '/api/v1/checkpoints'
 /** The server releases a checkpoint when its client is silent for some minutes, or for 15 s when there are many. */
 const KEEP_ALIVE_MS = 5_000
 /** A node of a cluster first gets what it lacks of the others. */
-const OPEN_MS_MAX = 90_000
+export const CATCH_UP_MS_MAX = 90_000
 
 interface CheckpointDocument {
   readonly id: string
@@ -23,6 +23,9 @@ interface CheckpointDocument {
   readonly files_in: string
   readonly flushed_sequence: string
   readonly last_sequence: string
+  /** Absent when the records have no notes. */
+  readonly run?: string
+  readonly first_run?: string
   readonly files: number
   readonly file_bytes: string
 }
@@ -46,6 +49,7 @@ export class RemoteCheckpoint implements Checkpoint {
       filesIn: document.files_in,
       flushedSequence: BigInt(document.flushed_sequence),
       lastSequence: BigInt(document.last_sequence),
+      ...(document.run !== undefined && { position: { run: document.run, firstRun: document.first_run! } }),
       fileCount: document.files,
       fileByteCount: Number(document.file_bytes),
     }
@@ -54,9 +58,9 @@ export class RemoteCheckpoint implements Checkpoint {
   }
 
   /** Throws `denied` when the user is no admin. When `client` stays with a node, the checkpoint is of that node. */
-  static async open(client: HttpClient): Promise<RemoteCheckpoint> {
+  static async open(client: HttpClient, repository: string | null = null): Promise<RemoteCheckpoint> {
     const wanted = client.node
-    const document = await askForCheckpoint(client)
+    const document = await askForCheckpoint(client, repository)
     if (document.node > 0) client.stayWithNode(document.node)
     const checkpoint = new RemoteCheckpoint(client, document)
     if (wanted === null || wanted === document.node) return checkpoint
@@ -95,9 +99,10 @@ export class RemoteCheckpoint implements Checkpoint {
   }
 }
 
-async function askForCheckpoint(client: HttpClient): Promise<CheckpointDocument> {
+async function askForCheckpoint(client: HttpClient, repository: string | null): Promise<CheckpointDocument> {
+  const search = repository === null ? '' : `?repository=${encodeURIComponent(repository)}`
   try {
-    return (await client.askApi('POST', PATH, OPEN_MS_MAX)) as CheckpointDocument
+    return (await client.askApi('POST', PATH + search, CATCH_UP_MS_MAX)) as CheckpointDocument
   } catch (error) {
     if (!(error instanceof ClientError) || error.status !== 404) throw error
     const text = 'the server cannot be backed up this way: it is not hyperbyte, or an older version'

@@ -1,12 +1,11 @@
 /** Restores a backup set. */
 
 import { Flags } from '@oclif/core'
-import { paceFlags, repoFlags, selectionFlags } from '../cli/backup/backup-flags.js'
+import { type Moment, paceFlags, parseMoment, repoFlags, selectionFlags } from '../cli/backup/backup-flags.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { yesFlag } from '../cli/confirm-destruction.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { parseShareFlag } from '../cli/flags/parse-share-flag.js'
-import { parseTimeFlag } from '../cli/flags/parse-time-flag.js'
 import { targetFlags } from '../cli/open-target.js'
 import { progressFlags } from '../cli/progress/progress-reporter.js'
 
@@ -15,7 +14,9 @@ export default class Restore extends BaseCommand {
   static override description =
     `--into DIR restores into a data directory that no server uses. The command copies the files next to the old data, checks them, moves them into place, and removes the old data last. It replaces the whole directory: to restore one database and keep the others, use --data-dir or --host.
 
---host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, and removes that set after success. Only --into restores users, because a backup has only hashes of their passwords.
+--host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that set stays for seven days. Only --into restores users, because a backup has only hashes of their passwords.
+
+To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the repository does not reach --at, --if-exists replace refuses to discard newer points; any other restore warns.
 
 A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL: ClickHouse restores the rows, and DIR gets the metadata.
 
@@ -24,14 +25,16 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 Run the same command again to resume an interrupted restore.
 
 EXIT CODES
-  0 done   2 wrong flags   3 some data was left out: damaged files, rows older than the policy keeps, views, or users
+  0 done   2 wrong flags   3 some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
-  6 no such repository, set or database   7 the target is not empty, or a newer version wrote the set   8 the set is damaged
+  6 no such repository, set, database or measurement   7 the target is not empty, replacing it would lose points, or a newer version wrote the set   8 the set is damaged
   9 a server holds the directory, or another process prunes the repository   11 not enough space`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --into /var/lib/hyperbyte',
     'One database under another name:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --into ./copy --database a --to-database b',
     'Into a running server, merged with its data:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --host http://127.0.0.1:8086 --database a --if-exists merge',
+    'Everything, after the loss of a disk:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --at latest --into /var/lib/hyperbyte',
+    'One measurement, as it was before a wrong DROP:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --at 2026-11-19T16:49:00Z --host http://127.0.0.1:8086 --database home --measurement temp --if-exists merge',
     'As it was yesterday at noon:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --into ./copy --at 2026-11-19T12:00:00Z --dry-run',
   ]
   static override flags = {
@@ -43,12 +46,20 @@ EXIT CODES
       helpValue: 'latest|ID',
       summary: 'The set to restore; with --at, any set of the history that you mean.',
     }),
-    at: Flags.custom<bigint>({ parse: parseTimeFlag })({
+    at: Flags.custom<Moment>({ parse: parseMoment })({
       helpGroup: 'SELECTION',
-      helpValue: 'TIME',
-      summary: 'Restore the database as of this time: the newest set that is not later, and its WAL up to this time.',
+      helpValue: 'TIME|latest',
+      summary:
+        'Restore the state of this moment, from a set and the WAL after it. latest: the end of the archived WAL.',
     }),
     ...selectionFlags,
+    measurement: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      helpGroup: 'SELECTION',
+      helpValue: 'NAME',
+      summary: 'Only this measurement, with its buckets in rollups; may be repeated. Needs --host or --data-dir.',
+    }),
     start: { ...selectionFlags.start, summary: 'Only rows from this time on. --into keeps whole files and the WAL.' },
     end: { ...selectionFlags.end, summary: 'Only rows before this time. --into keeps whole files and the WAL.' },
     'to-database': Flags.string({
@@ -86,6 +97,7 @@ EXIT CODES
         ...Object.keys(selectionFlags),
         'set',
         'at',
+        'measurement',
         'to-database',
         'to-rp',
         'tier',

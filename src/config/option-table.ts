@@ -411,6 +411,12 @@ export const OPTIONS = {
     scope: 'start',
     text: 'How much of its flushed WAL the server keeps for the change feed, at most half of the free space. 0: only data.log-keep-age applies.',
   }),
+  'data.backup-log-size': option<number>({
+    parser: size({ min: 0, max: 64 * TIB }),
+    default: GIB,
+    scope: 'start',
+    text: 'How much of its flushed WAL the server keeps after a backup, for backup --log, at most half of the free space. It includes deleted points. 0: none.',
+  }),
   'data.column-cache-size': option<number>({
     parser: size({ min: 0, max: TIB }),
     default: memoryShare(1 / 12, 32 * MIB, 512 * MIB),

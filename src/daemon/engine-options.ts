@@ -53,6 +53,7 @@ export function toEngineOptions(
     scrubIntervalMs: values['data.scrub-interval'],
     flushAgeMsMax: values['data.flush-age-max'],
     walBytesMax: values['data.wal-max-size'],
+    backupLogBytesMax: values['data.backup-log-size'],
     memoryBytesMax: values['data.cache-max-memory-size'],
     columnCacheBytesMax: values['data.column-cache-size'],
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],

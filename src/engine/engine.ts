@@ -5,6 +5,7 @@
 
 import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
+import type { LogSource } from './backup/log-source.js'
 import type { ChangesPage, ChangesRequest } from './changes/read-changes.js'
 import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
@@ -81,9 +82,12 @@ export interface FileStore {
   mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null>
   /**
    * The whole database as it is now, to be copied while writes go on. `silentNodes`: nodes of the cluster that may have rows which
-   * this one lacks.
+   * this one lacks. `repository`: the id of the repository that gets all of it. The WAL then keeps the later records for its archive.
    */
-  checkpoint(silentNodes?: readonly number[]): Promise<Checkpoint>
+  checkpoint(silentNodes?: readonly number[], repository?: string | null): Promise<Checkpoint>
+  readonly log: LogSource
+  /** When an archive last had all records of this node; null when none has reported for 30 days. */
+  readonly archivedNs: bigint | null
   /** One page of the change feed. Throws `unsupported` when there is no feed. */
   readChanges(request: ChangesRequest): Promise<ChangesPage>
   /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */

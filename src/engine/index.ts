@@ -5,6 +5,7 @@ export {
   type DirectoryContent,
   inspectDataDirectory,
   isDataDirectory,
+  peekDataDirectory,
   RESTORE_STAGE,
   RESTORE_STATE,
   SWITCH_RECORD,
@@ -12,8 +13,11 @@ export {
   unfinishedRestore,
   unfinishedSwitch,
 } from './backup/inspect-data-directory.js'
+export { type LogSource, type LogState, openSurvivingWal } from './backup/log-source.js'
+export { MetadataReplay } from './backup/metadata-replay.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
-export { withEndedRepairs } from './backup/restored-repairs.js'
+export { metadataOf, withMetadata } from './backup/restored-metadata.js'
+export { endRepairs } from './backup/restored-repairs.js'
 export { UploadDirectory } from './backup/upload-directory.js'
 export { becomeMember } from './become-member.js'
 export { type Change, type PointChange, parseHeader, printHeader, type RemovalChange } from './changes/change-header.js'
@@ -85,9 +89,14 @@ export { unescapeName } from './line-protocol/parse-fields.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
-export { AGREED_TYPES_LEVEL, EMPTY_META_STATE, GONE_NODES_LEVEL, hasAdmin } from './metadata/meta-state.js'
+export {
+  AGREED_TYPES_LEVEL,
+  EMPTY_META_STATE,
+  GONE_NODES_LEVEL,
+  hasAdmin,
+} from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
-export { COPIES_DATABASE, isOfSlices, repairIdOf } from './metadata/repair.js'
+export { COPIES_DATABASE } from './metadata/repair.js'
 export { hasCopies } from './metadata/repair-changes.js'
 export { isOfRepair, type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
 export {
@@ -131,11 +140,9 @@ export { missingRegistry } from './recovery/missing-stores.js'
 export { checkWritable, userName } from './recovery/owners.js'
 export { type RepairOutcome, repairStores } from './recovery/repair-stores.js'
 export { abandonWal } from './recovery/wal-place.js'
-export { addDatabases, type StoredDatabase, storedDatabasesOf } from './registry/add-databases.js'
 export { bytesIn, type FileEntry, hasRowsOf, rowsIn, tablesIn } from './registry/file-entry.js'
 export { parseJson, printJson } from './registry/json-with-bigint.js'
-export { pastRestoresOf, withPastRestores } from './registry/past-restores.js'
-export { databaseNamesOf, fileEntryOf } from './registry/registry.js'
+export { fileEntryOf, type RegistryEntry } from './registry/registry.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export type { RepairStatus } from './repairs/repair-status.js'
@@ -153,7 +160,9 @@ export {
   type SqlTranslation,
 } from './sql-query/sql.js'
 export { refuseInfluxql } from './sql-query/sql-errors.js'
+export type { LogPosition, Run } from './state/feed/position.js'
 export { parsePosition } from './state/feed/position.js'
+export { type Destruction, isMetadataNote, type RedoNote, redoNoteOf } from './state/redo/redo-note.js'
 export { dataFolderOf } from './storage/files/data-folder.js'
 export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'
@@ -175,4 +184,12 @@ export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-me
 export type { HeldShardGroup } from './upkeep/retention.js'
 export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
 export { NO_SERIES } from './wal/series-keys.js'
-export { checkRecord, decodeRecord, placeholderRecord, readRecordHead, splitRecords } from './wal/wal-record.js'
+export { shownHeadOf } from './wal/wal-note.js'
+export {
+  checkRecord,
+  decodeRecord,
+  placeholderRecord,
+  type RecordHead,
+  readRecordHead,
+  splitRecords,
+} from './wal/wal-record.js'

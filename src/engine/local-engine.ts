@@ -35,6 +35,7 @@ import { checkDataFolder } from './recovery/check-data-folder.js'
 import { loadState } from './recovery/load-state.js'
 import { giveToOwner } from './recovery/owners.js'
 import { replayLog } from './recovery/replay-wal.js'
+import { rollForward } from './recovery/roll-forward.js'
 import { guardWriter, recordingDeletes } from './repairs/guard-writer.js'
 import { RepairJobs } from './repairs/repair-jobs.js'
 import type { RepairParts } from './repairs/repair-parts.js'
@@ -128,7 +129,7 @@ export class LocalEngine implements Engine, WritePath {
     const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard)
     this.#housekeeping = housekeeping
     this.#queries = queries
-    this.files = this.rows.refusals === null ? new LocalFiles({ state, flusher, housekeeping, queries }) : null
+    this.files = this.rows.refusals === null ? new LocalFiles({ state, changes, flusher, housekeeping, queries }) : null
     const makeDurable = async (): Promise<void> => {
       await state.wal.syncAcknowledged()
       await agreement?.confirm(state.wal.sharedSequence, 'quorum')
@@ -147,7 +148,7 @@ export class LocalEngine implements Engine, WritePath {
     }
     this.repairs = new RepairJobs(repairParts)
     this.#repairStatements = new RepairStatements(repairParts, this.repairs)
-    changes.onChange = () => this.repairs.look()
+    if (given.rollForward === undefined) changes.onChange = () => this.repairs.look()
     const writer: CatalogWriter = {
       ...guardWriter(repairParts, this.repairs),
       writeRows: (target, rows, nowNs) =>
@@ -228,12 +229,17 @@ export class LocalEngine implements Engine, WritePath {
     await this.#state.saveShardGroups().catch((error) => {
       if (!isNoSpace(error)) throw error
     })
+    if (options.rollForward !== undefined) {
+      const parts = { state: this.#state, changes: this.#changes, deletions: this.#deletions, flusher: this.#flusher }
+      return await rollForward(parts, options.rollForward)
+    }
     await this.#state.feed.begin(await registry.startCount())
     // A full disk keeps its last room for changes that free some.
     if (await reserve.restore()) {
       await this.#state.commits.recordOwed()
       await registry.countStart()
     }
+    await this.#state.redo.resume()
     await this.rows.open()
     await this.continuousQueries.load()
     await this.backups.load()
@@ -281,6 +287,7 @@ export class LocalEngine implements Engine, WritePath {
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
     return runQuery(request, {
       statistics: this.#statistics,
+      onStatement: (statement, database) => this.#state.redo.logStatement(statement, database),
       onCopy: (select, nowNs) => this.continuousQueries.noteCopy(select, nowNs),
       ...this.#stage(),
     })

@@ -1,8 +1,10 @@
 /** The work on Parquet files that an engine has only when its rows are in the data directory. See `FileStore`. */
 
 import { type Checkpoint, openCheckpoint } from './backup/checkpoint.js'
+import { type LogSource, logSourceOf } from './backup/log-source.js'
 import { type ChangesPage, type ChangesRequest, readChanges } from './changes/read-changes.js'
 import type { FileStore } from './engine.js'
+import type { MetadataChanges } from './mutations/metadata-changes.js'
 import type { RunningQueries } from './query/running-queries.js'
 import type { EngineState } from './state/engine-state.js'
 import { touchesAll } from './state/slice-locks.js'
@@ -21,6 +23,7 @@ const SLICE_WAIT_MS_MAX = 120_000
 
 interface FileParts {
   readonly state: EngineState
+  readonly changes: MetadataChanges
   readonly flusher: Flusher
   readonly housekeeping: Housekeeping
   readonly queries: RunningQueries
@@ -29,6 +32,7 @@ interface FileParts {
 export class LocalFiles implements FileStore {
   tier: Tiering | null = null
   readonly digests: RowDigests
+  readonly log: LogSource
   readonly #parts: FileParts
   readonly #watch: FileWatch
   readonly #warmUp: WarmUp
@@ -37,6 +41,7 @@ export class LocalFiles implements FileStore {
     const { state, flusher, housekeeping, queries } = parts
     const isBusy = (): boolean => flusher.isBusy || housekeeping.merges.running.length > 0 || queries.list().length > 0
     this.#parts = parts
+    this.log = logSourceOf(state)
     this.digests = new RowDigests(state, state.options.digestRestMs ?? 0)
     this.#watch = new FileWatch(state, isBusy, () => this.#takeLocalCopies())
     this.#warmUp = new WarmUp(state, () => queries.isBusy)
@@ -84,16 +89,26 @@ export class LocalFiles implements FileStore {
     return this.#parts.housekeeping.mergeNext(isWanted)
   }
 
-  async checkpoint(silentNodes: readonly number[] = []): Promise<Checkpoint> {
-    const { state, flusher } = this.#parts
+  async checkpoint(silentNodes: readonly number[] = [], repository: string | null = null): Promise<Checkpoint> {
+    const { state, changes, flusher } = this.#parts
     const leave = await state.locks.enterWithin(touchesAll, SLICE_WAIT_MS_MAX)
     try {
       // Without a WAL a checkpoint contains only the rows in Parquet files.
       if (state.options.durability === 'none') await flusher.flushLog()
-      return await openCheckpoint(state, state.wal, silentNodes)
+      if (repository === null) return await openCheckpoint(state, { silentNodes, runs: [] })
+      return await changes.between(() =>
+        state.commits.takeTurn(async () => {
+          await state.redo.prepareSet(repository)
+          return await openCheckpoint(state, { silentNodes, runs: state.redo.isOn ? state.redo.origin.runs : [] })
+        }),
+      )
     } finally {
       leave()
     }
+  }
+
+  get archivedNs(): bigint | null {
+    return this.#parts.state.redo.archivedNs
   }
 
   readChanges(request: ChangesRequest): Promise<ChangesPage> {

@@ -32,6 +32,7 @@ import { repairLogs } from './recovery/repair-stores.js'
 import { walDirectoryOf } from './recovery/wal-place.js'
 import { Registry } from './registry/registry.js'
 import type { EngineStores } from './state/engine-state.js'
+import type { BackupHold } from './state/redo/backup-holds.js'
 import { dataFolderOf } from './storage/files/data-folder.js'
 import { Wal } from './wal/wal.js'
 import { isOldWal } from './wal/wal-folder.js'
@@ -109,7 +110,11 @@ async function openStores(
     const firstSequence = flushedSequence + 1n
     await damages.report([{ kind: 'lost-records', firstSequence, lastSequence: null, rowCount: null, text: walLoss }])
   }
-  const isSpared = options.isFeedSpared === true && (await registry.feedNote()) !== null
+  const feed = await registry.feedNote()
+  const isSpared = options.isFeedSpared === true && feed !== null && !feed.isForBackups
+  const held = ((await registry.redoEntry('holds')) ?? []) as readonly BackupHold[]
+  const heldBytesMax = options.isFeedSpared ? Infinity : (options.backupLogBytesMax ?? Infinity)
+  const feedLimits = options.changeFeed ?? (isSpared ? { ageMsMax: Infinity, byteCountMax: Infinity } : undefined)
   if (isOldWal(directory)) log.info('converting the WAL to segment files', { directory })
   const wal = await Wal.open({
     directory,
@@ -120,7 +125,8 @@ async function openStores(
     reserve,
     witness,
     keptBytesMax,
-    feedLimits: options.changeFeed ?? (isSpared ? { ageMsMax: Infinity, byteCountMax: Infinity } : undefined),
+    feedLimits: options.rollForward ? undefined : feedLimits,
+    holds: { sequences: held.map(({ sequence }) => sequence), byteCountMax: heldBytesMax },
     lockOut: () => registry.setFeature('segments', true),
   })
   opened.push(wal)

@@ -125,6 +125,8 @@ const STEPS: readonly Step[] = [
   [() => on(...repo('backup', '--label', 'why=test')), 'backup.create'],
   [() => on(...repo('backup', '--dry-run')), 'backup.create'],
   [() => on(...repo('backup')), 'backup.create'],
+  [() => on(...repo('backup', '--log')), 'backup.log'],
+  [() => repo('backup', 'list', '--changes'), 'backup.changes'],
   [() => repo('backup', 'pin', '--set', 'latest'), 'backup.pin'],
   [() => repo('backup', 'verify'), 'backup.verify'],
   [() => repo('backup', 'list'), 'backup.list/2'],

@@ -18,7 +18,12 @@ beforeAll(async () => {
   const { text } = await send('GET', '/metrics')
   await server.close()
   await db.remove()
-  const off = [...SERVER_METRICS.Cluster, ...SERVER_METRICS.Inputs, ...NODE_SECTIONS.flatMap(({ metrics }) => metrics)]
+  const off = [
+    ...SERVER_METRICS.Cluster,
+    ...SERVER_METRICS.Backups,
+    ...SERVER_METRICS.Inputs,
+    ...NODE_SECTIONS.flatMap(({ metrics }) => metrics),
+  ]
   served = [...text.match(/^\w+/gm)!, ...off.flatMap(({ metrics }) => metrics.map(({ name }) => `hyperbyte_${name}`))]
 })
 

@@ -27,7 +27,8 @@ async function expectRuns(line: string): Promise<void> {
   expect(nonExistentFlags ?? []).toEqual([])
 }
 
-const CRON_LINES = blocksOf('docs/operate/backups.md', 'cron')
+const CRON_LINES = ['backups', 'recovery']
+  .flatMap((page) => blocksOf(`docs/operate/${page}.md`, 'cron'))
   .flatMap((block) => block.split('\n'))
   .filter((line) => !/^[A-Z]+=/.test(line))
 

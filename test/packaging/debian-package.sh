@@ -26,7 +26,7 @@ is "$(stat -c '%U %a' /var/lib/hyperbyte /etc/default/hyperbyte /etc/default/hyp
 is "$(dpkg --verify hyperbyte)" ''
 
 step 'systemd finds no fault in the units'
-is "$(systemd-analyze verify hyperbyte.service hyperbyte-backup.service hyperbyte-backup.timer 2>&1)" ''
+is "$(systemd-analyze verify hyperbyte.service hyperbyte-backup.service hyperbyte-backup.timer hyperbyte-backup-log.timer 2>&1)" ''
 systemd-analyze security --threshold=20 hyperbyte.service | tail -1
 
 step 'man pages and completion are there'
@@ -76,6 +76,8 @@ step 'the backup unit makes a backup that restores'
 printf '%s\n' HYPERBYTE_USERNAME=admin 'HYPERBYTE_PASSWORD="first secret"' >> /etc/default/hyperbyte-backup
 systemctl enable --quiet --now hyperbyte-backup.timer
 systemctl start hyperbyte-backup
+systemctl start hyperbyte-backup-log
+is "$(ls /var/backups/hyperbyte/log/heads | wc -l)" 1
 hyperbyte restore -q --repo /var/backups/hyperbyte --host http://127.0.0.1:8086 --database db --to-database copy
 is "$(count copy)" 2
 systemctl stop hyperbyte

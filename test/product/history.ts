@@ -104,7 +104,7 @@ export type Step = { readonly node?: number } & (
   /** `isTargetShort`: the view's policy is at first too short for the history. */
   | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }
   | { readonly kind: 'drop-view'; readonly name: string }
-  | { readonly kind: 'run-views' | 'read-views' }
+  | { readonly kind: 'run-views' | 'read-views' | 'begin-archive' }
   | { readonly kind: 'create-rollup'; readonly every: Every }
   | { readonly kind: 'adopt-rollup'; readonly missed: Write }
   | RepairStep
@@ -118,7 +118,7 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'ask'; readonly questions: readonly Question[] }
 )
 
-/** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` stops before the last write. */
+/** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` picks a moment of the archive. */
 export interface Restore extends Range {
   readonly kind: `restore-${(typeof RESTORES)[number]}`
   readonly writes: readonly Write[]

@@ -14,6 +14,7 @@ import { FeedCopy } from './steps/feed-copy.js'
 import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
+import { Recovery } from './steps/recover.js'
 import { dropRepair, repair, undoRepair } from './steps/repair-rows.js'
 import { adoptRollup, createRollup } from './steps/roll-up.js'
 
@@ -30,18 +31,20 @@ export async function runHistory(world: World, history: History, done = new Set<
   const run = new Run(world, history.setting, await mkdtemp(path.join(tmpdir(), 'history-')), s3)
   const copy = new FeedCopy(run)
   const seam = new SeamRun(run)
+  const recovery = new Recovery(run)
   let index = 0
   try {
     await run.start()
     for (; index < history.steps.length; index++) {
       const step = history.steps[index]
       run.node = (step.node ?? 0) % run.site.urls.length
-      if (run.has(step.kind) && (await (isSeamStep(step) ? seam.step(step) : runStep(run, copy, step))))
+      if (run.has(step.kind) && (await (isSeamStep(step) ? seam.step(step) : runStep(run, copy, recovery, step))))
         done.add(step.kind)
       // The product's views may have a turn after any step.
       if (run.model.db.hasKeptRows) run.model.db.computeViews()
       const violations = run.site.violations?.() ?? []
       if (violations.length > 0) throw new Error(`the product's own checks fail:\n${violations.join('\n')}`)
+      await recovery.follow(step)
     }
     await run.rest()
     return null
@@ -59,7 +62,7 @@ export async function runHistory(world: World, history: History, done = new Set<
   }
 }
 
-async function runStep(run: Run, copy: FeedCopy, step: Exclude<Step, SeamStep>): Promise<boolean> {
+async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclude<Step, SeamStep>): Promise<boolean> {
   if ('repair' in step) return await repair(run, step)
   switch (step.kind) {
     case 'write':
@@ -123,6 +126,11 @@ async function runStep(run: Run, copy: FeedCopy, step: Exclude<Step, SeamStep>):
       return await tier(run)
     case 'backup':
       return await backUp(run)
+    case 'begin-archive':
+      return await recovery.begin()
+    case 'restore-at':
+      await copy.giveUp()
+      return await recovery.restore(step.writes[0].seed)
     case 'ask':
       await askQuestions(run, step.questions)
       return true

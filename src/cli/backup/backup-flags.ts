@@ -1,8 +1,10 @@
 /** Flags that the backup commands and `restore` share, and their translation into options. */
 
 import { Flags } from '@oclif/core'
+import { parsePlace } from '../../operations/backup/archive/find-moment.js'
 import type { RetentionRules } from '../../operations/backup/plan-retention.js'
 import type { SelectionFlags } from '../../operations/backup/selection.js'
+import type { SetChoice } from '../../operations/restore/choose-set.js'
 import { OperationError } from '../failure/operation-error.js'
 import { parseDurationFlag } from '../flags/parse-duration-flag.js'
 import { parseSizeFlag } from '../flags/parse-size-flag.js'
@@ -14,6 +16,15 @@ const BEHAVIOUR = 'BEHAVIOUR'
 
 const durationFlag = Flags.custom<number>({ parse: parseDurationFlag, helpValue: 'DURATION' })
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
+
+export type Moment = Extract<SetChoice, { kind: 'at' | 'end' | 'place' }>
+
+/** `restore --at` */
+export async function parseMoment(text: string): Promise<Moment> {
+  const place = parsePlace(text)
+  if (place !== null) return { kind: 'place', ...place }
+  return text === 'latest' ? { kind: 'end' } : { kind: 'at', timeNs: await parseTimeFlag(text) }
+}
 
 export const repoFlag = {
   repo: Flags.string({
@@ -94,6 +105,17 @@ export const keepFlags = {
     helpGroup: 'RETENTION',
     summary: 'Keep every set that is at most this much older than the newest.',
   }),
+  'keep-log': durationFlag({
+    helpGroup: 'RETENTION',
+    summary:
+      'Keep the archived WAL for at least this long, with the set from which it starts. 0 removes it [default: 7d].',
+  }),
+}
+
+const KEEP_LOG_MS = 7 * 86_400_000
+
+export function toKeepLogMs(flags: KeepFlagValues): number {
+  return flags['keep-log'] ?? KEEP_LOG_MS
 }
 
 function countFlag(summary: string) {
@@ -124,6 +146,7 @@ export interface KeepFlagValues {
   readonly 'keep-weekly'?: number
   readonly 'keep-monthly'?: number
   readonly 'keep-within'?: number
+  readonly 'keep-log'?: number
 }
 
 export function toRetentionRules(flags: KeepFlagValues): RetentionRules {

@@ -7,7 +7,14 @@ import { ClientError } from '../../client/client-error.js'
 import { printBackupNote } from '../../client/documents/backup-note.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { remoteTableBackups } from '../../client/remote-clickhouse-backups.js'
-import { type BackupNote, type Checkpoint, ROWS_IN_CLICKHOUSE, type TableBackups } from '../../engine/index.js'
+import { remoteLog } from '../../client/remote-log.js'
+import {
+  type BackupNote,
+  type Checkpoint,
+  type LogSource,
+  ROWS_IN_CLICKHOUSE,
+  type TableBackups,
+} from '../../engine/index.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
 import { createClickHouseBackup } from '../../operations/backup/create-clickhouse-backup.js'
 import { openClients } from '../open-client.js'
@@ -18,7 +25,9 @@ import { findNodes, isAsked, noSuchNode, SINGLE_NODE } from './find-node.js'
 type KnownBackup = Pick<BackupNote, 'id' | 'repository'>
 
 export interface BackupSource {
-  openCheckpoint(): Promise<Checkpoint>
+  openCheckpoint(repository?: string | null): Promise<Checkpoint>
+  /** Throws when the database has no WAL to archive. */
+  log(): LogSource
   /** For a database that has refused a checkpoint, because its rows are in ClickHouse. */
   tableBackups(): TableBackups
   /** Resolves with the last backups that the database knows, newest first. */
@@ -38,7 +47,8 @@ export async function withBackupSource<T>(
     if (node !== undefined && !isAsked(node, SINGLE_NODE)) throw noSuchNode(node, `${dataDir} belongs to a single node`)
     return await withDirectory(dataDir, ({ engine }) =>
       run({
-        openCheckpoint: () => engine.requireFiles().checkpoint(),
+        openCheckpoint: (repository) => engine.requireFiles().checkpoint([], repository),
+        log: () => engine.requireFiles('archive').log,
         tableBackups: () => engine.clickhouse!.backups,
         noteBackup: (note) => engine.backups.add(note).then(() => engine.backups.list()),
       }),
@@ -63,23 +73,29 @@ export function createSet(
   })
 }
 
-/** The first server that gives a checkpoint: another one may be down, or lack what its cluster has. */
+/** The first server that responds: another one may be down, or lack what its cluster has. */
 async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
   const { RemoteCheckpoint } = await import('../../client/remote-checkpoint.js')
   let [client] = clients
-  return {
-    openCheckpoint: async () => {
-      for (const next of clients.slice(1)) {
-        try {
-          return await RemoteCheckpoint.open(client)
-        } catch (error) {
-          if (!(error instanceof ClientError) || error.kind !== 'unreachable') throw error
-          talk.trouble(`warning: ${client.name} cannot be backed up, trying ${next.name}: ${error.message}`)
-          client = next
-        }
+  const askInTurn = async <T>(ask: () => Promise<T>): Promise<T> => {
+    for (const next of clients.slice(clients.indexOf(client) + 1)) {
+      try {
+        return await ask()
+      } catch (error) {
+        if (!(error instanceof ClientError) || error.kind !== 'unreachable') throw error
+        talk.trouble(`warning: ${client.name} cannot be backed up, trying ${next.name}: ${error.message}`)
+        client = next
       }
-      return await RemoteCheckpoint.open(client)
-    },
+    }
+    return await ask()
+  }
+  return {
+    openCheckpoint: (repository) => askInTurn(() => RemoteCheckpoint.open(client, repository)),
+    log: () => ({
+      state: () => askInTurn(() => remoteLog(client).state()),
+      read: (from, through) => remoteLog(client).read(from, through),
+      release: (repository, position) => remoteLog(client).release(repository, position),
+    }),
     tableBackups: () => remoteTableBackups(client),
     noteBackup: async (note) => {
       const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })

@@ -6,8 +6,8 @@ import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progr
 import type { Restored } from './run-restore-command.js'
 
 /** Whether some data of the set was left out. */
-export function isPartial({ rowOutcome, missingFiles }: Restored): boolean {
-  if (missingFiles.length > 0) return true
+export function isPartial({ rowOutcome, missingFiles, shortfall }: Restored): boolean {
+  if (missingFiles.length > 0 || shortfall?.isDamage) return true
   return rowOutcome !== null && (rowOutcome.expiredRows > 0 || rowOutcome.leftOut.length > 0)
 }
 
@@ -30,7 +30,7 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))
-  pushAll(lines, describeMissingFiles(restored))
+  pushAll(lines, describeLacks(restored))
   if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
@@ -52,14 +52,16 @@ function describeTables(
   ].join('\n')
 }
 
-function describeMissingFiles({ missingFiles, isFromTier }: Restored): string[] {
-  return missingFiles.map((file) => `  the ${isFromTier ? 'bucket' : 'set'} lacks ${file}`)
+function describeLacks({ missingFiles, isFromTier, newerArchive }: Restored): string[] {
+  const lines = missingFiles.map((file) => `  the ${isFromTier ? 'bucket' : 'set'} lacks ${file}`)
+  if (newerArchive) lines.push(`  the archive has later changes, up to ${newerArchive}; --at latest restores them too`)
+  return lines
 }
 
 function describePlan(restored: Restored, size: string): string {
   const { set, time, bytes, replaced, removedDatabases, place, rowOutcome } = restored
   const lines = [`would restore ${set} into ${place}: ${size}`, `  as of ${time}`]
-  pushAll(lines, describeMissingFiles(restored))
+  pushAll(lines, describeLacks(restored))
   if (rowOutcome === null) {
     if (replaced) lines.push('  the old database would be replaced')
     if (removedDatabases.length > 0) {
@@ -83,6 +85,7 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
     const buckets = `${formatCount(keptBuckets)} rollup bucket${keptBuckets === 1 ? '' : 's'}`
     lines.push(`  kept ${buckets} of the target, whose values the set does not cover`)
   }
+  for (const text of rows.grants) lines.push(`  gave back a privilege: ${text}`)
   for (const text of leftOut) lines.push(`  left out ${text}`)
   return lines
 }
@@ -95,6 +98,8 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     clickhouse_database: outcome.clickhouseDatabase ?? null,
     set: outcome.set,
     time: outcome.time,
+    is_time_reached: outcome.shortfall === undefined,
+    newer_archive: outcome.newerArchive ?? null,
     files: outcome.files,
     bytes: String(outcome.bytes),
     rows: String(outcome.rows),
@@ -109,6 +114,9 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     expired_rows: rowOutcome === null ? null : String(rowOutcome.expiredRows),
     kept_buckets: rowOutcome === null ? null : String(rowOutcome.keptBuckets),
     left_out: rowOutcome?.leftOut ?? null,
+    safety_set: rowOutcome?.safetySet ?? null,
+    grants: rowOutcome?.grants ?? null,
+    suggested_statements: rowOutcome?.suggestions ?? null,
     resumed: rowOutcome === null ? null : rowOutcome.skippedSlices > 0,
     elapsed_s: Number((elapsedMs / 1000).toFixed(3)),
   }

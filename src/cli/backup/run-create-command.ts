@@ -1,15 +1,19 @@
 /**
- * Runs `backup create`: copies a checkpoint of the database to the repository, leaves a note of it in the database, removes
- * old sets by the rules, and writes the metrics file.
+ * Runs `backup create`: copies a checkpoint of the database to the repository, leaves a note of it in the database, extends
+ * an existing archive, removes old sets by the rules, and writes the metrics file.
  */
 
 import { resolve } from 'node:path'
 import type { BlobStore } from '../../object-store/blob-store.js'
+import { Archive } from '../../operations/backup/archive/archive.js'
+import { extendArchive } from '../../operations/backup/archive/extend-archive.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
-import type { SetOwner } from '../../operations/backup/history.js'
+import { ownerOf, type SetOwner } from '../../operations/backup/history.js'
 import { hasRules } from '../../operations/backup/plan-retention.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
+import type { Manifest } from '../../operations/backup/repository/manifest.js'
+import { Repository } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { contentOf } from '../../operations/backup/set-content.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
@@ -24,6 +28,7 @@ import {
   type KeepFlagValues,
   type PaceFlagValues,
   type SelectionFlagValues,
+  toKeepLogMs,
   toLabels,
   toRetentionRules,
   toSelectionFlags,
@@ -41,6 +46,7 @@ export interface CreateFlags extends TargetFlagValues, SelectionFlagValues, Keep
   readonly compress: CreateOptions['compression']
   readonly 'from-node'?: string
   readonly label?: readonly string[]
+  readonly wal?: string
   readonly 'dry-run': boolean
   readonly 'metrics-file'?: string
   readonly progress: ProgressMode
@@ -77,43 +83,82 @@ async function writeMetrics(flags: CreateFlags, exit: number, success: BackupFig
   }
 }
 
-async function create(flags: CreateFlags, program: string): Promise<Created> {
+export interface BackupJob {
+  readonly flags: CreateFlags
+  readonly store: BlobStore
+  readonly pace: BytePace
+  readonly progress: ProgressReporter
+}
+
+export async function withBackupJob<T>(flags: CreateFlags, run: (job: BackupJob) => Promise<T>): Promise<T> {
   standBack()
-  const selection = toSelection(toSelectionFlags(flags))
   const store = await openStore(flags.repo, process.env)
   const progress = ProgressReporter.fromFlags(flags)
   try {
     return await runInterruptible(
       () => 'run the same command again to resume',
-      async (signal) => {
-        const pace = new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal })
-        const created = await withBackupSource(flags, async (source) => {
-          const outcome = await createSet(source, {
-            store,
-            type: flags.type,
-            fullEveryMs: flags['full-every'],
-            selection,
-            jobCount: flags.jobs,
-            verify: flags.verify,
-            compression: flags.compress,
-            labels: toLabels(flags.label),
-            waitLockMs: flags['wait-lock'],
-            program,
-            isDryRun: flags['dry-run'],
-            pace,
-          })
-          if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
-          return outcome
+      (signal) => {
+        store.stopOn?.(signal)
+        return run({
+          flags,
+          store,
+          progress,
+          pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
         })
-        const pruned = await prune(flags, pace, store, created.manifest)
-        const { id, added } = created.manifest
-        progress.finish({ id, added_bytes: added.bytes, pruned_sets: pruned?.removed.length ?? 0 })
-        return { created, pruned }
       },
     )
   } finally {
     progress.finish()
   }
+}
+
+function create(flags: CreateFlags, program: string): Promise<Created> {
+  const selection = toSelection(toSelectionFlags(flags))
+  return withBackupJob(flags, async (job) => {
+    const { created, hasArchive } = await withBackupSource(flags, async (source) => {
+      const created = await takeSet(source, job, { selection, program })
+      return { created, hasArchive: await extendOwnArchive(source, job, created.manifest) }
+    })
+    const pruned = await prune(job, created.manifest, hasArchive)
+    const { id, added } = created.manifest
+    job.progress.finish({ id, added_bytes: added.bytes, pruned_sets: pruned?.removed.length ?? 0 })
+    return { created, pruned }
+  })
+}
+
+export async function takeSet(
+  source: BackupSource,
+  { flags, store, pace }: BackupJob,
+  own: Pick<CreateOptions, 'selection' | 'program'>,
+): Promise<CreateOutcome> {
+  const outcome = await createSet(source, {
+    store,
+    type: flags.type,
+    fullEveryMs: flags['full-every'],
+    jobCount: flags.jobs,
+    verify: flags.verify,
+    compression: flags.compress,
+    labels: toLabels(flags.label),
+    waitLockMs: flags['wait-lock'],
+    isDryRun: flags['dry-run'],
+    pace,
+    ...own,
+  })
+  if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
+  return outcome
+}
+
+/** Returns whether the repository has an archive of the set's server. */
+async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: Manifest): Promise<boolean> {
+  const { flags, store, pace } = job
+  if (manifest.position === undefined) return false
+  const repository = await Repository.open(store)
+  const chains = (await new Archive(repository).chains()).filter((chain) => ownerOf(chain) === ownerOf(manifest))
+  if (flags['keep-log'] !== 0 && chains.some(({ node }) => node === manifest.node)) {
+    const extending = extendArchive({ repository, source: source.log(), waitLockMs: flags['wait-lock'], pace })
+    await warnOfFailure(extending, 'the WAL could not be archived', pace)
+  }
+  return chains.length > 0
 }
 
 /**
@@ -143,31 +188,30 @@ async function leaveNote(source: BackupSource, { manifest, isFirstSet }: CreateO
   )
 }
 
-/**
- * The set is complete by now. When old sets cannot be removed, only warn. The rules of one server say nothing about the sets of
- * another one, nor a restored copy's about those of the original.
- */
-async function prune(flags: CreateFlags, pace: BytePace, store: BlobStore, of: SetOwner): Promise<PruneOutcome | null> {
+/** The rules of one server say nothing about the sets of another one, nor a restored copy's about those of the original. */
+async function prune(
+  { flags, pace, store }: BackupJob,
+  of: SetOwner,
+  hasArchive: boolean,
+): Promise<PruneOutcome | null> {
   const rules = toRetentionRules(flags)
-  if (!hasRules(rules) || flags['dry-run']) return null
+  if (!(hasRules(rules) || hasArchive) || flags['dry-run']) return null
+  const pruning = pruneRepository({
+    ...{ store, rules, of, pace, keepLogMs: toKeepLogMs(flags), waitLockMs: flags['wait-lock'] },
+    ...{ isPartialOnly: false, setIds: [], isDryRun: false, nowMs: Date.now() },
+  })
+  return await warnOfFailure(pruning, 'old sets could not be removed', pace)
+}
+
+/** For the work after a complete set. */
+async function warnOfFailure<T>(work: Promise<T>, failure: string, pace: BytePace): Promise<T | null> {
   try {
-    const waitLockMs = flags['wait-lock']
-    return await pruneRepository({
-      store,
-      rules,
-      of,
-      isPartialOnly: false,
-      setIds: [],
-      isDryRun: false,
-      nowMs: Date.now(),
-      waitLockMs,
-      pace,
-    })
+    return await work
   } catch (error) {
     pace.signal.throwIfAborted()
     const { isExpected, message } = describeFailure(error)
     if (!isExpected) throw error
-    pace.warn(`the backup is complete, but old sets could not be removed: ${message}`)
+    pace.warn(`the backup is complete, but ${failure}: ${message}`)
     return null
   }
 }

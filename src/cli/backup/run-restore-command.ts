@@ -10,7 +10,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, ROWS_IN_CLICKHOUSE, type TierOptions } from '../../engine/index.js'
+import { type Checkpoint, type EngineOptions, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
@@ -32,7 +32,7 @@ import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
-import { type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
+import { type Moment, type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 import { readTierOptions, runFromTier } from './restore-with-tier.js'
 
@@ -44,7 +44,8 @@ export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, Pac
   readonly yes?: boolean
   readonly 'wait-lock': number
   readonly set: string
-  readonly at?: bigint
+  readonly at?: Moment
+  readonly measurement?: readonly string[]
   readonly 'to-database'?: string
   readonly 'to-rp'?: string
   readonly into?: string
@@ -75,6 +76,7 @@ export interface Restored extends RestoreOutcome {
 }
 
 const UPLOAD_BATCH_BYTES = 2 ** 30
+const SAFETY_DAYS = 7
 
 export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
 
@@ -85,6 +87,13 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
     throw new OperationError('--repo is missing', {
       exit: 'usage',
       hint: 'add --repo DIR, or set HYPERBYTE_BACKUP_REPO',
+    })
+  }
+  if (flags.measurement !== undefined && (flags.into !== undefined || flags['if-exists'] === 'replace')) {
+    const other = flags.into === undefined ? '--if-exists replace drops whole databases' : '--into copies whole files'
+    throw new OperationError(`${other}, so it cannot restore a single measurement`, {
+      exit: 'usage',
+      hint: 'use --host URL or --data-dir DIR, with --if-exists merge',
     })
   }
   const selection = toSelection(toSelectionFlags(flags))
@@ -100,6 +109,7 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           store,
           choice: toChoice(flags),
           selection,
+          measurements: flags.measurement,
           renames: { database: flags['to-database'] ?? null, retentionPolicy: flags['to-rp'] ?? null },
           isResumed: flags.resume,
           isSkippingDamaged: flags['skip-damaged'],
@@ -108,7 +118,8 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           jobCount: flags.jobs,
           waitLockMs: flags['wait-lock'],
           pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
-          withEngine: (dataDir, run, tier) => withDirectory(dataDir, ({ engine }) => run(engine), passingThrough(tier)),
+          withEngine: (dataDir, run, options) =>
+            withDirectory(dataDir, ({ engine }) => run(engine), passingThrough(options)),
         }
         return await restoreFiles(flags, parts, program).catch((error) => {
           if (!(error instanceof ForeignSetError)) throw error
@@ -124,8 +135,8 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
 }
 
 /** Housekeeping is off, so that retention and merges leave the restored data as it was backed up. */
-function passingThrough(tier: TierOptions | undefined): OpenDirectoryOptions {
-  return { isCreated: false, engine: { hasHousekeeping: false, ...(tier && { tier }) } }
+function passingThrough(options: Partial<EngineOptions> | undefined): OpenDirectoryOptions {
+  return { isCreated: false, engine: { hasHousekeeping: false, ...options } }
 }
 
 async function restoreFiles(flags: RestoreFlags, parts: RestoreParts, program: string): Promise<Restored> {
@@ -146,6 +157,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       hint: 'add --into DIR for a data directory, or --host URL for a running server',
     })
   }
+  const pin = async (id: string, isPinned: boolean) => (await Repository.open(parts.store)).setPin(id, isPinned)
   // A node that is behind could take a database with rows for empty.
   return await withTarget({ ...flags, 'read-consistency': 'quorum' }, async (target) => {
     const rowOutcome = await restoreRows({
@@ -155,6 +167,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       stageIn: flags['temp-dir'] ?? tmpdir(),
       readShare: flags['read-data'] ?? 0,
       now: () => BigInt(Date.now()) * 1_000_000n,
+      openCheckpoint: checkpointsOf(target),
       safeguard: async (databases) => {
         const { manifest } = await createBackup({
           ...parts,
@@ -165,6 +178,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
           verify: 'new',
           compression: 'auto',
           labels: { [SAFETY_LABEL]: databases.join(' ') },
+          keepMs: SAFETY_DAYS * 86_400_000,
           program,
         }).catch((error: Error) => {
           if (error.message !== ROWS_IN_CLICKHOUSE) throw error
@@ -173,11 +187,13 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
             hint: `make a backup, drop ${databases.join(', ')}, and restore again; or use --to-database`,
           })
         })
-        talk.note(`the old data is backed up as ${manifest.id}`)
+        // Until the restore has succeeded, the set may be the only copy.
+        await pin(manifest.id, true)
+        talk.note(`the old data is backed up as ${manifest.id}, and stays for ${SAFETY_DAYS} days`)
         return manifest.id
       },
       undoCommand: (id) => undoCommand(flags, id),
-      forgetSafeguard: async (id) => (await Repository.open(parts.store)).removeSet(id),
+      releaseSafeguard: (id) => pin(id, false),
     })
     return { ...rowOutcome, place: target.name, rowOutcome }
   })
@@ -210,7 +226,7 @@ function checkpointsOf(target: Target): () => Promise<Checkpoint> {
   return () => RemoteCheckpoint.open(target as HttpClient)
 }
 
-function toChoice({ set, at }: { set: string; at?: bigint }): SetChoice {
+function toChoice({ set, at }: RestoreFlags): SetChoice {
   if (at === undefined) return set === 'latest' ? { kind: 'latest' } : { kind: 'id', id: set }
-  return set === 'latest' ? { kind: 'at', timeNs: at } : { kind: 'at', timeNs: at, of: set }
+  return set === 'latest' || at.kind === 'place' ? at : { ...at, of: set }
 }

@@ -144,7 +144,7 @@ export interface DebugFieldType extends DebugTable {
 
 export interface DebugLogRecord {
   readonly sequence: string
-  readonly type: 'points' | 'delete' | 'drop' | 'unknown'
+  readonly type: 'points' | 'delete' | 'drop' | 'note' | 'unknown'
   readonly bytes: number
   readonly time: string | null
   readonly database: string

@@ -11,7 +11,7 @@ import { runInterruptible } from '../../cli/run-interruptible.js'
 export default class BackupCopy extends BaseCommand {
   static override summary = 'Copy backup sets to another repository'
   static override description =
-    `Copies and verifies only the blobs that the target lacks. Copies one set at a time, oldest first; run the same command again to resume. Skips damaged sets. Does not copy pins.
+    `Copies and verifies only the blobs that the target lacks. Copies one set at a time, oldest first; run the same command again to resume. Without --set, it also copies the archived WAL. Skips damaged sets. Does not copy pins.
 
 EXIT CODES
   0 done   4 a repository is unreachable   5 not allowed   6 no such repository or set   7 --to holds something else

@@ -18,6 +18,8 @@ export default class BackupCreate extends BaseCommand {
   static override description =
     `A set is a consistent snapshot, taken while writes continue. The repository stores each file once, so a backup copies only new files. Every set can still be restored independently. On the server's machine, the command reads the files directly, at low priority. An interrupted backup leaves no set; run the same command again to resume.
 
+--log archives the write-ahead log (WAL) instead: it stores the changes since its last run, so that \`restore --at\` reaches any moment. Run it every minute, beside the nightly backup. The server keeps its WAL for two days after a backup, so one run after a mistake also helps. If the WAL continues no set, --log takes a new one.
+
 Any node of a cluster has all data. It first catches up with the other nodes, and the command warns about unreachable ones.
 
 A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.
@@ -27,13 +29,22 @@ With storage.engine = clickhouse, ClickHouse writes the files, so it needs its o
 ${EXIT_TEXT}`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb',
-    'Nightly from cron, keep two weeks:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-daily 14 --quiet',
+    'Nightly from cron, keep two weeks:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-within 2d --keep-daily 14 --quiet',
+    'Every minute from cron:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --log --quiet',
     'From a cluster, not from its leader:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --host n1 --host n2 --host n3 --from-node follower',
     'One database of a stopped server:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --data-dir /var/lib/hyperbyte --database telegraf',
   ]
   static override flags = {
     ...repoFlags,
     ...selectionFlags,
+    log: Flags.boolean({ helpGroup: 'BEHAVIOUR', summary: 'Add the new records of the WAL to the archive.' }),
+    wal: Flags.string({
+      dependsOn: ['log'],
+      exclusive: ['data-dir', 'from-node'],
+      helpGroup: 'LOCATION',
+      helpValue: 'DIR',
+      summary: 'With --log: read the WAL in this directory, which has outlived the data directory of its server.',
+    }),
     type: Flags.option({ options: ['auto', 'full', 'incr'] as const })({
       default: 'auto' as const,
       helpGroup: 'BEHAVIOUR',
@@ -87,6 +98,13 @@ ${EXIT_TEXT}`
 
   async run() {
     const { flags } = await this.parse(BackupCreate)
+    if (flags.log) {
+      const { archivedDocument, describeArchived, runLogCommand } = await import('../../cli/backup/run-log-command.js')
+      const archived = await runLogCommand(flags, this.config.version)
+      if (archived.newSet?.missing !== undefined) process.exitCode = exitCode('partial')
+      if (!flags.quiet) this.log(describeArchived(archived))
+      return archivedDocument(archived, flags.repo)
+    }
     const [{ runCreateCommand }, { createdDocument, describeCreated }] = await Promise.all([
       import('../../cli/backup/run-create-command.js'),
       import('../../cli/backup/print-created.js'),

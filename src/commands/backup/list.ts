@@ -1,10 +1,14 @@
 /** Lists the sets of a repository. */
 
+import { Flags } from '@oclif/core'
 import { checkDocument, selectionDocument } from '../../cli/backup/backup-documents.js'
 import { repoFlag } from '../../cli/backup/backup-flags.js'
+import { chainDocument, changeDocument, describeChains, describeChanges } from '../../cli/backup/print-archive.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { type ListColumn, listFlags, renderList, terminalWidth } from '../../cli/output/list-table.js'
 import { formatAge, formatBytes } from '../../cli/progress/format-quantity.js'
+import { talk } from '../../cli/talk/talk.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { isFrom, isSameHistory } from '../../operations/backup/history.js'
 import type { ListedSet, SetHead } from '../../operations/backup/list-sets.js'
@@ -17,23 +21,45 @@ export default class BackupList extends BaseCommand {
   static override description =
     `The newest set comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set is dated in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
 
+If the repository has an archive of the WAL, the times that \`restore --at\` reaches follow the sets. --changes lists the destructive statements in the archive instead, oldest first, each with the --at that ends just before it.
+
 EXIT CODES
-  0 done   2 no such column   4 repository unreachable   5 not allowed   6 no such repository`
+  0 done   2 no such column   4 repository unreachable   5 not allowed   6 no such repository, or --changes without an archive   8 the archive is damaged`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb',
     '<%= config.bin %> <%= command.id %> --repo s3://bucket/hb --json',
+    'Find the moment before a wrong DROP:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --changes',
     'For scripts:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --columns id,state --no-header --sort -new',
   ]
-  static override flags = { ...repoFlag, ...listFlags }
+  static override flags = {
+    ...repoFlag,
+    changes: Flags.boolean({
+      exclusive: ['columns', 'sort'],
+      summary: 'List the destructive statements in the archived WAL, such as DROP, DELETE and REPAIR.',
+    }),
+    ...listFlags,
+  }
 
   async run() {
     const { flags } = await this.parse(BackupList)
-    const [{ listSets }, { Repository }, { openStore }] = await Promise.all([
+    const [{ listChains, listChanges }, { listSets }, { Repository }, { openStore }] = await Promise.all([
+      import('../../operations/backup/archive/list-archive.js'),
       import('../../operations/backup/list-sets.js'),
       import('../../operations/backup/repository/repository.js'),
       import('../../operations/backup/store/open-store.js'),
     ])
     const repository = await Repository.open(await openStore(flags.repo, process.env))
+    const chains = await listChains(repository)
+    const archive = chains.map(chainDocument)
+    if (flags.changes) {
+      const hint = `hyperbyte backup --repo ${flags.repo} --log saves the newest changes`
+      if (chains.length === 0)
+        throw new OperationError(`${flags.repo} has no archive of the WAL`, { exit: 'missing', hint })
+      const changes = await listChanges(repository)
+      if (changes.length > 0) this.log(describeChanges(changes, !flags['no-header']))
+      else talk.note(`the archive has no destructive statement; ${hint}`)
+      return { schema: 'hyperbyte.backup.changes/1', repo: flags.repo, archive, changes: changes.map(changeDocument) }
+    }
     const sets = await listSets(repository)
     const nowMs = Date.now()
     const newest = sets.find(({ head }) => head !== null)?.head ?? null
@@ -43,11 +69,13 @@ EXIT CODES
     )
     const shown = isNoteShown ? columns : columns.filter(({ name }) => name !== 'NOTE')
     this.log(renderList(shown, sets, flags, terminalWidth()))
+    if (chains.length > 0 && !flags['no-header'] && flags.columns === undefined) this.log(describeChains(chains))
     return {
       schema: 'hyperbyte.backup.list/2',
       repo: flags.repo,
       repository: repository.id,
       sets: sets.map((set) => ({ ...toDocument(set), ahead: isAhead(set, nowMs) })),
+      archive,
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Removes old sets, remains of failed backups and unused blobs from a repository. */
 
 import { Flags } from '@oclif/core'
-import { keepFlags, repoFlags, toRetentionRules } from '../../cli/backup/backup-flags.js'
+import { keepFlags, repoFlags, toKeepLogMs, toRetentionRules } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
@@ -13,10 +13,10 @@ import type { PruneOutcome } from '../../operations/backup/prune-repository.js'
 export default class BackupPrune extends BaseCommand {
   static override summary = 'Remove backup sets by retention rules or by ID'
   static override description =
-    `Shows what would be removed, and removes it with --yes. A set is kept if any rule matches it. Pinned sets and the newest set are always kept, and so is the base of a kept backup of ClickHouse. The rules apply separately to each server, and to each selection of its data. As in restic forget, a rule that matches fewer sets than its count also keeps the oldest set. Unfinished backups and unused blobs are removed too; --partial removes only those. --set removes the named set instead, such as one taken with a wrong clock.
+    `Shows what would be removed, and removes it with --yes. A set is kept if any rule matches it. Pinned sets and the newest set are always kept, and so is the base of a kept backup of ClickHouse. The rules apply separately to each server, and to each selection of its data. As in restic forget, a rule that matches fewer sets than its count also keeps the oldest set. The archived WAL is cut to --keep-log, and keeps the set from which it starts. A safety set of a restore stays for seven days. Unfinished backups and unused blobs are removed too; --partial removes only those. --set removes the named set instead, such as one taken with a wrong clock.
 
 EXIT CODES
-  0 done, or shown   2 no rule given   6 no such repository or set   7 the named set is pinned, or a base   8 the manifest of a set to keep is damaged   9 another process uses the repository`
+  0 done, or shown   2 no rule given   6 no such repository or set   7 the named set is pinned, a base, or the start of the archive   8 the manifest of a set to keep is damaged   9 another process uses the repository`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-daily 14 --keep-weekly 8',
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --keep-daily 14 --keep-weekly 8 --yes',
@@ -48,7 +48,7 @@ EXIT CODES
       import('../../operations/backup/store/open-store.js'),
     ])
     const setIds = flags.set ?? []
-    if (!flags.partial && setIds.length === 0 && !hasRules(rules)) {
+    if (!flags.partial && setIds.length === 0 && !hasRules(rules) && flags['keep-log'] === undefined) {
       throw new OperationError('no rule says which sets to keep', {
         exit: 'usage',
         hint: 'add for example --keep-daily 14, or --partial to remove only what failed backups left',
@@ -64,6 +64,7 @@ EXIT CODES
           pruneRepository({
             store,
             rules,
+            keepLogMs: toKeepLogMs(flags),
             isPartialOnly: flags.partial,
             setIds,
             isDryRun: !flags.yes,

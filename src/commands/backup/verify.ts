@@ -32,7 +32,7 @@ EXIT CODES
     all: Flags.boolean({
       default: false,
       helpGroup: 'SELECTION',
-      summary: 'Check every set, and the blobs that no set uses; this is the default.',
+      summary: 'Check every set, the archived WAL, and the blobs that no set uses; this is the default.',
     }),
     'read-data': Flags.custom<number>({ parse: parseShareFlag })({
       default: 1,
@@ -85,6 +85,11 @@ EXIT CODES
           checked_bytes: String(checkedBytes),
           faults: ofSet,
         })),
+        archive: outcome.archive && {
+          objects: outcome.archive.objects,
+          checked_bytes: String(outcome.archive.checkedBytes),
+          faults: outcome.archive.faults,
+        },
         faults: outcome.faults,
       }
     } finally {
@@ -93,12 +98,13 @@ EXIT CODES
   }
 }
 
-function faultsOf({ sets, faults }: VerifyOutcome): Fault[] {
-  return [...sets.flatMap((set) => set.faults), ...faults]
+function faultsOf({ sets, archive, faults }: VerifyOutcome): Fault[] {
+  return [...sets.flatMap((set) => set.faults), ...(archive?.faults ?? []), ...faults]
 }
 
-function describe({ sets, faults }: VerifyOutcome): string {
-  return [...sets.flatMap(describeSet), ...faults.map(describeFault)].join('\n') || 'there are no sets'
+function describe({ sets, archive, faults }: VerifyOutcome): string {
+  const parts = archive === null ? sets : [...sets, { id: 'archived WAL', files: archive.objects, ...archive }]
+  return [...parts.flatMap(describeSet), ...faults.map(describeFault)].join('\n') || 'there are no sets'
 }
 
 function describeSet({ id, files, checkedBytes, faults, writer }: SetReport): string[] {

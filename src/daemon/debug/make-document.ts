@@ -18,7 +18,7 @@ import {
   type FileFacts,
   formatTime,
   type HeldShardGroup,
-  readRecordHead,
+  shownHeadOf,
   splitRecords,
 } from '../../engine/index.js'
 import { PROGRAM_VERSION } from '../http/versions.js'
@@ -190,7 +190,7 @@ async function makeLog({ engine }: DocumentContext, params: DebugParams): Promis
 }
 
 function toRecord(record: Uint8Array, sequence: bigint, flushedSequence: bigint): DebugLogRecord {
-  const { kind, timeNs, database, retentionPolicy } = readRecordHead(record)
+  const { kind, timeNs, database, retentionPolicy } = shownHeadOf(record)
   return {
     sequence: String(sequence),
     type: kind,

@@ -38,15 +38,18 @@ export class CheckpointSessions {
     this.#expiryMs = expiryMs
   }
 
-  /** null when too many are open. `silentNodes`: see `Engine.checkpoint`. */
-  async open(silentNodes: readonly number[] = []): Promise<{ id: string; checkpoint: Checkpoint } | null> {
+  /** null when too many are open. For the arguments, see `FileStore.checkpoint`. */
+  async open(
+    silentNodes: readonly number[] = [],
+    repository: string | null = null,
+  ): Promise<{ id: string; checkpoint: Checkpoint } | null> {
     if (this.#sessions.size + this.#openingCount >= OPEN_COUNT_MAX) await this.#makeRoom()
     if (this.#sessions.size + this.#openingCount >= OPEN_COUNT_MAX) return null
     const id = randomBytes(16).toString('hex')
     this.#openingCount++
     const checkpoint = await this.#engine
       .requireFiles()
-      .checkpoint(silentNodes)
+      .checkpoint(silentNodes, repository)
       .finally(() => this.#openingCount--)
     this.#sessions.set(id, { checkpoint, heardAtMs: performance.now(), streamCount: 0 })
     if (this.#timer === null) {

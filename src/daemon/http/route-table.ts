@@ -16,6 +16,7 @@ import { DEBUG_PATH, serveDebug } from './routes/debug.js'
 import { serveDelete } from './routes/delete.js'
 import { serveFaults } from './routes/faults.js'
 import { serveHealth, serveReady } from './routes/health.js'
+import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
 import { servePing } from './routes/ping.js'
 import { servePromRead, servePromWrite } from './routes/prometheus.js'
@@ -156,6 +157,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [CHECKPOINTS_PATH, CHECKPOINTS],
   ['/api/v1/top', status(['GET'], serveSample)],
   ['/api/v1/cluster', status(['GET', 'POST'], serveCluster)],
+  ['/api/v1/log', status(['GET', 'POST'], serveLog)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', status(['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/events', status(['GET'], serveEvents)],

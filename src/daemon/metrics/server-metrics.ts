@@ -1,5 +1,5 @@
 /**
- * The labelled metrics that belong to no section: those of databases, refusals, inputs and the cluster. Only `/metrics` has them.
+ * The labelled metrics that belong to no section: those of databases, refusals, backups, inputs and the cluster. Only `/metrics` has them.
  * Labels have names of clients and databases, so a user gets only the entries that the user may see.
  */
 
@@ -44,6 +44,24 @@ export const SERVER_METRICS: Readonly<Record<string, readonly MetricGroup<Source
       client_refused_requests_total: [
         'Requests refused, by client: at most 50 named clients for each cause. Only admins get this metric.',
         (each) => each.count,
+      ],
+    }),
+  ],
+  Backups: [
+    metricGroup(
+      [],
+      ({ engine }: Sources) => agesOf(engine.backups.list().find(({ covers }) => covers === 'all')?.timeNs),
+      {
+        backup_set_age_seconds: [
+          'Age of the last complete set of the whole database; absent before the first one.',
+          (age) => age,
+        ],
+      },
+    ),
+    metricGroup([], ({ engine }: Sources) => agesOf(engine.files?.archivedNs), {
+      backup_archive_age_seconds: [
+        'Time since an archive last took the WAL of this node; absent when none has done so for 30 days.',
+        (age) => age,
       ],
     }),
   ],
@@ -92,6 +110,10 @@ export const SERVER_METRICS: Readonly<Record<string, readonly MetricGroup<Source
       cluster_term: ['Raft term; it grows with each election.', (view) => view.overview().term],
     }),
   ],
+}
+
+function agesOf(timeNs: bigint | null | undefined): number[] | null {
+  return timeNs == null ? null : [Math.round(Date.now() / 1000 - Number(timeNs) / 1e9)]
 }
 
 function databasesOf({ engine, isVisible }: Sources) {

@@ -9,16 +9,20 @@
  */
 
 import path from 'node:path'
+import { bytesText } from '../domain/collections/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { RegistrySnapshot } from '../registry/registry.js'
+import { KEYS_OF_WAL, type RegistryEntry, type RegistrySnapshot } from '../registry/registry.js'
 import { encodeRegistry } from '../registry/registry-dump.js'
 import { withoutTier } from '../registry/tier-entries.js'
+import type { Run } from '../state/feed/position.js'
 import type { FileState } from '../state/file-state.js'
+import { sealedNote } from '../state/redo/redo-note.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { Wal, WalSnapshot } from '../wal/wal.js'
-import { asOldRecord } from '../wal/wal-record.js'
+import { isNote } from '../wal/wal-note.js'
+import { asOldRecord, readRecordHead } from '../wal/wal-record.js'
 
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
@@ -34,6 +38,8 @@ export interface CheckpointInfo {
   readonly flushedSequence: bigint
   /** Last record of the WAL; equal to `flushedSequence` when the WAL is empty. */
   readonly lastSequence: bigint
+  /** Present when the records have their notes, so that later records can continue them: the present run, and the first with notes. */
+  readonly position?: { readonly run: string; readonly firstRun: string }
   readonly fileCount: number
   readonly fileByteCount: number
 }
@@ -50,14 +56,18 @@ export interface Checkpoint {
   release(): Promise<void>
 }
 
-export async function openCheckpoint(state: FileState, log: Wal, silentNodes: readonly number[]): Promise<Checkpoint> {
+/** `runs`: those with notes; empty for a reader that gets no notes. */
+export async function openCheckpoint(
+  state: FileState & { readonly wal: Wal },
+  { silentNodes, runs }: { readonly silentNodes: readonly number[]; readonly runs: readonly Run[] },
+): Promise<Checkpoint> {
   const { storage, options } = state
   const hold = storage.holdFiles()
   const opened: { close(): Promise<void> }[] = []
   try {
     const registry = state.registry.snapshot()
     opened.push(registry)
-    const wal = log.snapshot()
+    const wal = state.wal.snapshot()
     opened.push(wal)
     const timeNs = options.nowNs()
     const files: FileEntry[] = []
@@ -69,7 +79,10 @@ export async function openCheckpoint(state: FileState, log: Wal, silentNodes: re
     const filesIn = path.resolve(dataFolderOf(state.options.dataDir))
     const origin = { instanceId: state.instanceId, nodeId: options.agreement?.node ?? 0, silentNodes, timeNs }
     const info = { ...origin, filesIn, flushedSequence, lastSequence, fileCount: files.length, fileByteCount }
-    return new LocalCheckpoint(info, { registry, wal, hold })
+    // After a power loss, the WAL must not give the sequences of these records to others.
+    if (runs.length > 0) await state.wal.syncAcknowledged()
+    const position = runs.length > 0 && { position: { run: runs.at(-1)!.id, firstRun: runs[0].id } }
+    return new LocalCheckpoint({ ...info, ...position }, { registry, wal, hold })
   } catch (error) {
     hold.release()
     for (const snapshot of opened) await snapshot.close()
@@ -96,7 +109,7 @@ class LocalCheckpoint implements Checkpoint {
   async *registry(): AsyncGenerator<Uint8Array> {
     const { registry } = this.#parts
     try {
-      yield* encodeRegistry(withoutTier(registry.entries()))
+      yield* encodeRegistry(withoutTier(withoutWalEntries(registry.entries())))
     } finally {
       await registry.close()
     }
@@ -105,8 +118,11 @@ class LocalCheckpoint implements Checkpoint {
   async *wal(): AsyncGenerator<Uint8Array> {
     const { wal } = this.#parts
     try {
-      // So earlier versions restore the backup too.
-      for await (const record of wal.records(this.info.flushedSequence)) yield asOldRecord(record)
+      for await (const record of wal.records(this.info.flushedSequence)) {
+        const head = readRecordHead(record)
+        // A backup of some databases must not get the notes on the others and on users. Earlier versions restore only old records.
+        yield isNote(head) && !this.info.position ? sealedNote({ kind: 'blank' }, head) : asOldRecord(record)
+      }
     } finally {
       await wal.close()
     }
@@ -125,4 +141,8 @@ class LocalCheckpoint implements Checkpoint {
     await this.#parts.registry.close()
     await this.#parts.wal.close()
   }
+}
+
+async function* withoutWalEntries(entries: AsyncIterable<RegistryEntry>): AsyncGenerator<RegistryEntry> {
+  for await (const entry of entries) if (!KEYS_OF_WAL.includes(bytesText(entry.key))) yield entry
 }

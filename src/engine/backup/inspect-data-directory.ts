@@ -4,9 +4,11 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkUnlocked } from '../leveldb/open-leveldb.js'
-import { directoriesOf, PLACE_FILE } from '../recovery/wal-place.js'
+import type { MetaState } from '../metadata/meta-state.js'
+import { directoriesOf, PLACE_FILE, walDirectoryOf } from '../recovery/wal-place.js'
 import { Registry } from '../registry/registry.js'
-import { checkWalUnlocked, MARKER } from '../wal/wal-folder.js'
+import { encodeRegistry } from '../registry/registry-dump.js'
+import { checkWalUnlocked, MARKER, readWal } from '../wal/wal-folder.js'
 
 /**
  * Files of registry and WAL. One of them is enough: a first start may be running or was cut off, and files may be lost.
@@ -65,6 +67,26 @@ export async function inspectDataDirectory(dataDir: string): Promise<readonly Di
   } catch (error) {
     if (error instanceof HyperbyteError && error.code === 'corrupt') return 'damaged'
     throw error
+  }
+}
+
+/** Reads the registry and the unflushed WAL as a checkpoint does, but without a start, which would change the directory. */
+export async function peekDataDirectory(dataDir: string) {
+  const walDirectory = walDirectoryOf(dataDir)
+  const store = await Registry.open(path.join(dataDir, 'meta'))
+  const snapshot = store.snapshot()
+  const meta = (await store.metaState()) as MetaState | null
+  return {
+    info: {
+      instanceId: meta?.instance ?? ((await store.isNew()) ? '' : await store.instanceId(() => new Uint8Array(0))),
+      nodeId: 0,
+    },
+    registry: () => encodeRegistry(snapshot.entries()),
+    async *wal(): AsyncGenerator<Uint8Array> {
+      const { items } = await readWal(walDirectory, await store.flushedSequence())
+      for (const item of items) if (item.kind === 'record') yield item.bytes
+    },
+    release: () => snapshot.close().finally(() => store.close()),
   }
 }
 

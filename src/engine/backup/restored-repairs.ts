@@ -1,29 +1,15 @@
-/** A repair goes on only in a restore that has all its rows as they were at the checkpoint. Any other restore ends it, and rules out UNDO REPAIR. */
+/** A repair goes on only in a restore that has all its rows as they were at the checkpoint. Any other restore ends it. */
 
-import { bytesText } from '../domain/collections/bytes-text.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } from '../metadata/repair.js'
 import { hasCopies, repairsOf } from '../metadata/repair-changes.js'
-import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import type { RegistryEntry } from '../registry/registry.js'
 import { printReach } from '../repairs/repair-status.js'
 
-/** Warns of each running repair. A repair stays listed only when its database and its copy are restored. */
-export async function* withEndedRepairs(
-  entries: AsyncIterable<RegistryEntry>,
-  warn: (text: string) => void,
-): AsyncGenerator<RegistryEntry> {
-  for await (const entry of entries) {
-    if (bytesText(entry.key) !== 'meta') yield entry
-    else
-      yield {
-        key: entry.key,
-        value: Buffer.from(printJson(endRepairs(parseJson(bytesText(entry.value)) as MetaState, warn))),
-      }
-  }
-}
-
-function endRepairs(meta: MetaState, warn: (text: string) => void): MetaState {
+/**
+ * Warns of each running repair. A repair stays listed only when its database and its copy are restored. `isWhole`: the restore has all
+ * rows and all changes of metadata, as UNDO REPAIR needs.
+ */
+export function endRepairs(meta: MetaState, isWhole: boolean, warn: (text: string) => void): MetaState {
   const copies = hasCopies(meta, COPIES_DATABASE)
     ? meta.databases.get(COPIES_DATABASE)!.retentionPolicies.map(({ name }) => name)
     : []
@@ -36,7 +22,7 @@ function endRepairs(meta: MetaState, warn: (text: string) => void): MetaState {
       )
     if (!isRestored || !copies.includes(copyPolicyOf(repair))) return []
     const ended = isRunning(repair) && { slice: null, failure: null, stop: 'a restore has ended it' }
-    return [{ ...repair, ...ended, isPartlyRestored: true }]
+    return [{ ...repair, ...ended, ...(!isWhole && { isPartlyRestored: true }) }]
   })
   // A restore to a point in time may have the copies of later repairs.
   return { ...meta, repairs: { lastId: Math.max(meta.repairs?.lastId ?? 0, ...copies.map(repairIdOf)), list } }

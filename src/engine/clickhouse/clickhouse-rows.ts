@@ -39,6 +39,7 @@ const REFUSALS: StoreRefusals = {
   rollups: 'rollups need storage = parquet; with ClickHouse, use a continuous query',
   views: 'materialized views need storage = parquet; with ClickHouse, use a continuous query',
   repairs: 'REPAIR needs storage = parquet; with ClickHouse, use SELECT INTO and DELETE',
+  archive: 'the archive needs the WAL, and storage = clickhouse has no rows in it',
   feed: 'the change feed reads the WAL, and storage = clickhouse has no rows in it',
 }
 

@@ -19,8 +19,9 @@ import {
 } from './meta-state.js'
 import type { RepairCommand } from './repair.js'
 import { repairsAfter, withRepairCommand } from './repair-changes.js'
-import { forgetRemovals, rowsForgottenBy } from './row-removals.js'
+import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
+import { rememberClaims } from './type-claims.js'
 
 /**
  * Returns the state after `command`. The caller has checked the statement by InfluxDB's rules (durations, existing names)
@@ -36,6 +37,11 @@ export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaS
   return clickhouse === undefined
     ? after
     : { ...after, clickhouse: nextClickHouseState(clickhouse, command, { before, after }) }
+}
+
+/** As `applyMetaCommand`, for the change at this index of a cluster's Raft log. */
+export function applyAgreedCommand(before: MetaState, command: MetaCommand, index: number): MetaState {
+  return rememberClaims(rememberRemoval(applyMetaCommand(before, command), command, index), command, index)
 }
 
 function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairCommand>): MetaState {

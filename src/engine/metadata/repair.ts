@@ -210,11 +210,6 @@ export function repairIdOf(policy: string): number {
   return Number.parseInt(policy, 10)
 }
 
-/** Whether the slices of a running repair write this policy of `_repairs`. Expiry writes the others. */
-export function isOfSlices(policy: string): boolean {
-  return !['was', 'became'].includes(policy.split('.')[1])
-}
-
 /** Whether its changes are in force, and its copy is there to revert them. */
 export function isUndoable({ isDropped, isUndone, undoneId, isAutomatic }: Repair): boolean {
   return !isDropped && !isUndone && undoneId === undefined && !isAutomatic

@@ -8,9 +8,15 @@ import type { PointsRecord, WalRecord } from '../wal/wal-record.js'
 import type { MetadataChanges } from './metadata-changes.js'
 import type { RowDeletions } from './row-deletions.js'
 
+export interface RecordParts {
+  readonly state: EngineState
+  readonly changes: MetadataChanges
+  readonly deletions: RowDeletions
+}
+
 /** Returns how many rows it stored; null for a drop, and for rows whose database or policy is gone. */
 export async function applyRecord(
-  { state, changes, deletions }: { state: EngineState; changes: MetadataChanges; deletions: RowDeletions },
+  { state, changes, deletions }: RecordParts,
   record: WalRecord,
   { sequence, timeNs }: Pick<RecordPlace, 'sequence' | 'timeNs'>,
 ): Promise<number | null> {

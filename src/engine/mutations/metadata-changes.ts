@@ -9,19 +9,19 @@ import { pushAll } from '../domain/collections/push-all.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
-import { applyMetaCommand } from '../metadata/apply-meta-command.js'
+import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
 import { hasRollups, hasTimedBuckets, hasViews } from '../metadata/materialized-view.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
 import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
-import { rememberRemoval } from '../metadata/row-removals.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
-import { rememberClaims } from '../metadata/type-claims.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/registry.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
+import { destructionByCommand } from '../state/redo/destruction.js'
+import type { MetadataNote } from '../state/redo/redo-note.js'
 import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
@@ -76,8 +76,7 @@ export class MetadataChanges {
   carryOutAgreed(command: MetaCommand, index: number): Promise<void> {
     return this.#queue.run(async () => {
       await this.#logDrops()
-      const changed = applyMetaCommand(this.#state.meta, command)
-      const meta = rememberClaims(rememberRemoval(changed, command, index), command, index)
+      const meta = applyAgreedCommand(this.#state.meta, command, index)
       if (command.kind === 'remove-rows') {
         // From here on, records whose writer did not know of it come in without these rows.
         this.#state.meta = meta
@@ -85,9 +84,22 @@ export class MetadataChanges {
       }
       // After a full disk, the second attempt finds no rows to remove. The registry still lacks what the first one did.
       await this.#state.commits.recordOwed()
-      await this.#carryOut(command, meta, [{ kind: 'set-applied', index }])
+      await this.#carryOut(command, meta, index)
       this.#state.appliedIndex = index
     })
+  }
+
+  /** Repeats a change of the server from whose backup this directory is restored. */
+  redo(note: MetadataNote): Promise<void> {
+    if (note.kind === 'snapshot') return this.takeOver(note.meta, note.index ?? this.#state.appliedIndex)
+    const { command, index } = note
+    if (index !== undefined) return this.carryOutAgreed(command, index)
+    return this.#queue.run(() => this.#carryOut(command, applyMetaCommand(this.#state.meta, command)))
+  }
+
+  /** Runs the task while the registry and the WAL have the same changes. */
+  between<T>(task: () => Promise<T>): Promise<T> {
+    return this.#queue.run(task)
   }
 
   /** Marks the removals up to `index` as forgotten, in memory. The agreed change that follows makes this durable. */
@@ -107,22 +119,30 @@ export class MetadataChanges {
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
       await this.#addFeatures(meta)
-      await this.#state.registry.apply([
-        { kind: 'set-meta', state: meta },
-        { kind: 'set-applied', index },
-      ])
+      const note = { kind: 'snapshot', meta, index } as const
+      await this.#state.registry.apply(this.#batchOf(meta, note))
       this.#state.meta = meta
+      const noting = this.#state.redo.logChange(note)
       this.#state.appliedIndex = index
       for (const name of meta.databases.keys()) if (!databases.has(name)) this.#state.addRuntime(name)
       this.onChange()
-      for (const { name, retentionPolicies } of databases.values()) {
-        if (!meta.databases.has(name)) await this.#dropDatabase(name)
-        else
-          for (const policy of retentionPolicies) {
-            if (this.#state.policy(name, policy.name) === undefined) await this.#dropPolicy(name, policy.name)
-          }
-      }
+      await this.#dropVanished(databases).finally(() => noting)
     })
+  }
+
+  async #dropVanished(before: MetaState['databases']): Promise<void> {
+    for (const { name, retentionPolicies } of before.values()) {
+      if (!this.#state.meta.databases.has(name)) await this.#dropDatabase(name)
+      else
+        for (const policy of retentionPolicies) {
+          if (this.#state.policy(name, policy.name) === undefined) await this.#dropPolicy(name, policy.name)
+        }
+    }
+  }
+
+  #batchOf(state: MetaState, note: MetadataNote): MetaChange[] {
+    const applied: MetaChange[] = note.index === undefined ? [] : [{ kind: 'set-applied', index: note.index }]
+    return [{ kind: 'set-meta', state }, ...applied, ...this.#state.redo.outboxOf(note)]
   }
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
@@ -137,22 +157,29 @@ export class MetadataChanges {
   }
 
   /** Changes the registry first, then memory and files. */
-  async #carryOut(command: MetaCommand, state: MetaState, notes: readonly MetaChange[] = []): Promise<void> {
+  async #carryOut(command: MetaCommand, state: MetaState, index?: number): Promise<void> {
+    const before = this.#state.meta
+    const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
     const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
     if (isAdoption || command.kind === 'create-view' || command.kind === 'create-repair') await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists =
       command.kind === 'drop-view' ? this.#state.changedBuckets.noteDrop(command.database, command.name) : []
-    await this.#state.registry.apply([{ kind: 'set-meta', state }, ...notes, ...marks, ...lists])
+    await this.#state.registry.apply([...this.#batchOf(state, note), ...marks, ...lists])
     this.#state.meta = state
+    const noting = this.#state.redo.logChange(note)
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
     if (command.kind === 'create-database') this.#state.addRuntime(command.name)
     if (command.kind === 'create-repair' && !this.#state.runtimes.has(COPIES_DATABASE))
       this.#state.addRuntime(COPIES_DATABASE)
     this.onChange()
-    if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
-    if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
+    try {
+      if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
+      if (command.kind === 'drop-retention-policy') await this.#dropPolicy(command.database, command.name)
+    } finally {
+      await noting
+    }
   }
 
   /** In a turn, because tiering changes the features too. */
@@ -272,7 +299,7 @@ export class MetadataChanges {
 
   /** Calls `record`, which removes the files, even when the WAL cannot be written: the drop is in force already. */
   async #logDrop(drop: DropRecord, record: () => Promise<void>): Promise<void> {
-    this.#unlogged = [...this.#unlogged, drop]
+    if (this.#state.options.rollForward === undefined) this.#unlogged = [...this.#unlogged, drop]
     try {
       await this.#logDrops()
     } finally {

@@ -87,7 +87,11 @@ export interface EngineOptions {
   readonly keptLogBytesMax?: number
   /** What the WAL keeps for the change feed when its rows are in files. Absent: there is no feed. */
   readonly changeFeed?: KeepLimits
-  /** Without `changeFeed`, a directory that has a feed keeps all its records. For commands, which may not know the server's limits. */
+  /** How much flushed WAL stays on disk for backups. Absent: half of the free space. */
+  readonly backupLogBytesMax?: number
+  /** The engine is opened only to apply these records to a restored directory. It can then only be closed. */
+  readonly rollForward?: LaterRecords
+  /** The WAL keeps all that a feed or a backup of the directory may need. For commands, which may not know the server's limits. */
   readonly isFeedSpared?: boolean
   /** Digests for comparisons are made of files that have been the same for this long. Absent or 0: none are made. */
   readonly digestRestMs?: number
@@ -95,6 +99,13 @@ export interface EngineOptions {
   readonly faults?: EngineFaults
   /** Called after something has happened; must not throw. */
   readonly onEvent?: (event: EngineEvent) => void
+}
+
+export interface LaterRecords {
+  /** They follow the last record of the directory's WAL. */
+  readonly records: AsyncIterable<Uint8Array>
+  /** Present: the points of other measurements are left out. */
+  readonly measurements?: readonly string[] | undefined
 }
 
 /** The engine asks before it writes or flushes. An injected fault never changes stored data. */

@@ -10,6 +10,7 @@ import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import type { RowDeletions } from '../mutations/row-deletions.js'
 import type { EngineState } from '../state/engine-state.js'
 import { UNLOGGED_REMOVAL } from '../state/feed/feed-history.js'
+import { redoNoteOf } from '../state/redo/redo-note.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { PendingRemovals } from '../upkeep/full-disk/pending-removal.js'
 import { RecalledKeys } from '../wal/recalled-keys.js'
@@ -79,6 +80,12 @@ export async function replayLog(
       continue
     }
     const { sequence, bytes } = item
+    const note = redoNoteOf(bytes)
+    if (note !== null) {
+      state.redo.seeReplayed(note, sequence)
+      lastSequence = sequence
+      continue
+    }
     const record = decodeRecord(bytes, keysOf)
     const received = readReceived(bytes)
     const written = readRecordHead(received?.record ?? bytes)

@@ -9,6 +9,7 @@
  *   | 'instance'                       | 32 hex digits, made once: identifies this database, unless 'meta' has an `instance` |
  *   | 'flushed'                        | WAL sequence, decimal |
  *   | 'deleted'                        | JSON, DeletesDone; a restored registry has none |
+ *   | 'redo-' name                     | JSON, see state/redo/redo-log.ts; a checkpoint has none |
  *   | 'starts'                         | decimal, how often the database was opened |
  *   | 'meta'                           | JSON, MetaState |
  *   | 'file' 00 id as 8 hex digits     | JSON, FileEntry |
@@ -57,7 +58,8 @@ import { printTypes, type TypesEntry, TypesParser, typesKey } from './types-entr
 
 const SEPARATOR = '\0'
 /** These keys describe the directory's own WAL. A restored directory has another one. */
-const KEYS_OF_WAL = ['feed', 'deleted']
+export const KEYS_OF_WAL = ['feed', 'deleted', 'redo-holds', 'redo-noted', 'redo-outbox']
+type RedoEntry = 'holds' | 'noted' | 'outbox'
 /** Keys that one read from LevelDB fetches. */
 const READ_AHEAD = 1000
 const READ_AHEAD_BYTES = 2 ** 19
@@ -88,7 +90,9 @@ export interface DeletesDone {
 /** Which positions of the change feed are valid, see changes/feed-history.ts. */
 export interface FeedNote {
   /** Oldest first. `after`: the last record of the WAL when the run began. */
-  readonly runs: readonly { readonly id: string; readonly after: bigint }[]
+  readonly runs: readonly { readonly id: string; readonly after: bigint; readonly hasNotes?: true }[]
+  /** The directory has never had a change feed. */
+  readonly isForBackups?: true
   /** False: rows may have changed without a record. */
   readonly isWhole: boolean
   readonly isMember: boolean
@@ -137,6 +141,7 @@ export type MetaChange =
   | { readonly kind: 'set-meta'; readonly state: unknown }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
+  | { readonly kind: 'set-redo'; readonly name: RedoEntry; readonly value: unknown }
   | { readonly kind: 'set-feed'; readonly note: FeedNote }
   | { readonly kind: 'set-late-writes'; readonly done: LateWritesDone }
   | { readonly kind: 'set-features'; readonly features: readonly Feature[] }
@@ -197,12 +202,6 @@ export interface RemovedFile {
 export function removedFileOf({ key, value }: RegistryEntry): RemovedFile | null {
   const [kind, id] = bytesText(key).split(SEPARATOR)
   return kind === 'removed' ? { id: Number.parseInt(id, 16), sha256: bytesText(value) } : null
-}
-
-/** The names of the databases in this entry; null for any other kind of entry. */
-export function databaseNamesOf({ key, value }: RegistryEntry): string[] | null {
-  if (bytesText(key) !== 'meta') return null
-  return [...(parseJson(bytesText(value)) as { databases: ReadonlyMap<string, unknown> }).databases.keys()]
 }
 
 type Snapshot = ReturnType<LevelStore['snapshot']>
@@ -354,6 +353,10 @@ export class Registry {
   /** 0 = none. */
   async appliedIndex(): Promise<number> {
     return Number((await this.#text('applied')) ?? '0')
+  }
+
+  async redoEntry(name: RedoEntry): Promise<unknown> {
+    return parseJson((await this.#text(`redo-${name}`)) ?? 'null')
   }
 
   async feedNote(): Promise<FeedNote | null> {
@@ -718,6 +721,8 @@ function operationOf(
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
     case 'set-applied':
       return { type: 'put', key: keyBytes('applied'), value: textBytes(String(change.index)) }
+    case 'set-redo':
+      return { type: 'put', key: keyBytes(`redo-${change.name}`), value: textBytes(printJson(change.value)) }
     case 'set-feed':
       return { type: 'put', key: keyBytes('feed'), value: textBytes(printJson(change.note)) }
     case 'set-late-writes':

@@ -29,12 +29,20 @@ interface NamedTable {
 
 type Entries = AsyncIterable<RegistryEntry>
 
-export async function* selectEntries(entries: Entries, selection: RegistrySelection): AsyncGenerator<RegistryEntry> {
+const METADATA_KINDS = ['meta', 'views']
+
+/** With `only`, the entries of the other part stay as they are. A log is replayed with all metadata, but with the selected rows. */
+export async function* selectEntries(
+  entries: Entries,
+  selection: RegistrySelection,
+  only?: 'rows' | 'metadata',
+): AsyncGenerator<RegistryEntry> {
   const fileIds = new Set<number>()
   for await (const entry of entries) {
     const key = Buffer.from(entry.key).toString('latin1')
     const kind = key.slice(0, key.includes('\0') ? key.indexOf('\0') : key.length)
-    const selected = SELECT[kind]?.(entry, selection, fileIds)
+    const isSpared = only !== undefined && METADATA_KINDS.includes(kind) !== (only === 'metadata')
+    const selected = isSpared ? entry : SELECT[kind]?.(entry, selection, fileIds)
     if (selected === undefined) yield entry
     else if (selected !== null) yield selected
   }

@@ -50,6 +50,8 @@ export interface QueryStage extends AdmissionParts {
   readonly locks?: SliceLocks
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
+  /** Called just before a statement runs. */
+  readonly onStatement?: (statement: Statement, database: string) => void
   /** Called after a SELECT … INTO has succeeded. */
   readonly onCopy?: (select: SelectStatement, nowNs: bigint) => Promise<void>
   /** Unpredictable bytes, for password salts. */
@@ -167,6 +169,7 @@ async function* runStatement(
       leave = isDrop(statement)
         ? locks.force(touches)
         : (locks.tryEnter(touches) ?? (await locks.enter(touches, request.signal)))
+    stage.onStatement?.(statement, request.database)
     const delivery = deliveryOf(statement)
     const frames = framesOf(statement, request, stage, { progress, copy, statementId, warnings })
     let isClosed = false

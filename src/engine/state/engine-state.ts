@@ -41,6 +41,7 @@ import { FileCommits } from './file-commits.js'
 import type { FileState } from './file-state.js'
 import { leaveOutLate } from './late-rows.js'
 import { ReceivedPositions } from './received-positions.js'
+import { RedoLog } from './redo/redo-log.js'
 import { ChangedBuckets } from './views/changed-buckets.js'
 
 /** A merge of four files with ten fields decodes 5 MiB at a time. Many files, or hundreds of fields, need more. */
@@ -64,6 +65,7 @@ export class EngineState extends EngineMetadata implements FileState {
   readonly fileDamages: FileDamages
   readonly layout: DirectoryLayout = new DirectoryLayout(this)
   readonly feed = new FeedHistory(this)
+  readonly redo: RedoLog = new RedoLog(this)
   readonly changedBuckets = new ChangedBuckets(this)
   readonly received = new ReceivedPositions()
   readonly clock = new StampClock()
@@ -174,6 +176,7 @@ export class EngineState extends EngineMetadata implements FileState {
   /** The changes of the registry that say: files hold all rows up to this record of the WAL. */
   flushedTo(sequence: bigint): MetaChange[] {
     const changes: MetaChange[] = [{ kind: 'set-flushed', sequence }, ...this.changedBuckets.toStore()]
+    changes.push(...this.redo.flushedTo(sequence))
     const positions = this.received.upTo(sequence, this.wal.truncatedSequence)
     if (positions !== null) changes.push({ kind: 'set-positions', positions })
     if (this.hasStamps) changes.push({ kind: 'set-stamp', stamp: this.clock.read(0n) })

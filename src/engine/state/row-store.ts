@@ -28,6 +28,7 @@ export interface StoreRefusals {
   readonly views: string
   readonly rollups: string
   readonly feed: string
+  readonly archive: string
   readonly repairs: string
 }
 

@@ -163,6 +163,7 @@ export class Housekeeping {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
       this.#begin('check the free space', reserve.look())
+      this.#begin('look at the holds of backups', this.#state.redo.look())
       this.#begin('truncate the WAL', wal.trim())
     }
     if (this.#isRetentionDue()) {

@@ -1,6 +1,6 @@
 /**
- * Decides how many flushed records stay in the WAL. A cluster keeps records for its nodes, and the change feed for its consumers.
- * The WAL keeps what either of them needs, within the room that the disk has.
+ * Decides how many flushed records stay in the WAL. A cluster keeps records for its nodes, the change feed for its consumers, and
+ * backups for their archives. The WAL keeps what any of them needs, within the room that the disk has.
  */
 
 import type { Segments } from './segments.js'
@@ -17,6 +17,8 @@ export interface CutRequest {
   readonly truncated: bigint
   readonly flushed: bigint
   readonly limits: readonly KeepLimits[]
+  /** Each backup needs all records after its sequence. A part is of no use to it, so a hold that exceeds the limit keeps nothing. */
+  readonly holds: { readonly sequences: readonly bigint[]; readonly byteCountMax: number }
   readonly roomBytes: number
   /** See `TrustedClock`. */
   readonly hasPassed: (timeNs: bigint, spanNs: bigint) => boolean
@@ -25,9 +27,9 @@ export interface CutRequest {
 /** Returns the last record to remove, and about how many bytes of flushed records stay. */
 export async function planCut(
   segments: Segments,
-  { truncated, flushed, limits, roomBytes, hasPassed }: CutRequest,
+  { truncated, flushed, limits, holds, roomBytes, hasPassed }: CutRequest,
 ): Promise<{ end: bigint; keptByteCount: number }> {
-  const bytesBehind = (after: bigint): number => segments.bytesBetween(after, flushed)
+  const bytesAfter = (after: bigint): number => segments.bytesBetween(after, flushed)
   let end = flushed
   for (const { ageMsMax, byteCountMax } of limits) {
     const isOld = async (sequence: bigint): Promise<boolean> => {
@@ -35,12 +37,17 @@ export async function planCut(
       return timeNs !== null && hasPassed(timeNs, BigInt(Math.round(ageMsMax * 1e6)))
     }
     const isSurplus = async (sequence: bigint): Promise<boolean> =>
-      bytesBehind(sequence) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))
+      bytesAfter(sequence) >= Math.min(byteCountMax, roomBytes) || (await isOld(sequence))
     end = await lastWhere(truncated, end, isSurplus)
   }
   // The oldest record reaches over the limit. Counting all of it would ask for the next cut at once.
-  const keptBytesMax = Math.min(roomBytes, Math.max(...limits.map(({ byteCountMax }) => byteCountMax)))
-  return { end, keptByteCount: Math.min(bytesBehind(end), keptBytesMax) }
+  const keptBytesMax = Math.min(roomBytes, Math.max(0, ...limits.map(({ byteCountMax }) => byteCountMax)))
+  const held = holds.sequences
+    .filter((sequence) => sequence < end)
+    .sort((a, b) => Number(a - b))
+    .find((sequence) => bytesAfter(sequence) < Math.min(holds.byteCountMax, roomBytes))
+  if (held !== undefined) return { end: held, keptByteCount: bytesAfter(held) }
+  return { end, keptByteCount: Math.min(bytesAfter(end), keptBytesMax) }
 }
 
 /** A binary search in `(after, last]`. Returns `after` when the test holds for none. */

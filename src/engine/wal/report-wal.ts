@@ -1,10 +1,11 @@
 /** Lists the records of a stored WAL, and finds out what is wrong with them. */
 
 import { type LostRecords, replayRecords, type StoredItem } from './replay-records.js'
-import { type RecordKind, readRecordHead } from './wal-record.js'
+import { shownHeadOf } from './wal-note.js'
+import type { RecordKind } from './wal-record.js'
 
 export interface WalRecordFacts {
-  readonly kind: RecordKind
+  readonly kind: RecordKind | 'note'
   readonly sequence: bigint
   readonly byteCount: number
   readonly timeNs: bigint | null
@@ -42,7 +43,7 @@ export async function reportWal(
       continue
     }
     const { sequence, bytes } = item
-    const { kind, timeNs, database, retentionPolicy } = readRecordHead(bytes)
+    const { kind, timeNs, database, retentionPolicy } = shownHeadOf(bytes)
     const isFlushed = sequence <= flushedSequence
     recordCount++
     if (sequence > lastSequence) lastSequence = sequence

@@ -123,7 +123,7 @@ export class Segment {
   }
 
   /** Removes all that follows this record, and syncs the rest. If the record is lost, the damaged bytes in its place stay. */
-  async cutBehind(sequence: bigint): Promise<void> {
+  async removeAfter(sequence: bigint): Promise<void> {
     const next = (await this.frames()).find((frame) => frame.sequence >= sequence)
     const end = next === undefined ? this.byteCount : next.sequence === sequence ? next.end : next.start
     await this.#withFile('r+', async (file) => {

@@ -67,7 +67,7 @@ export class Segments {
   }
 
   /**
-   * One call at a time. `syncedSequence` is the last record that is known to be on disk. After an error, call `cutBehind` before the next
+   * One call at a time. `syncedSequence` is the last record that is known to be on disk. After an error, call `removeAfter` before the next
    * append.
    */
   async append(records: readonly SealedRecord[], syncedSequence: bigint): Promise<void> {
@@ -183,7 +183,7 @@ export class Segments {
   }
 
   /** Removes all that follows this record, and syncs the rest. No append may run. */
-  cutBehind(sequence: bigint): Promise<void> {
+  removeAfter(sequence: bigint): Promise<void> {
     return this.#removals.run(async () => {
       await this.#endWriting()
       while (this.#list.length > 0 && this.#list.at(-1)!.firstSequence > sequence) {
@@ -191,7 +191,7 @@ export class Segments {
         this.#list.pop()
       }
       if (sequence < this.lastSequence) this.lastSequence = sequence
-      await this.#list.at(-1)?.cutBehind(sequence)
+      await this.#list.at(-1)?.removeAfter(sequence)
       await syncPath(this.#directory)
     })
   }

@@ -16,7 +16,7 @@ import { makeDirectory } from '../domain/disk/make-directory.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
 import { checkRepaired, isNoSpace } from '../leveldb/open-leveldb.js'
 import type { SealedRecord } from './frames.js'
-import { type KeepLimits, planCut } from './kept-records.js'
+import { type CutRequest, type KeepLimits, planCut } from './kept-records.js'
 import { readOldWal, streamOldWal } from './old-wal.js'
 import { RecentRecords } from './recent-records.js'
 import {
@@ -80,6 +80,8 @@ export interface WalOptions {
   readonly keptBytesMax?: number
   /** What stays on disk for the change feed. Absent: nothing. */
   readonly feedLimits?: KeepLimits
+  /** What stays on disk for backups: see `heldSequences`, whose first value this has. Absent: nothing. */
+  readonly holds?: CutRequest['holds']
   /** Keeps versions that cannot read segments from opening the data directory. Called before a segment counts. */
   readonly lockOut?: () => Promise<void>
 }
@@ -135,11 +137,16 @@ export class Wal {
   appendMs = 0
   /** Called whenever `acknowledgedSequence` has grown. */
   onWritten: (() => void) | null = null
+  /** Called with the time of each new record. It may append records before that one. */
+  beforeAppend: ((timeNs: bigint) => void) | null = null
+  /** Backups need the records after each of these. */
+  heldSequences: readonly bigint[]
 
   private constructor(options: WalOptions, unlock: () => Promise<void>) {
     this.#options = options
     this.#reserve = options.reserve ?? new Reserve(path.dirname(options.directory))
     this.#unlock = unlock
+    this.heldSequences = options.holds?.sequences ?? []
     this.#flushedSequence = options.flushedSequence
     this.#firstSequence = options.flushedSequence + 1n
   }
@@ -164,7 +171,7 @@ export class Wal {
     const { firstSequence = null, lastSequence = 0n } = wal.#segments ?? {}
     wal.#acknowledgedSequence = lastSequence > flushedSequence ? lastSequence : flushedSequence
     wal.#nextSequence = wal.#acknowledgedSequence + 1n
-    const hasKept = wal.#keepLimits.length > 0 && firstSequence !== null && firstSequence <= flushedSequence
+    const hasKept = wal.#isKeeping && firstSequence !== null && firstSequence <= flushedSequence
     if (hasKept) wal.#firstSequence = firstSequence
     if (keptBytesMax > 0) await wal.truncate(flushedSequence)
     return wal
@@ -175,7 +182,7 @@ export class Wal {
     const convert = (after: bigint): Promise<void> =>
       this.#convert(streamOldWal(directory, after, () => this.#reserve.giveUp('all but the registry')))
     // Neither damage in flushed records nor their size may stop a start.
-    if (isOldWal(directory) && this.#keepLimits.length > 0) await convert(0n).catch(() => {})
+    if (isOldWal(directory) && this.#isKeeping) await convert(0n).catch(() => {})
     if (isOldWal(directory)) await convert(flushedSequence)
     await this.#openSegments()
   }
@@ -193,6 +200,10 @@ export class Wal {
     this.#segments = segments
     if (this.isKept) this.#place = new StorePlace('the WAL', directory, MARKER, () => segments.isWhole()).holdAnchor()
     return segments
+  }
+
+  get directory(): string {
+    return this.#options.directory
   }
 
   get isKept(): boolean {
@@ -266,6 +277,7 @@ export class Wal {
    */
   append(bytes: Uint8Array, timeNs = this.#options.nowNs()): Promise<bigint> {
     if (this.#isBroken) return Promise.reject(this.#refusedError())
+    this.beforeAppend?.(timeNs)
     const sequence = this.#nextSequence++
     if (!this.isKept) return Promise.resolve(sequence)
     sealRecord(bytes, sequence, timeNs)
@@ -308,7 +320,7 @@ export class Wal {
     this.#acknowledgedSequence = lastSequence
     this.#nextSequence = lastSequence + 1n
     if (this.#options.keptBytesMax) this.#recent = new RecentRecords(lastSequence)
-    await this.#segments?.cutBehind(lastSequence).catch((cause) => this.#breakOff([], cause))
+    await this.#segments?.removeAfter(lastSequence).catch((cause) => this.#breakOff([], cause))
     if (!this.#isBroken) this.#noteSynced(lastSequence)
     if (witness?.isKnown === false) await witness.sync()
   }
@@ -353,6 +365,7 @@ export class Wal {
   async truncate(sequence: bigint): Promise<void> {
     this.#flushedSequence = sequence
     const { end, keptByteCount } = await this.#planCut(sequence)
+    assert(end <= sequence || end <= this.#truncatedSequence, 'only flushed records leave the WAL')
     this.keptByteCount = keptByteCount
     if (end > this.#truncatedSequence) {
       this.#truncatedSequence = end
@@ -366,10 +379,19 @@ export class Wal {
     this.#bytesBySequence.splice(0, kept)
   }
 
+  /** For a directory whose files have got later records by another way. Removes all records. No append may run. */
+  async continueAfter(sequence: bigint): Promise<void> {
+    assert(!this.#isKeeping && sequence >= this.#acknowledgedSequence, 'nobody needs the records that are skipped')
+    await this.truncate(sequence)
+    this.#acknowledgedSequence = sequence
+    this.#nextSequence = sequence + 1n
+  }
+
   /** Removes kept records that have become too old. Keeps less when the disk fills, before it refuses a write. */
   async trim(): Promise<void> {
     const { feedLimits, monotonicMs = () => 0 } = this.#options
-    const isDue = feedLimits !== undefined && monotonicMs() - this.#trimmedAtMs >= TRIM_INTERVAL_MS
+    const mayHaveSurplus = feedLimits !== undefined || this.oldestSequence <= this.#flushedSequence
+    const isDue = mayHaveSurplus && monotonicMs() - this.#trimmedAtMs >= TRIM_INTERVAL_MS
     const isCrowded = this.keptByteCount > 0 && this.keptByteCount > (await this.#shareOfRoom())
     if (this.#isTrimming || !(isDue || isCrowded)) return
     this.#isTrimming = true
@@ -377,6 +399,10 @@ export class Wal {
     await this.truncate(this.#flushedSequence).finally(() => {
       this.#isTrimming = false
     })
+  }
+
+  get #isKeeping(): boolean {
+    return this.#keepLimits.length > 0 || this.heldSequences.length > 0
   }
 
   get #keepLimits(): KeepLimits[] {
@@ -387,8 +413,10 @@ export class Wal {
 
   async #planCut(flushed: bigint): ReturnType<typeof planCut> {
     const limits = this.#keepLimits
-    if (limits.length === 0 || this.#isBroken) return { end: flushed, keptByteCount: 0 }
-    const bounds = { truncated: this.#truncatedSequence, flushed, limits, hasPassed: this.hasPassed }
+    if (!this.#isKeeping || this.#isBroken) return { end: flushed, keptByteCount: 0 }
+    const sequences = this.heldSequences.filter((sequence) => sequence >= this.oldestSequence - 1n)
+    const holds = { sequences, byteCountMax: this.#options.holds?.byteCountMax ?? 0 }
+    const bounds = { truncated: this.#truncatedSequence, flushed, limits, holds, hasPassed: this.hasPassed }
     return await planCut(this.#segments!, { roomBytes: await this.#shareOfRoom(), ...bounds })
   }
 
@@ -436,7 +464,7 @@ export class Wal {
       await this.#convert((await readOldWal(directory, this.#truncatedSequence)).items)
     }
     const segments = this.#segments ?? (await this.#openSegments())
-    await segments.cutBehind(this.#acknowledgedSequence)
+    await segments.removeAfter(this.#acknowledgedSequence)
     await segments.removeUpTo(this.#truncatedSequence)
     await segments.outwaitHolds()
     await probeDisk(directory)

@@ -2,12 +2,14 @@
  * Copies sets from one repository to another, oldest first. For each set it copies the blobs that the target lacks,
  * then the manifest. Each blob is checked on the way and read back. A copy that was cut off can be run again; the sets
  * that it had finished are whole. A set with damaged blobs is left out, and the others are copied.
- * A set that has a base is copied with it.
+ * A set that has a base is copied with it. A copy of all sets also has the archive of the WAL.
  */
 
 import { createHash } from 'node:crypto'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
+import { copyArchive } from './archive/copy-archive.js'
+import { usableChains } from './archive/list-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { copyHere } from './copy-here.js'
@@ -36,6 +38,7 @@ export interface CopyOutcome {
   readonly present: readonly string[]
   /** Sets that the source does not have whole, and why. */
   readonly damaged: readonly { readonly id: string; readonly reason: string }[]
+  /** With the objects of the archive. */
   readonly blobs: number
   readonly bytes: number
 }
@@ -45,11 +48,17 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   const { signal } = pace
   for (const store of [from, to]) store.stopOn?.(signal)
   const source = await Repository.open(from)
-  if (isDryRun) return await new Copying(options, source, await Repository.openIfThere(to)).preview()
+  const withArchive = async (target: Repository | null, copy: (copying: Copying) => Promise<CopyOutcome>) => {
+    const chains = options.set === 'all' ? await usableChains(source) : []
+    const sets = await copy(new Copying(options, source, target))
+    const { objects, bytes, damaged } = await copyArchive(chains, { source, target }, options)
+    return { ...sets, blobs: sets.blobs + objects, bytes: sets.bytes + bytes, damaged: [...sets.damaged, ...damaged] }
+  }
+  if (isDryRun) return await withArchive(await Repository.openIfThere(to), (copying) => copying.preview())
   const target = await Repository.openOrCreate(to)
   return await withLock(from, { mode: 'read', waitMs: waitLockMs, signal }, () =>
     withLock(to, { mode: 'write', waitMs: waitLockMs, signal }, (confirm) =>
-      new Copying(options, source, target).run(target, confirm),
+      withArchive(target, (copying) => copying.run(target, confirm)),
     ),
   )
 }

@@ -9,12 +9,11 @@
 import {
   type Checkpoint,
   type CheckpointInfo,
-  databaseNamesOf,
   decodeRegistry,
   encodeRegistry,
   fileEntryOf,
+  metadataOf,
   type PastRestore,
-  pastRestoresOf,
   type RegistrySelection,
   selectEntries,
 } from '../../engine/index.js'
@@ -36,7 +35,8 @@ export type VerifyMode = 'none' | 'new' | 'all'
 
 export interface CreateOptions {
   readonly store: BlobStore
-  readonly openCheckpoint: () => Promise<Checkpoint>
+  /** `repository`: the id of the one whose archive may continue the set; null = none. */
+  readonly openCheckpoint: (repository: string | null) => Promise<Checkpoint>
   readonly type: 'auto' | BackupType
   /** `auto` makes a full backup when the last full one is older than this. */
   readonly fullEveryMs: number
@@ -46,6 +46,8 @@ export interface CreateOptions {
   /** Of WAL and registry; Parquet files are compressed already. */
   readonly compression: Compression
   readonly labels: Readonly<Record<string, string>>
+  /** See `Manifest`. */
+  readonly keepMs?: number
   readonly waitLockMs: number
   readonly program: string
   readonly isDryRun: boolean
@@ -116,10 +118,10 @@ class Creation {
   }
 
   async run(): Promise<CreateOutcome> {
-    const { openCheckpoint, pace, isDryRun, store } = this.#options
+    const { openCheckpoint, pace, isDryRun, store, selection } = this.#options
     if (isDryRun) this.#repository = await Repository.openIfThere(store)
     pace.begin('checkpoint', null, 0)
-    const checkpoint = await openCheckpoint()
+    const checkpoint = await openCheckpoint(isDryRun || selection !== null ? null : this.#repository!.id)
     try {
       for (const node of checkpoint.info.silentNodes) {
         pace.warn(`node ${node} was unreachable: if it has points that no other node has, the set lacks them`)
@@ -209,11 +211,12 @@ class Creation {
   }
 
   #manifestOf(info: CheckpointInfo, found: FoundInBackup): Manifest {
-    const { instanceId, nodeId, silentNodes, timeNs } = info
-    const { program, labels, selection, verify } = this.#options
+    const { instanceId, nodeId, silentNodes, timeNs, position } = info
+    const { program, labels, selection, verify, keepMs } = this.#options
     const origin = { time: formatTimeNs(timeNs), instance: instanceId, cluster: instanceId, node: nodeId }
     const silence = silentNodes.length === 0 ? {} : { silentNodes }
-    return { ...found, ...origin, ...silence, program, labels, selection, verified: verify }
+    const extras = { ...(position && { position }), ...(keepMs !== undefined && { keepMs }) }
+    return { ...found, ...origin, ...silence, ...extras, program, labels, selection, verified: verify }
   }
 
   #outcome(
@@ -308,8 +311,9 @@ async function* noteContent(
   for await (const entry of entries) {
     const file = fileEntryOf(entry)
     if (file !== null) files.push(toManifestFile(file))
-    databases.push(...(databaseNamesOf(entry) ?? []))
-    restores.push(...(pastRestoresOf(entry) ?? []))
+    const meta = metadataOf(entry)
+    databases.push(...(meta?.databases.keys() ?? []))
+    restores.push(...(meta?.restores ?? []))
     yield entry
   }
 }

@@ -8,7 +8,10 @@ import {
   decodeRecord,
   NO_SERIES,
   placeholderRecord,
+  type RecordHead,
+  type RedoNote,
   readRecordHead,
+  redoNoteOf,
   splitRecords,
   type TableName,
 } from '../../engine/index.js'
@@ -45,37 +48,74 @@ export class LogReader {
     return { records: this.#count, firstTime: text(this.#firstNs), lastTime: text(this.#lastNs) }
   }
 
-  /**
-   * Takes pieces of whole records and yields one record at a time. Throws `damaged` for a bad record, a gap, or a WAL
-   * that ends too early.
-   */
+  /** As `readRecords`. */
   async *read(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { flushedSequence, lastSequence } = this.#bounds
-    let expected = flushedSequence + 1n
-    for await (const piece of pieces) {
-      for (const record of splitRecords(piece)) {
-        const sequence = checkRecord(record)
-        if (sequence === null) throw new BackupError('damaged', `the WAL is damaged after record ${expected - 1n}`)
-        if (sequence <= flushedSequence) continue
-        if (sequence !== expected) {
-          throw new BackupError('damaged', `the WAL has lost the records ${expected} to ${sequence - 1n}`)
-        }
-        expected++
-        yield this.#take(record)
-      }
-    }
-    if (expected !== lastSequence + 1n) {
-      throw new BackupError('damaged', `the WAL ends at record ${expected - 1n} instead of ${lastSequence}`)
+    for await (const record of readRecords(pieces, flushedSequence, lastSequence)) {
+      const { timeNs } = readRecordHead(record)
+      this.#count++
+      this.#firstNs ??= timeNs
+      this.#lastNs = timeNs ?? this.#lastNs
+      yield selected(record, this.#selection)
     }
   }
+}
 
-  #take(record: Uint8Array): Uint8Array {
-    const { sequence, timeNs, database, retentionPolicy } = readRecordHead(record)
-    this.#count++
-    this.#firstNs ??= timeNs
-    this.#lastNs = timeNs ?? this.#lastNs
-    const isIn = isRecordIn(this.#selection, database, retentionPolicy)
-    return isIn ? record : placeholderRecord(sequence, timeNs ?? 0n)
+/**
+ * Takes pieces of whole records, and yields those in `(after, last]` one at a time. Throws `damaged` for a bad record, a gap, or a WAL
+ * that ends too early.
+ */
+export async function* readRecords(
+  pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  after: bigint,
+  last?: bigint,
+): AsyncGenerator<Uint8Array> {
+  let expected = after + 1n
+  for await (const piece of pieces) {
+    for (const record of splitRecords(piece)) {
+      const sequence = checkRecord(record)
+      if (sequence === null) throw new BackupError('damaged', `the WAL is damaged after record ${expected - 1n}`)
+      if (sequence <= after || expected - 1n === last) continue
+      if (sequence !== expected) {
+        throw new BackupError('damaged', `the WAL has lost the records ${expected} to ${sequence - 1n}`)
+      }
+      expected++
+      yield record
+    }
+  }
+  if (last !== undefined && expected <= last) {
+    throw new BackupError('damaged', `the WAL ends at record ${expected - 1n} instead of ${last}`)
+  }
+}
+
+export async function* selectRecords(records: AsyncIterable<Uint8Array>, selection: Selection | null) {
+  for await (const record of records) yield selected(record, selection)
+}
+
+/** The records without a database are notes, which only a whole database may have. */
+function selected(record: Uint8Array, selection: Selection | null): Uint8Array {
+  if (selection === null) return record
+  const { sequence, timeNs, database, retentionPolicy } = readRecordHead(record)
+  const isIn = database !== '' && isRecordIn(selection, database, retentionPolicy)
+  return isIn ? record : placeholderRecord(sequence, timeNs ?? 0n)
+}
+
+export interface TimedRecord extends RecordHead {
+  /** By the wall clock of the server. In a cluster, `timeNs` may be a stamp that is ahead of it. */
+  readonly loggedNs: bigint
+  readonly note: RedoNote | null
+}
+
+/** Reads the heads of consecutive records. */
+export class RecordClock {
+  #notedNs: bigint | null = null
+
+  read(record: Uint8Array): TimedRecord {
+    const head = readRecordHead(record)
+    const note = head.database === '' ? redoNoteOf(record) : null
+    const loggedNs = (head.kind === 'points' ? this.#notedNs : null) ?? head.timeNs ?? 0n
+    this.#notedNs = note?.kind === 'time' ? head.timeNs : null
+    return { loggedNs, note, ...head }
   }
 }
 

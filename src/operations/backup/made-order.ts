@@ -3,6 +3,7 @@
  * A set that was made after sets with a later time names them in its manifest.
  */
 
+import type { LogPosition } from '../../engine/index.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { History } from './history.js'
@@ -25,6 +26,16 @@ export interface SetOrigin extends SetEntry, MadeSet {
   readonly instance: string | null
   /** Empty when the manifest cannot be read. */
   readonly restores: History
+  readonly databases: readonly string[]
+  /** Where the archive can continue it; null when it cannot. */
+  readonly position: LogPosition | null
+  /** It lacks no file. */
+  readonly isWhole: boolean
+}
+
+export function placeOf({ id, time, position, log }: Manifest): Pick<SetOrigin, 'id' | 'timeNs' | 'position'> {
+  const sequence = BigInt(log.lastSequence)
+  return { id, timeNs: parseTimeNs(time), position: position === undefined ? null : { run: position.run, sequence } }
 }
 
 /** Returns the sets, the first one made first. */
@@ -54,12 +65,22 @@ export async function readOrigins(repository: Repository): Promise<SetOrigin[]> 
     try {
       const manifest = await repository.manifest(entry.id)
       if (isSafetySet(manifest)) safetyIds.add(entry.id)
-      const { time, instance, restores = [] } = manifest
-      origins.push({ ...entry, after: setsBefore(manifest), timeNs: parseTimeNs(time), instance, restores })
+      const { instance, restores = [], databases, missing } = manifest
+      const facts = { after: setsBefore(manifest), instance, restores, databases, isWhole: missing === undefined }
+      origins.push({ ...placeOf(manifest), ...entry, ...facts })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       const timeNs = BigInt(setTimeMs(entry.id)) * 1_000_000n
-      origins.push({ ...entry, after: [], timeNs, instance: null, restores: [] })
+      origins.push({
+        ...entry,
+        after: [],
+        timeNs,
+        instance: null,
+        restores: [],
+        databases: [],
+        position: null,
+        isWhole: false,
+      })
     }
   })
   return inOrderMade(origins).filter(({ id }) => !safetyIds.has(id))

@@ -10,6 +10,8 @@
  * The newest set is the one that was made last. When an earlier one has a later time, one of their clocks was wrong, and
  * nobody knows which. So the rules about time keep such a set, and it takes the place of no other.
  *
+ * A long gap between two sets may be a clock that has jumped ahead, so it does not age the sets before it (`horizonMs`).
+ *
  * A set that lacks files may not push out a whole one, so the rules are applied to whole sets alone as well.
  */
 
@@ -33,7 +35,7 @@ export interface DatedSet extends MadeSet {
 }
 
 export interface RetentionPlan {
-  /** Why each set stays: `last`, `daily`, …; `clock` = a later time than that of the newest set. */
+  /** Why each set stays: `last`, `daily`, …; `clock` = a later time than that of the newest set; `gap` = see `horizonMs`. */
   readonly kept: ReadonlyMap<string, readonly string[]>
   /** Oldest first. */
   readonly removed: readonly string[]
@@ -42,6 +44,8 @@ export interface RetentionPlan {
 export const NO_RULES: RetentionRules = { last: null, daily: null, weekly: null, monthly: null, withinMs: null }
 
 const DAY_MS = 86_400_000
+/** Nightly backups leave no gap, whatever the rules keep of them. */
+const GAP_MS_MIN = 1.5 * DAY_MS
 /** The first of January 1970 was a Thursday. */
 const FIRST_MONDAY_MS = -3 * DAY_MS
 
@@ -86,6 +90,26 @@ function planGroup(newestFirst: readonly DatedSet[], rules: RetentionRules, kept
   for (const [reason, spanOf] of SPANS) {
     for (const set of newestOfSpans(dated, spanOf, rules[reason] ?? 0)) keep(set, reason)
   }
+  if (rules.withinMs === null) return
+  const oldestMs = horizonMs(
+    dated.map(({ timeMs }) => timeMs),
+    rules.withinMs,
+  )
+  for (const set of dated) if (set.timeMs >= oldestMs && !kept.has(set.id)) keep(set, 'gap')
+}
+
+/**
+ * The time before which things are older than `ageMs`, by the times of sets. `timesMs` begins with the last set made. One gap that is
+ * longer than the age does not count, unless backups are always so rare.
+ */
+export function horizonMs(timesMs: readonly number[], ageMs: number): number {
+  const times = timesMs.filter((timeMs) => timeMs <= timesMs[0]).sort((a, b) => b - a)
+  const plainMs = (times.at(0) ?? Number.NEGATIVE_INFINITY) - ageMs
+  const older = times.findIndex((timeMs) => timeMs < plainMs)
+  if (older < 0) return plainMs
+  const gapMs = times[older - 1] - times[older]
+  const usualMs = times[older] - (times.at(older + 1) ?? times[older])
+  return gapMs > Math.max(ageMs, 2 * usualMs, GAP_MS_MIN) ? plainMs - gapMs : plainMs
 }
 
 const SPANS = [

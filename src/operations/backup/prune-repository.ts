@@ -1,15 +1,17 @@
 /**
- * Removes sets that the rules no longer keep, remains of backups that were cut off, and blobs that no set names. Its
+ * Removes sets that the rules no longer keep, the old part of the archive, remains of backups that were cut off, and blobs that no set names. Its
  * lock excludes everybody else, so no running backup loses a blob that it relies on.
  */
 
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
+import { type ArchivePlan, cutArchive, planArchiveCuts } from './archive/prune-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
+import { checkPrune } from './check-prune.js'
 import { ownerOf, type SetOwner } from './history.js'
-import { setsBefore } from './made-order.js'
-import { type DatedSet, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
+import { inOrderMade, setsBefore } from './made-order.js'
+import { type DatedSet, horizonMs, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
 import { blobsOf, isSafetySet, lineOf } from './repository/manifest.js'
 import { Repository, type SetEntry, setOfKey } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
@@ -23,6 +25,8 @@ const JOB_COUNT = 8
 export interface PruneOptions {
   readonly store: BlobStore
   readonly rules: RetentionRules
+  /** How far back the archive stays; 0 removes it. Absent: it stays as it is. */
+  readonly keepLogMs?: number
   /** Whose sets the rules may remove: those of one database and its history. Absent: all. */
   readonly of?: SetOwner
   /** Remove only what failed backups left; complete sets stay, whatever the rules say. */
@@ -41,6 +45,7 @@ export interface PruneOutcome {
   readonly partial: readonly string[]
   /** How many sets stay because they are not of the given database and history. */
   readonly otherCount: number
+  /** With the objects of the archive. */
   readonly removedBlobs: number
   readonly removedBytes: number
 }
@@ -59,7 +64,7 @@ export async function pruneRepository(options: PruneOptions): Promise<PruneOutco
 
 async function prune(
   repository: Repository,
-  { rules, of, isPartialOnly, setIds, isDryRun, pace }: PruneOptions,
+  { rules, keepLogMs, of, isPartialOnly, setIds, isDryRun, pace }: PruneOptions,
   confirm: () => Promise<void> = async () => undefined,
 ): Promise<PruneOutcome> {
   const sets = await repository.sets()
@@ -68,15 +73,31 @@ async function prune(
   const needs = await readNeeds(repository, complete, pace)
   const isByRules = !isPartialOnly && setIds.length === 0
   const dated = isByRules ? datedSets(complete, needs) : []
-  const own = of === undefined ? dated : dated.filter(({ owner }) => owner === ownerOf(of))
-  const wished = isByRules ? planRetention(own, rules) : planNamed(repository, complete, setIds)
-  const plan = withBases(wished, needs, setIds)
+  const ruled = dated.filter(({ keepMs }) => keepMs === undefined)
+  const own = of === undefined ? ruled : ruled.filter(({ owner }) => owner === ownerOf(of))
+  const wished = isByRules ? withSafetySets(planRetention(own, rules), dated) : planNamed(repository, complete, setIds)
+  const keepMs = isByRules ? (keepLogMs ?? null) : null
+  const archive = await planArchiveCuts(repository, { keepMs, of })
+  const plan = withBases(withStarts(wished, archive, needs, setIds), needs, setIds)
+  tellGap(plan, pace)
   const removed = new Set(plan.removed)
   const unneeded = await findUnneeded(repository, needs, removed, pace)
   const isGone = (id: string): boolean => !needs.has(id) || removed.has(id)
   const files = [...(await repository.folderSizes(null))].filter(([key]) => isGone(setOfKey(key)))
   const sizes = [...unneeded.map(({ size }) => size), ...files.map(([, size]) => size)]
+  for (const { byteCount } of [...archive.cuts.flatMap(({ objects }) => objects), ...archive.strays])
+    sizes.push(byteCount)
   if (!isDryRun) {
+    await checkPrune(repository, {
+      sets: [...plan.removed, ...partial],
+      isNamed: setIds.length > 0,
+      blobs: unneeded,
+      archive,
+    })
+    await cutArchive(repository, archive, async () => {
+      pace.signal.throwIfAborted()
+      await confirm()
+    })
     // Newest first, so that no set outlives its base.
     for (const id of [...plan.removed, ...partial].sort().reverse()) await repository.removeSet(id)
     await repository.store.sync()
@@ -97,10 +118,49 @@ async function prune(
     kept: complete.filter(({ id }) => !removed.has(id)).map(({ id }) => ({ id, reasons: plan.kept.get(id) ?? [] })),
     removed: plan.removed,
     partial,
-    otherCount: dated.length - own.length,
+    otherCount: ruled.length - own.length,
     removedBlobs: sizes.length,
     removedBytes: sizes.reduce((sum, size) => sum + size, 0),
   }
+}
+
+/** A safety set has a time to live instead of the rules, whichever server it is of. The other sets tell the time. */
+function withSafetySets(plan: RetentionPlan, sets: readonly OwnedSet[]): RetentionPlan {
+  const [kept, removed] = [new Map(plan.kept), [...plan.removed]]
+  const timesMs = inOrderMade(sets).map(({ timeMs }) => timeMs)
+  for (const { id, timeMs, isPinned, keepMs } of sets) {
+    if (keepMs === undefined) continue
+    if (isPinned || timeMs >= horizonMs(timesMs.toReversed(), keepMs)) kept.set(id, [isPinned ? 'pin' : 'safety'])
+    else removed.push(id)
+  }
+  return { kept, removed }
+}
+
+function tellGap({ kept }: RetentionPlan, pace: BytePace): void {
+  const spared = [...kept].filter(([, reasons]) => reasons.includes('gap')).map(([id]) => id)
+  if (spared.length === 0) return
+  const gap = `a long gap follows the set ${spared.sort().at(-1)}: either backups have paused, or the clock is wrong`
+  pace.warn(`${gap}. --keep-within does not count that gap, and so keeps ${spared.length} more of the earlier sets`)
+}
+
+/** Keeps the sets from which the archive starts. Throws `conflict` when the user has named one that is intact. */
+function withStarts(
+  plan: RetentionPlan,
+  archive: ArchivePlan,
+  needs: NeedsOfSets,
+  named: readonly string[],
+): RetentionPlan {
+  const kept = new Map(plan.kept)
+  for (const id of archive.cuts.flatMap(({ neededSets }) => neededSets)) {
+    if (!plan.removed.includes(id) || needs.get(id) instanceof BackupError) continue
+    if (named.includes(id)) {
+      throw new BackupError('conflict', `the archive of the WAL starts from ${id}`, {
+        hint: 'first shorten the archive with --keep-log DURATION, or remove it with --keep-log 0',
+      })
+    }
+    kept.set(id, ['log'])
+  }
+  return { kept, removed: plan.removed.filter((id) => !kept.has(id)) }
 }
 
 /** Keeps the base of each set that stays. Throws `conflict` when the user has named such a base. */
@@ -144,7 +204,10 @@ interface SetNeeds {
   readonly blobs: readonly string[]
   readonly isWhole: boolean
   readonly base: string | null
+  readonly keepMs: number | undefined
 }
+
+type OwnedSet = DatedSet & Pick<SetNeeds, 'owner' | 'keepMs'>
 
 /** A set whose manifest cannot be read has the error instead. */
 type NeedsOfSets = ReadonlyMap<string, SetNeeds | BackupError>
@@ -168,7 +231,8 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
       const owner = ownerOf(manifest)
       // A safety set is never the latest, so it must not push out the set that is.
       const group = `${owner} ${lineOf(manifest)} ${isSafetySet(manifest)}`
-      needs.set(id, { after: setsBefore(manifest), owner, group, blobs, isWhole, base: contentOf(manifest).base })
+      const { base } = contentOf(manifest)
+      needs.set(id, { after: setsBefore(manifest), owner, group, blobs, isWhole, base, keepMs: manifest.keepMs })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       needs.set(id, error)
@@ -182,16 +246,16 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
  * Sets of the same part of the same database and history form a group: a restored copy does not push out the sets of the
  * database. A set that cannot be read goes with the newest one.
  */
-function datedSets(sets: readonly SetEntry[], needs: NeedsOfSets): (DatedSet & Pick<SetNeeds, 'owner'>)[] {
+function datedSets(sets: readonly SetEntry[], needs: NeedsOfSets): OwnedSet[] {
   const needsOf = (id: string): SetNeeds | null => {
     const found = needs.get(id)
     return found === undefined || found instanceof BackupError ? null : found
   }
   const newest = sets.map(({ id }) => needsOf(id)).findLast((found) => found !== null)
   return sets.map(({ id, isPinned }) => {
-    const { isWhole = true, after = [] } = needsOf(id) ?? {}
+    const { isWhole = true, after = [], keepMs } = needsOf(id) ?? {}
     const { owner = '', group = '' } = needsOf(id) ?? newest ?? {}
-    return { id, after, timeMs: setTimeMs(id), isPinned, owner, group, isWhole }
+    return { id, after, timeMs: setTimeMs(id), isPinned, owner, group, isWhole, keepMs }
   })
 }
 

@@ -17,6 +17,7 @@ import { ClientError } from '../../client/client-error.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
+import { type ArchiveReport, verifyArchive } from './archive/verify-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { LogReader, wholeRecords } from './log-records.js'
@@ -61,6 +62,8 @@ export interface SetReport {
 
 export interface VerifyOutcome {
   readonly sets: readonly SetReport[]
+  /** Null when there is none, or only one set was checked. */
+  readonly archive: ArchiveReport | null
   /** Damaged blobs that belong to no set. */
   readonly faults: readonly Fault[]
 }
@@ -105,7 +108,8 @@ class Verification {
       pace.signal.throwIfAborted()
       sets.push(await this.#verifySet(id))
     }
-    return { sets, faults: setId === null ? await this.#strayFaults() : [] }
+    if (setId !== null) return { sets, archive: null, faults: [] }
+    return { sets, archive: await verifyArchive(this.#repository, this.#options), faults: await this.#strayFaults() }
   }
 
   async #verifySet(id: string): Promise<SetReport> {

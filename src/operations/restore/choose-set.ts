@@ -1,22 +1,45 @@
-/** Chooses the set to restore: the last one made, a named one, or the newest that is not later than a given moment. A safety set must be named. */
+/** Chooses the set to restore, and says how far the WAL after it is replayed. A safety set must be named. */
 
+import { Archive } from '../backup/archive/archive.js'
+import { type Chain, endNsOf, type PlacedSet, setsIn } from '../backup/archive/chain.js'
+import { findMoment } from '../backup/archive/find-moment.js'
+import { usableChains } from '../backup/archive/list-archive.js'
 import { BackupError } from '../backup/backup-error.js'
-import { type History, historyAt, isSameHistory, isSetIn } from '../backup/history.js'
-import { readOrigins, type SetOrigin } from '../backup/made-order.js'
+import { type History, historyAt, isSameHistory, isSetIn, ownerOf } from '../backup/history.js'
+import { placeOf, readOrigins, type SetOrigin } from '../backup/made-order.js'
 import type { Manifest } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
 import { contentOf } from '../backup/set-content.js'
+import { parseTimeNs } from '../backup/set-id.js'
 
 export type SetChoice =
   | { readonly kind: 'latest' }
   | { readonly kind: 'id'; readonly id: string }
   /** `of`: a set of the database that is meant; absent: the last one made. */
   | { readonly kind: 'at'; readonly timeNs: bigint; readonly of?: string }
+  /** The end of the archive. */
+  | { readonly kind: 'end'; readonly of?: string }
+  | { readonly kind: 'place'; readonly chain: string; readonly sequence: bigint }
+
+/** Which records follow those of the set. */
+export interface LogGoal {
+  /** The history that the database had at the chosen moment. */
+  readonly history: History
+  /** The part of the archive that continues the set; null = none. */
+  readonly chain: Chain | null
+  /** The log ends before the first later record, apart from those up to `after`: the clock has jumped since them. */
+  readonly atNs: bigint | null
+  readonly after: bigint
+  /** The log ends with this record at the latest. */
+  readonly through: bigint | null
+  /** Why even this goal may not be the asked moment. */
+  readonly doubt: { readonly cause: string; readonly isDamage?: true } | null
+}
 
 export interface ChosenSet {
   readonly manifest: Manifest
-  /** The history that the database had at the chosen moment. */
-  readonly history: History
+  /** Null when only the set is restored. */
+  readonly goal: LogGoal | null
   /** The last set from before the restore that began this history; null when there is none, or the user named a set. */
   readonly beforeRestore: string | null
 }
@@ -39,12 +62,69 @@ export async function chooseSet(repository: Repository, choice: SetChoice): Prom
 }
 
 async function choose(repository: Repository, choice: SetChoice): Promise<ChosenSet> {
-  if (choice.kind === 'id') {
-    const manifest = await repository.manifest(choice.id)
-    return { manifest, history: manifest.restores ?? [], beforeRestore: null }
-  }
+  if (choice.kind === 'id') return { manifest: await repository.manifest(choice.id), goal: null, beforeRestore: null }
   const sets = await readOrigins(repository)
-  return choice.kind === 'latest' ? await chooseLatest(repository, sets) : await chooseAt(repository, sets, choice)
+  switch (choice.kind) {
+    case 'latest':
+      return await chooseLatest(repository, sets)
+    case 'at':
+      return await chooseAt(repository, sets, choice)
+    case 'end':
+      return await chooseEnd(repository, sets, choice.of)
+    case 'place': {
+      const { chain: id, sequence } = choice
+      const chain = (await usableChains(repository)).find((each) => each.id === id)
+      if (chain === undefined || sequence > chain.last) noSet(repository, `has no record ${sequence} in a chain ${id}`)
+      return await chooseBefore(repository, sets, chain, sequence)
+    }
+  }
+}
+
+async function chooseEnd(repository: Repository, sets: readonly SetOrigin[], of?: string): Promise<ChosenSet> {
+  const named = of === undefined ? null : await repository.manifest(of)
+  const isOwn = ({ instance, restores }: SetOrigin) =>
+    named === null || ownerOf({ instance: instance ?? '', restores }) === ownerOf(named)
+  const latest = await chooseLatest(repository, sets.filter(isOwn))
+  const { restores: history = [], log } = latest.manifest
+  const chain = await newerChain(repository, latest.manifest)
+  const { manifest, goal } = chain === null ? latest : await chooseBefore(repository, sets, chain, chain.last)
+  const finishedMs = Date.parse(latest.manifest.finished)
+  const stray = (await new Archive(repository).strays()).find(({ modifiedMs }) => modifiedMs >= finishedMs - 1000)
+  const doubt = stray
+    ? ({ cause: `the head of the chain of ${stray.key} is missing or damaged`, isDamage: true } as const)
+    : null
+  const own = { history, chain, atNs: null, after: 0n, through: BigInt(log.lastSequence) }
+  return { ...latest, manifest, goal: { ...(goal ?? own), doubt } }
+}
+
+/** The chain with the newest records of the set's server, unless the set is newer. Only the WALs of two nodes compare by time. */
+export async function newerChain(repository: Repository, manifest: Manifest): Promise<Chain | null> {
+  const { node, log, time, selection } = manifest
+  const isNewer = (chain: Chain): boolean =>
+    selection !== null ||
+    setsIn(chain, [placeOf(manifest)]).length > 0 ||
+    (chain.node === node ? chain.last > BigInt(log.lastSequence) : endNsOf(chain) > parseTimeNs(time))
+  const chains = (await usableChains(repository)).filter(
+    (chain) => ownerOf(chain) === ownerOf(manifest) && isNewer(chain),
+  )
+  return chains.sort((a, b) => Number(a.node === b.node ? a.last - b.last : endNsOf(a) - endNsOf(b))).at(-1) ?? null
+}
+
+async function chooseBefore(
+  repository: Repository,
+  sets: readonly SetOrigin[],
+  chain: Chain,
+  through: bigint,
+): Promise<ChosenSet> {
+  const start = bestOf(setsIn(chain, sets).filter(({ position }) => position.sequence <= through))
+  const { id } = start ?? noSet(repository, 'has no set from before that record')
+  const goal = { history: chain.restores, chain, atNs: null, after: 0n, through, doubt: null }
+  return { manifest: await repository.manifest(id), goal, beforeRestore: null }
+}
+
+/** Any set of a chain leads to the same state, and the last one with the least work. */
+function bestOf<T extends SetOrigin>(sets: readonly T[]): T | undefined {
+  return sets.findLast(({ isWhole }) => isWhole) ?? sets.at(-1)
 }
 
 async function chooseLatest(repository: Repository, sets: readonly SetOrigin[]): Promise<ChosenSet> {
@@ -53,7 +133,7 @@ async function chooseLatest(repository: Repository, sets: readonly SetOrigin[]):
   refuseCopies(sets, latest, (history) => history)
   const manifest = await repository.manifest(latest.id)
   const before = sets.findLast(({ restores }) => !isSameHistory(restores, latest.restores))
-  return { manifest, history: latest.restores, beforeRestore: before?.id ?? null }
+  return { manifest, goal: null, beforeRestore: before?.id ?? null }
 }
 
 async function chooseAt(
@@ -74,8 +154,24 @@ async function chooseAt(
   const [chosen] = own
     .filter((set) => set.timeNs <= timeNs && (set.instance === null || isSetIn(history, set)))
     .sort((a, b) => (a.id < b.id ? 1 : -1))
+  const chains = (await usableChains(repository)).filter((chain) => chain.instance === instance)
+  const moment = findMoment(
+    chains.filter(({ restores }) => isSameHistory(restores, history)),
+    timeNs,
+  )
+  const plain = { history, atNs: timeNs, after: 0n, through: null, doubt: null }
+  if (moment !== null && (moment.through !== null || (chosen?.timeNs ?? 0n) <= moment.span.toNs)) {
+    const { chain, span, through, isAmbiguous } = moment
+    const isEarlier = ({ position: { sequence }, timeNs: setNs }: PlacedSet): boolean =>
+      (span !== chain.spans[0] && sequence <= span.after) || (setNs <= timeNs && sequence <= (through ?? sequence))
+    const start = bestOf(setsIn(chain, own).filter(isEarlier))
+    const doubt = isAmbiguous ? { cause: 'the clock of the server has shown that time again later' } : null
+    const goal = { ...plain, chain, after: span.after, through, doubt }
+    if (start !== undefined) return { manifest: await repository.manifest(start.id), goal, beforeRestore: null }
+  }
   const { id } = chosen ?? noSet(repository, 'has no set from before that time')
-  return { manifest: await repository.manifest(id), history, beforeRestore: null }
+  const chain = chains.findLast((each) => setsIn(each, [chosen]).length > 0) ?? null
+  return { manifest: await repository.manifest(id), goal: { ...plain, chain }, beforeRestore: null }
 }
 
 function noSet({ store: { location } }: Repository, reason: string): never {

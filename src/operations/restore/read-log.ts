@@ -1,196 +1,214 @@
 /**
- * The WAL that a restore replays: the records of the set. For a restore to a point in time, records from later sets
- * follow, up to the first that is too late or missing. Databases and policies that were made in between come from the
- * registries of the later sets. A later set counts when it has all that is restored, and adds nothing that the set left out.
+ * Reads the records after a set up to a goal, and follows the metadata through them. A restore reads them twice: first to learn how far
+ * it can get, before it changes anything, and then to roll the database forward.
+ *
+ * The sets of earlier versions and of selections have no notes on metadata. Their new policies come from the later set's registry, and the
+ * log ends before a set whose deletes or repairs it cannot place.
  */
 
 import {
-  COPIES_DATABASE,
-  decodeRegistry,
-  isOfSlices,
+  HyperbyteError,
+  isMetadataNote,
+  later,
+  MetadataReplay,
+  type MetaState,
   placeholderRecord,
-  readRecordHead,
-  repairIdOf,
-  type StoredDatabase,
-  storedDatabasesOf,
 } from '../../engine/index.js'
-import { type History, isFrom, isLogContinued, lastSharedSequence } from '../backup/history.js'
-import { LogReader, wholeRecords } from '../backup/log-records.js'
+import { isDamage } from '../backup/archive/archive.js'
+import { BackupError } from '../backup/backup-error.js'
+import type { BytePace } from '../backup/byte-pace.js'
+import { type History, isSameHistory, lastSharedSequence } from '../backup/history.js'
+import { RecordClock, type TimedRecord } from '../backup/log-records.js'
 import type { Manifest, Selection } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
-import { readSegments } from '../backup/repository/segments.js'
-import { isLogCovering, isRecordIn } from '../backup/selection.js'
+import { isRecordIn } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
+import type { LogGoal } from './choose-set.js'
+import { type LogPiece, readMetadata } from './log-pieces.js'
 
+/** A place at which a restore can end. */
 export interface LogEnd {
-  sequence: bigint
-  /** When the last record was written; null when it has no time, or there are no records. */
-  timeNs: bigint | null
-  /** That of the set which the last record is from. */
-  history: History
-}
-
-export interface LogPlan {
-  readonly laterDatabases: readonly StoredDatabase[]
-  readonly end: LogEnd
-  /**
-   * True when the sets lack records between the end of this log and the chosen moment: no set has them, or no set of the
-   * same node and history was made at that moment or later.
-   */
-  readonly hasGap: boolean
-  /** The ids of the repairs that wrote records behind those of the set. The log may end in the middle of a slice. */
-  readonly repairIds: readonly number[]
-}
-
-/** Which records follow those of the set. */
-export interface LogGoal {
-  readonly atNs: bigint
+  readonly sequence: bigint
+  /** When the last record after the set was logged; without one, the time of the set. */
+  readonly timeNs: bigint
+  /** Nothing has changed between `timeNs` and this time. */
+  readonly untilNs: bigint
+  /** That of the last record. */
   readonly history: History
-  /** The part that is restored. */
-  readonly selection: Selection | null
+  readonly meta: MetaState
+  /** The log has had every change of metadata since the set. */
+  readonly hasNotes: boolean
+  /** The size of the selected records after the set. */
+  readonly byteCount: number
 }
 
-export class RestoredLog {
-  /** The first later set that was passed over because it has only some of what is restored; null = none. */
-  narrowSet: string | null = null
-  readonly #end: LogEnd
-  #hasGap: boolean
-  readonly #repository: Repository
-  readonly #manifest: Manifest
-  readonly #later: readonly Manifest[]
-  readonly #goal: LogGoal | null
+/** Why a log ends before its goal. `cause` is null when the repository simply has no more records. */
+export interface LogGap {
+  readonly cause: string | null
+  readonly isDamage?: true
+}
 
-  private constructor(repository: Repository, manifest: Manifest, later: readonly Manifest[], goal: LogGoal | null) {
-    this.#repository = repository
-    this.#manifest = manifest
-    this.#later = later
-    this.#goal = goal
-    const { log, restores = [] } = manifest
-    this.#hasGap = goal !== null && ![manifest, ...later].some(({ time }) => parseTimeNs(time) >= goal.atNs)
-    this.#end = { sequence: BigInt(log.flushedSequence), timeNs: null, history: restores }
+export interface LogSources {
+  readonly repository: Repository
+  readonly manifest: Manifest
+  /** That of the set. */
+  readonly meta: MetaState
+  readonly pieces: readonly LogPiece[]
+  readonly goal: LogGoal
+  readonly selection: Selection | null
+  readonly pace: BytePace
+}
+
+const NO_MORE: LogGap = { cause: null }
+
+export function endOfSet({ log, time, restores: history = [], position }: Manifest, meta: MetaState): LogEnd {
+  const timeNs = parseTimeNs(time)
+  const hasNotes = position !== undefined
+  return { sequence: BigInt(log.lastSequence), timeNs, untilNs: timeNs, history, meta, hasNotes, byteCount: 0 }
+}
+
+/** `gap` is null when the goal is reached. */
+export async function findEnd(sources: LogSources): Promise<{ end: LogEnd; gap: LogGap | null }> {
+  const reading = new Reading(sources)
+  try {
+    for await (const _ of reading.records());
+  } catch (error) {
+    if (!isDamage(error)) throw error
+    reading.gap = { cause: error.message, isDamage: true }
+  }
+  const { end } = reading
+  const { atNs, after, through, doubt } = sources.goal
+  const isReached = end.sequence === through || (atNs !== null && end.sequence >= after && atNs <= end.untilNs)
+  return { end, gap: doubt ?? (isReached ? null : (reading.gap ?? reading.sliceGap())) }
+}
+
+/** Yields the records up to an end that `findEnd` has found. One that is not selected becomes a placeholder. */
+export async function* readLog(sources: LogSources, { sequence }: LogEnd): AsyncGenerator<Uint8Array> {
+  const reading = new Reading({ ...sources, goal: { ...sources.goal, through: sequence } })
+  yield* reading.records()
+  if (reading.end.sequence !== sequence) throw new BackupError('damaged', 'the WAL has changed during the restore')
+}
+
+class Reading {
+  /** The last place that is not within a slice of a repair. */
+  end: LogEnd
+  gap: LogGap | null = NO_MORE
+  readonly #sources: LogSources
+  readonly #replay: MetadataReplay
+  #place: LogEnd
+  /** The time in the head of the last record. */
+  #stampNs: bigint | null
+
+  constructor(sources: LogSources) {
+    const { manifest, meta } = sources
+    this.#sources = sources
+    this.#replay = new MetadataReplay(meta, manifest.node)
+    this.#stampNs = manifest.log.lastTime === null ? null : BigInt(manifest.log.lastTime)
+    this.#place = endOfSet(manifest, meta)
+    this.end = this.#place
   }
 
-  /** `goal`: null = only the records of the set. */
-  static async open(repository: Repository, manifest: Manifest, goal: LogGoal | null): Promise<RestoredLog> {
-    if (goal === null) return new RestoredLog(repository, manifest, [], null)
-    const later: Manifest[] = []
-    for (const { id } of await repository.completeSets()) {
-      if (id <= manifest.id) continue
-      const next = await repository.manifest(id)
-      if (next.instance === manifest.instance) later.push(next)
-    }
-    const own = later.filter((next) => isFrom(goal.history, next.restores ?? []) && isLogContinued(manifest, next))
-    const wide = own.filter((next) => isLogCovering(next.selection, [manifest.selection, goal.selection]))
-    const log = new RestoredLog(repository, manifest, wide, goal)
-    // Such a set helps only if it continues the WAL of an earlier one.
-    const lastSequence = (before: Manifest) =>
-      BigInt((wide.findLast(({ id }) => id < before.id) ?? manifest).log.lastSequence)
-    log.narrowSet =
-      own.find((next) => !wide.includes(next) && BigInt(next.log.flushedSequence) <= lastSequence(next))?.id ?? null
-    return log
+  sliceGap(): LogGap | null {
+    const repair = this.#replay.unfinishedSlices().find(({ database }) => this.#isSelected(database, ''))
+    return repair === undefined ? null : { cause: `repair ${repair.id} was then rewriting some points` }
   }
 
-  /** Reads the log to its end, and finds the databases and policies that its records need and the set does not have. */
-  async plan(): Promise<LogPlan> {
-    const { log: whole, restores = [] } = this.#manifest
-    if (this.#later.length === 0) {
-      const timeNs = whole.lastTime === null ? null : BigInt(whole.lastTime)
-      const end = { sequence: BigInt(whole.lastSequence), timeNs, history: restores }
-      return { laterDatabases: [], end, hasGap: this.#hasGap, repairIds: [] }
+  async *records(): AsyncGenerator<Uint8Array> {
+    const { pieces, goal, manifest, repository } = this.#sources
+    for (const piece of pieces) {
+      if (this.#place.sequence === goal.through) return
+      const lastShared = lastSharedSequence(goal.history, piece.history)
+      if (lastShared !== null && (lastShared <= this.#place.sequence || lastShared <= piece.after)) continue
+      const { set } = piece
+      const isNoted =
+        set === null || (set.position !== undefined && isSameHistory(piece.history, manifest.restores ?? []))
+      const hasNotes = this.#place.hasNotes && isNoted
+      // Either the later set has the next records only as rows in its files, or rows have changed without a record.
+      if (piece.after > this.#place.sequence) return
+      if (hasNotes && set !== null && set.position?.firstRun !== manifest.position?.firstRun) return
+      const laterMeta = hasNotes ? null : await readMetadata(repository, set!)
+      const cause = laterMeta && this.#unplacedChange(laterMeta)
+      if (cause !== null) return this.#stop({ cause: `${set!.id} does not say at which record ${cause}` })
+      if (!(yield* this.#readPiece(piece, lastShared, laterMeta))) return
+      if (lastShared === null) this.#moveTo({ ...this.#place, untilNs: piece.untilNs, hasNotes })
     }
-    const own = await this.#databasesOf(this.#manifest)
-    /** Database → policy that is needed → the set that knows it. */
-    const needed = new Map<string, Map<string, Manifest>>()
-    const repairIds = new Set<number>()
-    const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
-    for await (const { manifest, record } of log.#read(null)) {
-      const { kind, database, retentionPolicy } = readRecordHead(record)
-      if (kind !== 'points' || database === '') continue
-      if (database === COPIES_DATABASE && manifest !== this.#manifest && isOfSlices(retentionPolicy))
-        repairIds.add(repairIdOf(retentionPolicy))
-      const isKnown = own.get(database)?.retentionPolicies.some(({ name }) => name === retentionPolicy) === true
-      if (!isKnown) needed.set(database, (needed.get(database) ?? new Map()).set(retentionPolicy, manifest))
-    }
-    const laterDatabases: StoredDatabase[] = []
-    for (const [name, policies] of needed) {
-      for (const [policy, manifest] of policies) {
-        const database = (await this.#databasesOf(manifest)).get(name)
-        const retentionPolicies = database?.retentionPolicies.filter((each) => each.name === policy) ?? []
-        const { defaultRetentionPolicy } = database ?? { defaultRetentionPolicy: policy }
-        const kind = database?.hasCopies && { hasCopies: database.hasCopies }
-        if (retentionPolicies.length > 0)
-          laterDatabases.push({ name, retentionPolicies, defaultRetentionPolicy, ...kind })
+  }
+
+  /** Returns true when the next piece may follow. `laterMeta` is null while the log has notes. */
+  async *#readPiece(piece: LogPiece, lastShared: bigint | null, laterMeta: MetaState | null) {
+    const { goal, pace } = this.#sources
+    const clock = new RecordClock()
+    for await (const record of piece.records()) {
+      const head = clock.read(record)
+      const { sequence, loggedNs, note } = head
+      await pace.take(record.length)
+      if (lastShared !== null && sequence > lastShared) break
+      // The number was used again: the directory was put back without a restore, or by a version that did not note it.
+      if (sequence === this.#place.sequence && this.#stampNs !== null && head.timeNs !== this.#stampNs) return false
+      if (sequence <= this.#place.sequence) continue
+      if (goal.atNs !== null && sequence > goal.after && loggedNs > goal.atNs) {
+        const isSkipped = note?.kind === 'jump' && note.fromNs < goal.atNs
+        return this.#stop(isSkipped ? { cause: 'the clock of the server has jumped over that time' } : null)
       }
-    }
-    return { laterDatabases, end: log.#end, hasGap: log.#hasGap, repairIds: [...repairIds] }
-  }
-
-  /**
-   * Bytes that a disk needs for the records: as they are, and then as rows in files, which take about as much as the packed
-   * log.
-   */
-  async diskBytes(selection: Selection | null): Promise<number> {
-    const { unpackedSize, segments } = this.#manifest.log
-    const packedSize = segments.reduce((sum, { size }) => sum + size, 0)
-    const isWhole = selection === null && this.#goal === null
-    const byteCount = isWhole ? unpackedSize : await this.#recordBytes(selection)
-    return byteCount * (1 + packedSize / Math.max(1, unpackedSize))
-  }
-
-  async #recordBytes(selection: Selection | null): Promise<number> {
-    let byteCount = 0
-    for await (const { length } of this.records(selection)) byteCount += length
-    return byteCount
-  }
-
-  async #databasesOf({ registry }: Manifest): Promise<ReadonlyMap<string, StoredDatabase>> {
-    for await (const entry of decodeRegistry(readSegments(this.#repository, registry))) {
-      const databases = storedDatabasesOf(entry)
-      if (databases !== null) return databases
-    }
-    return new Map()
-  }
-
-  /**
-   * Yields one record at a time. A record of a database that is not selected becomes a placeholder.
-   */
-  async *records(selection: Selection | null): AsyncGenerator<Uint8Array> {
-    const log = new RestoredLog(this.#repository, this.#manifest, this.#later, this.#goal)
-    for await (const { record } of log.#read(selection)) yield record
-  }
-
-  async *#read(selection: Selection | null): AsyncGenerator<{ manifest: Manifest; record: Uint8Array }> {
-    const end = this.#end
-    for (const manifest of [this.#manifest, ...this.#later]) {
-      const { log, restores = [] } = manifest
-      const flushedSequence = BigInt(log.flushedSequence)
-      const isLater = this.#goal !== null && manifest !== this.#manifest
-      const lastShared = isLater ? lastSharedSequence(this.#goal.history, restores) : null
-      if (lastShared !== null && (lastShared <= end.sequence || lastShared <= flushedSequence)) continue
-      // The later set has these records only as rows in its files: its log begins behind them.
-      if (flushedSequence > end.sequence) {
-        this.#hasGap = true
-        return
-      }
-      for await (const record of this.#recordsOf(manifest, selection)) {
-        const { sequence, timeNs, database, retentionPolicy } = readRecordHead(record)
-        if (lastShared !== null && sequence > lastShared) break
-        // The number was used again: the directory was put back without a restore, or by a version that did not note it.
-        if (sequence === end.sequence && end.timeNs !== null && timeNs !== end.timeNs) {
-          this.#hasGap = true
-          return
+      const isIn = head.database === '' ? laterMeta === null : this.#isSelected(head.database, head.retentionPolicy)
+      if (isIn && head.kind === 'points' && head.database !== '' && !this.#replay.has(head)) {
+        const borrowed = laterMeta && this.#replay.borrowPolicy(head, laterMeta)
+        if (borrowed !== null) yield borrowed
+        else if (!this.#replay.hasDropped(head)) {
+          const name = `${head.database}.${head.retentionPolicy}`
+          return this.#stop({ cause: `the next points belong to ${name}, whose definition no backup has` })
         }
-        if (sequence <= end.sequence) continue
-        if (this.#goal !== null && timeNs !== null && timeNs > this.#goal.atNs) return
-        Object.assign(end, { sequence, timeNs, history: restores })
-        const isIn = isRecordIn(this.#manifest.selection, database, retentionPolicy)
-        yield { manifest, record: isIn ? record : placeholderRecord(sequence, timeNs ?? 0n) }
       }
+      if (laterMeta === null) this.#follow(record, head)
+      yield isIn ? record : placeholderRecord(sequence, loggedNs)
+      const timeNs = head.kind === 'points' ? later(this.#place.timeNs, loggedNs) : loggedNs
+      const byteCount = this.#place.byteCount + (isIn ? record.length : 0)
+      const { meta } = this.#replay
+      this.#stampNs = head.timeNs
+      this.#moveTo({ sequence, timeNs, untilNs: timeNs, history: piece.history, meta, hasNotes: !laterMeta, byteCount })
+      if (sequence === goal.through) return this.#stop(null)
+    }
+    return true
+  }
+
+  #follow(record: Uint8Array, { kind, note, sequence }: TimedRecord): void {
+    if (kind === 'points') this.#replay.seePoints(record)
+    try {
+      if (isMetadataNote(note)) this.#replay.apply(note)
+    } catch (cause) {
+      if (!(cause instanceof HyperbyteError)) throw cause
+      throw new BackupError('damaged', `record ${sequence} does not fit the metadata: ${cause.message}`, { cause })
     }
   }
 
-  #recordsOf({ log }: Manifest, selection: Selection | null): AsyncGenerator<Uint8Array> {
-    const bounds = { flushedSequence: BigInt(log.flushedSequence), lastSequence: BigInt(log.lastSequence) }
-    return new LogReader(bounds, selection).read(wholeRecords(readSegments(this.#repository, log)))
+  /** Names a change before the goal that a log without notes would miss, or cut in two. */
+  #unplacedChange({ removals = [], forgottenIndex = 0, repairs }: MetaState): string | null {
+    const atNs = this.#sources.goal.atNs!
+    const { meta } = this.#replay
+    const known = Math.max(meta.forgottenIndex ?? 0, meta.removals?.at(-1)?.index ?? 0)
+    const isMissed = removals.some(
+      ({ index, bounds, database }) =>
+        index > known && (bounds?.timeNs ?? 0n) <= atNs && this.#isSelected(database, ''),
+    )
+    if (isMissed || forgottenIndex > known) return 'the cluster has deleted points'
+    const running = repairs?.list.find(
+      ({ nowNs, endedNs, database }) =>
+        nowNs <= atNs && (endedNs ?? atNs + 1n) > atNs && this.#isSelected(database, ''),
+    )
+    return running === undefined ? null : `repair ${running.id} has finished a step`
+  }
+
+  #isSelected(database: string, retentionPolicy: string): boolean {
+    const { manifest, selection } = this.#sources
+    return isRecordIn(manifest.selection, database, retentionPolicy) && isRecordIn(selection, database, retentionPolicy)
+  }
+
+  #moveTo(place: LogEnd): void {
+    this.#place = place
+    if (this.sliceGap() === null) this.end = place
+  }
+
+  #stop(gap: LogGap | null): void {
+    this.gap = gap
   }
 }

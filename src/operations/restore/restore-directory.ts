@@ -6,67 +6,56 @@
  *   DIR/restoring/restore.json   which set, which parts     DIR/replaced-TIME   the old database, until the end
  */
 
-import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { replaceFile } from '../../engine/client.js'
 import {
   abandonWal,
-  addDatabases,
-  COPIES_DATABASE,
-  type DirectoryContent,
+  assert,
   decodeRegistry,
   type Engine,
+  type EngineOptions,
   HyperbyteError,
-  inspectDataDirectory,
-  inspectWal,
   makeDirectory,
   makePrivateDirectory,
   openRestored,
-  type PastRestore,
+  parseJson,
+  printJson,
   RESTORE_STAGE,
   RESTORE_STATE,
-  type RegistrySelection,
-  raftDirectoryOf,
-  restoreDataDirectory,
   rewriteRegistry,
-  type StoredDatabase,
   selectEntries,
   shownMeasurement,
-  storedDatabasesOf,
   syncPath,
-  type TierOptions,
   UploadDirectory,
-  unfinishedSwitch,
-  withEndedRepairs,
-  withPastRestores,
 } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
+import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
-import type { BytePace } from '../backup/byte-pace.js'
 import type { History } from '../backup/history.js'
 import { writtenRows } from '../backup/log-records.js'
 import type { Manifest, ManifestFile, Selection } from '../backup/repository/manifest.js'
 import { Repository } from '../backup/repository/repository.js'
 import { withLock } from '../backup/repository/repository-lock.js'
 import { readSegments } from '../backup/repository/segments.js'
-import { isDatabaseIn, isFileIn, NO_RENAMES, type Renames, toRegistrySelection } from '../backup/selection.js'
-import { formatTimeNs, parseTimeNs } from '../backup/set-id.js'
+import { type Renames, toRegistrySelection } from '../backup/selection.js'
+import { formatTimeNs } from '../backup/set-id.js'
 import { bytesBelow, freeBytesAt } from '../disk-space.js'
 import { runParallel } from '../run-parallel.js'
-import { chooseSet, type SetChoice } from './choose-set.js'
+import { checkDirectory } from './check-directory.js'
+import { type ChosenSet, chooseSet, type LogGoal, newerChain, type SetChoice } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
-import { type LogEnd, RestoredLog } from './read-log.js'
+import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
 import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
+import { writeStores } from './write-stores.js'
 
 export type IfExists = 'fail' | 'merge' | 'replace'
 
-export interface RestoreDirectoryOptions {
+export interface RestoreDirectoryOptions extends PlanOptions {
   readonly store: BlobStore
   readonly into: string
   readonly choice: SetChoice
-  readonly selection: Selection | null
-  readonly renames: Renames
   readonly ifExists: Exclude<IfExists, 'merge'>
   /** Go on with the set of the restore that was cut off, even if there is a newer one. */
   readonly isResumed: boolean
@@ -76,7 +65,6 @@ export interface RestoreDirectoryOptions {
   readonly isDryRun: boolean
   readonly jobCount: number
   readonly waitLockMs: number
-  readonly pace: BytePace
   /**
    * What happens with files that the set lacks. `listed`, the default: the restored database knows them as missing, so
    * queries that need them fail. `forgotten`: it answers without their rows.
@@ -86,14 +74,24 @@ export interface RestoreDirectoryOptions {
   readonly isStage?: boolean
   /** Present: old files go into this bucket, under a new owner. */
   readonly tier?: RestoreTier
+  /** Called before anything is written. It refuses the restore by throwing. */
+  readonly approve?: (plan: RestorePlan) => Promise<void>
   /** Opens the restored directory, which replays its WAL, and closes it. */
-  readonly withEngine: <T>(dataDir: string, run: (engine: Engine) => Promise<T>, tier?: TierOptions) => Promise<T>
+  readonly withEngine: <T>(
+    dataDir: string,
+    run: (engine: Engine) => Promise<T>,
+    options?: Pick<EngineOptions, 'tier' | 'rollForward'>,
+  ) => Promise<T>
 }
 
 export interface RestoreOutcome extends RowCount {
   readonly set: string
   /** RFC 3339: the moment that the restored data is from. */
   readonly time: string
+  /** Present when the restore has not reached the asked moment. */
+  readonly shortfall?: Shortfall
+  /** RFC 3339: the end of the archive. Present when it has newer records than a set that was restored without a time. */
+  readonly newerArchive?: string
   readonly files: number
   readonly bytes: number
   readonly logRecords: number
@@ -125,19 +123,11 @@ export async function restoreDirectory(options: RestoreDirectoryOptions): Promis
   }
 }
 
-interface StageParts {
-  readonly manifest: Manifest
-  readonly files: readonly ManifestFile[]
-  readonly log: RestoredLog
-  readonly end: LogEnd
-  /** Databases and policies that records of the WAL need and the set's registry does not have. */
-  readonly laterDatabases: readonly StoredDatabase[]
-}
-
 interface StageState {
   readonly set: string
-  readonly atNs: string | null
-  /** The history to follow up to `atNs`. Absent in the stage of an earlier version. */
+  readonly goal?: LogGoal | null
+  /** The stage of an earlier version has these two instead of `goal`. */
+  readonly atNs?: string | null
   readonly history?: History
   readonly selection: Selection | null
   readonly renames: Renames
@@ -173,59 +163,81 @@ class DirectoryRestore {
   }
 
   async run(): Promise<RestoreOutcome> {
-    const { choice, isDryRun, isResumed } = this.#options
+    const { isDryRun, selection, renames, pace, approve } = this.#options
     const unfinished = await this.#readState()
-    const isGoingOn = isResumed && unfinished !== null
-    const chosen = await chooseSet(this.#repository, isGoingOn ? { kind: 'id', id: unfinished.set } : choice)
-    const { manifest, beforeRestore } = chosen
-    const history = isGoingOn ? (unfinished.history ?? chosen.history) : chosen.history
-    if (beforeRestore !== null) {
-      const copies = `the newest set ${manifest.id} and the earlier set ${beforeRestore} may be of different copies`
-      this.#options.pace.warn(`${copies}: the database was restored between them`)
-    }
-    const atText = choice.kind === 'at' ? String(choice.timeNs) : null
-    const atNs = isGoingOn ? unfinished.atNs : atText
-    const { selection, renames } = this.#options
-    const request = { set: manifest.id, atNs, selection, renames, tier: this.#options.tier?.options.store.location }
-    const resumed = unfinished !== null && isSame(unfinished, request) ? unfinished : null
-    const wholeStage = resumed?.isWhole === true ? resumed : null
-    const goal = atNs === null ? null : { atNs: BigInt(atNs), history, selection }
-    const log = await RestoredLog.open(this.#repository, manifest, goal)
-    const { laterDatabases, end, hasGap, repairIds } = await log.plan()
-    const files = await this.#presentFiles(manifest, this.#checkParts(manifest, laterDatabases))
-    await this.#checkPolicies(manifest, laterDatabases)
-    const replacedAs = wholeStage === null ? await this.#checkTarget(manifest, laterDatabases) : wholeStage.replacedAs
-    const isReplacing = replacedAs !== null
-    if (wholeStage === null) await this.#checkRoom(files, log)
-    if (resumed === null && !isDryRun) await rm(this.#stage, { recursive: true, force: true })
-    const emptyStage = { ...request, history, isWhole: false, replacedAs, isOldAside: replacedAs === null }
-    const parts = { manifest, files, log, end, laterDatabases }
-    const stage = isDryRun ? null : (wholeStage ?? (await this.#fillStage(parts, emptyStage)))
-    const rowCount = this.#rowCount ?? (await this.#storedRows(files, log))
+    const { manifest, goal } = await this.#choose(unfinished)
+    const request = { set: manifest.id, selection, renames, tier: this.#options.tier?.options.store.location }
+    // The files of a set serve any goal.
+    const isUsable = unfinished !== null && isSame(unfinished, request)
+    const wholeStage =
+      isUsable && unfinished.isWhole && printJson(goalOf(unfinished)) === printJson(goal) ? unfinished : null
+    const plan = await planRestore(this.#repository, { manifest, goal }, this.#options)
+    await approve?.(plan)
+    const files = await this.#presentFiles(manifest, plan.files)
+    const replacedAs =
+      wholeStage !== null && !this.#isUntouched(wholeStage) ? wholeStage.replacedAs : await this.#checkTarget(plan)
+    if (wholeStage === null) await this.#checkRoom(files, plan)
+    const isKept = wholeStage !== null || (isUsable && !unfinished.isWhole)
+    if (!isKept && !isDryRun) await rm(this.#stage, { recursive: true, force: true })
+    const emptyStage = { ...request, goal, isWhole: false, replacedAs, isOldAside: replacedAs === null }
+    const stage = isDryRun ? null : (wholeStage ?? (await this.#fillStage(plan, files, emptyStage)))
+    const rowCount = this.#rowCount ?? (await this.#storedRows(files, plan))
     if (stage !== null) await this.#moveIn(stage)
-    const outcome = { ...this.#outcome(manifest, files, end, isReplacing), ...rowCount }
-    if (goal !== null && hasGap) this.#tellGap(goal.atNs, outcome.time, log.narrowSet)
-    for (const id of repairIds) {
-      const risk = 'the restored data may end in the middle of one of its slices, and lack those points'
-      this.#options.pace.warn(
-        `repair ${id} ran between the set and that moment: ${risk}; ${COPIES_DATABASE}."${id}" has them as they were before`,
-      )
-    }
-    return outcome
+    const { shortfall } = plan
+    if (shortfall !== null)
+      pace.warn(`the restored data is from an earlier moment, ${shortfall.text}. ${shortfall.advice}`)
+    return { ...this.#outcome(plan, files, replacedAs !== null), ...rowCount, ...(await this.#newerArchive(manifest)) }
   }
 
-  async #fillStage(parts: StageParts, state: StageState): Promise<StageState> {
-    const { manifest, files } = parts
+  async #choose(unfinished: StageState | null): Promise<Pick<ChosenSet, 'manifest' | 'goal'>> {
+    const { choice, isResumed, pace } = this.#options
+    if (isResumed && unfinished !== null) {
+      return { manifest: await this.#repository.manifest(unfinished.set), goal: goalOf(unfinished) }
+    }
+    const chosen = await chooseSet(this.#repository, choice)
+    if (chosen.beforeRestore !== null) {
+      const copies = `the newest set ${chosen.manifest.id} and the earlier set ${chosen.beforeRestore} may be of different copies`
+      pace.warn(`${copies}: the database was restored between them`)
+    }
+    return chosen
+  }
+
+  async #newerArchive(manifest: Manifest): Promise<Pick<RestoreOutcome, 'newerArchive'>> {
+    const chain = this.#options.choice.kind === 'latest' ? await newerChain(this.#repository, manifest) : null
+    const hasMore = chain !== null && (chain.node !== manifest.node || chain.last > BigInt(manifest.log.lastSequence))
+    return hasMore ? { newerArchive: formatTimeNs(endNsOf(chain)) } : {}
+  }
+
+  /** Whether the old database is still in its place. A server may have used it since the stage was filled. */
+  #isUntouched({ isOldAside }: StageState): boolean {
+    return !isOldAside && existsSync(path.join(this.#into, 'meta'))
+  }
+
+  /** Name of the folder that the old database will move to; null when there is none. */
+  async #checkTarget(plan: RestorePlan): Promise<string | null> {
+    const removed = await checkDirectory(this.#into, plan, this.#options)
+    this.#removedDatabases = removed ?? []
+    return removed && `replaced-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`
+  }
+
+  async #fillStage(plan: RestorePlan, files: readonly ManifestFile[], state: StageState): Promise<StageState> {
+    const { manifest } = plan
     await makePrivateDirectory(this.#into)
     await makePrivateDirectory(this.#stage)
     await this.#writeState(state)
     this.#options.pace.begin('copy', bytesOf(files), files.length)
     const { old, local } = this.#placesOf(files)
-    if (old.length > 0) await this.#upload(parts, old)
+    if (old.length > 0) await this.#upload(manifest, old)
+    await removeOtherFiles(path.join(this.#stage, 'data'), local)
     await this.#copyFiles(manifest, local, this.#stage)
-    await this.#writeStores(parts)
+    await writeStores(
+      plan,
+      { dataDir: this.#stage, uploads: this.#uploads, missingFiles: this.#missingFiles },
+      this.#options,
+    )
     await openRestored(this.#stage).sync()
-    await this.#settle(this.#restored(files))
+    // The later records may have removed any file.
+    await this.#settle(plan.laterRecords === null ? this.#restored(files).length : 0)
     const whole = { ...state, isWhole: true }
     await this.#writeState(whole)
     return whole
@@ -237,7 +249,7 @@ class DirectoryRestore {
     return { old: files.filter(isMoved), local: files.filter((file) => !isMoved(file)) }
   }
 
-  async #upload({ manifest }: StageParts, files: readonly ManifestFile[]): Promise<void> {
+  async #upload(manifest: Manifest, files: readonly ManifestFile[]): Promise<void> {
     const { tier, pace, withEngine } = this.#options
     const { dataDir } = this.#uploads
     await uploadOldFiles(files, {
@@ -250,7 +262,7 @@ class DirectoryRestore {
         pace.count(size)
         pace.endFile()
       },
-      withEngine: (run, options) => withEngine(dataDir, run, options),
+      withEngine: (run, options) => withEngine(dataDir, run, { tier: options }),
     })
     // These are the indexes. The server fetches any that are missing.
     const indexes = path.join(this.#stage, 'cold')
@@ -320,45 +332,6 @@ class DirectoryRestore {
     return files.filter((file) => !this.#missingFiles.includes(file))
   }
 
-  async #writeStores({ manifest, log, end, laterDatabases }: StageParts): Promise<void> {
-    const { selection, pace } = this.#options
-    for (const part of ['meta', 'wal']) await rm(path.join(this.#stage, part), { recursive: true, force: true })
-    pace.begin('registry and log', null, 0)
-    const stored = decodeRegistry(pace.pass(readSegments(this.#repository, manifest.registry)))
-    const decoded = addDatabases(stored, laterDatabases)
-    // Renaming comes last (`#settle`): records of the WAL have the old names, and by then it is empty.
-    const isForgetting = this.#options.missingFiles === 'forgotten' && this.#missingFiles.length > 0
-    const selected =
-      selection === null && !isForgetting ? decoded : selectEntries(decoded, this.#registrySelection(isForgetting))
-    const isAsItWas =
-      manifest.selection === null &&
-      selection === null &&
-      end.sequence === BigInt(manifest.log.lastSequence) &&
-      this.#missingFiles.length === 0
-    const settled =
-      isAsItWas && !this.#options.isStage ? selected : withEndedRepairs(selected, (text) => pace.warn(text))
-    const local = withPastRestores(settled, [...end.history, this.#toPastRestore(manifest, end)])
-    const entries = existsSync(this.#uploads.dataDir) ? this.#uploads.withPlaces(local) : local
-    await restoreDataDirectory(this.#stage, { entries, records: pace.pass(log.records(selection)) })
-  }
-
-  #toPastRestore({ node, time: setTime, selection }: Manifest, { sequence }: LogEnd): PastRestore {
-    const isWhole = selection === null && this.#options.selection === null
-    return {
-      id: randomBytes(16).toString('hex'),
-      time: new Date().toISOString(),
-      setTime: isWhole ? setTime : null,
-      lastSequence: isWhole && node === 0 ? String(sequence) : null,
-    }
-  }
-
-  #registrySelection(isForgetting: boolean): RegistrySelection {
-    const selected = toRegistrySelection(this.#options.selection, NO_RENAMES)
-    if (!isForgetting) return selected
-    const missing = new Set(this.#missingFiles.map(({ id }) => id))
-    return { ...selected, isFileIn: (file) => !missing.has(file.id) && selected.isFileIn(file) }
-  }
-
   /** Leaves out the files that the set lacks, and warns. */
   async #presentFiles(manifest: Manifest, files: readonly ManifestFile[]): Promise<ManifestFile[]> {
     const missing = new Set((await this.#repository.missingFiles(manifest)).map(({ sha256 }) => sha256))
@@ -370,12 +343,11 @@ class DirectoryRestore {
   }
 
   /** Opens the staged database, which replays its WAL, and gives databases and policies their new names. */
-  async #settle(files: readonly ManifestFile[]): Promise<void> {
+  async #settle(expected: number): Promise<void> {
     const { isVerified, renames, selection, withEngine, pace, tier } = this.#options
     const isRenamed = renames.database !== null || renames.retentionPolicy !== null
     if (!isVerified && !isRenamed && tier === undefined) return
     pace.begin('open', null, 0)
-    const expected = files.length
     const check = async (engine: Engine): Promise<void> => {
       // The catalog in the bucket is still that of the upload directory, which has no tombstones.
       await engine.files?.tier?.settle()
@@ -391,7 +363,7 @@ class DirectoryRestore {
         return null
       })
     }
-    await withEngine(this.#stage, check, tier?.options)
+    await withEngine(this.#stage, check, tier && { tier: tier.options })
     if (isRenamed) {
       const registrySelection = toRegistrySelection(selection, renames)
       await rewriteRegistry(this.#stage, (entries) => selectEntries(entries, registrySelection))
@@ -411,6 +383,7 @@ class DirectoryRestore {
     }
     for (const part of PARTS) await moveIfThere(path.join(this.#stage, part), path.join(this.#into, part))
     await syncPath(this.#into)
+    assert(existsSync(path.join(this.#into, 'meta', 'CURRENT')), 'the new database is in place before the old one goes')
     if (replaced !== null) await rm(replaced, { recursive: true, force: true })
     // The state file goes last: while it exists, the same restore can finish its work.
     for (const name of await readdir(this.#stage)) {
@@ -419,158 +392,36 @@ class DirectoryRestore {
     await rm(this.#stage, { recursive: true, force: true })
   }
 
-  /** The files to restore. Throws `missing` when the set does not hold a database that the flags name. */
-  #checkParts({ id, files, databases }: Manifest, laterDatabases: readonly StoredDatabase[]): ManifestFile[] {
-    const { selection, renames } = this.#options
-    for (const name of selection?.databases ?? []) {
-      if (databases.includes(name) || laterDatabases.some((each) => each.name === name)) continue
-      throw new BackupError('missing', `the set ${id} does not hold the database ${name}`, {
-        hint: `it holds ${databases.join(', ') || 'none'}`,
-      })
-    }
-    if (renames.database !== null && selection?.databases?.length !== 1) {
-      throw new BackupError('usage', '--to-database renames one database: name it with --database', {
-        hint: '--database OLD --to-database NEW',
-      })
-    }
-    if (renames.retentionPolicy !== null && selection?.retentionPolicies?.length !== 1) {
-      throw new BackupError('usage', '--to-rp renames one retention policy: name it with --rp', {
-        hint: '--rp OLD --to-rp NEW',
-      })
-    }
-    return files.filter((file) => isFileIn(selection, file))
-  }
-
-  #tellGap(askedNs: bigint, reached: string, narrowSet: string | null): void {
-    const advice =
-      narrowSet === null
-        ? 'To reach any moment, back up more often than the server flushes (data.flush-age-max)'
-        : `The later set ${narrowSet} has only some of the databases or retention policies; to use it, restore only those with --database or --rp`
-    this.#options.pace.warn(
-      `the restored data is from an earlier moment, ${reached}: no backup has the WAL from then up to ${formatTimeNs(askedNs)}. ${advice}`,
-    )
-  }
-
   /** The rows in the files and in the WAL, without opening the database. */
-  async #storedRows(files: readonly ManifestFile[], log: RestoredLog): Promise<RowCount> {
+  async #storedRows(files: readonly ManifestFile[], { ownRecords, laterRecords }: RestorePlan): Promise<RowCount> {
     let rows = this.#restored(files).reduce((sum, file) => sum + file.rows, 0)
-    for await (const written of writtenRows(log.records(this.#options.selection))) rows += written.rows
+    for (const records of laterRecords === null ? [ownRecords] : [ownRecords, laterRecords]) {
+      for await (const written of writtenRows(records())) rows += written.rows
+    }
     return { rows, isRowCountExact: rows === 0 }
   }
 
-  /** Throws `missing` when a policy that the flags name is in none of the selected databases. */
-  async #checkPolicies({ id, registry }: Manifest, laterDatabases: readonly StoredDatabase[]): Promise<void> {
-    const { selection } = this.#options
-    if (selection === null || selection.retentionPolicies === null) return
-    for await (const entry of decodeRegistry(readSegments(this.#repository, registry))) {
-      const databases = storedDatabasesOf(entry)
-      if (databases === null) continue
-      const names = [...databases.values(), ...laterDatabases]
-        .filter(({ name }) => isDatabaseIn(selection, name))
-        .flatMap(({ retentionPolicies }) => retentionPolicies.map(({ name }) => name))
-      for (const name of selection.retentionPolicies) {
-        if (names.includes(name)) continue
-        throw new BackupError('missing', `the set ${id} does not hold the retention policy ${name}`, {
-          hint: `it holds ${[...new Set(names)].join(', ') || 'none'}`,
-        })
-      }
-      return
-    }
-  }
-
   /** Throws `no-space` before anything is written. What an unfinished restore has written is used or removed. */
-  async #checkRoom(files: readonly ManifestFile[], log: RestoredLog): Promise<void> {
+  async #checkRoom(files: readonly ManifestFile[], { logBytes }: RestorePlan): Promise<void> {
     const { old, local } = this.#placesOf(files)
     const batchBytes = old.reduce((max, { size }) => Math.max(max, size), 0) + (this.#options.tier?.batchBytes ?? 0)
     const fileBytes = bytesOf(local) + Math.min(bytesOf(old), batchBytes)
-    const needed = Math.ceil(fileBytes + (await log.diskBytes(this.#options.selection)))
+    const needed = Math.ceil(fileBytes + logBytes)
     const room = freeBytesAt(this.#into) + bytesBelow(this.#stage)
     if (room >= needed) return
     throw new HyperbyteError('no-space', `${this.#into} has ${room} bytes free; files and WAL need ${needed}`)
   }
 
-  /**
-   * Name of the folder that the old database will move to; null when there is none. Throws `conflict`, or `locked` when
-   * a server has the directory open.
-   */
-  async #checkTarget(manifest: Manifest, laterDatabases: readonly StoredDatabase[]): Promise<string | null> {
-    const names = (await readdir(this.#into).catch(() => [] as string[])).filter(
-      (name) => name !== RESTORE_STAGE && name !== 'lost+found' && !name.startsWith('replaced-'),
-    )
-    if (names.length === 0) return null
-    // The copy would later resume over the restored data.
-    const unfinished = unfinishedSwitch(this.#into)
-    if (unfinished !== null) throw new HyperbyteError('conflict', unfinished)
-    const content = await inspectDataDirectory(this.#into)
-    if (content === null) {
-      throw new BackupError('conflict', `${this.#into} is not empty: it holds ${names[0]}`, {
-        hint: 'name an empty directory with --into',
-      })
-    }
-    // The other nodes would have more of its log than the node itself.
-    if (existsSync(raftDirectoryOf(this.#into))) {
-      throw new BackupError('conflict', `${this.#into} belongs to a node of a cluster`, {
-        hint: 'restore into the running cluster with --host, or into another directory',
-      })
-    }
-    if (this.#options.ifExists === 'replace') {
-      this.#removedDatabases = this.#checkRemoved(content, manifest, laterDatabases)
-      return `replaced-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`
-    }
-    const hint = 'restore into another directory, or replace this one with --if-exists replace'
-    if (content === 'damaged') throw new BackupError('conflict', `${this.#into} holds a damaged database`, { hint })
-    const inWal = new Set<string>()
-    await inspectWal(this.#into, ({ kind, database, isFlushed }) => {
-      if (kind === 'points' && !isFlushed) inWal.add(database)
-    })
-    const lines = content.map(
-      ({ database, rowCount }) =>
-        `${database} ${rowCount} rows${inWal.has(database) ? ' in files and more in the WAL' : ''}`,
-    )
-    throw new BackupError('conflict', `${this.#into} holds a database: ${lines.join(', ') || 'empty'}`, { hint })
-  }
-
-  /**
-   * The databases that go with the old directory and do not come back. Throws `conflict` when only a part of a server's
-   * databases is restored: whoever names one of them does not mean to remove the others.
-   */
-  #checkRemoved(
-    content: readonly DirectoryContent[] | 'damaged',
-    { id, databases, selection: setSelection }: Manifest,
-    laterDatabases: readonly StoredDatabase[],
-  ): string[] {
-    const { selection, renames } = this.#options
-    const isWhole = selection === null && setSelection === null
-    if (content === 'damaged') {
-      if (isWhole) return []
-      throw new BackupError('conflict', `${this.#into} holds a damaged database, and only a part would be restored`, {
-        hint: 'restore a whole set, or restore into another directory',
-      })
-    }
-    const restored = [...databases, ...laterDatabases.map(({ name }) => name)]
-      .filter((name) => isDatabaseIn(selection, name))
-      .map((name) => renames.database ?? name)
-    const removed = content.map(({ database }) => database).filter((name) => !restored.includes(name))
-    if (isWhole || removed.length === 0) return removed
-    const what = `--into replaces the whole directory: ${this.#into} also holds ${removed.join(', ')}`
-    throw new BackupError('conflict', `${what}, which this restore of ${id} would remove`, {
-      hint: `--data-dir ${this.#into} instead of --into replaces only ${restored.join(', ')}; so does --host with a running server`,
-    })
-  }
-
   #outcome(
-    manifest: Manifest,
+    { manifest, end, shortfall }: RestorePlan,
     chosen: readonly ManifestFile[],
-    end: LogEnd,
     isReplacing: boolean,
   ): Omit<RestoreOutcome, keyof RowCount> {
-    const { choice } = this.#options
     const files = this.#restored(chosen)
-    const reachedNs = end.timeNs
-    const isLater = choice.kind === 'at' && reachedNs !== null && reachedNs > parseTimeNs(manifest.time)
     return {
       set: manifest.id,
-      time: isLater ? formatTimeNs(reachedNs) : manifest.time,
+      time: formatTimeNs(end.timeNs),
+      ...(shortfall && { shortfall }),
       files: files.length,
       bytes: bytesOf(files),
       logRecords: Number(end.sequence - BigInt(manifest.log.flushedSequence)),
@@ -584,18 +435,27 @@ class DirectoryRestore {
 
   async #readState(): Promise<StageState | null> {
     try {
-      return JSON.parse(await readFile(path.join(this.#stage, RESTORE_STATE), 'utf8')) as StageState
+      return parseJson(await readFile(path.join(this.#stage, RESTORE_STATE), 'utf8')) as StageState
     } catch {
       return null
     }
   }
 
-  async #writeState(state: StageState): Promise<void> {
-    const file = path.join(this.#stage, RESTORE_STATE)
-    await writeFile(`${file}.tmp`, `${JSON.stringify(state)}\n`, { flush: true })
-    await rename(`${file}.tmp`, file)
-    // The next step relies on the state being on disk.
-    await syncPath(this.#stage)
+  #writeState(state: StageState): Promise<void> {
+    return replaceFile(path.join(this.#stage, RESTORE_STATE), `${printJson(state)}\n`)
+  }
+}
+
+function goalOf({ goal = null, atNs = null, history = [] }: StageState): LogGoal | null {
+  return atNs === null ? goal : { history, chain: null, atNs: BigInt(atNs), after: 0n, through: null, doubt: null }
+}
+
+/** An interrupted restore may have flushed rows of the WAL, which the next one replays again. */
+async function removeOtherFiles(folder: string, files: readonly ManifestFile[]): Promise<void> {
+  const wanted = new Set(files.map((file) => path.join(folder, file.path).toLowerCase()))
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => [])) {
+    const file = path.join(entry.parentPath, entry.name)
+    if (entry.isFile() && !wanted.has(file.toLowerCase())) await rm(file)
   }
 }
 
@@ -617,10 +477,10 @@ export function describeMissing({
 }
 
 function isSame(
-  { set, atNs, selection, renames, tier }: StageState,
-  request: Pick<StageState, 'set' | 'atNs' | 'selection' | 'renames' | 'tier'>,
+  { set, selection, renames, tier }: StageState,
+  request: Pick<StageState, 'set' | 'selection' | 'renames' | 'tier'>,
 ): boolean {
-  return JSON.stringify({ set, atNs, selection, renames, tier }) === JSON.stringify(request)
+  return JSON.stringify({ set, selection, renames, tier }) === JSON.stringify(request)
 }
 
 /** `make` writes the file under a temporary name and syncs it. */

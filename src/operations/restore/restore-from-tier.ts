@@ -9,16 +9,16 @@ import path from 'node:path'
 import {
   catalogKeyOf,
   decodeRegistry,
+  endRepairs,
   type FileEntry,
   fileEntryOf,
   makePrivateDirectory,
+  metadataOf,
   type PastRestore,
-  pastRestoresOf,
   RESTORE_STAGE,
   restoreDataDirectory,
   syncPath,
-  withEndedRepairs,
-  withPastRestores,
+  withMetadata,
 } from '../../engine/index.js'
 import { bytesOf, piecesOf } from '../../object-store/bytes-of.js'
 import type { S3Store } from '../../object-store/s3-store.js'
@@ -60,7 +60,7 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
   for await (const entry of decodeRegistry(piecesOf(catalog))) {
     const file = fileEntryOf(entry)
     if (file !== null) files.push(file)
-    restores.push(...(pastRestoresOf(entry) ?? []))
+    restores.push(...(metadataOf(entry)?.restores ?? []))
   }
   if (!isDryRun) {
     await options.confirm(`take ${place} from the data directory that has it now`)
@@ -73,7 +73,10 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
     })
     await fillDirectory(
       into,
-      withPastRestores(withEndedRepairs(decodeRegistry(piecesOf(catalog)), options.warn), restores),
+      withMetadata(decodeRegistry(piecesOf(catalog)), (meta) => ({
+        ...endRepairs(meta, false, options.warn),
+        restores,
+      })),
       options,
     )
   }

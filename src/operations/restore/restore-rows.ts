@@ -9,11 +9,13 @@
  */
 
 import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
+import { replaceFile } from '../../engine/client.js'
 import {
   ALL_TIME,
   COPIES_DATABASE,
@@ -22,18 +24,19 @@ import {
   earlier,
   HyperbyteError,
   later,
-  makeDirectory,
   type PointColumns,
   type ViewStatus,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
-import { Repository } from '../backup/repository/repository.js'
-import { isDatabaseIn } from '../backup/selection.js'
 import { ColumnWriter, type RefusalHandler } from '../column-writer.js'
 import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
-import { chooseSet } from './choose-set.js'
+import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
+import type { TargetState } from './guard-replace.js'
+import { describeLostRollup, type RollupName } from './lost-rollups.js'
 import { mergeBuckets } from './merge-buckets.js'
+import { type PlannedGrant, printGrant } from './plan-grants.js'
+import type { RestorePlan } from './plan-restore.js'
 import {
   type IfExists,
   type RestoreDirectoryOptions,
@@ -48,12 +51,13 @@ export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into'
   readonly ifExists: IfExists
   /** A directory with room for the whole set; the restore makes a folder of its own there. */
   readonly stageIn: string
+  readonly openCheckpoint: () => Promise<TargetState>
   /** Copies databases that the restore is about to replace; resolves with the place of the copy. */
   readonly safeguard: (databases: readonly string[]) => Promise<string>
   /** The command that restores that copy. */
   readonly undoCommand: (place: string) => string
-  /** Removes that copy, after everything went well. */
-  readonly forgetSafeguard: (place: string) => Promise<void>
+  /** Lets that copy expire, after everything went well. */
+  readonly releaseSafeguard: (place: string) => Promise<void>
   /** Share of the written slices that the restore reads back and compares by value, 0 to 1. */
   readonly readShare: number
   readonly now: () => bigint
@@ -72,11 +76,23 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
   readonly skippedSlices: number
   /** Users, continuous queries and subscriptions that the target did not get, and why. */
   readonly leftOut: readonly string[]
+  /** The copy of the replaced databases; null = none. */
+  readonly safetySet: string | null
+  /** The GRANT statements that have undone the revocations of a DROP DATABASE. */
+  readonly grants: readonly string[]
+  /** Statements that clients may need, and that the restore leaves to the user. */
+  readonly suggestions: readonly string[]
 }
+
+/** The content of `STAGE/outcome`. A stage of an earlier version has no `target`. */
+type Staged = RestoreOutcome & { readonly target?: TargetPlan }
 
 const OUTCOME = 'outcome'
 const BEGUN = 'begun'
-const NOTHING_WRITTEN = { writtenRows: 0, expiredRows: 0, keptBuckets: 0, skippedSlices: 0, leftOut: [] }
+const NOTHING_WRITTEN = {
+  ...{ writtenRows: 0, expiredRows: 0, keptBuckets: 0, skippedSlices: 0 },
+  ...{ leftOut: [], safetySet: null, grants: [], suggestions: [] },
+}
 
 export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreRowsOutcome> {
   const startedMs = performance.now()
@@ -86,30 +102,19 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
     })
   }
   const stage = path.join(options.stageIn, `hyperbyte-restore-${digestOf(options)}`)
-  const staged = {
-    ...options,
-    into: path.join(stage, 'data'),
-    ifExists: 'replace',
-    missingFiles: 'forgotten',
-    isStage: true,
-  } as const
-  const whole = await readOutcome(stage)
-  // Copying may take hours, so look for a conflict before it.
-  const plan = whole === null || options.isDryRun ? await checkTarget(options) : null
+  const dataDir = path.join(stage, 'data')
   if (options.isDryRun) {
-    return {
-      ...(await restoreDirectory(staged)),
-      ...NOTHING_WRITTEN,
-      removedDatabases: [],
-      databases: [],
-      existing: '',
-      ...plan,
-    }
+    const { target, ...outcome } = await putTogether(options, path.join(stage, 'plan'))
+    const { databases, existing, replaced } = target!
+    return { ...outcome, ...NOTHING_WRITTEN, databases, existing, replaced }
   }
-  await makeDirectory(stage)
-  const outcome = whole ?? (await putTogether(staged))
-  await writeFile(path.join(stage, OUTCOME), JSON.stringify(outcome), { flush: true })
-  const written = await writeRows(options, stage, staged.into)
+  // Until the target has changed, the repository may have got more of the WAL, and the target newer points.
+  const whole = (await readBegun(stage)) === null ? null : await readOutcome(stage)
+  if (whole === null && existsSync(path.join(dataDir, 'meta'))) await rm(stage, { recursive: true })
+  const staged = whole ?? (await putTogether(options, dataDir))
+  const { target: _, ...outcome } = staged
+  await replaceFile(path.join(stage, OUTCOME), JSON.stringify(staged))
+  const written = await writeRows(options, stage, dataDir)
   await rm(stage, { recursive: true, force: true })
   // A stage of an earlier version has neither.
   const { missingFiles = [], isRowCountExact = false } = outcome
@@ -124,37 +129,16 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
   }
 }
 
-type TargetPlan = Pick<RestoreRowsOutcome, 'databases' | 'existing' | 'replaced'>
-
-/** Throws `conflict` when the target has one of the set's databases and `ifExists` is `fail`. */
-async function checkTarget(options: RestoreRowsOptions): Promise<TargetPlan> {
-  const { store, choice, selection, renames, target, ifExists } = options
-  store.stopOn?.(options.pace.signal)
-  const { manifest } = await chooseSet(await Repository.open(store), choice)
-  const selected = manifest.databases.filter(
-    (name) => isDatabaseIn(selection, name) && (renames.database ?? name) !== COPIES_DATABASE,
-  )
-  const databases = selected.map((name) => renames.database ?? name)
-  const existing = await new TargetDatabases(target).existing(databases)
-  if (ifExists === 'fail') await refuseExisting(target, existing)
-  return {
-    databases,
-    existing: options.isDryRun ? await new TargetDatabases(target).describe(existing) : '',
-    replaced: ifExists === 'replace' && existing.length > 0,
+async function putTogether(options: RestoreRowsOptions, into: string): Promise<Staged> {
+  let target!: TargetPlan
+  // Copying may take hours, so look for a conflict before it.
+  const approve = async (plan: RestorePlan): Promise<void> => {
+    target = await checkTarget(plan, options)
   }
-}
-
-async function refuseExisting(target: Target, existing: readonly string[]): Promise<void> {
-  if (existing.length === 0) return
-  const description = await new TargetDatabases(target).describe(existing)
-  throw new BackupError('conflict', `${target.name} has ${description}`, {
-    hint: '--if-exists merge writes over it, --if-exists replace drops it first, --to-database gives another name',
-  })
-}
-
-async function putTogether(staged: RestoreDirectoryOptions): Promise<RestoreOutcome> {
   try {
-    return await restoreDirectory(staged)
+    const staging = { into, approve, ifExists: 'replace', missingFiles: 'forgotten', isStage: true } as const
+    const outcome = await restoreDirectory({ ...options, ...staging })
+    return { target, ...outcome }
   } catch (error) {
     if (!(error instanceof HyperbyteError && error.code === 'no-space')) throw error
     throw new HyperbyteError('no-space', `${error.message}; --temp-dir names another directory`, { cause: error })
@@ -165,8 +149,10 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
   try {
     return await options.withEngine(dataDir, (engine) => new RowRestore(options, engine, stage).run())
   } catch (error) {
-    options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
-    const { copy = null, replaced = [] } = (await readBegun(stage)) ?? {}
+    const begun = await readBegun(stage)
+    if (begun === null) await rm(stage, { recursive: true, force: true })
+    else options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
+    const { copy = null, replaced = [] } = begun ?? {}
     if (copy !== null) {
       options.pace.warn(
         `the restore has dropped ${replaced.join(', ')} in ${options.target.name}, and has not finished the replacement. ` +
@@ -178,18 +164,19 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
 }
 
 /** The outcome of staging; null when the staged directory is not whole yet. */
-async function readOutcome(stage: string): Promise<RestoreOutcome | null> {
+async function readOutcome(stage: string): Promise<Staged | null> {
   try {
-    return JSON.parse(await readFile(path.join(stage, OUTCOME), 'utf8')) as RestoreOutcome
+    return JSON.parse(await readFile(path.join(stage, OUTCOME), 'utf8')) as Staged
   } catch {
     return null
   }
 }
 
 /** Names the stage after what is restored and where to, so that the same restore run again finds it and goes on. */
-function digestOf({ store, choice, selection, renames, target }: RestoreRowsOptions): string {
-  const text = JSON.stringify([store.location, choice, selection, renames, target.name], (_key, value: unknown) =>
-    typeof value === 'bigint' ? String(value) : value,
+function digestOf({ store, choice, selection, renames, target, measurements = [] }: RestoreRowsOptions): string {
+  const text = JSON.stringify(
+    [store.location, choice, selection, renames, target.name, ...measurements],
+    (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value),
   )
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
@@ -200,6 +187,10 @@ interface Begun {
   readonly replaced: readonly string[]
   /** The privileges on them, as statements. A stage of an earlier version has none. */
   readonly grants?: readonly string[]
+  /** The privileges in the backup for which a user of the target had no entry. */
+  readonly lackedGrants?: readonly PlannedGrant[]
+  /** The rollups whose source policies this restore creates. */
+  readonly rollups?: readonly RollupName[]
 }
 
 async function readBegun(stage: string): Promise<Begun | null> {
@@ -242,19 +233,24 @@ class RowRestore {
   }
 
   async run(): Promise<Written> {
-    const isWhole = ((await readOutcome(this.#stage))?.missingFiles ?? []).length === 0
+    const { missingFiles = [], target: plan } = (await readOutcome(this.#stage))!
+    const isWhole = missingFiles.length === 0
     if (isWhole) await this.#catchUpViews()
     await this.#engine.flush()
-    // The target's own repairs need that name.
-    const databases = [...this.#engine.catalog.meta.databases.values()].filter(({ hasCopies }) => !hasCopies)
-    const slices = (await this.#staged.slices()).filter((slice) =>
-      databases.some(({ name }) => name === slice.database),
-    )
+    const { databases, slices } = await this.#select()
     const done = await this.#readJournal()
-    const { copy, replaced, grants = [] } = await this.#makeRoom(databases, done.size > 0)
+    const {
+      copy,
+      replaced,
+      grants = [],
+      lackedGrants = [],
+      rollups = [],
+    } = await this.#makeRoom(databases, done.size > 0, plan)
+    const returned = lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
     for (const database of databases) await this.#target.create(database)
-    await this.#target.grant(grants)
-    if (this.#options.ifExists === 'merge') await this.#findRollups(databases)
+    await this.#target.grant([...grants, ...returned])
+    if (this.#options.ifExists === 'merge')
+      await this.#findRollups(databases.map(({ name }) => this.#engine.catalog.database(name)!))
     const skippedSlices = done.size
     await this.#writeSlices(slices, done)
     const { isVerified, readShare } = this.#options
@@ -265,12 +261,14 @@ class RowRestore {
       return writtenRows > 0 && expiredRows > 0
     })
     const leftOut = await this.#defineTheRest(databases, isWhole, partlyExpired)
-    if (databases.length < this.#engine.catalog.meta.databases.size) {
+    await this.#keepWithoutRollups(rollups)
+    const suggestions = await this.#suggest(databases, lackedGrants)
+    if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
       this.#options.pace.warn(
         `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
       )
     }
-    if (copy !== null) await this.#options.forgetSafeguard(copy)
+    if (copy !== null) await this.#options.releaseSafeguard(copy)
     return {
       databases: databases.map(({ name }) => name),
       replaced: replaced.length > 0,
@@ -279,7 +277,57 @@ class RowRestore {
       keptBuckets: written.reduce((sum, { keptBuckets = 0 }) => sum + keptBuckets, 0),
       skippedSlices,
       leftOut,
+      safetySet: copy,
+      grants: returned,
+      suggestions,
     }
+  }
+
+  /** Throws `missing` for a named measurement without points. */
+  async #select(): Promise<{ databases: Database[]; slices: Slice[] }> {
+    const { measurements } = this.#options
+    // The target's own repairs need the name of the copies.
+    const databases = [...this.#engine.catalog.meta.databases.values()].filter(({ hasCopies }) => !hasCopies)
+    const all = (await this.#staged.slices()).filter((slice) => databases.some(({ name }) => name === slice.database))
+    if (measurements === undefined) return { databases, slices: all }
+    const slices = all.filter(({ measurement }) => measurements.includes(measurement))
+    const absent = measurements.find((name) => !slices.some(({ measurement }) => measurement === name))
+    if (absent !== undefined) {
+      throw new BackupError('missing', `the restored data has no points of the measurement ${absent}`, {
+        hint: `check its name, or choose an earlier --at: hyperbyte backup list --repo ${this.#options.store.location} --changes`,
+      })
+    }
+    const narrowed: Database[] = []
+    for (const database of databases) narrowed.push(await this.#target.partFor(database, slices))
+    return { databases: narrowed.filter(({ name }) => slices.some(({ database }) => database === name)), slices }
+  }
+
+  async #keepWithoutRollups(rollups: readonly RollupName[]): Promise<void> {
+    for (const rollup of rollups) {
+      const { database, name, source } = rollup
+      if (this.#options.renames.retentionPolicy === null && (await this.#target.rollupsOf(database)).includes(name))
+        continue
+      await this.#target.keepForEver(database, source)
+      this.#options.pace.warn(describeLostRollup(rollup))
+    }
+  }
+
+  async #suggest(databases: readonly Database[], lacked: readonly PlannedGrant[]): Promise<string[]> {
+    const { selection, pace } = this.#options
+    const statements = lacked.filter(({ isCertain }) => !isCertain).map(printGrant)
+    for (const text of statements) {
+      pace.warn(`the target lacks a privilege that the backup has. Unless it was revoked on purpose, run: ${text}`)
+    }
+    for (const database of selection?.retentionPolicies ? [] : databases) {
+      const text = await this.#target.defaultPolicyChange(database)
+      if (text === null) continue
+      statements.push(text)
+      const effect = 'so queries without a policy miss the restored points'
+      pace.warn(
+        `the default policy of ${database.name} differs from that of the backup, ${effect}. To change that, run: ${text}`,
+      )
+    }
+    return statements
   }
 
   /**
@@ -319,18 +367,28 @@ class RowRestore {
   }
 
   /** Drops databases that the restore replaces, after a copy of them. Throws `conflict` when `ifExists` is `fail`. */
-  async #makeRoom(databases: readonly Database[], isAnyDone: boolean): Promise<Begun> {
-    const { target, ifExists, safeguard } = this.#options
+  async #makeRoom(databases: readonly Database[], isAnyDone: boolean, plan?: TargetPlan): Promise<Begun> {
+    const { ifExists, safeguard } = this.#options
     const begun = await readBegun(this.#stage)
     // No slice is finished, so the earlier restore may have been cut off between two drops: drop again.
     if (begun !== null && !isAnyDone) await this.#target.drop(begun.replaced)
     if (begun !== null) return begun
     const existing = await this.#target.existing(databases.map(({ name }) => name))
-    if (ifExists === 'fail') await refuseExisting(target, existing)
+    if (ifExists === 'fail') await refuseExisting(existing, this.#options)
     const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard(existing) : null
     const replaced = copy === null ? [] : existing
-    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced) }
-    await writeFile(path.join(this.#stage, BEGUN), JSON.stringify(made), { flush: true })
+    const rollups: RollupName[] = []
+    for (const rollup of plan?.rollups ?? []) {
+      const { database, source } = rollup
+      const isRestored = databases.some(
+        (each) => each.name === database && each.retentionPolicies.some(({ name }) => name === source),
+      )
+      if (isRestored && (copy !== null || !(await this.#target.policiesOf(database)).includes(source)))
+        rollups.push(rollup)
+    }
+    const lackedGrants = await this.#target.lacked(plan?.grants ?? [])
+    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced), lackedGrants, rollups }
+    await replaceFile(path.join(this.#stage, BEGUN), JSON.stringify(made))
     await this.#target.drop(made.replaced)
     return made
   }
@@ -450,7 +508,7 @@ class RowRestore {
       const cause = error === null ? '' : ` (${error})`
       leftOut.push(`expired points that view ${name} of ${database} has not computed${cause}; --into restores them`)
     }
-    const users = [...this.#engine.catalog.meta.users.keys()]
+    const users = this.#options.measurements ? [] : [...this.#engine.catalog.meta.users.keys()]
     for (const user of await this.#target.missingUsers(users)) {
       leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }

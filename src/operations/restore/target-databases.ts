@@ -6,8 +6,9 @@ import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../engine/client.js'
-import { type Database, printView, type Subscription, type ViewStatus } from '../../engine/index.js'
+import { type Database, printView, type Subscription, type TableName, type ViewStatus } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
+import { type Grant, printGrant } from './plan-grants.js'
 
 export class TargetDatabases {
   readonly #target: Target
@@ -31,15 +32,67 @@ export class TargetDatabases {
 
   /** The statements that give users their present privileges on these databases again: a drop revokes them. */
   async grantsOn(names: readonly string[]): Promise<string[]> {
-    const grants: string[] = []
-    for (const user of names.length === 0 ? [] : await listUsers(this.#target)) {
-      for (const values of await this.#rowsOf(`SHOW GRANTS FOR ${quoteName(user)}`)) {
-        const [database, privilege] = [String(values['database']), values['privilege']]
-        if (!names.includes(database) || privilege === 'NO PRIVILEGES') continue
-        grants.push(`GRANT ${privilege} ON ${quoteName(database)} TO ${quoteName(user)}`)
+    const grants = await this.#grantsOf(names.length === 0 ? [] : await listUsers(this.#target))
+    return grants
+      .filter(({ database, privilege }) => names.includes(database) && privilege !== 'NO PRIVILEGES')
+      .map(printGrant)
+  }
+
+  /** The grants whose user exists, and has no entry for their database. A REVOKE leaves an entry, and a DROP DATABASE none. */
+  async lacked<T extends Grant>(grants: readonly T[]): Promise<T[]> {
+    const users = new Set(grants.length === 0 ? [] : await listUsers(this.#target))
+    const known = grants.filter(({ user }) => users.has(user))
+    const keyOf = ({ user, database }: Grant): string => JSON.stringify([user, database])
+    const present = new Set((await this.#grantsOf(new Set(known.map(({ user }) => user)))).map(keyOf))
+    return known.filter((grant) => !present.has(keyOf(grant)))
+  }
+
+  async #grantsOf(users: Iterable<string>): Promise<Grant[]> {
+    const grants: Grant[] = []
+    for (const user of users) {
+      for (const { database, privilege } of await this.#rowsOf(`SHOW GRANTS FOR ${quoteName(user)}`)) {
+        grants.push({ user, database: String(database), privilege: String(privilege) })
       }
     }
     return grants
+  }
+
+  /** Empty when the target lacks the database. */
+  async policiesOf(database: string): Promise<string[]> {
+    const isThere = (await this.existing([database])).length > 0
+    return isThere ? (await listPolicies(this.#target, database)).map(({ name }) => name) : []
+  }
+
+  /** The part of a database that some of its tables need: their policies, and the rollups whose policies the target lacks. */
+  async partFor(database: Database, tables: readonly TableName[]): Promise<Database> {
+    const used = new Set(tables.flatMap((table) => (table.database === database.name ? table.retentionPolicy : [])))
+    const present = await this.policiesOf(database.name)
+    const views = (database.views ?? []).filter(({ definition: { sourcePolicy, targetPolicy } }) =>
+      [sourcePolicy, targetPolicy].some((name) => used.has(name) && !present.includes(name)),
+    )
+    for (const { definition } of views) used.add(definition.sourcePolicy).add(definition.targetPolicy)
+    if (present.length === 0) used.add(database.defaultRetentionPolicy)
+    const retentionPolicies = database.retentionPolicies.filter(({ name }) => used.has(name))
+    return { ...database, retentionPolicies, views, continuousQueries: [], subscriptions: [] }
+  }
+
+  async keepForEver(database: string, policy: string): Promise<void> {
+    await runStatement(
+      this.#target,
+      `ALTER RETENTION POLICY ${quoteName(policy)} ON ${quoteName(database)} DURATION INF`,
+    )
+  }
+
+  /** The statement that gives the target's database this default policy; null when it has it. */
+  async defaultPolicyChange({
+    name: database,
+    retentionPolicies,
+    defaultRetentionPolicy,
+  }: Database): Promise<string | null> {
+    if (!retentionPolicies.some(({ name }) => name === defaultRetentionPolicy)) return null
+    const policies = await listPolicies(this.#target, database)
+    if (policies.some(({ name, isDefault }) => isDefault && name === defaultRetentionPolicy)) return null
+    return `ALTER RETENTION POLICY ${quoteName(defaultRetentionPolicy)} ON ${quoteName(database)} DEFAULT`
   }
 
   /** Passes over users that were dropped meanwhile. */

@@ -1,9 +1,15 @@
 /** A database to back up, a repository directory, and shorthands for both directions. */
 
+import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Engine } from '../../../src/engine/index.js'
+import {
+  type ExtendOptions,
+  type Extension,
+  extendArchive,
+} from '../../../src/operations/backup/archive/extend-archive.js'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../../src/operations/backup/create-backup.js'
 import { NO_RULES } from '../../../src/operations/backup/plan-retention.js'
@@ -12,6 +18,7 @@ import {
   type PruneOutcome,
   pruneRepository,
 } from '../../../src/operations/backup/prune-repository.js'
+import { Repository } from '../../../src/operations/backup/repository/repository.js'
 import { NO_RENAMES } from '../../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
 import {
@@ -37,6 +44,8 @@ export interface TestRepository {
   moveClock(ms: number): void
   /** A full backup is never due by age. */
   create(options?: Partial<CreateOptions>): Promise<CreateOutcome>
+  /** As `backup --log`, a second later, but takes no set. */
+  archive(options?: Partial<ExtendOptions>): Promise<Extension>
   /** All sets, every byte. */
   verify(options?: Partial<VerifyOptions>): Promise<VerifyOutcome>
   /** By no rule. */
@@ -56,7 +65,7 @@ export async function openTestRepository(options: Parameters<typeof openTestEngi
   const folder = await mkdtemp(path.join(tmpdir(), 'hyperbyte-backup-'))
   // A set is called by its second: each backup of a test is a minute after the one before.
   let nowNs = 1_700_000_000_000_000_000n
-  const source = await openTestEngine({ nowNs: () => nowNs, ...options })
+  const source = await openTestEngine({ nowNs: () => nowNs, randomBytes, ...options })
   const store = new DirectoryStore(path.join(folder, 'repo'))
   return {
     source,
@@ -70,7 +79,7 @@ export async function openTestRepository(options: Parameters<typeof openTestEngi
       nowNs += 60_000_000_000n
       return createBackup({
         store,
-        openCheckpoint: () => source.engine.requireFiles().checkpoint(),
+        openCheckpoint: (repository) => source.engine.requireFiles().checkpoint([], repository),
         type: 'auto',
         fullEveryMs: Number.POSITIVE_INFINITY,
         selection: null,
@@ -84,6 +93,11 @@ export async function openTestRepository(options: Parameters<typeof openTestEngi
         pace: testPace(),
         ...options,
       })
+    },
+    archive: async (options) => {
+      nowNs += 1_000_000_000n
+      const parts = { repository: await Repository.open(store), waitLockMs: 0, pace: testPace() }
+      return await extendArchive({ ...parts, source: source.engine.requireFiles().log, ...options })
     },
     verify: (options) =>
       verifyRepository({
@@ -141,8 +155,8 @@ export async function openTestRepository(options: Parameters<typeof openTestEngi
   }
 }
 
-export async function withEngine<T>(dataDir: string, run: (engine: Engine) => Promise<T>): Promise<T> {
-  const { engine } = await openAt(dataDir, {})
+export async function withEngine<T>(dataDir: string, run: (engine: Engine) => Promise<T>, options = {}): Promise<T> {
+  const { engine } = await openAt(dataDir, options)
   try {
     return await run(engine)
   } finally {

@@ -171,7 +171,9 @@ test('of a year of sets stays what stays with restic', () => {
             isWhole: true,
           }
         })
-      expect(new Set(planRetention(sets, some).kept.keys())).toEqual(resticKeeps(sets, some))
+      // restic trusts the clock, so it keeps nothing because of a gap.
+      const kept = [...planRetention(sets, some).kept].filter(([, reasons]) => reasons.join() !== 'gap')
+      expect(new Set(kept.map(([id]) => id))).toEqual(resticKeeps(sets, some))
     }),
     { numRuns: 300 },
   )

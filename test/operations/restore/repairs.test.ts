@@ -85,10 +85,7 @@ test('a restore to a moment does not repeat what the later log has done', async 
   await repo.create()
   const restored = await restore({ choice: { kind: 'at', timeNs } })
   expect(await linesOf(restored)).toEqual(['m v=3 1'])
-  expect(warnings).toEqual([
-    ENDED,
-    ...[1, 2].map((id) => expect.stringContaining(`repair ${id} ran between the set and that moment`)),
-  ])
+  expect(warnings).toEqual([])
   expect(await restored.ask('REPAIR m DELETE')).toEqual(['repair | id=3 points=1 conflicts=0'])
 })
 

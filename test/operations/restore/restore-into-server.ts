@@ -25,7 +25,8 @@ export async function restoreIntoServer(
       ...{ choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target, pace: testPace(), withEngine },
       ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, isDryRun: false, jobCount: 2, waitLockMs: 0 },
       ...{ ifExists: 'fail', stageIn: folder, readShare: 0, now: () => TEST_NOW_NS },
-      ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
+      ...{ safeguard: async () => 'nowhere', releaseSafeguard: async () => {}, undoCommand: String },
+      openCheckpoint: () => engine.requireFiles().checkpoint(),
       ...options,
     })
   } finally {

@@ -52,7 +52,7 @@ function restore(options: Partial<RestoreRowsOptions> = {}): Promise<RestoreRows
     stageIn: repo.folder,
     safeguard: async () => 'nowhere',
     undoCommand: () => '',
-    forgetSafeguard: async () => undefined,
+    releaseSafeguard: async () => undefined,
     readShare: 0,
     now: () => TEST_NOW_NS,
     ...options,
@@ -171,7 +171,7 @@ test('a database that is there is left alone, merged with, or replaced', async (
       kept.push(`made for ${databases}`)
       return 'there'
     },
-    forgetSafeguard: async (place) => void kept.push(`forgotten ${place}`),
+    releaseSafeguard: async (place) => void kept.push(`forgotten ${place}`),
   })
   expect(outcome.replaced).toBe(true)
   expect(kept).toEqual(['made for db', 'forgotten there'])

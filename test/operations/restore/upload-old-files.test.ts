@@ -35,7 +35,7 @@ test('old files pass through the disk a batch at a time, and keep their deletes'
   const options = tierOptionsOf(bucket, { afterMs: 30 * DAY_MS })
   await repository.restore('small', {
     tier: { options, nowNs: repository.nowNs(), batchBytes: 1 },
-    withEngine: async (dataDir, run, tier) => {
+    withEngine: async (dataDir, run, { tier } = {}) => {
       const { engine } = await openAt(dataDir, { ...base, tier })
       return await run(engine).finally(() => engine.close())
     },

@@ -82,7 +82,7 @@ async function restoreInto(server: ViewUnderTest, from: TestRepository, options:
     ...{ store: from.store, choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target: client },
     ...{ isResumed: false, isSkippingDamaged: false, isVerified: false, isDryRun: false, jobCount: 2, waitLockMs: 0 },
     ...{ pace: testPace(), withEngine, ifExists: 'merge', stageIn: from.folder, readShare: 0, now: from.nowNs },
-    ...{ safeguard: async () => 'nowhere', forgetSafeguard: async () => {}, undoCommand: String },
+    ...{ safeguard: async () => 'nowhere', releaseSafeguard: async () => {}, undoCommand: String },
     ...options,
   }).finally(() => client.close().then(() => listener.close()))
   expect(leftOut).toEqual([])

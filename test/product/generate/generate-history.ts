@@ -54,6 +54,7 @@ export function generateHistory(seed: number, roundCount: number): History {
   for (let round = 0; round < roundCount; round++) {
     const questions = [...generateQuestions(dice, QUESTIONS_PER_ROUND), ...generatePriorQuestions(rollupDice)]
     const ask: Step = { kind: 'ask', questions }
+    const roundStart = steps.length
     if ((seed + round) % 6 === 1) steps.push(...smallTables(shapeDice))
     if ((seed + round) % 6 === 4) steps.push({ kind: 'write', write: sparseWrite(shapeDice) })
     steps.push(...changes(dice), ...overwrites(dice))
@@ -69,6 +70,9 @@ export function generateHistory(seed: number, roundCount: number): History {
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
     if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.choice(REPAIRS)))
+    if ((seed + round) % 3 === 1) steps.push({ kind: 'restore-at', writes: [write(new Dice(seed + round))] })
+    const isArchived = steps.slice(roundStart).some(({ kind }) => kind === 'restore-at')
+    if (isArchived) steps.splice(round === 0 ? 0 : roundStart, 0, { kind: 'begin-archive' })
     steps.push({ kind: 'read' }, ask)
   }
   steps.push(...closeUp(dice))

@@ -8,9 +8,9 @@ import type { Place, Site, World } from './site.js'
 
 const SIGNALS = { restart: 'SIGTERM', kill: 'SIGKILL' } as const
 
-/** A merge may replace a file just before a step removes it, and a flush leaves a gap in the WAL of backups. */
+/** A merge may replace a file just before a step removes it. */
 export const ONE_PROCESS: World = {
-  lacks: ['lose', 'restore-at'],
+  lacks: ['lose'],
   open: async (place, fill) => {
     const dataDir = path.join(place.folder, 'node')
     await fill?.(dataDir)
@@ -28,7 +28,7 @@ export const ONE_PROCESS: World = {
 
 /** A write waits for all nodes, and a query for a quorum. So every node must have every answer at once. */
 export const THREE_NODES: World = {
-  lacks: ['lose', 'restore-database', 'restore-from-tier', 'restore-at'],
+  lacks: ['lose', 'restore-database', 'restore-from-tier'],
   open: async (place, fill) => {
     const environment = {
       ...environmentOf(place),

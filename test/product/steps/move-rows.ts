@@ -2,14 +2,13 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { post } from '../client.js'
 import { DATABASES, type Restore } from '../history.js'
 import type { Database } from '../model/database.js'
 import { isInside } from '../model/times.js'
 import type { Model, Run } from '../run.js'
 import type { Fill } from '../sites/site.js'
-import { createView, write } from './change-rows.js'
+import { createView } from './change-rows.js'
 import { checkAll, checkTotals, settleViews, storedPoints } from './read-rows.js'
 
 export async function tier(run: Run): Promise<boolean> {
@@ -28,7 +27,6 @@ export async function backUp(run: Run): Promise<boolean> {
 
 export async function restore(run: Run, step: Restore): Promise<boolean> {
   if (step.kind === 'restore-from-tier') return await restoreFromTier(run)
-  if (step.kind === 'restore-at') return await restoreAt(run, step)
   if (run.backedUp === null) await backUp(run)
   const set = eachOf(run.backedUp!, (database) => database.clone())
   const command = (...flags: string[]) => run.command(['restore', '--repo', 'repo', ...flags])
@@ -96,27 +94,6 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
   return true
 }
 
-async function restoreAt(run: Run, { writes: [flushed, kept, undone] }: Restore): Promise<boolean> {
-  await backUp(run)
-  await write(run, flushed)
-  await run.rest()
-  await run.site.flush()
-  await backUp(run)
-  await write(run, kept)
-  const then = eachOf(run.model, (database) => database.clone())
-  // Times on the command line have milliseconds.
-  await sleep(3)
-  const moment = new Date().toISOString()
-  await sleep(3)
-  await write(run, undone)
-  await backUp(run)
-  const fill = (dataDir: string) => run.command(['restore', '--repo', 'repo', '--at', moment, '--into', dataDir])
-  await run.moveTo(await run.newPlace(), { fill })
-  run.model = then
-  await newRepository(run)
-  return true
-}
-
 /** The raw data is cold. The rows of views that were still in memory are lost with the disk. */
 async function restoreFromTier(run: Run): Promise<boolean> {
   if (run.site.isSelfRunning) await settleViews(run).then(() => run.site.merge())
@@ -176,7 +153,7 @@ async function arrive(run: Run): Promise<boolean> {
   return true
 }
 
-async function newRepository(run: Run): Promise<void> {
+export async function newRepository(run: Run): Promise<void> {
   run.backedUp = null
   await rm(path.join(run.folder, 'repo'), { recursive: true, force: true })
 }
@@ -185,7 +162,7 @@ function tierOf(run: Run) {
   return { environment: { HYPERBYTE_TIER_URL: run.place.tierUrl } }
 }
 
-function eachOf(model: Model, change: (database: Database) => Database): Model {
+export function eachOf(model: Model, change: (database: Database) => Database): Model {
   return { db: change(model.db), other: change(model.other) }
 }
 

@@ -2,7 +2,7 @@
  * `/api/v1/checkpoints`: the whole database at one moment, for backups. Only admins may use it, because it contains
  * everything.
  *
- *   POST   /api/v1/checkpoints                   201, describes the new checkpoint
+ *   POST   /api/v1/checkpoints[?repository=ID]   201, describes the new checkpoint
  *   GET    /api/v1/checkpoints/ID                the same description; shows that the client still runs
  *   GET    /api/v1/checkpoints/ID/registry       once, then /wal, once: each holds disk space until it is read
  *   GET    /api/v1/checkpoints/ID/files/NUMBER   a Parquet file that the registry lists
@@ -13,7 +13,9 @@ import { type Checkpoint, HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/authenticator.js'
 import { CHECKPOINT_EXPIRY_MS } from '../checkpoint-sessions.js'
 import type { Exchange } from '../exchange.js'
+import { sendBytes } from '../send-bytes.js'
 import type { ServerContext } from '../server-context.js'
+import { repositoryOf } from './log.js'
 
 export const CHECKPOINTS_PATH = '/api/v1/checkpoints'
 
@@ -41,7 +43,7 @@ export async function serveCheckpoints(context: ServerContext, exchange: Exchang
   if (part === undefined) return exchange.json(200, describe(id, checkpoint))
   const pieces = piecesOf(checkpoint, part, fileId)
   if (pieces === null) return exchange.error(404, `the checkpoint has no file ${fileId}`)
-  await context.checkpoints.whileSending(id, () => send(exchange, pieces))
+  await context.checkpoints.whileSending(id, () => sendBytes(exchange, pieces))
 }
 
 /** null when the identity may use checkpoints. */
@@ -51,7 +53,8 @@ function refusalOf(identity: Identity): string | null {
 }
 
 async function openCheckpoint({ checkpoints, settings }: ServerContext, exchange: Exchange): Promise<void> {
-  const opened = await checkpoints.open(await settings.cluster?.gather())
+  const repository = exchange.param('repository') === '' ? null : repositoryOf(exchange)
+  const opened = await checkpoints.open(await settings.cluster?.gather(), repository)
   if (opened === null) return exchange.error(503, 'too many checkpoints are open')
   exchange.json(201, describe(opened.id, opened.checkpoint))
 }
@@ -67,6 +70,7 @@ function describe(id: string, { info }: Checkpoint): string {
     files_in: info.filesIn,
     flushed_sequence: String(info.flushedSequence),
     last_sequence: String(info.lastSequence),
+    ...(info.position && { run: info.position.run, first_run: info.position.firstRun }),
     files: info.fileCount,
     file_bytes: String(info.fileByteCount),
   }
@@ -82,29 +86,4 @@ function piecesOf(checkpoint: Checkpoint, part: string, fileId: string | undefin
     if (error instanceof HyperbyteError && error.code === 'invalid') return null
     throw error
   }
-}
-
-/**
- * Sends the pieces as fast as the client reads. An error in the middle closes the connection, so that the client does
- * not take the answer for complete.
- */
-async function send(exchange: Exchange, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-  const { res } = exchange
-  let wake: () => void = () => undefined
-  for (const event of ['drain', 'close']) res.on(event, () => wake())
-  for await (const piece of pieces) {
-    if (res.closed || res.destroyed) return
-    // Send the head with the first piece: an error before that can still get its own status.
-    if (!res.headersSent) writeHead(exchange)
-    if (res.write(piece) || res.closed) continue
-    await new Promise<void>((resolve) => {
-      wake = resolve
-    })
-  }
-  if (!res.headersSent) writeHead(exchange)
-  res.end()
-}
-
-function writeHead(exchange: Exchange): void {
-  exchange.res.writeHead(200, [...exchange.headers(), 'Content-Type', 'application/octet-stream'])
 }

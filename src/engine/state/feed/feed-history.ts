@@ -3,7 +3,7 @@
  *
  * Each start begins a run with a random id. A position is valid if this directory has had its run, and the WAL still had its record
  * at all later starts. So a position fails on another node, and after the WAL has given a sequence twice. When rows change without
- * a record, all runs are forgotten. The runs are in the registry from the first start with a change feed on.
+ * a record, all runs are forgotten. The runs are in the registry from the first start with a change feed on, or from the first backup on.
  */
 
 import type { DamageBook } from '../../damage/damage-book.js'
@@ -14,7 +14,7 @@ import type { FeedNote, MetaChange } from '../../registry/registry.js'
 import type { Wal } from '../../wal/wal.js'
 import type { Metadata } from '../engine-metadata.js'
 import type { FileCommits } from '../file-commits.js'
-import type { Position } from './position.js'
+import type { Position, Run } from './position.js'
 import { encodeRemovalNote } from './removal-note.js'
 
 const RUN_ID_BYTES = 8
@@ -29,8 +29,11 @@ export interface FeedState extends Metadata {
 }
 
 export class FeedHistory {
+  onInterrupt = (): void => {}
+  /** The starts of this directory, with the present one. */
+  startCount = 0
   readonly #state: FeedState
-  /** Null while the directory has no change feed, and until the replay is over. */
+  /** Null while the directory has neither a change feed nor backups, and until the replay is over. */
   #note: FeedNote | null = null
   /** Why the runs were forgotten since the start. */
   #cause: string | null = null
@@ -45,7 +48,24 @@ export class FeedHistory {
     return this.#note!.runs.at(-1)!.id
   }
 
-  /** The feed has every change behind this record. */
+  /** Whether the WAL gets the notes of a redo log. */
+  get hasNotes(): boolean {
+    return this.#note?.runs.at(-1)?.hasNotes === true
+  }
+
+  /** The runs since the last one without notes. An earlier version continues the runs, but writes no notes. */
+  get notedRuns(): Run[] {
+    const runs = this.#note?.runs ?? []
+    return runs.slice(runs.findLastIndex(({ hasNotes }) => !hasNotes) + 1).map(({ id, after }) => ({ id, after }))
+  }
+
+  /** Why a position may have a run that this directory does not know. */
+  get unknownRun(): string {
+    const usual = 'it is from another server or node, or from before a restore, repair, downgrade or offline import'
+    return this.#cause === null ? usual : `${this.#cause}, or ${usual}`
+  }
+
+  /** The feed has every change after this record. */
   get floor(): bigint {
     const ends = [this.#note!.runs[0].after, this.#state.wal.oldestSequence - 1n, this.#gapEnd]
     return ends.reduce((a, b) => (a > b ? a : b))
@@ -53,20 +73,28 @@ export class FeedHistory {
 
   /** Call it after the replay. `startCount`: the starts before this one. The next commit records the new run. */
   async begin(startCount: number): Promise<void> {
-    const { options, registry, wal, damages } = this.#state
+    const { options, registry } = this.#state
+    this.startCount = startCount + 1
     const stored = await registry.feedNote()
     if (stored === null && options.changeFeed === undefined) return
-    const isMember = options.agreement !== undefined
-    const lossId = damages.list().reduce((last, { kind, id }) => (kind === 'lost-records' ? id : last), 0)
+    const facts = this.#facts()
     const isContinued =
       stored?.isWhole === true &&
       this.#cause === null &&
-      stored.isMember === isMember &&
-      lossId <= stored.lossId &&
+      stored.isMember === facts.isMember &&
+      facts.lossId <= stored.lossId &&
       // A program without the feed has not opened the directory meanwhile.
       startCount <= stored.startCount
-    const runs = [...(isContinued ? stored.runs : []), this.#newRun()].slice(-RUN_COUNT_MAX)
-    this.#note = { runs, isMember, lossId, startCount: startCount + 1, isWhole: wal.isKept }
+    const runs = [...(isContinued ? stored.runs : []), this.#newRun(stored?.runs.at(-1)?.hasNotes)]
+    const isForBackups = stored?.isForBackups === true && options.changeFeed === undefined
+    this.#note = { runs: runs.slice(-RUN_COUNT_MAX), ...facts, ...(isForBackups && { isForBackups }) }
+    this.save()
+  }
+
+  /** Begins the first run with notes. */
+  beginNotes(): void {
+    const note: FeedNote = this.#note ?? { runs: [], isForBackups: true, ...this.#facts() }
+    this.#note = { ...note, runs: [...note.runs, this.#newRun(true)] }
     this.save()
   }
 
@@ -74,10 +102,7 @@ export class FeedHistory {
   check({ run, sequence, itemCount }: Position): string | null {
     const { runs } = this.#note!
     const index = runs.findIndex(({ id }) => id === run)
-    if (index < 0) {
-      const usual = 'it is from another server or node, or from before a restore, repair, downgrade or offline import'
-      return this.#cause === null ? usual : `${this.#cause}, or ${usual}`
-    }
+    if (index < 0) return this.unknownRun
     const ends = [...runs.slice(index + 1).map(({ after }) => after), this.#state.wal.acknowledgedSequence]
     const lastRead = sequence + (itemCount > 0 ? 1n : 0n)
     if (ends.some((end) => end < lastRead)) return 'the WAL has lost records from before it'
@@ -92,7 +117,8 @@ export class FeedHistory {
   interrupt(cause: string): void {
     this.#cause = cause
     if (this.#note === null) return
-    this.#note = { ...this.#note, runs: [this.#newRun()] }
+    this.#note = { ...this.#note, runs: [this.#newRun(this.hasNotes)] }
+    this.onInterrupt()
     this.save()
   }
 
@@ -106,19 +132,26 @@ export class FeedHistory {
     if (this.#note !== null) this.#state.commits.owe([{ kind: 'set-feed', note: this.#note }])
   }
 
-  /** Logs a removal that no other record shows as that of a statement. Appends at once. */
+  /** Logs a removal that no other record shows as that of a statement. Appends at once. A cluster also does it for `debug wal`. */
   async logRemoval(rows: RemovedRows): Promise<void> {
-    if (this.#note === null) return
+    const { agreement, clickhouse } = this.#state.options
+    if (this.#note === null && (agreement === undefined || clickhouse !== undefined)) return
     await this.#state.wal.append(encodeRemovalNote(rows)).catch((error) => {
       if (!isNoSpace(error)) throw error
       this.interrupt(UNLOGGED_REMOVAL)
     })
   }
 
-  #newRun(): FeedNote['runs'][number] {
+  #facts(): Omit<FeedNote, 'runs'> {
+    const { options, wal, damages } = this.#state
+    const lossId = damages.list().reduce((last, { kind, id }) => (kind === 'lost-records' ? id : last), 0)
+    return { isMember: options.agreement !== undefined, lossId, startCount: this.startCount, isWhole: wal.isKept }
+  }
+
+  #newRun(hasNotes = false): FeedNote['runs'][number] {
     const { options, wal } = this.#state
     const id = Buffer.from(options.randomBytes(RUN_ID_BYTES)).toString('hex')
-    return { id, after: wal.acknowledgedSequence }
+    return { id, after: wal.acknowledgedSequence, ...(hasNotes && { hasNotes }) }
   }
 }
 

@@ -4,9 +4,20 @@
  *   run id "-" last record that was read [ "-" rows or series of the next record that were read ]
  */
 
-export interface Position {
+/** The time from one start of a directory to the next, or to a change without a record. */
+export interface Run {
+  readonly id: string
+  /** The last record of the WAL when the run began. */
+  readonly after: bigint
+}
+
+/** The place after a whole record. */
+export interface LogPosition {
   readonly run: string
   readonly sequence: bigint
+}
+
+export interface Position extends LogPosition {
   readonly itemCount: number
 }
 

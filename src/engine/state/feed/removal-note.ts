@@ -1,5 +1,5 @@
 /**
- * A record of the WAL that only the change feed reads. It is a delete in the database with the empty name, so every replay skips
+ * A record of the WAL for the change feed. It is a delete in the database with the empty name, so every replay skips
  * it. Its measurement is the removal as JSON.
  */
 
@@ -7,6 +7,7 @@ import { ALL_TIME } from '../../domain/time-range.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
 import { parseJson, printJson } from '../../registry/json-with-bigint.js'
 import { NO_SERIES } from '../../wal/series-keys.js'
+import { isNote } from '../../wal/wal-note.js'
 import { encodeRecord, type WalRecord } from '../../wal/wal-record.js'
 
 const NOTE = {
@@ -26,5 +27,7 @@ export function encodeRemovalNote(rows: RemovedRows): Uint8Array {
 
 /** Null for any other record. */
 export function removalNoteOf(record: WalRecord): RemovedRows | null {
-  return record.kind === 'delete' && record.database === '' ? (parseJson(record.measurement) as RemovedRows) : null
+  return record.kind === 'delete' && record.database === '' && !isNote(record)
+    ? (parseJson(record.measurement) as RemovedRows)
+    : null
 }

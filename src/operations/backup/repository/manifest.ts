@@ -3,7 +3,7 @@
  * lie under `blobs/`, and sets share them. Sizes are bytes; 64-bit numbers are decimal text.
  */
 
-import type { PastRestore } from '../../../engine/index.js'
+import type { CheckpointInfo, PastRestore } from '../../../engine/index.js'
 import type { SegmentedBlob } from './segments.js'
 
 export type BackupType = 'full' | 'incr'
@@ -95,6 +95,10 @@ export interface Manifest {
   readonly verified: 'none' | 'new' | 'all'
   readonly registry: SegmentedBlob
   readonly log: ManifestLog
+  /** Present when later records can continue those of `log`. */
+  readonly position?: CheckpointInfo['position']
+  /** Of a safety set: `prune` keeps it for this long, and then removes it unless it is pinned. */
+  readonly keepMs?: number
   readonly files: readonly ManifestFile[]
   /** Absent when the set has all files. */
   readonly missing?: readonly MissingFile[]

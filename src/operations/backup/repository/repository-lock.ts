@@ -1,6 +1,7 @@
 /**
  * Locks of a repository. A lock is a small file that names the machine and process of its owner. The owner touches it
- * every minute. Readers and one writer work at the same time; a prune works alone.
+ * every minute. Readers and one writer work at the same time; a prune works alone. Archiving the WAL counts as
+ * reading, so that a long backup does not stop it, but it excludes other archivers.
  *
  * Not every store has compare-and-set. So a process writes its lock and then looks for the locks of others. When two
  * come at the same moment, both may give way, but never do both stay.
@@ -25,15 +26,19 @@ export type LockMode = 'read' | 'write' | 'prune'
 const TOUCH_MS = 60_000
 const STALE_MS = 30 * 60_000
 const RETRY_MS = 1000
+/** Archiving runs each minute, so it often meets a prune. These two wait for each other without being asked to. */
+const ARCHIVE_WAIT_MS = 10 * 60_000
 const READ_ONLY_CODES = new Set(['EROFS', 'EACCES', 'EPERM'])
 
 interface LockRecord extends ProcessIdentity {
   readonly mode: LockMode
   readonly since: string
+  readonly isArchiving?: true
 }
 
 export interface LockOptions {
   readonly mode: LockMode
+  readonly isArchiving?: true
   /** How long to wait until others release their locks. */
   readonly waitMs: number
   readonly signal: AbortSignal
@@ -62,22 +67,23 @@ export class RepositoryLock {
    * Throws `locked` when others keep their locks for longer than `waitMs`. Resolves with null for a reader who cannot
    * write to the repository: reading goes on without a lock.
    */
-  static async take(store: BlobStore, { mode, waitMs, signal }: LockOptions): Promise<RepositoryLock | null> {
-    const giveUpAtMs = Date.now() + waitMs
-    const record = ownRecord(mode)
+  static async take(store: BlobStore, options: LockOptions): Promise<RepositoryLock | null> {
+    const { mode, isArchiving, waitMs, signal } = options
+    const startMs = Date.now()
+    const record = { ...ownRecord(mode), ...(isArchiving && { isArchiving }) }
     for (;;) {
       signal.throwIfAborted()
       const key = `locks/${mode}-${randomUUID()}`
-      let other = await findOther(store, key, mode)
+      let other = await findOther(store, key, record)
       if (other === null) {
         try {
           await writeLock(store, key, record)
         } catch (error) {
-          if (mode === 'read' && (isReadOnly(error) || isFull(error))) return null
+          if (mode === 'read' && !isArchiving && (isReadOnly(error) || isFull(error))) return null
           throw error
         }
         try {
-          other = await findOther(store, key, mode)
+          other = await findOther(store, key, record)
         } catch (error) {
           await store.remove(key).catch(() => undefined)
           throw error
@@ -85,7 +91,8 @@ export class RepositoryLock {
         if (other === null) return new RepositoryLock(store, key, record)
         await store.remove(key)
       }
-      if (Date.now() >= giveUpAtMs) throw lockedError(store, other)
+      const patienceMs = isArchiving || other.isArchiving ? Math.max(waitMs, ARCHIVE_WAIT_MS) : waitMs
+      if (Date.now() >= startMs + patienceMs) throw lockedError(store, other)
       // A random wait, so that two processes that gave way to each other do not meet again.
       await sleepUnlessAborted(RETRY_MS * (0.5 + Math.random()), signal)
     }
@@ -151,22 +158,22 @@ export async function isBeingWritten(store: BlobStore): Promise<boolean> {
   return false
 }
 
-async function findOther(store: BlobStore, ownKey: string, mode: LockMode): Promise<LockRecord | null> {
+async function findOther(store: BlobStore, ownKey: string, own: LockRecord): Promise<LockRecord | null> {
   for await (const { key, modifiedMs } of store.list('locks/')) {
     if (key === ownKey) continue
     const record = await readLock(store, key)
-    if (
-      record === null ||
-      (mode !== 'prune' && record.mode !== 'prune' && (mode === 'read' || record.mode === 'read'))
-    ) {
-      continue
-    }
+    if (record === null || !isConflict(own, record)) continue
     if (!isStale(record, modifiedMs)) return record
     await store.remove(key).catch((error) => {
       if (!isReadOnly(error)) throw error
     })
   }
   return null
+}
+
+function isConflict(a: LockRecord, b: LockRecord): boolean {
+  if (a.mode === 'prune' || b.mode === 'prune') return true
+  return (a.mode !== 'read' && b.mode !== 'read') || (a.isArchiving === true && b.isArchiving === true)
 }
 
 /**

@@ -6,6 +6,7 @@
  *   blobs/AB/ABCD…          bytes, by SHA-256       sets/ID.partial  a backup that has begun
  *   locks/…                 who works on it         sets/ID.pin      empty: prune leaves the set alone
  *   clickhouse/ID/…         what ClickHouse wrote   sets/ID.check    what the last `verify` found
+ *   log/…                   the archived WAL, see archive/archive.ts
  */
 
 import { createHash, randomUUID } from 'node:crypto'
@@ -122,6 +123,10 @@ export class Repository {
   /** Complete sets, oldest first. */
   async completeSets(): Promise<SetEntry[]> {
     return (await this.sets()).filter(({ state }) => state === 'complete')
+  }
+
+  async hasSet(id: string): Promise<boolean> {
+    return (await this.store.size(`sets/${id}.json`)) !== null
   }
 
   /** Throws `missing`, `damaged` or `too-new`. */

@@ -9,10 +9,13 @@
 import { createHash } from 'node:crypto'
 import { BackupError } from '../backup-error.js'
 
-export type DocumentKind = 'repository' | 'manifest' | 'check'
+export type DocumentKind = 'repository' | 'manifest' | 'check' | 'chain' | 'log' | 'changes'
 
 /** The highest that this program reads. A document has the lowest format that older programs do not misunderstand. */
-const FORMAT_MAX = { repository: 1, manifest: 2, check: 1 } satisfies Record<DocumentKind, number>
+const FORMAT_MAX = { repository: 1, manifest: 2, check: 1, chain: 1, log: 1, changes: 1 } satisfies Record<
+  DocumentKind,
+  number
+>
 
 const HEADER = /^hyperbyte-([a-z]+) ([1-9][0-9]*) ([0-9a-f]{64})$/
 
@@ -22,7 +25,12 @@ export function seal(kind: DocumentKind, content: unknown, format = 1): Buffer {
 }
 
 /** Throws `damaged`, or `too-new`; `name` is for the message. */
-export function unseal(kind: DocumentKind, name: string, bytes: Buffer): unknown {
+export function unseal(
+  kind: DocumentKind,
+  name: string,
+  bytes: Buffer,
+  revive?: (key: string, value: unknown) => unknown,
+): unknown {
   const end = bytes.indexOf(0x0a)
   const match = HEADER.exec(bytes.toString('latin1', 0, Math.max(end, 0)))
   if (match === null || match[1] !== kind) throw new BackupError('damaged', `${name} is not a ${kind}`)
@@ -37,7 +45,7 @@ export function unseal(kind: DocumentKind, name: string, bytes: Buffer): unknown
   }
   const body = bytes.subarray(end + 1)
   if (sha256Of(body) !== match[3]) throw new BackupError('damaged', `${name} is damaged: its checksum is wrong`)
-  return JSON.parse(body.toString())
+  return JSON.parse(body.toString(), revive)
 }
 
 export function sha256Of(bytes: Uint8Array): string {

@@ -6,7 +6,7 @@ const SERVE = 'hyperbyte serve --data-dir /var/lib/hyperbyte'
 const BACK_UP = 'hyperbyte backup --repo /backup/hb'
 
 export default {
-  varying: [/\d+_\d+\.parquet/],
+  varying: [/\d+_\d+\.parquet/, /\d+ records?/],
   async setUp(box) {
     await serveSample(box)
     await box.write('telegraf', 'mem used=7 1735732800')
@@ -52,27 +52,10 @@ export default {
       },
     },
     {
-      at: BACK_UP,
-      async before(box) {
-        await box.run('hyperbyte serve')
-        await box.write('telegraf', 'cpu,host=a usage=50 1735732920')
-        await box.run(`AT=$(node -p 'new Date().toISOString()')`)
-        await box.run(`hyperbyte query -d telegraf --yes 'DELETE FROM cpu'`)
-        await box.write('telegraf', 'cpu,host=a usage=55 1735732980')
-      },
-    },
-    { at: '--at', rewrite: (command) => command.replace(/--at \S+/, '--at $AT') },
-    {
-      at: '--if-exists merge',
-      async after(box) {
-        const rows = await box.rows('telegraf', 'SELECT usage FROM cpu GROUP BY host')
-        expect(rows.map(([, usage]) => usage)).toEqual([40, 45, 50, 55, 80])
-      },
-    },
-    {
       at: '--skip-damaged',
       exit: 3,
       async before(box) {
+        await box.run('hyperbyte serve')
         await box.rows('', 'DROP DATABASE telegraf')
         await box.write('home', 'temp value=21 1735732800')
         await box.stop('serve')

@@ -1,0 +1,84 @@
+/** Runs `backup --log`: adds the new records of the WAL to the archive. When they continue no set, it takes one first. */
+
+import { type LogSource, openSurvivingWal } from '../../engine/index.js'
+import { endNsOf } from '../../operations/backup/archive/chain.js'
+import { type Extension, extendArchive, NoStartError } from '../../operations/backup/archive/extend-archive.js'
+import { BackupError } from '../../operations/backup/backup-error.js'
+import type { Manifest } from '../../operations/backup/repository/manifest.js'
+import { Repository } from '../../operations/backup/repository/repository.js'
+import { formatTimeNs } from '../../operations/backup/set-id.js'
+import { OperationError } from '../failure/operation-error.js'
+import { formatBytes, formatCounted } from '../progress/format-quantity.js'
+import { keepFlags, selectionFlags } from './backup-flags.js'
+import { type BackupSource, withBackupSource } from './open-backup-source.js'
+import { type BackupJob, type CreateFlags, takeSet, withBackupJob } from './run-create-command.js'
+
+export interface Archived extends Extension {
+  /** Null when the archive needed none. */
+  readonly newSet: Manifest | null
+}
+
+const REFUSED_FLAGS = [
+  [Object.keys(selectionFlags), 'the archive has all changes of a server; select a part when you restore'],
+  [Object.keys(keepFlags), 'it removes nothing; give that flag to the nightly backup, or to backup prune'],
+  [['metrics-file'], "the server's /metrics has the age of the archive"],
+  [['dry-run'], 'it only adds records; hyperbyte backup list shows where the archive ends'],
+] as const
+
+export async function runLogCommand(flags: CreateFlags, program: string): Promise<Archived> {
+  for (const [names, reason] of REFUSED_FLAGS) {
+    const given = names.find((name) => (Reflect.get(flags, name) ?? false) !== false)
+    if (given !== undefined)
+      throw new OperationError(`--log cannot be used with --${given}: ${reason}`, { exit: 'usage' })
+  }
+  return await withBackupJob(flags, async (job) => {
+    if (flags.wal === undefined) return await withBackupSource(flags, (source) => archiveServer(source, job, program))
+    const source = await openSurvivingWal(flags.wal)
+    return { newSet: null, ...(await extend(await Repository.open(job.store), source, job)) }
+  })
+}
+
+async function archiveServer(source: BackupSource, job: BackupJob, program: string): Promise<Archived> {
+  const repository = await Repository.openOrCreate(job.store)
+  try {
+    return { newSet: null, ...(await extend(repository, source.log(), job)) }
+  } catch (error) {
+    if (!(error instanceof NoStartError)) throw error
+    const last = (await repository.completeSets()).at(-1)
+    if (last !== undefined)
+      job.pace.warn(`${error.message}, so a new set is taken; the archive cannot reach the time before it`)
+  }
+  const { manifest: newSet } = await takeSet(source, job, { selection: null, program })
+  const extension = await extend(repository, source.log(), job).catch((cause) => {
+    if (!(cause instanceof NoStartError)) throw cause
+    const hint = "raise data.backup-log-size, or free space on the server's disk"
+    throw new BackupError('conflict', `the server has not kept its WAL since the new set ${newSet.id}`, { hint, cause })
+  })
+  return { newSet, ...extension }
+}
+
+function extend(repository: Repository, source: LogSource, { flags, pace }: BackupJob): Promise<Extension> {
+  return extendArchive({ repository, source, waitLockMs: flags['wait-lock'], pace })
+}
+
+export function describeArchived({ chain, newSet, recordCount, addedBytes }: Archived): string {
+  return [
+    ...(newSet === null ? [] : [`backup ${newSet.id}  ${newSet.type}, for the archive to start from`]),
+    `archived ${formatCounted(recordCount, 'record')} of the WAL, ${formatBytes(addedBytes)}`,
+    `  restore --at reaches from ${formatTimeNs(chain.spans[0].fromNs)} to ${formatTimeNs(endNsOf(chain))}`,
+  ].join('\n')
+}
+
+export function archivedDocument({ chain, newSet, recordCount, addedBytes }: Archived, repo: string) {
+  return {
+    schema: 'hyperbyte.backup.log/1',
+    repo,
+    instance: chain.instance,
+    node: chain.node,
+    new_set: newSet?.id ?? null,
+    records: recordCount,
+    added_bytes: String(addedBytes),
+    from: formatTimeNs(chain.spans[0].fromNs),
+    to: formatTimeNs(endNsOf(chain)),
+  }
+}

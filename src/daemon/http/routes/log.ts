@@ -1,0 +1,38 @@
+/**
+ * `/api/v1/log`: the WAL, for the archive of a backup repository. It has all data and the hashes of passwords.
+ *
+ *   GET  /api/v1/log                              which records the WAL has
+ *   GET  /api/v1/log?from=POSITION&through=N      the first records after the position; 409 when it is gone
+ *   POST /api/v1/log?repository=ID&from=POSITION  the repository needs only the records after the position
+ */
+
+import { printLogState } from '../../../client/documents/log-state.js'
+import { HyperbyteError, parsePosition } from '../../../engine/index.js'
+import type { Exchange } from '../exchange.js'
+import { sendBytes } from '../send-bytes.js'
+import type { ServerContext } from '../server-context.js'
+
+export async function serveLog({ engine, settings }: ServerContext, exchange: Exchange): Promise<void> {
+  const { log } = engine.requireFiles('archive')
+  const isRead = exchange.req.method === 'GET'
+  if (isRead && exchange.param('from') === '') {
+    await settings.cluster?.gather()
+    return exchange.json(200, `${JSON.stringify(printLogState(await log.state()))}\n`)
+  }
+  const from = parsePosition(exchange.param('from'))
+  if (from === null) return exchange.error(400, 'from is missing or no position')
+  if (!isRead) {
+    await log.release(repositoryOf(exchange), from)
+    return exchange.noContent()
+  }
+  const through = exchange.param('through')
+  if (!/^\d{0,19}$/.test(through)) return exchange.error(400, 'through is no sequence number')
+  await sendBytes(exchange, log.read(from, through === '' ? (await log.state()).lastSequence : BigInt(through)))
+}
+
+/** Throws `invalid`. The registry stores the id, so it is bounded. */
+export function repositoryOf(exchange: Exchange): string {
+  const id = exchange.param('repository')
+  if (!/^[\w-]{1,64}$/.test(id)) throw new HyperbyteError('invalid', 'repository is missing or no id')
+  return id
+}

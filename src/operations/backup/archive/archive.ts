@@ -1,0 +1,213 @@
+/**
+ * The archived WAL in a repository. Its keys are no blobs, because the `prune` of earlier versions removes blobs that no set names.
+ *
+ *   log/heads/CHAIN                 the chain's description, replaced after each object
+ *   log/CHAIN/FIRST-LAST            a sealed header, and the gzipped records
+ *   log/CHAIN/FIRST-LAST.changes    the destructive statements among them, if there are any
+ *
+ * With the heads, adding a minute takes the same few requests in an archive of any length. They also reveal a missing last object.
+ */
+
+import { promisify } from 'node:util'
+import { gunzip, gzip } from 'node:zlib'
+import { type Destruction, pushAll } from '../../../engine/index.js'
+import { type BlobStore, MissingBlobError, type StoredBlob } from '../../../object-store/blob-store.js'
+import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
+import { BackupError } from '../backup-error.js'
+import { type DocumentKind, seal, sha256Of, unseal } from '../repository/sealed-document.js'
+import type { Chain } from './chain.js'
+
+export interface LogObject extends StoredBlob {
+  readonly first: bigint
+  readonly last: bigint
+  readonly hasChanges: boolean
+}
+
+export interface ArchivedChange extends Destruction {
+  readonly sequence: bigint
+  readonly timeNs: bigint
+}
+
+export interface LogPage {
+  readonly first: bigint
+  readonly last: bigint
+  readonly firstNs: bigint
+  readonly lastNs: bigint
+  readonly records: Uint8Array
+  readonly changes: readonly ArchivedChange[]
+}
+
+interface ObjectHeader extends Omit<LogPage, 'records' | 'changes'> {
+  readonly changeCount: number
+  readonly unpackedSize: number
+  /** Of the gzipped records. */
+  readonly sha256: string
+}
+
+const ROOT = 'log/'
+const HEADS = `${ROOT}heads/`
+const CHANGES = '.changes'
+const OBJECT_KEY = /\/(\d{20})-(\d{20})$/
+/** These values have 64 bits, so JSON has them as decimal strings. */
+const INTEGER_KEY = /^(after|first|last|sequence)$|Ns$/
+/** The archive is written beside the ingest, so it takes gzip's fastest level. Large chunks save trips to the thread pool. */
+const ZLIB = { level: 1, chunkSize: 2 ** 20 }
+
+export class Archive {
+  readonly #store: BlobStore
+
+  constructor({ store }: { readonly store: BlobStore }) {
+    this.#store = store
+  }
+
+  /** Leaves out a chain whose head is damaged; `strays` has its keys. */
+  async chains(): Promise<Chain[]> {
+    const chains: Chain[] = []
+    for await (const { key } of this.#store.list(HEADS)) {
+      try {
+        chains.push(decode('chain', key, await this.#read(key)))
+      } catch (error) {
+        if (!isDamage(error)) throw error
+      }
+    }
+    return chains.sort((a, b) => Number(a.spans[0].fromNs - b.spans[0].fromNs))
+  }
+
+  /** The keys of the chains whose head is missing or damaged. */
+  async strays(): Promise<StoredBlob[]> {
+    const all: StoredBlob[] = []
+    for await (const blob of this.#store.list(ROOT)) all.push(blob)
+    const ids = new Set((await this.chains()).map(({ id }) => id))
+    return all.filter(({ key }) => !ids.has(key.split('/')[key.startsWith(HEADS) ? 2 : 1]))
+  }
+
+  /** The objects that it names are durable first. */
+  async writeHead(chain: Chain): Promise<void> {
+    await this.#store.sync()
+    await this.#store.write(HEADS + chain.id, piecesOf(encode('chain', chain)))
+    await this.#store.sync()
+  }
+
+  removeHead({ id }: Chain): Promise<void> {
+    return this.#store.remove(HEADS + id)
+  }
+
+  /** Ascending. After an interrupted run, two objects may overlap. */
+  async objects({ id }: Pick<Chain, 'id'>): Promise<LogObject[]> {
+    const blobs = new Map<string, StoredBlob>()
+    for await (const blob of this.#store.list(`${ROOT}${id}/`)) blobs.set(blob.key, blob)
+    return [...blobs.keys()].sort().flatMap((key) => {
+      const [, first, last] = OBJECT_KEY.exec(key) ?? []
+      if (first === undefined) return []
+      return { first: BigInt(first), last: BigInt(last), hasChanges: blobs.has(key + CHANGES), ...blobs.get(key)! }
+    })
+  }
+
+  /** Returns the stored bytes. The object is read back, because the server may then remove the only other copy. */
+  async writePage({ id }: Pick<Chain, 'id'>, { records, changes, ...bounds }: LogPage): Promise<number> {
+    const key = `${ROOT}${id}/${[bounds.first, bounds.last].map((each) => String(each).padStart(20, '0')).join('-')}`
+    const packed = await promisify(gzip)(records, ZLIB)
+    const header: ObjectHeader = {
+      ...bounds,
+      changeCount: changes.length,
+      unpackedSize: records.length,
+      sha256: sha256Of(packed),
+    }
+    const bytes = Buffer.concat([encode('log', header), packed])
+    if (changes.length > 0) await this.#store.write(key + CHANGES, piecesOf(encode('changes', changes)))
+    await this.#store.write(key, piecesOf(bytes))
+    if (bytes.equals(await this.#read(key))) return bytes.length
+    await this.#store.remove(key)
+    throw new BackupError('damaged', `${this.#store.location}/${key} differs from what was just written to it`)
+  }
+
+  /** Throws `damaged`. */
+  async readRecords(object: LogObject): Promise<Uint8Array> {
+    return (await this.#readObject(object)).records
+  }
+
+  /** Throws `damaged`. */
+  async readPage(object: LogObject): Promise<LogPage> {
+    const { first, last, firstNs, lastNs, changeCount, records } = await this.#readObject(object)
+    return { first, last, firstNs, lastNs, records, changes: changeCount === 0 ? [] : await this.#readChanges(object) }
+  }
+
+  /** The chain's destructive statements after this record, oldest first. Throws `damaged`. */
+  async changes(chain: Chain, after = chain.after): Promise<ArchivedChange[]> {
+    const found: ArchivedChange[] = []
+    for (const object of await this.objects(chain)) {
+      if (!object.hasChanges || object.last <= after) continue
+      const known = found.at(-1)?.sequence ?? after
+      const changes = await this.#readChanges(object)
+      pushAll(
+        found,
+        changes.filter(({ sequence }) => sequence > known && sequence <= chain.last),
+      )
+    }
+    return found
+  }
+
+  async remove({ key, hasChanges }: LogObject): Promise<void> {
+    if (hasChanges) await this.#store.remove(key + CHANGES)
+    await this.#store.remove(key)
+  }
+
+  async #readChanges({ key }: LogObject): Promise<ArchivedChange[]> {
+    return decode('changes', key + CHANGES, await this.#read(key + CHANGES))
+  }
+
+  async #readObject({ key, first, last }: LogObject): Promise<ObjectHeader & { records: Uint8Array }> {
+    const bytes = await this.#read(key)
+    const headerEnd = bytes.indexOf(0x0a, bytes.indexOf(0x0a) + 1) + 1
+    const header = decode<ObjectHeader>('log', key, bytes.subarray(0, headerEnd))
+    const packed = bytes.subarray(headerEnd)
+    if (sha256Of(packed) !== header.sha256) throw new BackupError('damaged', `${key} is damaged: its SHA-256 is wrong`)
+    if (header.first !== first || header.last !== last) {
+      throw new BackupError('damaged', `${key} has the records ${header.first} to ${header.last}`)
+    }
+    const size = header.unpackedSize
+    return { records: await promisify(gunzip)(packed, { chunkSize: size + 64, maxOutputLength: size }), ...header }
+  }
+
+  async #read(key: string): Promise<Buffer> {
+    try {
+      return await bytesOf(this.#store.read(key))
+    } catch (error) {
+      throw error instanceof MissingBlobError ? new BackupError('damaged', error.message, { cause: error }) : error
+    }
+  }
+}
+
+/** Chooses the objects with the records in `(after, last]`. `gaps` has the first and last record of each range that none has. */
+export function coverOf(objects: readonly LogObject[], { after, last }: Pick<Chain, 'after' | 'last'>) {
+  const cover: LogObject[] = []
+  const gaps: (readonly [bigint, bigint])[] = []
+  let end = after
+  for (const object of objects) {
+    if (end >= last || object.first > last) break
+    if (object.last <= end) continue
+    if (object.first > end + 1n) gaps.push([end + 1n, object.first - 1n])
+    cover.push(object)
+    end = object.last
+  }
+  return { cover, gaps: end < last ? [...gaps, [end + 1n, last] as const] : gaps }
+}
+
+export function describeGap([first, last]: readonly [bigint, bigint]): string {
+  return `the archive lacks the records ${first} to ${last}`
+}
+
+export function isDamage(error: unknown): error is BackupError {
+  return error instanceof BackupError && error.kind === 'damaged'
+}
+
+function encode(kind: DocumentKind, content: unknown): Buffer {
+  return seal(
+    kind,
+    JSON.parse(JSON.stringify(content, (_, value) => (typeof value === 'bigint' ? String(value) : value))),
+  )
+}
+
+function decode<T>(kind: DocumentKind, key: string, bytes: Buffer): T {
+  return unseal(kind, key, bytes, (name, value) => (INTEGER_KEY.test(name) ? BigInt(value as string) : value)) as T
+}

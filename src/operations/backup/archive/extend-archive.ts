@@ -1,0 +1,137 @@
+/**
+ * Adds a server's new records to the archive. The order is: object, head, and then the report to the server, which may remove the
+ * records. So a run that is cut off anywhere leaves no gap, and the next one goes on at the head.
+ */
+
+import { ClientError } from '../../../client/client-error.js'
+import { HyperbyteError, type LogPosition, type LogSource, type LogState, later } from '../../../engine/index.js'
+import { bytesOf } from '../../../object-store/bytes-of.js'
+import { BackupError } from '../backup-error.js'
+import type { BytePace } from '../byte-pace.js'
+import { isSameHistory } from '../history.js'
+import { RecordClock, readRecords } from '../log-records.js'
+import { readOrigins } from '../made-order.js'
+import type { Repository } from '../repository/repository.js'
+import { withLock } from '../repository/repository-lock.js'
+import { formatTimeNs } from '../set-id.js'
+import { Archive, type ArchivedChange, type LogPage } from './archive.js'
+import { type Chain, endNsOf, endOf, extendSpans, isInRuns, joinRuns, type Span, setsIn, startAt } from './chain.js'
+
+export interface ExtendOptions {
+  readonly repository: Repository
+  readonly source: LogSource
+  readonly waitLockMs: number
+  readonly pace: BytePace
+}
+
+export interface Extension {
+  readonly chain: Chain
+  readonly recordCount: number
+  readonly addedBytes: number
+}
+
+/** The WAL continues neither a chain nor a set of the repository, so the archive needs a new set. */
+export class NoStartError extends BackupError {}
+
+/** Throws `NoStartError`. */
+export function extendArchive(options: ExtendOptions): Promise<Extension> {
+  const { repository, waitLockMs: waitMs, pace } = options
+  return withLock(
+    repository.store,
+    { mode: 'read', isArchiving: true, waitMs, signal: pace.signal },
+    async (confirm) => {
+      try {
+        return await extend(options, confirm)
+      } catch (error) {
+        const isGone =
+          (error instanceof HyperbyteError && error.code === 'conflict') ||
+          (error instanceof ClientError && error.status === 409)
+        throw isGone ? new NoStartError('damaged', error.message, { cause: error }) : error
+      }
+    },
+  )
+}
+
+async function extend(options: ExtendOptions, confirm: () => Promise<void>): Promise<Extension> {
+  const { repository, source, pace } = options
+  const archive = new Archive(repository)
+  const state = await source.state()
+  const chains = (await archive.chains()).filter(({ instance }) => instance === state.instanceId)
+  const found = (await findChain(chains, state, options)) ?? (await beginChain(chains, state, options))
+  const spans = [...found.spans]
+  const clock = new RecordClock()
+  let chain: Chain = { ...found, runs: joinRuns(found.runs, state.runs), spans }
+  let addedBytes = 0
+  pace.begin('log', null, 0)
+  do {
+    if (chain.last < state.lastSequence) {
+      const records = await bytesOf(pace.pass(source.read(endOf(chain), state.lastSequence)))
+      const page = await readPage(records, chain.last, spans, clock)
+      addedBytes += await archive.writePage(chain, page)
+      chain = { ...chain, last: page.last }
+    }
+    if (chain.last === state.lastSequence) extendSpans(spans, chain.last, state.timeNs, null)
+    await confirm()
+    await archive.writeHead(chain)
+    await source.release(repository.id, endOf(chain))
+  } while (chain.last < state.lastSequence)
+  return { chain, recordCount: Number(chain.last - found.last), addedBytes }
+}
+
+function isContinued({ runs, floor, lastSequence }: LogState, position: LogPosition | null): boolean {
+  return (
+    position !== null && position.sequence >= floor && position.sequence <= lastSequence && isInRuns(runs, position)
+  )
+}
+
+/** The `prune` of an earlier version may have removed the set from which a chain starts. */
+async function findChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain | null> {
+  const { repository, pace } = options
+  const continued = chains.filter((chain) => isContinued(state, endOf(chain)))
+  for (const chain of continued.sort((a, b) => Number(b.last - a.last))) {
+    if (await repository.hasSet(chain.set)) return chain
+    const [first] = setsIn(chain, await readOrigins(repository))
+    pace.warn(
+      `the archive began at the set ${chain.set}, which is gone: the times before the next set cannot be restored`,
+    )
+    if (first !== undefined) return startAt(chain, first)
+  }
+  return null
+}
+
+async function beginChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain> {
+  const { repository, pace } = options
+  const set = (await readOrigins(repository)).find(({ position }) => isContinued(state, position))
+  if (set === undefined) throw new NoStartError('conflict', `the WAL continues no set in ${repository.store.location}`)
+  const { id, timeNs, restores } = set
+  const { run, sequence } = set.position!
+  const ends = chains.filter((chain) => isSameHistory(chain.restores, restores)).map(endNsOf)
+  if (ends.length > 0 && ends.reduce(later) < timeNs) {
+    const times = `between ${formatTimeNs(ends.reduce(later))} and ${formatTimeNs(timeNs)}`
+    pace.warn(
+      `the WAL does not continue the archive, which begins again at the set ${id}: the times ${times} cannot be restored`,
+    )
+  }
+  const chain: Chain = {
+    ...{ id: `${id}-${run.slice(0, 8)}`, instance: state.instanceId, node: state.nodeId, restores, set: id },
+    ...{ after: sequence, last: sequence, runs: state.runs.filter((each) => each.id === run) },
+    spans: [{ after: sequence, fromNs: timeNs, toNs: timeNs, isJump: false }],
+  }
+  await new Archive(repository).writeHead(chain)
+  return chain
+}
+
+/** Checks the records, and adds them to the spans. */
+async function readPage(records: Uint8Array, after: bigint, spans: Span[], clock: RecordClock): Promise<LogPage> {
+  const changes: ArchivedChange[] = []
+  let [last, firstNs, lastNs] = [after, 0n, 0n]
+  for await (const record of readRecords([records], after)) {
+    const { sequence, loggedNs: timeNs, note } = clock.read(record)
+    if (last === after) firstNs = timeNs
+    ;[last, lastNs] = [sequence, timeNs]
+    extendSpans(spans, sequence, timeNs, note)
+    if (note !== null && 'destruction' in note) changes.push({ sequence, timeNs, ...note.destruction! })
+  }
+  if (last === after) throw new BackupError('damaged', `the server has sent no record after ${after}`)
+  return { first: after + 1n, last, firstNs, lastNs, records, changes }
+}

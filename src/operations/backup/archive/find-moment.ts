@@ -1,0 +1,39 @@
+/** Turns a time into a place in the archive. Pure. */
+
+import type { Chain, Span } from './chain.js'
+
+export interface Moment {
+  readonly chain: Chain
+  readonly span: Span
+  /** The last record of the span; null while it is the chain's last. */
+  readonly through: bigint | null
+  /** The node's clock has shown the time more than once. This is its first occurrence. */
+  readonly isAmbiguous: boolean
+}
+
+/** `chains` are those of one history. Null when no span has the time: a jump has skipped it, or it is before the archive. */
+export function findMoment(chains: readonly Chain[], timeNs: bigint): Moment | null {
+  const begun = chains
+    .toSorted((a, b) => a.node - b.node || Number(a.after - b.after))
+    .flatMap((chain) => chain.spans.map((span, i) => ({ chain, span, next: chain.spans.at(i + 1) })))
+    .filter(({ span }) => span.fromNs <= timeNs)
+  const within = begun.filter(({ span }) => timeNs <= span.toNs)
+  const stopped = begun.find(({ next }) => next !== undefined && !next.isJump && timeNs < next.fromNs)
+  const ended = begun.filter(({ next }) => next === undefined).sort((a, b) => Number(b.span.toNs - a.span.toNs))
+  const found = within.at(0) ?? stopped ?? ended.at(0)
+  if (found === undefined) return null
+  const { chain, span, next } = found
+  const isLater = (other: typeof found): boolean =>
+    other !== found && other.chain.node === chain.node && other.span.after >= (next?.after ?? chain.last)
+  return { chain, span, through: next?.after ?? null, isAmbiguous: within.some(isLater) }
+}
+
+/** A place between two records, for the moments that no time can name. */
+export function printPlace({ id }: Chain, sequence: bigint): string {
+  return `${id}@${sequence}`
+}
+
+export function parsePlace(text: string): { readonly chain: string; readonly sequence: bigint } | null {
+  const match = /^([\w-]+)@(\d{1,20})$/.exec(text)
+  return match && { chain: match[1], sequence: BigInt(match[2]) }
+}

@@ -1,0 +1,97 @@
+/** Shortens the archive to `--keep-log`. A chain is useless without a set to start from, so it is cut only at a set. */
+
+import type { StoredBlob } from '../../../object-store/blob-store.js'
+import { runParallel } from '../../run-parallel.js'
+import { ownerOf, type SetOwner } from '../history.js'
+import { readOrigins, type SetOrigin } from '../made-order.js'
+import { horizonMs } from '../plan-retention.js'
+import type { Repository } from '../repository/repository.js'
+import { Archive, type LogObject } from './archive.js'
+import { type Chain, setsIn, startAt } from './chain.js'
+
+export interface ChainCut {
+  readonly chain: Chain
+  /** Null when the whole chain goes. */
+  readonly rest: Chain | null
+  /** The set from which `rest` starts, and the one at which a later cut can be made. */
+  readonly neededSets: readonly string[]
+  readonly objects: readonly LogObject[]
+}
+
+export interface ArchivePlan {
+  readonly cuts: readonly ChainCut[]
+  readonly strays: readonly StoredBlob[]
+}
+
+export interface ArchiveRules {
+  /** 0 removes the archive. Null leaves it as it is. */
+  readonly keepMs: number | null
+  /** Absent: the chains of all servers. */
+  readonly of?: SetOwner | undefined
+}
+
+const JOB_COUNT = 8
+
+export async function planArchiveCuts(repository: Repository, { keepMs, of }: ArchiveRules): Promise<ArchivePlan> {
+  const archive = new Archive(repository)
+  const chains = await archive.chains()
+  const strays = keepMs === null || of !== undefined ? [] : await archive.strays()
+  const sets = chains.length + strays.length === 0 ? [] : await readOrigins(repository)
+  const horizonOf = (own: readonly SetOrigin[]): number => {
+    if (keepMs === 0) return Number.POSITIVE_INFINITY
+    return keepMs === null
+      ? Number.NEGATIVE_INFINITY
+      : horizonMs(own.map(({ timeNs }) => msOf(timeNs)).reverse(), keepMs)
+  }
+  const cuts: ChainCut[] = []
+  for (const chain of chains) {
+    if (keepMs === null || (of !== undefined && ownerOf(of) !== ownerOf(chain))) {
+      cuts.push({ chain, rest: chain, neededSets: [chain.set], objects: [] })
+      continue
+    }
+    const { rest, neededSets } = cutChain(
+      chain,
+      sets,
+      horizonOf(sets.filter(({ instance }) => instance === chain.instance)),
+    )
+    const objects = (await archive.objects(chain)).filter(({ last }) => rest === null || last <= rest.after)
+    cuts.push({ chain, rest, neededSets, objects })
+  }
+  const oldestMs = horizonOf(sets)
+  return { cuts, strays: strays.filter(({ modifiedMs }) => modifiedMs < oldestMs) }
+}
+
+function cutChain(chain: Chain, sets: readonly SetOrigin[], oldestMs: number): Pick<ChainCut, 'rest' | 'neededSets'> {
+  if (chain.spans.every(({ toNs }) => msOf(toNs) < oldestMs)) return { rest: null, neededSets: [] }
+  const own = setsIn(chain, sets)
+  if (own.length === 0) return { rest: chain, neededSets: [chain.set] }
+  // A set that a wrong clock has dated back must not take the younger ones before it along.
+  const young = own.findIndex(({ timeNs }) => msOf(timeNs) > oldestMs)
+  const old = young < 0 ? own : own.slice(0, young)
+  const start = Math.max(
+    0,
+    old.findLastIndex(({ isWhole }) => isWhole),
+  )
+  const next = own.slice(start + 1).find(({ isWhole }) => isWhole)
+  return { rest: startAt(chain, own[start]), neededSets: [own[start].id, ...(next ? [next.id] : [])] }
+}
+
+/** A head changes first, so that it never names a missing object. `confirm` throws when the lock is lost. */
+export async function cutArchive(
+  repository: Repository,
+  plan: ArchivePlan,
+  confirm: () => Promise<void>,
+): Promise<void> {
+  const archive = new Archive(repository)
+  for (const { chain, rest, objects } of plan.cuts) {
+    await confirm()
+    if (rest?.set !== chain.set) await archive.writeHead(rest ?? { ...chain, after: chain.last })
+    await runParallel(objects, JOB_COUNT, (object) => confirm().then(() => archive.remove(object)))
+    if (rest === null) await archive.removeHead(chain)
+  }
+  await runParallel(plan.strays, JOB_COUNT, ({ key }) => repository.store.remove(key))
+}
+
+function msOf(timeNs: bigint): number {
+  return Number(timeNs / 1_000_000n)
+}

@@ -1,0 +1,50 @@
+/** Checks that each chain has its head, its first set and all its records. */
+
+import { runParallel } from '../../run-parallel.js'
+import { readRecords } from '../log-records.js'
+import type { Repository } from '../repository/repository.js'
+import type { Fault, VerifyOptions } from '../verify-repository.js'
+import { Archive, coverOf, describeGap, isDamage } from './archive.js'
+
+export interface ArchiveReport {
+  readonly objects: number
+  readonly checkedBytes: number
+  readonly faults: readonly Fault[]
+}
+
+/** Null when the repository has no archive. */
+export async function verifyArchive(
+  repository: Repository,
+  { readShare, jobCount, pace }: VerifyOptions,
+): Promise<ArchiveReport | null> {
+  const archive = new Archive(repository)
+  const [chains, strays] = [await archive.chains(), await archive.strays()]
+  if (chains.length + strays.length === 0) return null
+  const reason = 'the head of its chain is missing or damaged'
+  const faults: Fault[] = strays.slice(0, 1).map(({ key }) => ({ stage: 'manifest', name: key, reason }))
+  let [objects, checkedBytes] = [0, 0]
+  for (const chain of chains) {
+    const name = `log/${chain.id}`
+    const { cover, gaps } = coverOf(await archive.objects(chain), chain)
+    for (const gap of gaps) faults.push({ stage: 'files', name, reason: describeGap(gap) })
+    if (!(await repository.hasSet(chain.set))) {
+      faults.push({ stage: 'files', name, reason: `it starts from the set ${chain.set}, which is missing` })
+    }
+    const chosen = cover.filter(() => Math.random() < readShare)
+    objects += cover.length
+    pace.begin('archive', null, chosen.length)
+    await runParallel(chosen, jobCount, async (object) => {
+      await pace.take(object.byteCount)
+      try {
+        const { records } = await archive.readPage(object)
+        for await (const _ of readRecords([records], object.first - 1n, object.last));
+      } catch (error) {
+        if (!isDamage(error)) throw error
+        faults.push({ stage: 'hashes', name: object.key, reason: error.message })
+      }
+      checkedBytes += object.byteCount
+      pace.endFile()
+    })
+  }
+  return { objects, checkedBytes, faults }
+}

@@ -1,0 +1,70 @@
+/** Checks that a restore may write its rows into a server or into a directory with other data, and plans what it adds besides rows. */
+
+import { listMeasurements } from '../../client/list-schema.js'
+import { COPIES_DATABASE } from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
+import { isPolicyIn } from '../backup/selection.js'
+import { guardReplace } from './guard-replace.js'
+import { type RollupName, rollupsOf } from './lost-rollups.js'
+import { type PlannedGrant, planGrants } from './plan-grants.js'
+import type { RestorePlan } from './plan-restore.js'
+import type { RestoreRowsOptions, RestoreRowsOutcome } from './restore-rows.js'
+import { TargetDatabases } from './target-databases.js'
+
+/** All names are those in the target. */
+export interface TargetPlan extends Pick<RestoreRowsOutcome, 'databases' | 'existing' | 'replaced'> {
+  readonly grants: readonly PlannedGrant[]
+  readonly rollups: readonly RollupName[]
+}
+
+/** Throws `conflict`. */
+export async function checkTarget(plan: RestorePlan, options: RestoreRowsOptions): Promise<TargetPlan> {
+  const { selection, renames, target, ifExists, openCheckpoint: open } = options
+  const databases = plan.databases
+    .map(({ name }) => renames.database ?? name)
+    .filter((name) => name !== COPIES_DATABASE)
+  const existing = await new TargetDatabases(target).existing(databases)
+  const replaced = ifExists === 'replace' && existing.length > 0
+  if (ifExists === 'fail') await refuseExisting(existing, options)
+  if (replaced) await guardReplace(plan, options, { name: target.name, databases: existing, open })
+  const rollups = plan.databases
+    .flatMap(rollupsOf)
+    .filter(({ database, source }) => isPolicyIn(selection, database, source))
+    .map(({ database, name, source }) => ({
+      database: renames.database ?? database,
+      name,
+      source: renames.retentionPolicy ?? source,
+    }))
+  return {
+    ...{ databases, replaced, rollups },
+    existing: options.isDryRun ? await new TargetDatabases(target).describe(existing) : '',
+    grants: renames.database === null ? await grantsFor(plan, options) : [],
+  }
+}
+
+/** With named measurements, only these must be absent. */
+export async function refuseExisting(existing: readonly string[], options: RestoreRowsOptions): Promise<void> {
+  const { target, measurements } = options
+  if (measurements === undefined && existing.length > 0) {
+    throw new BackupError('conflict', `${target.name} has ${await new TargetDatabases(target).describe(existing)}`, {
+      hint: '--if-exists merge writes over it, --if-exists replace drops it first, --to-database gives another name',
+    })
+  }
+  for (const database of existing) {
+    const found = (await listMeasurements(target, database)).find((name) => measurements?.includes(name))
+    if (found === undefined) continue
+    throw new BackupError('conflict', `${target.name} has the measurement ${found} in ${database}`, {
+      hint: '--if-exists merge adds the restored points to it, --to-database writes them into another database',
+    })
+  }
+}
+
+/** On another server, or on one that does not say which it is, a user of the same name may be somebody else. */
+async function grantsFor(plan: RestorePlan, { openCheckpoint }: RestoreRowsOptions): Promise<PlannedGrant[]> {
+  const grants = (await planGrants(plan)).filter(({ database }) => database !== COPIES_DATABASE)
+  const state = grants.some(({ isCertain }) => isCertain) ? await openCheckpoint().catch(() => null) : null
+  await state?.release()
+  return state?.info.instanceId === plan.manifest.instance
+    ? grants
+    : grants.map((grant) => ({ ...grant, isCertain: false }))
+}

@@ -1,0 +1,123 @@
+/**
+ * Stops `--if-exists replace` before it changes anything, when it would discard points that the user expects back. That is so when the
+ * restore ends before the asked moment, or when it covers only some policies or times of the database from which the set was made.
+ */
+
+import {
+  type Checkpoint,
+  decodeRecord,
+  decodeRegistry,
+  earlier,
+  type FileEntry,
+  fileEntryOf,
+  metadataOf,
+  NO_SERIES,
+  readRecordHead,
+  splitRecords,
+} from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
+import { type History, isFrom, isSameHistory, lastSharedSequence } from '../backup/history.js'
+import { wholeRecords } from '../backup/log-records.js'
+import type { Selection } from '../backup/repository/manifest.js'
+import { formatTimeNs } from '../backup/set-id.js'
+import type { PlanOptions, RestorePlan } from './plan-restore.js'
+
+/** What the guard reads of a server or of a data directory. */
+export type TargetState = Pick<Checkpoint, 'registry' | 'wal' | 'release'> & {
+  readonly info: Pick<Checkpoint['info'], 'instanceId' | 'nodeId'>
+}
+
+export interface Replacement {
+  readonly name: string
+  readonly databases: readonly string[]
+  /** Null when the target is too damaged to be read. */
+  readonly open: (() => Promise<TargetState>) | null
+}
+
+/** The rows of a file or of a record. */
+interface StoredRows {
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly minNs: bigint
+  readonly maxNs: bigint
+  /** The restored data may be older than these rows. */
+  readonly isNewer: boolean
+  /** They are in the database from which the set was made, and not in a copy of it. */
+  readonly isOriginal: boolean
+}
+
+/** Throws `conflict`. */
+export async function guardReplace(plan: RestorePlan, options: PlanOptions, target: Replacement): Promise<void> {
+  const parts = [plan.manifest.selection, options.selection].filter(
+    (each): each is Selection =>
+      options.renames.database === null && (each?.retentionPolicies ?? each?.start ?? each?.end ?? null) !== null,
+  )
+  if (plan.shortfall === null && (parts.length === 0 || target.open === null)) return
+  if (target.open === null) throw refuseOlder(plan, `${target.name} is damaged, and may have newer points`)
+  const state = await target.open()
+  try {
+    for await (const rows of storedRows(plan, state)) {
+      if (!target.databases.includes(rows.database)) continue
+      const name = `${rows.database}.${rows.retentionPolicy}`
+      if (plan.shortfall !== null && rows.isNewer) {
+        throw refuseOlder(plan, `${target.name} ${rows.isOriginal ? 'has' : 'may have'} newer points in ${name}`)
+      }
+      if (!rows.isOriginal || parts.every((part) => covers(part, rows))) continue
+      const text = `--if-exists replace removes all of ${rows.database}, but ${name} has points outside the restored policies and times`
+      throw new BackupError('conflict', text, {
+        hint: 'use --if-exists merge with --host or --data-dir; to discard those points too, drop the database first',
+      })
+    }
+  } finally {
+    await state.release()
+  }
+}
+
+function refuseOlder({ shortfall, end, manifest, laterRecords }: RestorePlan, loss: string): BackupError {
+  const flag = laterRecords === null ? `--set ${manifest.id}` : `--at ${formatTimeNs(end.untilNs)}`
+  return new BackupError(
+    'conflict',
+    `nothing was replaced, because ${loss}, and the restore reaches only ${shortfall!.text}`,
+    {
+      hint: `${shortfall!.advice}. To discard the newer points, ask for the older state with ${flag} instead`,
+    },
+  )
+}
+
+function covers({ retentionPolicies, start, end }: Selection, { retentionPolicy, minNs, maxNs }: StoredRows): boolean {
+  const isInTime = (start === null || minNs >= BigInt(start)) && (end === null || maxNs < BigInt(end))
+  return isInTime && (retentionPolicies?.includes(retentionPolicy) ?? true)
+}
+
+async function* storedRows({ manifest, end }: RestorePlan, state: TargetState): AsyncGenerator<StoredRows> {
+  const files: FileEntry[] = []
+  let history: History = []
+  for await (const entry of decodeRegistry(state.registry())) {
+    const file = fileEntryOf(entry)
+    if (file !== null) files.push(file)
+    history = metadataOf(entry)?.restores ?? history
+  }
+  const isRelated = state.info.instanceId === manifest.instance && isFrom(history, end.history)
+  const isOriginal = isRelated && isSameHistory(history, end.history)
+  // Sequences compare only within the WAL of one node. Elsewhere a record has its time, and a file has nothing to compare.
+  const isSameLog = isRelated && state.info.nodeId === manifest.node
+  const restoredSequence = isSameLog
+    ? earlier(lastSharedSequence(history, end.history) ?? end.sequence, end.sequence)
+    : -1n
+  const hashes = new Set(manifest.files.map(({ sha256 }) => sha256))
+  for (const { table, minNs, maxNs, maxSequence, copyOrder, sha256 } of files) {
+    const isNewer = !hashes.has(sha256) && (maxSequence > restoredSequence || copyOrder !== undefined)
+    yield { minNs, maxNs, isNewer, isOriginal, ...table }
+  }
+  for await (const piece of wholeRecords(state.wal())) {
+    for (const bytes of splitRecords(piece)) {
+      const record = decodeRecord(bytes, () => NO_SERIES)
+      const { sequence, timeNs, database, retentionPolicy } = readRecordHead(bytes)
+      const isNewer = isSameLog ? sequence > restoredSequence : (timeNs ?? 0n) > end.untilNs
+      for (const { timestamps, rowCount } of record.kind === 'points' ? record.measurements : []) {
+        const sorted = timestamps.slice(0, rowCount).sort()
+        yield { database, retentionPolicy, minNs: sorted[0], maxNs: sorted[rowCount - 1], isNewer, isOriginal }
+      }
+    }
+  }
+}

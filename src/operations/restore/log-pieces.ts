@@ -1,0 +1,102 @@
+/** Finds the pieces of WAL that continue a set: its chain in the archive, and then the unflushed records in later sets. */
+
+import { decodeRegistry, EMPTY_META_STATE, earlier, type MetaState, metadataOf } from '../../engine/index.js'
+import { Archive, coverOf, describeGap } from '../backup/archive/archive.js'
+import { type Chain, endNsOf } from '../backup/archive/chain.js'
+import { BackupError } from '../backup/backup-error.js'
+import { type History, isFrom, isLogContinued } from '../backup/history.js'
+import { readRecords, wholeRecords } from '../backup/log-records.js'
+import type { Manifest, Selection } from '../backup/repository/manifest.js'
+import type { Repository } from '../backup/repository/repository.js'
+import { readSegments } from '../backup/repository/segments.js'
+import { isLogCovering } from '../backup/selection.js'
+import { parseTimeNs } from '../backup/set-id.js'
+import type { LogGoal } from './choose-set.js'
+
+export interface LogPiece {
+  /** Its first record follows this one. */
+  readonly after: bigint
+  /** It has all changes up to this time. */
+  readonly untilNs: bigint
+  readonly history: History
+  /** Null for the archive. */
+  readonly set: Manifest | null
+  /** The size of the records as they are stored. */
+  readonly byteCount: number
+  /** Throws `damaged`. */
+  records(): AsyncIterable<Uint8Array>
+}
+
+export interface LogPieces {
+  readonly pieces: readonly LogPiece[]
+  /** The first later set that was passed over because it has only some of what is restored; null = none. */
+  readonly narrowSet: string | null
+}
+
+/** A later set counts when it has all that is restored. */
+export async function findPieces(
+  repository: Repository,
+  manifest: Manifest,
+  { chain, history, atNs, through }: LogGoal,
+  selection: Selection | null,
+): Promise<LogPieces> {
+  const own: Manifest[] = []
+  for (const { id } of atNs === null || through !== null ? [] : await repository.completeSets()) {
+    const next = id > manifest.id ? await repository.manifest(id) : null
+    if (next?.instance !== manifest.instance) continue
+    if (isFrom(history, next.restores ?? []) && isLogContinued(manifest, next)) own.push(next)
+  }
+  const wide = own.filter((next) => isLogCovering(next.selection, [manifest.selection, selection]))
+  // A narrow set helps only if it continues the WAL of an earlier one.
+  const lastSequence = (before: Manifest) =>
+    BigInt((wide.findLast(({ id }) => id < before.id) ?? manifest).log.lastSequence)
+  const narrow = own.find((next) => !wide.includes(next) && BigInt(next.log.flushedSequence) <= lastSequence(next))
+  const archived = chain && (await pieceOfChain(repository, chain, BigInt(manifest.log.lastSequence)))
+  const sets = wide.map((set) => pieceOfSet(repository, set))
+  const isArchived = ({ history: { length }, untilNs }: LogPiece): boolean =>
+    archived !== null && length === archived.history.length && untilNs <= archived.untilNs
+  return {
+    pieces: [...(archived ? [archived] : []), ...sets.filter((set) => !isArchived(set))],
+    narrowSet: narrow?.id ?? null,
+  }
+}
+
+export function pieceOfSet(repository: Repository, set: Manifest): LogPiece {
+  const { log, time, restores: history = [] } = set
+  const after = BigInt(log.flushedSequence)
+  const byteCount = log.segments.reduce((sum, { size }) => sum + size, 0)
+  const records = () => readRecords(wholeRecords(readSegments(repository, log)), after, BigInt(log.lastSequence))
+  return { after, untilNs: parseTimeNs(time), history, set, byteCount, records }
+}
+
+async function pieceOfChain(repository: Repository, chain: Chain, after: bigint): Promise<LogPiece> {
+  const archive = new Archive(repository)
+  const { cover, gaps } = coverOf(await archive.objects(chain), { after, last: chain.last })
+  const objects = cover.filter(({ first }) => gaps.length === 0 || first < gaps[0][0])
+  /** The next object is fetched and unpacked while this one is used. */
+  const fetch = (index: number): Promise<Uint8Array> | null => {
+    const fetching = index < objects.length ? archive.readRecords(objects[index]) : null
+    fetching?.catch(() => {})
+    return fetching
+  }
+  async function* records(): AsyncGenerator<Uint8Array> {
+    let [end, next] = [after, fetch(0)]
+    for (const [index, { last }] of objects.entries()) {
+      const bytes = await next!
+      next = fetch(index + 1)
+      yield* readRecords([bytes], end, earlier(last, chain.last))
+      end = last
+    }
+    if (gaps.length > 0) throw new BackupError('damaged', describeGap(gaps[0]))
+  }
+  const byteCount = objects.reduce((sum, object) => sum + object.byteCount, 0)
+  return { after, untilNs: endNsOf(chain), history: chain.restores, set: null, byteCount, records }
+}
+
+export async function readMetadata(repository: Repository, { registry }: Manifest): Promise<MetaState> {
+  for await (const entry of decodeRegistry(readSegments(repository, registry))) {
+    const meta = metadataOf(entry)
+    if (meta !== null) return meta
+  }
+  return EMPTY_META_STATE
+}

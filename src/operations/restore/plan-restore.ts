@@ -1,0 +1,143 @@
+/** Works out what a restore will give: its files, its WAL, its metadata, and whether it reaches the asked moment. It only reads. */
+
+import { type Database, decodeRegistry, fileEntryOf, tablesIn } from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
+import type { BytePace } from '../backup/byte-pace.js'
+import { selectRecords } from '../backup/log-records.js'
+import { readOrigins } from '../backup/made-order.js'
+import type { Manifest, ManifestFile, Selection } from '../backup/repository/manifest.js'
+import type { Repository } from '../backup/repository/repository.js'
+import { readSegments } from '../backup/repository/segments.js'
+import { isDatabaseIn, isFileIn, type Renames } from '../backup/selection.js'
+import { formatTimeNs } from '../backup/set-id.js'
+import type { ChosenSet, LogGoal } from './choose-set.js'
+import { findPieces, pieceOfSet, readMetadata } from './log-pieces.js'
+import { endOfSet, findEnd, type LogEnd, type LogGap, readLog } from './read-log.js'
+
+export interface PlanOptions {
+  readonly selection: Selection | null
+  /** Absent: all measurements. The restored directory may have parts of others. */
+  readonly measurements?: readonly string[] | undefined
+  readonly renames: Renames
+  readonly pace: BytePace
+}
+
+/** Why a restore ends before the asked moment, and what to do about it. */
+export interface Shortfall {
+  readonly text: string
+  readonly advice: string
+  readonly isDamage: boolean
+}
+
+export interface RestorePlan {
+  readonly repository: Repository
+  readonly manifest: Manifest
+  readonly files: readonly ManifestFile[]
+  readonly end: LogEnd
+  /** The selected databases at that end, with their old names and all their policies. */
+  readonly databases: readonly Database[]
+  readonly shortfall: Shortfall | null
+  /** What a disk needs for the WAL and for its rows. */
+  readonly logBytes: number
+  /** The selected records of the set. */
+  ownRecords(): AsyncIterable<Uint8Array>
+  /** Null when no record follows those of the set. */
+  readonly laterRecords: (() => AsyncIterable<Uint8Array>) | null
+}
+
+/** Throws `missing` for a name in the flags that the result lacks, and `usage`. */
+export async function planRestore(
+  repository: Repository,
+  { manifest, goal }: Pick<ChosenSet, 'manifest' | 'goal'>,
+  options: PlanOptions,
+): Promise<RestorePlan> {
+  const { selection, pace } = options
+  const meta = await readMetadata(repository, manifest)
+  const found = goal && (await findPieces(repository, manifest, goal, selection))
+  const sources = found && { repository, manifest, meta, goal, selection, pace, ...found }
+  if (sources !== null) pace.begin('read the WAL', null, 0)
+  const { end, gap } = sources === null ? { end: endOfSet(manifest, meta), gap: null } : await findEnd(sources)
+  const own = pieceOfSet(repository, manifest)
+  const ownRecords = () => selectRecords(own.records(), selection)
+  let ownBytes = selection === null ? manifest.log.unpackedSize : 0
+  for await (const { length } of selection === null ? [] : ownRecords()) ownBytes += length
+  // Rows in files take about as much as their packed records.
+  const laterBytes = Math.min(end.byteCount, sources?.pieces.reduce((sum, { byteCount }) => sum + byteCount, 0) ?? 0)
+  const plan = {
+    ...{ repository, manifest, end, ownRecords },
+    files: await selectFiles(repository, manifest, options),
+    databases: [...end.meta.databases.values()].filter(({ name }) => isDatabaseIn(selection, name)),
+    shortfall: gap && shortfallOf(gap, end, sources!),
+    logBytes: ownBytes * (1 + own.byteCount / Math.max(1, manifest.log.unpackedSize)) + laterBytes,
+    laterRecords: end.sequence > BigInt(manifest.log.lastSequence) ? () => readLog(sources!, end) : null,
+  }
+  await checkNames(plan, options)
+  return plan
+}
+
+/** Only the registry lists the members of a shared file. */
+async function selectFiles(repository: Repository, manifest: Manifest, options: PlanOptions): Promise<ManifestFile[]> {
+  const { selection, measurements } = options
+  const files = manifest.files.filter((file) => isFileIn(selection, file))
+  if (measurements === undefined) return files
+  const ids = new Set<number>()
+  for await (const entry of decodeRegistry(readSegments(repository, manifest.registry))) {
+    const file = fileEntryOf(entry)
+    if (file !== null && tablesIn(file).some(({ measurement }) => measurements.includes(measurement))) ids.add(file.id)
+  }
+  return files.filter(({ id }) => ids.has(id))
+}
+
+function shortfallOf(
+  { cause, isDamage }: LogGap,
+  { untilNs }: LogEnd,
+  { repository, goal, narrowSet }: { repository: Repository; goal: LogGoal; narrowSet: string | null },
+): Shortfall {
+  const repo = `--repo ${repository.store.location}`
+  const text = `${formatTimeNs(untilNs)}: ${cause ?? `no backup has the WAL from then up to ${formatTimeNs(goal.atNs ?? untilNs)}`}`
+  if (isDamage) return { text, advice: `hyperbyte backup verify ${repo} lists the damage`, isDamage }
+  const narrow = `The later set ${narrowSet} has only some of the databases or retention policies; to use it, restore only those with --database or --rp`
+  const advice =
+    cause !== null
+      ? `hyperbyte backup list ${repo} --changes shows an exact --at for each destructive statement`
+      : `If the server still has that WAL, hyperbyte backup ${repo} --log saves it${narrowSet === null ? '' : `. ${narrow}`}`
+  return { text, advice, isDamage: false }
+}
+
+async function checkNames(plan: RestorePlan, { selection, renames }: PlanOptions): Promise<void> {
+  const { manifest, end, databases, laterRecords } = plan
+  const source = `the set ${manifest.id}${laterRecords ? ` with its WAL up to ${formatTimeNs(end.timeNs)}` : ''}`
+  for (const name of selection?.databases ?? []) {
+    if (end.meta.databases.has(name)) continue
+    throw new BackupError('missing', `${source} does not hold the database ${name}`, {
+      hint: await findDatabase(plan, name),
+    })
+  }
+  if (renames.database !== null && selection?.databases?.length !== 1) {
+    throw new BackupError('usage', '--to-database renames one database: name it with --database', {
+      hint: '--database OLD --to-database NEW',
+    })
+  }
+  if (renames.retentionPolicy !== null && selection?.retentionPolicies?.length !== 1) {
+    throw new BackupError('usage', '--to-rp renames one retention policy: name it with --rp', {
+      hint: '--rp OLD --to-rp NEW',
+    })
+  }
+  const policies = new Set(databases.flatMap(({ retentionPolicies }) => retentionPolicies.map(({ name }) => name)))
+  for (const name of selection?.retentionPolicies ?? []) {
+    if (policies.has(name)) continue
+    throw new BackupError('missing', `${source} does not hold the retention policy ${name}`, {
+      hint: `it holds ${[...policies].join(', ') || 'none'}`,
+    })
+  }
+}
+
+async function findDatabase({ repository, manifest, end, shortfall }: RestorePlan, name: string): Promise<string> {
+  const held = `it holds ${[...end.meta.databases.keys()].join(', ') || 'none'}`
+  const sets = await readOrigins(repository)
+  const newest = sets.findLast(({ instance, databases }) => instance === manifest.instance && databases.includes(name))
+  if (newest === undefined)
+    return shortfall === null ? held : `${held}, and ends at ${shortfall.text}. ${shortfall.advice}`
+  const changes = `hyperbyte backup list --repo ${repository.store.location} --changes`
+  return `${held}. --set ${newest.id} restores the newest set with ${name}. For the moment before its DROP, see ${changes}`
+}
