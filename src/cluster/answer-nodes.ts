@@ -9,7 +9,7 @@ import type { Condition } from './condition.js'
 import type { Departures } from './departures.js'
 import { otherStorageError } from './find-cluster.js'
 import type { Gate } from './gate.js'
-import { areClocksClose, meetingTimeOf, OFFSET_MS_MAX } from './node/are-clocks-close.js'
+import { areClocksClose, isClockOfMajority, meetingTimeOf, OFFSET_MS_MAX } from './node/are-clocks-close.js'
 import { sourcesOf } from './node/pull-plan.js'
 import type { WriteAcks } from './node/write-acks.js'
 import { BucketOffers } from './offer-buckets.js'
@@ -102,10 +102,17 @@ export class NodeAnswers implements NodeRequests {
   }
 
   #hearClock(sender: Sender): void {
-    const { replica, identity, peers, nowMs } = this.#parts
+    const { replica, identity, peers, raft, nowMs } = this.#parts
     const { node, clock, wallClockMs } = sender
     peers.hearClock(sender, nowMs())
-    if (!areClocksClose(clock, replica.clock)) {
+    const isFollowed = (): boolean =>
+      clock > replica.clock &&
+      Math.abs(wallClockMs - replica.wallClockMs) <= OFFSET_MS_MAX &&
+      isClockOfMajority(
+        clock,
+        raft.core.members.voters.map((voter) => peers.stampClockOf(voter)),
+      )
+    if (!areClocksClose(clock, replica.clock) && !isFollowed()) {
       const ahead = clock > replica.clock ? node : identity.node
       const text = `the clock of node ${ahead} is more than an hour ahead, or was when it last wrote`
       const wayOut = `correct it, and restart the node. If it has written, it can rejoin at ${meetingTimeOf(clock, replica.clock)}`

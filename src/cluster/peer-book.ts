@@ -11,6 +11,7 @@ export class PeerBook {
   readonly #senders = new Map<NodeId, Sender>()
   /** Each node's wall clock minus this node's monotonic clock. So a jump of this node's wall clock shows immediately. */
   readonly #clockBasesMs = new Map<NodeId, number>()
+  readonly #stampClocks = new Map<NodeId, bigint>()
   /** The highest applied index that any peer has reported. */
   highestApplied = 0
 
@@ -54,8 +55,14 @@ export class PeerBook {
     return baseMs === undefined ? null : baseMs + nowMs
   }
 
+  /** Returns the stamp clock of the node's last request; null before its first one. */
+  stampClockOf(node: NodeId): bigint | null {
+    return this.#stampClocks.get(node) ?? null
+  }
+
   /** Call this even if the request is rejected for its clock. */
-  hearClock({ node, wallClockMs }: Sender, nowMs: number): void {
+  hearClock({ node, clock, wallClockMs }: Sender, nowMs: number): void {
+    this.#stampClocks.set(node, clock)
     this.#clockBasesMs.set(node, wallClockMs - nowMs)
   }
 

@@ -13,6 +13,15 @@ export function areClocksClose(clock: bigint, other: bigint): boolean {
   return difference <= DIFFERENCE_NS_MAX && -difference <= DIFFERENCE_NS_MAX
 }
 
+/**
+ * After most voters had a wall clock that was ahead, their stamp clocks stay there. A node that has missed that time must follow them,
+ * or it could never take part. `voterClocks` has null for unknown clocks, and is empty on a new node.
+ */
+export function isClockOfMajority(clock: bigint, voterClocks: readonly (bigint | null)[]): boolean {
+  const close = voterClocks.filter((each) => each !== null && areClocksClose(each, clock))
+  return voterClocks.length === 0 || 2 * close.length > voterClocks.length
+}
+
 /** Returns when the earlier clock will be close enough to the later one. A stamp clock never goes back; at best it stalls. */
 export function meetingTimeOf(clock: bigint, other: bigint): string {
   const later = clock > other ? clock : other

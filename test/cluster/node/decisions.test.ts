@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { areClocksClose, meetingTimeOf } from '../../../src/cluster/node/are-clocks-close.js'
+import { areClocksClose, isClockOfMajority, meetingTimeOf } from '../../../src/cluster/node/are-clocks-close.js'
 import { withNewLearner, withoutNode, withVoter } from '../../../src/cluster/node/next-members.js'
 import { isReadyToVote, sourcesOf } from '../../../src/cluster/node/pull-plan.js'
 import { CONTACT_MS, nodesNeeded, WriteAcks } from '../../../src/cluster/node/write-acks.js'
@@ -114,4 +114,12 @@ test('what a node lacks after a long absence is as old as it is, also when there
   expect(acks.msBehind(2, 5_000_000)).toBeGreaterThan(4_900_000)
   acks.hear(2, 4000n, 5000n, 5_000_000)
   expect(Math.abs(acks.msBehind(2, 5_000_000)! - 1_000_000)).toBeLessThan(50_000)
+})
+
+test('a node follows stamps that are far ahead only if most voters have them, or if it is new', () => {
+  const ahead = 10n ** 16n
+  expect(isClockOfMajority(ahead, [null, ahead, ahead + 5n])).toBe(true)
+  expect(isClockOfMajority(ahead, [null, ahead, 0n])).toBe(false)
+  expect(isClockOfMajority(ahead, [null, ahead])).toBe(false)
+  expect(isClockOfMajority(ahead, [])).toBe(true)
 })
