@@ -84,7 +84,7 @@ interface AuxiliaryBuilder {
   type: ColumnType
 }
 
-function columnOfNullable(type: ColumnType, values: readonly (Value | null)[]): Column {
+export function columnOfNullable(type: ColumnType, values: readonly (Value | null)[]): Column {
   const column = emptyColumn(type, values.length)
   const validity = new Uint32Array(validityWordCount(values.length))
   values.forEach((value, row) => {

@@ -73,6 +73,28 @@ function printCall({ input, transforms }: PlanCall): string {
   return input.function === 'count-distinct' ? 'count(distinct())' : `${input.function}()`
 }
 
+/**
+ * Without GROUP BY time, a lone selector has the time of its point, and a rollup gives it that of the bucket. Names the part of the
+ * statement that would store this time, or compute a value from it. `outer` has the SELECTs around the route's, innermost first.
+ */
+export function checkSelectorTime({ plan }: Route, outer: readonly SelectPlan[], isInto: boolean): string | null {
+  if (plan.window !== null || !plan.isLoneSelector) return null
+  const time = `the time of ${printCall(plan.calls[0])}`
+  let isMerged = false
+  for (const { calls, window, dimensions, tables, subqueries, limit, offset, isLoneSelector } of outer) {
+    // The order of a single row does not matter.
+    isMerged ||= dimensions.length < plan.dimensions.length || tables.length + subqueries.length > 1
+    const isOrdered = calls.length === 0 ? limit + offset > 0 : calls.some(dependsOnOrder)
+    if (window !== null || (isMerged && isOrdered)) return `an outer SELECT that uses ${time}`
+    if (calls.length > 0 && !isLoneSelector) return null
+  }
+  return isInto ? `INTO with ${time}` : null
+}
+
+function dependsOnOrder({ input, transforms }: PlanCall): boolean {
+  return transforms.length > 0 || (input.kind === 'reduce' && ['first', 'last'].includes(input.function))
+}
+
 /** Names the part of the statement whose meaning would change in wider buckets. */
 export function checkWidening({ isSubquery, calls, columns }: SelectPlan): string | null {
   if (isSubquery) return 'a subquery'

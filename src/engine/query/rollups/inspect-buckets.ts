@@ -19,11 +19,11 @@ import type { ScanField } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
 import { compileBucketCondition } from './bucket-condition.js'
 import type { Route } from './check-route.js'
-import { isIntegral, partsOf } from './partial-calls.js'
+import { inexactSum, isIntegral, partsOf } from './partial-calls.js'
 import { readOutlines } from './read-outlines.js'
 import { type Aggregate, bucketsBeforeSeam, type RollupValue, rollupField, tableIn } from './rollup.js'
 import { groupsWith } from './rollup-points.js'
-import { groupsInRollup, type ScannedBuckets, scanBuckets } from './scan-buckets.js'
+import { groupsInRollup, type ScannedBuckets, scanBuckets, valueIn } from './scan-buckets.js'
 import { SUM_TOLERANCE } from './summary.js'
 
 /** What must be read to check a value that a query uses. */
@@ -60,12 +60,15 @@ export async function inspectBuckets(route: Route, context: SelectContext): Prom
   for (const calls of groupBy(plan.calls, ({ input }) => input.ref).values()) {
     const field = plan.refs[calls[0].input.ref]
     if (field.kind === 'tag') continue
-    const used = new Set(calls.flatMap((call) => partsOf(plan, call)).map((part) => part.function))
+    const partials = calls.flatMap((call) => partsOf(plan, call))
+    const isIntegerSum = partials.some((part) => part.function === 'sum' && part.type !== 'float')
+    const used = new Set(partials.map((part) => part.function))
     if (hasFilter) used.add('first')
     const values = [...new Set([...used].flatMap((value) => WITNESSES[value]))]
     for (const times of readableRanges(catalog, own, range, field)) {
       for await (const rows of scanBuckets(plan, { table: own, range: times, field, values }, singles, context)) {
         refuseContradictions(rows, used, field, own)
+        if (isIntegerSum && hasUnsafeInteger(rows)) throw inexactSum(field.name)
         const { filter } = singles[rows.group]
         if (filter !== null && isSplit(rows, filter)) return `a condition on the field ${quoteIdent(field.name)}`
       }
@@ -92,6 +95,15 @@ function readableRanges(catalog: Catalog, table: TableName, range: TimeRange, { 
   return isReadable(range)
     ? [range]
     : rangeSetOf([...groupsWith(catalog, table, range)].filter(isReadable).map((group) => intersection(group, range)))
+}
+
+/** Large terms lose digits, even if they cancel each other in the total. */
+function hasUnsafeInteger({ columnOf, rowCount }: ScannedBuckets): boolean {
+  for (const column of [columnOf('sum'), columnOf('min'), columnOf('max')]) {
+    for (let row = 0; row < rowCount; row++)
+      if (Math.abs(Number(valueIn(column, row))) > Number.MAX_SAFE_INTEGER) return true
+  }
+  return false
 }
 
 function isSplit({ columnOf, rowCount }: ScannedBuckets, filter: Expr): boolean {

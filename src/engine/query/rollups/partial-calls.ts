@@ -65,7 +65,7 @@ export function* mergePart(
   const type: ColumnType = part.function === 'count' ? 'integer' : part.type
   const typed = pieces
     .filter(({ count }) => count > 0)
-    .map((piece) => (piece.column.type === type ? piece : asIntegers(piece, type)))
+    .map((piece) => (piece.column.type === type ? piece : asIntegers(piece, type, part.field)))
   if (typed.length === 1) return typed[0]
   const merged = new SeriesBuilder(
     type,
@@ -90,11 +90,23 @@ export function* mergePart(
   return merged.finish()
 }
 
-/** A rollup keeps sums as floats. Beyond 64 bits they wrap, as those of raw points do. */
-function asIntegers(sums: Series, type: ColumnType): Series {
+/** A rollup keeps sums as floats. Throws `invalid` for one that may have lost digits. */
+function asIntegers(sums: Series, type: ColumnType, field: string): Series {
   const column = emptyColumn(type, sums.count)
-  for (let i = 0; i < sums.count; i++) column.values[i] = BigInt(Math.round(sums.column.values[i] as number))
+  for (let i = 0; i < sums.count; i++) {
+    const sum = Math.round(sums.column.values[i] as number)
+    if (!Number.isSafeInteger(sum)) throw inexactSum(field)
+    column.values[i] = BigInt(sum)
+  }
   return { ...sums, column }
+}
+
+export function inexactSum(field: string): HyperbyteError {
+  const name = quoteIdent(field)
+  return new HyperbyteError(
+    'invalid',
+    `a rollup has the sum of ${name} exactly only below 2^53; use sum(${name}::float)`,
+  )
 }
 
 function mergePoints({ function: name }: PartialCall, older: Candidate, newer: Candidate): Candidate {

@@ -8,7 +8,7 @@ import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Catalog } from '../catalog.js'
 import { betterOf, type Candidate } from '../operators/choose-row.js'
 import type { Series } from '../operators/rows.js'
-import { SeriesBuilder } from '../operators/series-builder.js'
+import { columnOfNullable } from '../operators/series-builder.js'
 import type { TagSetGroup } from '../plan/group-series.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import { seriesCountOf } from '../scan.js'
@@ -48,7 +48,7 @@ export async function readParts(
 
 function readEnds(
   plan: SelectPlan,
-  { table, range }: Pick<CallsRead, 'table' | 'range'>,
+  { table, range, calls }: CallsRead,
   part: PartialCall,
   groups: readonly TagSetGroup[],
   context: SelectContext,
@@ -56,6 +56,8 @@ function readEnds(
   const name = part.function as 'first' | 'last'
   const values = [name, timeOf(name)]
   const isBetter = betterOf(name, part)
+  // At a change of clocks, intervals can overlap, and a row of any field decides which one is open. So both reads need the same rows.
+  const others = plan.window?.zoneOffset ? calls.map(({ field, type }) => ({ name: field, type })) : []
 
   /** Spans the first or last bucket of each group, which storage finds without reading the others. */
   async function outermostBuckets(): Promise<TimeRange | null> {
@@ -71,10 +73,10 @@ function readEnds(
   /** Has the winner of each bucket. */
   async function* winners(): AsyncGenerator<GroupPiece> {
     let group = -1
-    let best = new Map<bigint, Candidate>()
+    let best = new Map<bigint, Candidate | undefined>()
     const buckets = plan.window === null ? await outermostBuckets() : range
     if (buckets === null) return
-    const read = { table, range: buckets, field: { name: part.field, type: part.type }, values }
+    const read = { table, range: buckets, field: { name: part.field, type: part.type }, values, others }
     for await (const rows of scanBuckets(plan, read, groups, context)) {
       if (rows.group !== group && best.size > 0) {
         yield pieceOf(group, best)
@@ -84,22 +86,25 @@ function readEnds(
       const [samples, offsets] = values.map(rows.columnOf)
       for (let row = 0; row < rows.rowCount; row++) {
         const value = valueIn(samples, row)
-        if (value === undefined) continue
-        const [candidate, known] = [{ value, timeNs: offsetIn(offsets, row) ?? 0n }, best.get(rows.timestamps[row])]
-        if (known === undefined || isBetter(candidate, known)) best.set(rows.timestamps[row], candidate)
+        const known = best.get(rows.timestamps[row])
+        const candidate = value === undefined ? undefined : { value, timeNs: offsetIn(offsets, row) ?? 0n }
+        if (known === undefined || (candidate && isBetter(candidate, known))) best.set(rows.timestamps[row], candidate)
       }
     }
     if (best.size > 0) yield pieceOf(group, best)
   }
 
-  function pieceOf(group: number, best: ReadonlyMap<bigint, Candidate>): GroupPiece {
-    const points = new SeriesBuilder(part.type, [], best.size)
-    for (const [timeNs, { value }] of plan.isDescending ? [...best].reverse() : best) points.append(timeNs, value)
-    const { count: rowCount, times, column } = points.finish()
+  function pieceOf(group: number, best: ReadonlyMap<bigint, Candidate | undefined>): GroupPiece {
+    const rows = plan.isDescending ? [...best].reverse() : [...best]
+    const times = BigInt64Array.from(rows, ([timeNs]) => timeNs)
+    const column = columnOfNullable(
+      part.type,
+      rows.map(([, winner]) => winner?.value ?? null),
+    )
     return {
       name: table.measurement,
       values: groups[group].values,
-      rows: { rowCount, times, columns: [column] },
+      rows: { rowCount: rows.length, times, columns: [column] },
       isLast: true,
     }
   }

@@ -15,7 +15,7 @@ import { isCalendar } from '../operators/window.js'
 import { planSelect } from '../plan/plan-select.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { SelectContext } from '../select-context.js'
-import { checkBuckets, checkFunctions, checkWidening, findTotal, type Route } from './check-route.js'
+import { checkBuckets, checkFunctions, checkSelectorTime, checkWidening, findTotal, type Route } from './check-route.js'
 import { chooseRollup } from './choose-rollup.js'
 import { type Grid, roundRange, withInterval, withRoundedBounds } from './fit-select.js'
 import { inspectBuckets } from './inspect-buckets.js'
@@ -64,7 +64,11 @@ export async function routeSelect(
     if (fitted !== null && notes.length === FITTINGS_MAX)
       throw refusal('this time range needs raw points', routes[0].rollup)
     if (fitted === null) {
-      for (const route of routes) checkExact(route, context)
+      for (const route of routes) {
+        const timed = checkSelectorTime(route, plansAround(route.plan, plan), statement.target !== null)
+        if (timed !== null) throw refusal(`${timed} needs raw points`, route.rollup, 'add GROUP BY time()')
+        checkExact(route, context)
+      }
       context.warnings?.push([seams, ...notes].join('; '))
       return withRoutes(plan, routes)
     }
@@ -95,6 +99,13 @@ async function findRoutes(root: SelectPlan, context: SelectContext): Promise<Rou
 
 function plansIn(plan: SelectPlan): SelectPlan[] {
   return [plan, ...plan.subqueries.flatMap(plansIn)]
+}
+
+/** Innermost first. */
+function plansAround(inner: SelectPlan, root: SelectPlan): SelectPlan[] {
+  return plansIn(root)
+    .filter((plan) => plan !== inner && plansIn(plan).includes(inner))
+    .reverse()
 }
 
 /** Says why the statement gets only stored points. That is so where it does not ask for the times before the seam; elsewhere this throws. */

@@ -21,6 +21,8 @@ export interface BucketRead {
   /** The raw field, and the type in which the SELECT reads it. */
   readonly field: ScanField
   readonly values: readonly RollupValue[]
+  /** The read also has a row for each bucket with one of these fields of the rollup. */
+  readonly others?: readonly ScanField[]
 }
 
 export interface ScannedBuckets extends GroupRows {
@@ -30,7 +32,7 @@ export interface ScannedBuckets extends GroupRows {
 /** The rows of each group are in ascending time. */
 export async function* scanBuckets(
   plan: SelectPlan,
-  { table, range, field, values }: BucketRead,
+  { table, range, field, values, others = [] }: BucketRead,
   groups: readonly TagSetGroup[],
   { catalog, pace }: PointsContext,
 ): AsyncGenerator<ScannedBuckets> {
@@ -39,6 +41,7 @@ export async function* scanBuckets(
     name: rollupField(value, field.name),
     type: typeOfValue(value, field.type),
   }))
+  for (const other of others) if (refs.every(({ name }) => name !== other.name)) refs.push({ kind: 'field', ...other })
   const scan = scanOfGroups({ ...plan, refs, scanRange: range, isDescending: false }, table, groups, catalog)
   if (scan === null) return
   for await (const rows of catalog.scanner.scan(scan.request, pace.signal)) {
