@@ -43,7 +43,7 @@ const LAYERS = {
   state: ['ports', 'damage'],
   // Operations on the state.
   mutations: ['damage', 'state'],
-  upkeep: ['ports', 'state', 'mutations'],
+  upkeep: ['state', 'mutations'],
   write: ['ports', 'state', 'mutations', 'upkeep'],
   recovery: ['ports', 'damage', 'state', 'mutations', 'upkeep'],
   // Features.

@@ -56,7 +56,8 @@ import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
 import { DiskRecovery } from './upkeep/full-disk/disk-recovery.js'
 import { Housekeeping } from './upkeep/housekeeping.js'
-import { Retention, type RetentionControl } from './upkeep/retention.js'
+import { type ExpiryHolds, Retention, type RetentionControl } from './upkeep/retention.js'
+import { checkExpiry } from './views/check-expiry.js'
 import { holdsOfViews } from './views/expiry-hold.js'
 import { explainRollup } from './views/explain-rollup.js'
 import { MaterializedViews } from './views/materialized-views.js'
@@ -104,7 +105,7 @@ export class LocalEngine implements Engine, WritePath {
   #closing: Promise<void> | null = null
 
   constructor(given: EngineOptions, stores: EngineStores) {
-    const { clickhouse, agreement: cluster, monotonicMs, log } = given
+    const { clickhouse, agreement: cluster, monotonicMs } = given
     const agreement = clickhouse && cluster ? withRowsInClickHouse(cluster, () => this.clickhouse!) : cluster
     const state = new EngineState({ ...given, ...(agreement && { agreement }) }, stores)
     this.#state = state
@@ -119,9 +120,10 @@ export class LocalEngine implements Engine, WritePath {
     this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
-    const holds = {
+    const holds: ExpiryHolds = {
       prepare: () => this.repairs.saveBuckets(),
       list: () => [holdsOfViews(state), holdsOfRepairs(state)],
+      check: (groups) => checkExpiry(state, groups),
     }
     const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
     const { systemMemory } = state.options
@@ -205,13 +207,9 @@ export class LocalEngine implements Engine, WritePath {
       writtenCount: () => this.#counts.writtenCount,
     })
     this.continuousQueries = new ContinuousQueries({
-      meta: () => state.meta,
-      store: state.registry,
+      state,
       query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage() }),
-      monotonicMs,
-      log,
       saveRun: (run) => this.#saveRun(run),
-      agreement,
     })
   }
 

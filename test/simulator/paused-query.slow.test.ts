@@ -13,10 +13,9 @@ const TEXT =
 
 async function runQueries(node: DataNode, onBegin: () => void): Promise<void> {
   const { state, member } = node.running!
-  const { monotonicMs, log, nowNs } = state.options
+  const { nowNs } = state.options
   const queries = new ContinuousQueries({
-    meta: () => state.meta,
-    store: state.registry,
+    state: Object.create(state, { options: { value: { ...state.options, agreement: member } } }),
     async *query({ text }) {
       onBegin()
       await sleep(QUERY_MS)
@@ -24,10 +23,7 @@ async function runQueries(node: DataNode, onBegin: () => void): Promise<void> {
       for (let ms = startMs; ms < endMs; ms += WINDOW_MS) await node.write(`m,host=0 v=${ms / WINDOW_MS} ${ms}`)
       yield* []
     },
-    monotonicMs,
-    log,
     saveRun: (run) => member.change({ kind: 'run-continuous-query', database: 'db', run }),
-    agreement: member,
   })
   for (;;) {
     await queries.runDue(nowNs(), new AbortController().signal)

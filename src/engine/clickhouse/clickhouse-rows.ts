@@ -194,7 +194,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   }
 
   /** The oldest groups of a policy go in one step, with all time before them: a partition may be longer than a group. */
-  async *expire<Group extends ShardGroup>(groups: readonly Group[]): AsyncGenerator<Group> {
+  async *expire<Group extends ShardGroup>(groups: Iterable<Group>): AsyncGenerator<Group> {
     for (const own of groupBy(groups, ({ database, retentionPolicy }) =>
       JSON.stringify([database, retentionPolicy]),
     ).values()) {

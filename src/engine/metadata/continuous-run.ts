@@ -12,6 +12,8 @@ export interface ContinuousRun {
   readonly text: string
   /** The moment up to which the query has been run. */
   readonly lastRunNs: bigint
+  /** `lastRunNs` before the clock went back, until the clock reaches it again. */
+  readonly reachedNs?: bigint | null
   /** The last computed range, and what it took; null as long as no interval has ended. */
   readonly last: {
     readonly startNs: bigint

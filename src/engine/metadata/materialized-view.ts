@@ -5,7 +5,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, earlier, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
 import type { ConflictRule } from '../influxql/ast.js'
 import {
   addBuckets,
@@ -31,6 +31,12 @@ export interface ViewDefinition {
   readonly select: string
   readonly keepsNames: boolean
   readonly rollup?: RollupDefinition
+  /** What FROZEN BEFORE and KEEP ROWS have said at CREATE. Absent without them, for a rollup, and below `REWIND_LEVEL`. */
+  readonly history?: {
+    /** The times of missing raw data. */
+    readonly gaps: readonly TimeRange[]
+    readonly isFloorKnown: boolean
+  }
 }
 
 export interface RollupDefinition {
@@ -100,6 +106,8 @@ export type ViewStep = { readonly missing?: MissingRows } & (
   | { readonly kind: 'wake'; readonly buckets: BucketList; readonly floorNs: bigint }
   /** Redefines a rollup, and wakes the buckets that this concerns. */
   | { readonly kind: 'adopt'; readonly buckets: BucketList; readonly rollup: RollupDefinition }
+  /** Takes progress in the future back, and wakes all buckets. The floor moves only if it still is `fromFloorNs`. */
+  | { readonly kind: 'rewind'; readonly completeNs: bigint; readonly floorNs: bigint; readonly fromFloorNs: bigint }
   | {
       readonly kind: 'begin'
       readonly runId: string
@@ -140,6 +148,8 @@ export type ViewCommand =
       | { readonly kind: 'drop-view' }
       | { readonly kind: 'advance-view'; readonly createdNs: bigint; readonly step: ViewStep }
     ))
+
+const ALL_BUCKETS = bucketListOf([{ measurement: EACH_MEASUREMENT, range: ALL_TIME }])
 
 const NO_PROGRESS: ViewProgress = {
   completeNs: ALL_TIME.startNs,
@@ -200,7 +210,7 @@ export function withPolicyChange(before: Database, after: Database): Database {
   return mapProgress(after, ({ definition: { sourcePolicy, targetPolicy }, progress }) => {
     if (durationIn(after, sourcePolicy) === 0) return wake(progress, NO_BUCKETS, progress.completeNs)
     if (durationIn(after, targetPolicy) <= durationIn(before, targetPolicy)) return progress
-    return wake(progress, bucketListOf([{ measurement: EACH_MEASUREMENT, range: ALL_TIME }]))
+    return wake(progress, ALL_BUCKETS)
   })
 }
 
@@ -261,6 +271,13 @@ function withWaiting(progress: ViewProgress, step: ViewStep): ViewProgress {
       return wake(progress, step.buckets, step.floorNs)
     case 'adopt':
       return wake(progress, step.buckets)
+    case 'rewind': {
+      const completeNs = earlier(progress.completeNs, step.completeNs)
+      const floorNs = progress.floorNs === step.fromFloorNs ? step.floorNs : progress.floorNs
+      const failure = progress.failure && progress.failure.range.startNs < completeNs ? progress.failure : null
+      const rewound = { ...progress, completeNs, floorNs, failure, waiting: NO_BUCKETS, running: null }
+      return wake(rewound, addBuckets(progress.waiting, ALL_BUCKETS))
+    }
     case 'begin':
       return {
         ...progress,

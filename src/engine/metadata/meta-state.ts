@@ -137,6 +137,8 @@ export const JOURNALS_LEVEL = 7
 export const OVERLAPS_LEVEL = 8
 /** From this level on, nodes can copy and read shared files. */
 export const SHARED_FILES_LEVEL = 7
+/** From this level on, nodes can take the progress of a view back, and know `ViewDefinition.history`. */
+export const REWIND_LEVEL = 8
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

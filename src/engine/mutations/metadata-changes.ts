@@ -164,8 +164,7 @@ export class MetadataChanges {
     if (isAdoption || command.kind === 'create-view' || command.kind === 'create-repair') await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
-    const lists =
-      command.kind === 'drop-view' ? this.#state.changedBuckets.noteDrop(command.database, command.name) : []
+    const lists = this.#state.changedBuckets.noteCommand(command)
     await this.#state.registry.apply([...this.#batchOf(state, note), ...marks, ...lists])
     this.#state.meta = state
     const noting = this.#state.redo.logChange(note)

@@ -2,12 +2,13 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
-import { ALL_TIME, intersection, later } from '../domain/time-range.js'
+import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import type { CreateView } from '../metadata/materialized-view.js'
+import { REWIND_LEVEL } from '../metadata/meta-state.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { cutBefore, wholeBuckets } from '../state/views/bucket-cuts.js'
-import { expiredBefore } from '../state/views/view-bounds.js'
+import { expiredBefore, keptSince } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 
 /** Throws `unsupported` when the statement names missing raw data, and older nodes would ignore that. */
@@ -21,11 +22,13 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
   }
   const view = viewQueryOf(definition)
   const { fieldTypes } = state.runtime(database)
+  const frozenNs = asked?.frozenNs ?? null
+  const named = [...(asked?.keptRanges ?? []), ...refusedTimes(state, command, frozenNs)]
   const lost = state.measurementsOf(database, view.targetPolicy).flatMap((target) => {
     const measurement = view.sourceOf(target)
     if (measurement === null) return []
     const ranges = [
-      ...(asked?.keptRanges ?? []),
+      ...named,
       // CREATE ROLLUP has compared each bucket with its raw points.
       ...(view.rollup?.isTimed ? [] : state.changedBuckets.droppedViews.lostIn(database, view, measurement)),
     ]
@@ -37,6 +40,22 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
   const expiredNs = expiredBefore(state, database, definition, state.options.nowNs())
   // A query skips the raw points of a rollup's frozen bucket, so the rollup also computes a first bucket that has partly expired.
   const firstNs = view.rollup === undefined ? expiredNs : cutBefore(view.window, expiredNs)
-  const floorNs = later(asked?.frozenNs ?? ALL_TIME.startNs, firstNs)
-  return { ...command, start: { floorNs, lost: bucketListOf(lost), isFloorKnown: (asked?.frozenNs ?? null) !== null } }
+  const floorNs = later(frozenNs ?? ALL_TIME.startNs, firstNs)
+  const isFloorKnown = frozenNs !== null
+  const start = { floorNs, lost: bucketListOf(lost), isFloorKnown }
+  if (asked === undefined || view.rollup !== undefined || !state.hasLevel(REWIND_LEVEL)) return { start, ...command }
+  const frozen = { ...ALL_TIME, endNs: frozenNs ?? ALL_TIME.startNs }
+  const gaps = rangeSetOf([frozen, ...named.map((range) => wholeBuckets(view.window, range))])
+  return { start, ...command, definition: { history: { gaps, isFloorKnown }, ...definition } }
+}
+
+/** FROZEN BEFORE comes from a copy. The source has refused those of its points that were older than the policy's duration. */
+function refusedTimes(
+  state: ViewState,
+  { database, definition }: CreateView,
+  frozenNs: bigint | null,
+): readonly TimeRange[] {
+  const source = state.policy(database, definition.sourcePolicy)
+  if (frozenNs === null || source === undefined || definition.rollup !== undefined) return []
+  return rangeSetOf([{ startNs: frozenNs, endNs: keptSince(source, state.trustedClock.nowNs(source.durationNs)) }])
 }

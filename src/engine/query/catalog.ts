@@ -34,6 +34,8 @@ export interface Catalog {
   readonly isPriorStored: boolean
   /** Whether a rollup may store areas and times. A cluster waits until all its nodes know them. */
   readonly areBucketsTimed: boolean
+  /** The time by which a policy of this duration expires its rows. See `TrustedClock`. */
+  trustedNowNs(durationNs: bigint): bigint
   /** The rollups of a policy, finest first. */
   rollupsOf(database: string, retentionPolicy: string): readonly Rollup[]
   database(name: string): Database | undefined

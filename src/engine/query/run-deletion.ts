@@ -1,16 +1,19 @@
 /** Runs DELETE, DROP SERIES and DROP MEASUREMENT. They spare the rows of views, and go on into the rollups of each policy that they reach. */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME } from '../domain/time-range.js'
 import type { Statement } from '../influxql/ast.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import type { CatalogWriter } from './catalog.js'
 import { type DeletionStatement, planDeletion, planRemoval, prepareDeletion } from './ddl/plan-deletion.js'
-import { refuseCutBuckets, rowsInRollup } from './rollups/rollup-deletions.js'
+import { describeLoss, refuseCutBuckets, rowsInRollup } from './rollups/rollup-deletions.js'
 import type { ShowContext } from './show/show-context.js'
 import { deletionsIn, reachOf, removalIn } from './views/spare-views.js'
 
-interface DeletionContext extends ShowContext {
+export interface DeletionContext extends ShowContext {
   readonly writer: CatalogWriter
+  /** Adds a warning to the response and to the log. */
+  readonly warn?: (text: string) => void
 }
 
 export async function deleteRows(statement: DeletionStatement, context: DeletionContext): Promise<void> {
@@ -34,7 +37,9 @@ export async function deleteRows(statement: DeletionStatement, context: Deletion
     return removal
   }
   for (const { removal, own, rollups } of parts) {
+    const loss = describeLoss(rollups, own, context)
     await writer.deleteRows(own, unlessFaulty(removal))
+    if (loss !== null) context.warn?.(loss)
     for (const rollup of rollups) {
       const buckets = own.flatMap((rows) => rowsInRollup(rollup, rows))
       for (const everywhere of rowsInRollup(rollup, removal)) await writer.deleteRows(buckets, () => everywhere)
@@ -45,13 +50,19 @@ export async function deleteRows(statement: DeletionStatement, context: Deletion
 
 export async function dropMeasurement(
   statement: Extract<Statement, { kind: 'drop-measurement' }>,
-  { catalog, database, writer }: DeletionContext,
+  context: DeletionContext,
 ): Promise<void> {
+  const { catalog, database, writer } = context
   if (catalog.database(database) === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${database}`)
   }
   for (const { retentionPolicy } of reachOf(statement, catalog.database(database))) {
-    const rollups = catalog.rollupsOf(database, retentionPolicy).map(({ name }) => name)
-    for (const policy of [retentionPolicy, ...rollups]) await writer.dropMeasurement(database, statement.name, policy)
+    const rollups = catalog.rollupsOf(database, retentionPolicy)
+    const rows = { database, retentionPolicy, measurement: statement.name, range: ALL_TIME }
+    const loss = describeLoss(rollups, [rows], context)
+    for (const policy of [retentionPolicy, ...rollups.map(({ name }) => name)]) {
+      await writer.dropMeasurement(database, statement.name, policy)
+    }
+    if (loss !== null) context.warn?.(loss)
   }
 }

@@ -9,7 +9,6 @@ import type { Statement } from '../influxql/ast.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
-import type { CatalogWriter } from './catalog.js'
 import {
   checkTextStored,
   planCreateContinuousQuery,
@@ -21,11 +20,10 @@ import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscri
 import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
 import { planCreateView, planDropView } from './ddl/plan-view-change.js'
 import type { SeriesFrame } from './result.js'
-import { deleteRows, dropMeasurement } from './run-deletion.js'
+import { type DeletionContext, deleteRows, dropMeasurement } from './run-deletion.js'
 import type { RunningQueries } from './running-queries.js'
 import type { SelfReports } from './self-report.js'
 import { showCardinality } from './show/show-cardinality.js'
-import type { ShowContext } from './show/show-context.js'
 import { showContinuousQueries } from './show/show-continuous-queries.js'
 import { showDatabases } from './show/show-databases.js'
 import { showFieldKeys } from './show/show-field-keys.js'
@@ -46,14 +44,14 @@ export type MetaStatement = Exclude<
   { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | `${string}-repair` | 'create-rollup' }
 >
 
-export interface MetaStatementContext extends ShowContext {
-  readonly writer: CatalogWriter
+export interface MetaStatementContext extends DeletionContext {
   readonly queries: RunningQueries
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
   readonly views?: {
     list(): readonly ViewStatus[]
     prepareDrop(database: string, name: string, signal: EndSignal): Promise<void>
+    decideKeptRows(database: string, name: string, signal: EndSignal): Promise<boolean>
   }
   /** Returns unpredictable bytes, for the salts of passwords. */
   readonly randomBytes: (byteCount: number) => Uint8Array
@@ -123,7 +121,7 @@ export async function* runMetaStatement(
       yield* showViews(context.views?.list() ?? [], context)
       return
     case 'create-view':
-      return await applyPlan(() => planCreateView(statement, context), context)
+      return await createView(statement, context)
     case 'drop-view':
       await context.views?.prepareDrop(statement.database, statement.name, context.pace.signal)
       return await applyPlan((meta) => planDropView(statement, meta), context)
@@ -174,6 +172,19 @@ export async function* runMetaStatement(
     case 'drop-series':
       return await deleteRows(statement, context)
   }
+}
+
+async function createView(
+  statement: Extract<Statement, { kind: 'create-view' }>,
+  context: MetaStatementContext,
+): Promise<void> {
+  const { database, name, keptRanges } = statement
+  await applyPlan(() => planCreateView(statement, context), context)
+  if (keptRanges.length === 0 || (await context.views?.decideKeptRows(database, name, context.pace.signal)) !== false)
+    return
+  context.warn?.(
+    `view ${name} has not yet decided which rows it keeps; before you write into the times of KEEP ROWS, wait until no bucket waits`,
+  )
 }
 
 /**

@@ -44,6 +44,7 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     get areBucketsTimed() {
       return state.hasLevel(TIMED_BUCKETS_LEVEL)
     },
+    trustedNowNs: (durationNs) => state.trustedClock.nowNs(durationNs),
     rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,

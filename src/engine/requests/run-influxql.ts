@@ -255,7 +255,11 @@ function framesOf(
       const { database, retentionPolicy, nowNs, authorizer } = request
       const { catalog, pace } = selectContext(request, stage, progress, warnings)
       const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
-      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, ...stage, catalog }
+      const warn = (text: string): void => {
+        warnings.push(text)
+        stage.log?.warn(text, { database, query: printStatement(statement) })
+      }
+      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, warn, ...stage, catalog }
       return runMetaStatement(statement, context)
     }
   }

@@ -54,5 +54,5 @@ export interface RowStore {
   /** Whether this node drops expired shard groups. */
   readonly isExpiring: boolean
   /** Drops expired shard groups with their rows and field types, and returns each when it is gone. Those of a policy are ascending. */
-  expire<Group extends ShardGroup>(groups: readonly Group[]): AsyncIterable<Group>
+  expire<Group extends ShardGroup>(groups: Iterable<Group>): AsyncIterable<Group>
 }

@@ -6,18 +6,16 @@
  */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
-import { intersects } from '../domain/time-range.js'
+import { ALL_TIME, intersects } from '../domain/time-range.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import type { ContinuousRun, FailedRange } from '../metadata/continuous-run.js'
-import type { ContinuousQuery, MetaState } from '../metadata/meta-state.js'
-import type { Agreement } from '../ports/agreement.js'
-import type { EngineLog } from '../ports/engine-options.js'
-import type { QueryRequest } from '../query/catalog.js'
+import type { ContinuousQuery } from '../metadata/meta-state.js'
 import { parseContinuousQuery, rangeComputedBy, scheduleOf, selectOver } from '../query/continuous/due-statement.js'
 import { withFailed, withoutComputed } from '../query/continuous/failed-ranges.js'
-import { type DueRun, planRun } from '../query/continuous/plan-run.js'
-import type { QueryEvent } from '../query/result.js'
-import type { Registry } from '../registry/registry.js'
+import { planResumption, type RunPlan } from '../query/continuous/plan-resumption.js'
+import { findLastTime, type OwnRequest, type RunQuery, runOwnQuery } from '../query/own-query.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import { guardCatchUp } from './guard-catch-up.js'
 
 const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 const RETRY_MS = 5000
@@ -30,14 +28,9 @@ export interface ContinuousQueryInfo {
 }
 
 export interface ContinuousQueriesParts {
-  readonly meta: () => MetaState
-  readonly store: Pick<Registry, 'apply' | 'runs'>
-  readonly query: (request: QueryRequest) => AsyncIterable<QueryEvent>
-  readonly monotonicMs: () => number
-  readonly log: EngineLog
+  readonly state: Metadata
+  readonly query: RunQuery
   readonly saveRun: (run: ContinuousRun) => Promise<void>
-  /** Absent on a single node. */
-  readonly agreement: Agreement | undefined
 }
 
 const MINUTE_NS = 60_000_000_000n
@@ -46,6 +39,7 @@ const ERROR_CHARACTERS_MAX = 500
 
 export class ContinuousQueries {
   readonly #parts: ContinuousQueriesParts
+  readonly #state: Metadata
   readonly #runs = new Map<string, ContinuousRun>()
   readonly #retryAtMs = new Map<string, number>()
   /** The last line about each query that has failed. */
@@ -53,10 +47,11 @@ export class ContinuousQueries {
 
   constructor(parts: ContinuousQueriesParts) {
     this.#parts = parts
+    this.#state = parts.state
   }
 
   async load(): Promise<void> {
-    for await (const stored of this.#parts.store.runs()) {
+    for await (const stored of this.#state.registry.runs()) {
       const run = stored as ContinuousRun
       this.#runs.set(keyOf(run.database, run.name), run)
     }
@@ -65,7 +60,7 @@ export class ContinuousQueries {
   /** In order of creation. */
   list(): ContinuousQueryInfo[] {
     const queries: ContinuousQueryInfo[] = []
-    for (const database of this.#parts.meta().databases.values()) {
+    for (const database of this.#state.meta.databases.values()) {
       for (const query of database.continuousQueries ?? []) {
         queries.push({ database: database.name, ...query, run: this.#runOf(database.name, query) })
       }
@@ -75,7 +70,7 @@ export class ContinuousQueries {
 
   /** Runs the queries that are due at `nowNs`. When one fails, it logs the error and runs the others. */
   async runDue(nowNs: bigint, signal: AbortSignal): Promise<void> {
-    if (this.#parts.agreement?.isLeader === false) return
+    if (this.#state.options.agreement?.isLeader === false) return
     await this.#forgetDropped()
     for (const query of this.list()) {
       if (signal.aborted) return
@@ -99,54 +94,64 @@ export class ContinuousQueries {
 
   async #runIfDue(query: ContinuousQueryInfo, nowNs: bigint, signal: AbortSignal): Promise<void> {
     const { database, run: before } = query
-    const startedMs = this.#parts.monotonicMs()
+    const startedMs = this.#state.options.monotonicMs()
     if (startedMs < (this.#retryAtMs.get(keyOf(database, query.name)) ?? 0)) return
-    let due: DueRun | null = null
+    const trustedNs =
+      before !== null && before.lastRunNs > nowNs ? this.#state.trustedClock.trustedBefore(before.lastRunNs) : null
+    let plan: RunPlan | null = null
     try {
       const statement = parseContinuousQuery(query.text)
-      due = planRun(scheduleOf(statement, nowNs), before?.lastRunNs ?? null, nowNs)
-      if (due === null) return
-      const { dueNs: lastRunNs, range } = due
-      if (range === null) return await this.#remember(this.#nextRun(query, { lastRunNs }))
+      const schedule = scheduleOf(statement, nowNs)
+      plan = planResumption(schedule, before, nowNs, trustedNs)
+      if (plan === null) return
+      const { progress } = plan
       // A run without rows would succeed also on a leader with a wrong clock, and the next one would skip intervals.
-      this.#parts.agreement?.checkWrite()
-      const text = selectOver(statement.source, range, nowNs)
-      const writtenCount = await this.#run(database, text, nowNs, signal)
-      const last = { ...range, durationMs: this.#parts.monotonicMs() - startedMs, writtenCount, ranNs: nowNs }
-      const okCount = (before?.okCount ?? 0) + 1
-      const failedRanges = withoutComputed(this.#failedRangesOf(query), range)
+      this.#state.options.agreement?.checkWrite()
+      const request = { database, nowNs, signal }
+      const { ranges, gaps } = await guardCatchUp(plan, {
+        state: this.#state,
+        select: statement.source,
+        window: schedule.window,
+        nowNs,
+        lastTimeIn: (from, range) => findLastTime(this.#parts.query, request, from, range),
+      })
+      let writtenCount = 0
+      for (const range of ranges) writtenCount += await this.#run(request, selectOver(statement.source, range, nowNs))
+      // After a clock that was ahead, the intervals that have not ended get their runs again.
+      const dueAgain = trustedNs === null ? [] : [{ ...ALL_TIME, startNs: progress.lastRunNs }]
+      const failedRanges = gaps.reduce(
+        withFailed,
+        [...ranges, ...dueAgain].reduce(withoutComputed, this.#failedRangesOf(query)),
+      )
       // A run without rows does not show that the cause is gone.
       const isStillFailing = writtenCount === 0 && failedRanges.some(({ error }) => error === before?.error)
-      if (isStillFailing) return await this.#remember(this.#nextRun(query, { lastRunNs }))
+      if (isStillFailing || ranges.length === 0) {
+        return await this.#remember(this.#nextRun(query, { failedRanges, ...progress }))
+      }
+      const last = {
+        ...ranges.at(-1)!,
+        durationMs: this.#state.options.monotonicMs() - startedMs,
+        writtenCount,
+        ranNs: nowNs,
+      }
+      const okCount = (before?.okCount ?? 0) + 1
       await this.#remember(
-        this.#nextRun(query, { lastRunNs, last, error: null, okCount, failingSinceNs: null, failedRanges }),
+        this.#nextRun(query, { last, error: null, okCount, failingSinceNs: null, failedRanges, ...progress }),
       )
     } catch (error) {
       // The next leader runs it.
-      if (signal.aborted || this.#parts.agreement?.isLeader === false) return
+      if (signal.aborted || this.#state.options.agreement?.isLeader === false) return
       // A query that can never run has no schedule. It fails once a minute, and not at every check.
-      if (due === null && before?.error && isWithin(nowNs - before.lastRunNs, MINUTE_NS)) return
-      await this.#fail(query, due ?? { dueNs: nowNs, range: null }, nowNs, error)
+      if (plan === null && before?.error && isWithin(nowNs - before.lastRunNs, MINUTE_NS)) return
+      await this.#fail(query, plan ?? { progress: { lastRunNs: nowNs, reachedNs: null }, ranges: [] }, nowNs, error)
     }
   }
 
   /** Returns how many points were written. */
-  async #run(database: string, text: string, nowNs: bigint, signal: AbortSignal): Promise<number> {
+  async #run(request: OwnRequest, text: string): Promise<number> {
     let writtenCount = 0
-    const request: QueryRequest = {
-      text,
-      database,
-      retentionPolicy: '',
-      params: null,
-      isReadOnlyContext: false,
-      nowNs,
-      limits: NO_LIMITS,
-      authorizer: null,
-      signal,
-    }
-    for await (const event of this.#parts.query(request)) {
-      if (event.kind === 'frame') writtenCount += Number(event.frame.columns[1].column.values[0])
-      else if (event.error !== null) throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
+    for await (const { columns } of runOwnQuery(this.#parts.query, request, text)) {
+      writtenCount += Number(columns[1].column.values[0])
     }
     return writtenCount
   }
@@ -155,18 +160,25 @@ export class ContinuousQueries {
    * As in InfluxDB, a failed run is not repeated, unless the server or the cluster could not take writes. Then the query stays due, and
    * a later run computes its intervals.
    */
-  async #fail(query: ContinuousQueryInfo, { dueNs, range }: DueRun, nowNs: bigint, thrown: unknown): Promise<void> {
+  async #fail(
+    query: ContinuousQueryInfo,
+    { progress, ranges }: Pick<RunPlan, 'progress' | 'ranges'>,
+    nowNs: bigint,
+    thrown: unknown,
+  ): Promise<void> {
     const { run: before } = query
     const error = (thrown instanceof Error ? thrown.message : String(thrown)).slice(0, ERROR_CHARACTERS_MAX)
     const failedBefore = this.#failedRangesOf(query)
     const isRepeated = thrown instanceof HyperbyteError && PASSING_ERRORS.has(thrown.code)
-    if (isRepeated) this.#retryAtMs.set(keyOf(query.database, query.name), this.#parts.monotonicMs() + RETRY_MS)
+    if (isRepeated) this.#retryAtMs.set(keyOf(query.database, query.name), this.#state.options.monotonicMs() + RETRY_MS)
     const run = this.#nextRun(query, {
-      lastRunNs: isRepeated ? (before?.lastRunNs ?? dueNs - 1n) : dueNs,
+      ...(isRepeated ? { lastRunNs: before?.lastRunNs ?? progress.lastRunNs - 1n } : progress),
       error,
       failCount: (before?.failCount ?? 0) + 1,
       failingSinceNs: before?.failingSinceNs ?? nowNs,
-      failedRanges: range === null || isRepeated ? failedBefore : withFailed(failedBefore, { ...range, error }),
+      failedRanges: isRepeated
+        ? failedBefore
+        : ranges.map((range) => ({ error, ...range })).reduce(withFailed, failedBefore),
     })
     this.#logFailure(run, nowNs)
     await this.#remember(run)
@@ -182,7 +194,7 @@ export class ContinuousQueries {
       return
     }
     this.#logged.set(key, { atNs: nowNs, unloggedCount: 0 })
-    this.#parts.log.warn('continuous query failed', { database, query: name, count, error })
+    this.#state.options.log.warn('continuous query failed', { database, query: name, count, error })
   }
 
   async #remember(run: ContinuousRun): Promise<void> {
@@ -192,18 +204,18 @@ export class ContinuousQueries {
       await this.#parts.saveRun(run)
     } catch (error) {
       // Memory has the run. After a crash the query would compute the same range once more.
-      this.#parts.log.warn('the run of a continuous query could not be stored', { error: String(error) })
+      this.#state.options.log.warn('the run of a continuous query could not be stored', { error: String(error) })
     }
   }
 
   async #forgetDropped(): Promise<void> {
-    const databases = this.#parts.meta().databases
+    const databases = this.#state.meta.databases
     for (const [key, { database, name }] of this.#runs) {
       if (databases.get(database)?.continuousQueries?.some((query) => query.name === name)) continue
       this.#runs.delete(key)
       this.#logged.delete(key)
       this.#retryAtMs.delete(key)
-      await this.#parts.store.apply([{ kind: 'remove-run', database, name }])
+      await this.#state.registry.apply([{ kind: 'remove-run', database, name }])
     }
   }
 
@@ -231,7 +243,7 @@ export class ContinuousQueries {
 
   /** `noteCopy` may have changed the run since the query was listed. */
   #currentRun({ database, name, text, run }: ContinuousQueryInfo): ContinuousRun | null {
-    const queries = this.#parts.meta().databases.get(database)?.continuousQueries
+    const queries = this.#state.meta.databases.get(database)?.continuousQueries
     const query = queries?.find((each) => each.name === name && each.text === text)
     return query === undefined ? run : this.#runOf(database, query)
   }
@@ -240,14 +252,6 @@ export class ContinuousQueries {
     const run = agreed ?? this.#runs.get(keyOf(database, name))
     return run?.text === text ? run : null
   }
-}
-
-const NO_LIMITS: QueryRequest['limits'] = {
-  maxSelectPoint: 0,
-  maxSelectSeries: 0,
-  maxSelectBuckets: 0,
-  maxRowLimit: 0,
-  timeoutMs: 0,
 }
 
 /** False when the clock was set back. */

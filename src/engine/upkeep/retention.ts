@@ -39,6 +39,8 @@ export interface ExpiryHolds {
   /** Does the work for which some groups may be waiting. */
   prepare(): Promise<void>
   list(): readonly ((group: ShardGroup) => boolean)[]
+  /** The safety check: says why one of these groups must stay, or returns null. */
+  check(groups: readonly ShardGroup[]): string | null
 }
 
 export class Retention implements RetentionControl {
@@ -84,13 +86,21 @@ export class Retention implements RetentionControl {
     if (!this.#rows.isExpiring) return
     await this.#holds.prepare()
     const expired = await this.#count(await this.#groupsToDrop())
-    for await (const group of this.#rows.expire(this.#isStopped ? [] : expired)) {
+    for await (const group of this.#rows.expire(this.#whileExpired(expired))) {
       const { database, retentionPolicy, startNs, endNs, rowCount } = group
       const [from, to] = [startNs, endNs].map((ns) => new Date(Number(ns / NS_PER_MS)).toISOString())
       const place = { database, retentionPolicy, from, to }
       log.info('dropped a shard group that its policy no longer keeps', { ...place, rows: rowCount })
       onEvent?.({ kind: 'expiry', database, retentionPolicy, startNs })
       if (this.#isStopped) return
+    }
+  }
+
+  /** The drops may take long, and an operator may make a policy longer again meanwhile. */
+  *#whileExpired(groups: readonly CountedShardGroup[]): Generator<CountedShardGroup> {
+    for (const group of this.#isStopped ? [] : groups) {
+      const durationNs = this.#state.policy(group.database, group.retentionPolicy)?.durationNs ?? 0n
+      if (durationNs > 0n && this.#state.trustedClock.hasExpired(group, durationNs)) yield group
     }
   }
 
@@ -121,6 +131,7 @@ export class Retention implements RetentionControl {
     const confirmed = groups.filter(
       (group) => isConfirmed(group) && (ready.has(group) || !this.#rollups.concerns(group)),
     )
+    this.#state.safety.enforce('expiry', this.#holds.check(confirmed))
     const released = await this.#rollups.release(confirmed)
     this.isWaiting = released.length < groups.length
     return released
@@ -149,11 +160,9 @@ export class Retention implements RetentionControl {
     for (const { name: database, retentionPolicies } of meta.databases.values()) {
       for (const { name, durationNs } of retentionPolicies) {
         if (durationNs === 0n) continue
-        const groups = shardGroups.ofPolicy(database, name).filter(({ endNs }) => endNs <= wallNs - durationNs)
-        pushAll(
-          expired,
-          groups.filter((group) => trustedClock.hasExpired(group, durationNs) !== isHeld),
-        )
+        const isMeant = (group: ShardGroup): boolean =>
+          trustedClock.hasExpired(group, durationNs) ? !isHeld : isHeld && group.endNs + durationNs <= wallNs
+        pushAll(expired, shardGroups.ofPolicy(database, name).filter(isMeant))
       }
     }
     return expired

@@ -50,6 +50,8 @@ export interface ComputeContext extends ViewPlace {
   readonly nowNs: bigint
   /** A rollup follows its raw data from this bucket on. `ALL_TIME.startNs` for other views. */
   readonly seamNs: bigint
+  /** See `KeptFacts`. */
+  readonly knownGaps: RangeSet
   /** Runs a statement in the view's database, and throws its error. */
   readonly ask: (text: string, passedTypes?: readonly FieldType[]) => Promise<readonly SeriesFrame[]>
   /** As `ask`, for results that need not fit into memory. */
@@ -69,7 +71,7 @@ export async function computeBuckets(
   isFirstLook: boolean,
   context: ComputeContext,
 ): Promise<BucketList> {
-  const { state, view, ask, seamNs } = context
+  const { state, view, ask, knownGaps } = context
   const { measurement, range } = run
   const { pause } = state.storage
   if (view.rollup?.isTimed && range.endNs <= view.rollup.adoptedNs) {
@@ -87,7 +89,7 @@ export async function computeBuckets(
   if (changed.length > 0) {
     const around = await rowsAround(run, { stored, wanted, isFirstLook }, context)
     kept = await finishWith(
-      findKeptRows({ view, measurement, changed, isFirstLook, seamNs, ...around, ...missing }),
+      findKeptRows({ view, measurement, changed, isFirstLook, knownGaps, ...around, ...missing }),
       pause,
     )
   }

@@ -30,7 +30,7 @@ export function groupsHeldBy(state: ViewState, view: PlacedView): readonly Shard
   const { database, definition } = view
   const durationNs = state.policy(database, definition.sourcePolicy)?.durationNs ?? 0n
   if (durationNs === 0n) return []
-  const keptNs = state.options.nowNs() - durationNs
+  const keptNs = state.trustedClock.nowNs(durationNs) - durationNs
   const expired = state.shardGroups.ofPolicy(database, definition.sourcePolicy).filter(({ endNs }) => endNs <= keptNs)
   if (expired.length === 0) return []
   const disputed = state.policy(database, definition.targetPolicy) && definition.rollup?.dispute?.range

@@ -4,8 +4,8 @@
  *
  * - the kept list has it: the view knows that its raw data is incomplete;
  * - it has no raw point, and no delete explains that;
- * - the cell before or after it has no raw point either way, and that is news: the missing data may end inside this one. The expired data
- *   of a rollup ends at its seam, so that is no news.
+ * - the cell before or after it has no raw point either way, and that is news: the missing data may end inside this one. A gap whose
+ *   bounds are known is no news to the cells outside it.
  */
 
 import { type RangeSet, rangeAt } from '../domain/range-set.js'
@@ -34,8 +34,8 @@ export interface KeptFacts {
   readonly kept: BucketList
   /** The view has not seen these buckets before, so each cell without raw points is news. */
   readonly isFirstLook: boolean
-  /** See `ComputeContext`. */
-  readonly seamNs: bigint
+  /** Missing raw data whose bounds are known: it has expired under this view, or CREATE has named it. */
+  readonly knownGaps: RangeSet
 }
 
 export interface KeptRows {
@@ -47,24 +47,27 @@ export interface KeptRows {
 type Cells = Map<string, Set<bigint>>
 
 export function* findKeptRows(facts: KeptFacts): Steps<KeptRows> {
-  const { view, measurement, deleted, kept, isFirstLook, seamNs } = facts
+  const { view, measurement, deleted, kept, isFirstLook, knownGaps } = facts
   const places = new CellPlaces(view)
   const [stored, raw] = [yield* places.cellsOf(facts.stored), yield* places.cellsOf(facts.raw)]
   const changed: Cells = new Map()
   for (const row of facts.changed) places.add(changed, row)
   const found: Cells = new Map()
+  const isInGap = (startNs: bigint): boolean => rangeAt(knownGaps, startNs) !== null
   for (const [group, changedStarts] of changed) {
     const listed = [EACH_GROUP, group].map((each) => kept.get(keptKey(measurement, each)) ?? [])
     const isListed = (startNs: bigint): boolean => listed.some((set) => rangeAt(set, startNs) !== null)
     const isMissing = (startNs: bigint): boolean => !raw.get(group)?.has(startNs) && rangeAt(deleted, startNs) === null
-    const isNews = (startNs?: bigint) =>
-      startNs !== undefined && isMissing(startNs) && (isFirstLook || !isListed(startNs))
+    const isNews = (otherNs: bigint | undefined, startNs: bigint): boolean =>
+      otherNs !== undefined &&
+      isMissing(otherNs) &&
+      (isFirstLook || !isListed(otherNs)) &&
+      (!isInGap(otherNs) || isInGap(startNs))
     const starts = ascending(stored.get(group)!)
-    const before = (i: number) => (starts[i - 1] < seamNs && starts[i] >= seamNs ? undefined : starts[i - 1])
     const isKept = (startNs: bigint, i: number): boolean =>
       isListed(startNs) ||
       isMissing(startNs) ||
-      (rangeAt(deleted, startNs) === null && (isNews(before(i)) || isNews(starts[i + 1])))
+      (rangeAt(deleted, startNs) === null && (isNews(starts[i - 1], startNs) || isNews(starts[i + 1], startNs)))
     found.set(group, new Set(starts.filter((startNs, i) => changedStarts.has(startNs) && isKept(startNs, i))))
     yield null
   }

@@ -6,9 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
-import { ALL_TIME } from '../domain/time-range.js'
+import { ALL_TIME, intersects } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
+import { formatTime } from '../influxql/print-expr.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
 import { hasRollups, hasTimedBuckets, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
@@ -24,10 +25,15 @@ import { printView, viewQueryOf } from '../query/views/view-query.js'
 import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewChanges } from '../state/views/view-changes.js'
 import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
+import { isFloorAhead, planRewind } from './plan-rewind.js'
 import { advance, errorText, runStep, type ViewParts } from './run-step.js'
 
 const TURN_MS = 1000
-const DROP_POLL_MS = 50
+const POLL_MS = 50
+/** Less than the default timeout of a query. */
+const CREATE_WAIT_MS = 20_000
+/** A floor that has to stay in the future takes queries each time. */
+const REWIND_RETRY_MS = 5000
 /** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */
 const GATHER_TURNS_MAX = 10
 const RETRY_MS_MIN = 2000
@@ -44,6 +50,7 @@ class Attempts {
   retryAtMs = 0
   retryMs = 0
   pausedUntilMs = 0
+  rewindAtMs = 0
   serverError: string | null = null
   /** The number of the view's last step, among the steps of all views. */
   lastStep = 0
@@ -74,7 +81,42 @@ export class MaterializedViews {
    * Lets a rollup follow the deletes and repairs so far. The next CREATE ROLLUP would take their buckets for history, and bring the
    * points back. A failing rollup does not wait, because dropping it is a remedy.
    */
-  async prepareDrop(database: string, name: string, signal: EndSignal): Promise<void> {
+  prepareDrop(database: string, name: string, signal: EndSignal): Promise<void> {
+    return this.#runWhile(database, name, signal, (view) => {
+      if (view.definition.rollup === undefined) return false
+      const repair = repairsOf(this.#parts.state.meta).find(
+        (each) => isRunning(each) && changesPolicy(each, database, view.definition.sourcePolicy),
+      )
+      if (repair !== undefined) {
+        throw new HyperbyteError(
+          'conflict',
+          `rollup ${name} has to follow repair ${repair.id}; wait for it, or end it with STOP REPAIR ${repair.id}`,
+        )
+      }
+      return this.#statusOf(view).hasDeletes
+    })
+  }
+
+  /** Lets a new view decide which rows in the times of KEEP ROWS it keeps, before its client writes there. False: it needs longer. */
+  async decideKeptRows(database: string, name: string, signal: EndSignal): Promise<boolean> {
+    const { state } = this.#parts
+    const endMs = state.options.monotonicMs() + CREATE_WAIT_MS
+    let isWaiting = false
+    await this.#runWhile(database, name, signal, (view) => {
+      const gaps = view.definition.history?.gaps ?? []
+      isWaiting = waitingRanges(state, view).some((range) => gaps.some((gap) => intersects(range, gap)))
+      return isWaiting && state.options.monotonicMs() < endMs
+    })
+    return !isWaiting
+  }
+
+  /** Runs turns for a statement that waits. It ends early when the view is gone or fails. */
+  async #runWhile(
+    database: string,
+    name: string,
+    signal: EndSignal,
+    isWaiting: (view: PlacedView) => boolean,
+  ): Promise<void> {
     const { state } = this.#parts
     const stop = new AbortController()
     const abort = (): void => stop.abort()
@@ -84,19 +126,10 @@ export class MaterializedViews {
         const view = state.changedBuckets
           .views()
           .find((each) => each.database === database && each.definition.name === name)
-        if (view?.definition.rollup === undefined || state.isReadOnly) return
+        if (view === undefined || state.isReadOnly) return
         if (this.#obstacleOf(view) ?? view.progress.failure ?? this.#attemptsOf(view).serverError) return
-        const repair = repairsOf(state.meta).find(
-          (each) => isRunning(each) && changesPolicy(each, database, view.definition.sourcePolicy),
-        )
-        if (repair !== undefined) {
-          throw new HyperbyteError(
-            'conflict',
-            `rollup ${name} has to follow repair ${repair.id}; wait for it, or end it with STOP REPAIR ${repair.id}`,
-          )
-        }
-        if (!this.#statusOf(view).hasDeletes) return
-        if (!(await this.runTurn(stop.signal))) await sleep(DROP_POLL_MS)
+        if (!isWaiting(view)) return
+        if (!(await this.runTurn(stop.signal))) await sleep(POLL_MS)
         throwIfEnded(signal)
       }
     } finally {
@@ -192,7 +225,7 @@ export class MaterializedViews {
       isBeingRepaired(this.#parts.state.meta, view.database, view.definition.targetPolicy)
     )
       return false
-    if (await this.#addTimes(view)) return true
+    if ((await this.#addTimes(view)) || (await this.#rewind(view, signal))) return true
     if (monotonicMs() >= attempts.retryAtMs) attempts.skipped = NO_BUCKETS
     if (view.progress.failure === null) attempts.retryMs = 0
     attempts.lastStep = ++this.#stepCount
@@ -205,6 +238,25 @@ export class MaterializedViews {
       this.#log(view, failures[0].error)
     }
     attempts.skipped = addBuckets(attempts.skipped, bucketListOf(failures))
+    return true
+  }
+
+  /** Returns whether it has taken the view's progress back from the future. */
+  async #rewind(view: PlacedView, signal: AbortSignal): Promise<boolean> {
+    const { state } = this.#parts
+    const { monotonicMs, log } = state.options
+    const attempts = this.#attemptsOf(view)
+    if (isFloorAhead(state, view)) {
+      if (monotonicMs() < attempts.rewindAtMs) return false
+      attempts.rewindAtMs = monotonicMs() + REWIND_RETRY_MS
+    }
+    const step = await planRewind(this.#parts, view, signal)
+    if (step === null) return false
+    await advance(this.#parts, view, step)
+    log.warn('a materialized view was ahead of the clock, and computes its buckets again', {
+      database: view.database,
+      view: view.definition.name,
+    })
     return true
   }
 
@@ -233,7 +285,10 @@ export class MaterializedViews {
     const held = groupsHeldBy(state, view)
     const text = printView(state.database(database)!, definition)
     const dispute = definition.rollup?.dispute && printDispute(definition.rollup.dispute, text)
-    const error = obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError
+    const ahead = isFloorAhead(state, view)
+      ? `its buckets are frozen before ${formatTime(progress.floorNs)}, which is in the future; correct the clock, or delete the future rows of retention policy ${definition.targetPolicy}`
+      : null
+    const error = obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError ?? ahead
     const { lost, deleted } = state.changedBuckets.of(database, definition)
     return {
       database,

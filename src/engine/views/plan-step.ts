@@ -1,6 +1,6 @@
 /** Chooses the waiting buckets that a view computes next: the newest ones, as many as take about a second and fit into memory. */
 
-import { later, type TimeRange } from '../domain/time-range.js'
+import { intersection, later, type TimeRange } from '../domain/time-range.js'
 import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, runsOf } from '../metadata/bucket-list.js'
 import type { Window } from '../query/operators/window.js'
 import { cutBefore, wholeBuckets } from '../state/views/bucket-cuts.js'
@@ -19,6 +19,15 @@ export interface Step {
   readonly runs: readonly BucketRun[]
   /** To take off the list: the runs, and the buckets that need no work. */
   readonly buckets: BucketList
+}
+
+/** A write into a gap of the raw data makes its row differ, and so a kept row. So the view looks at the rows there first. */
+export function gapsFirst(waiting: BucketList, gaps: readonly TimeRange[], { firstNs }: ViewBounds): BucketList {
+  const ranges = (waiting.get(EACH_MEASUREMENT) ?? []).flatMap((range) => gaps.map((gap) => intersection(range, gap)))
+  const inGaps = bucketListOf(
+    ranges.filter(({ endNs }) => endNs > firstNs).map((range) => ({ measurement: EACH_MEASUREMENT, range })),
+  )
+  return inGaps.size > 0 ? inGaps : waiting
 }
 
 /** `valueCounts` estimates the values of a run, for each of its measurements. */

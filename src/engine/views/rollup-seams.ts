@@ -1,7 +1,8 @@
 /** Where each rollup takes over from the raw data: for queries, and for writes. */
 
 import { rangeSetOf } from '../domain/range-set.js'
-import { ALL_TIME, intersection, later } from '../domain/time-range.js'
+import { ALL_TIME, earlier, intersection, later } from '../domain/time-range.js'
+import type { RetentionPolicy } from '../metadata/meta-state.js'
 import { firstAfter } from '../metadata/shard-groups.js'
 import { ceilToInterval, type Rollup } from '../query/rollups/rollup.js'
 import { boundsOf, keptGroupsSince, keptSince, type PlacedView } from '../state/views/view-bounds.js'
@@ -22,11 +23,20 @@ export function rollupsOf(state: ViewState, database: string, policy: string): R
       name: target.name,
       intervalNs,
       seamNs: seamAfter(view, frozenNs),
-      keptNs: keptGroupsSince(state, database, target, nowNs),
+      keptNs: completeSince(state, database, target),
       pending: rangeSetOf(pending.map((range) => intersection(range, { ...ALL_TIME, endNs: adoptedNs }))),
     }
   })
   return rollups.sort((a, b) => Number(a.intervalNs - b.intervalNs))
+}
+
+/** After a jump of the clock in either direction, the oldest shard group shows how much of a rollup has expired. */
+function completeSince(state: ViewState, database: string, target: RetentionPolicy): bigint {
+  const wallNs = state.options.nowNs()
+  const steadyNs = wallNs - state.trustedClock.jumpedNs(target.durationNs)
+  const [byWallNs, bySteadyNs] = [wallNs, steadyNs].map((nowNs) => keptGroupsSince(state, database, target, nowNs))
+  const oldestNs = state.shardGroups.ofPolicy(database, target.name)[0]?.startNs ?? ALL_TIME.startNs
+  return later(earlier(byWallNs, bySteadyNs), earlier(later(byWallNs, bySteadyNs), oldestNs))
 }
 
 /**

@@ -25,9 +25,9 @@ import {
   waitingUpTo,
 } from '../metadata/materialized-view.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
-import type { CatalogWriter, QueryRequest } from '../query/catalog.js'
-import { NO_LIMITS } from '../query/catalog.js'
-import type { QueryEvent, SeriesFrame } from '../query/result.js'
+import type { CatalogWriter } from '../query/catalog.js'
+import { type RunQuery, runOwnQuery } from '../query/own-query.js'
+import type { SeriesFrame } from '../query/result.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { findOtherWriter, hasSource, isForeign } from '../state/views/other-writers.js'
@@ -35,7 +35,7 @@ import { boundsOf, type PlacedView, type ViewBounds } from '../state/views/view-
 import type { ViewState } from '../state/views/view-state.js'
 import { type ComputeContext, computeBuckets } from './compute-buckets.js'
 import { estimateRows } from './estimate-rows.js'
-import { planStep } from './plan-step.js'
+import { gapsFirst, planStep } from './plan-step.js'
 import { freeStaleTypes, type RetypeContext } from './rollup-types.js'
 import { splitByTypes } from './split-by-types.js'
 
@@ -47,7 +47,7 @@ const ERROR_CHARACTERS_MAX = 1000
 export interface ViewParts {
   readonly state: ViewState
   readonly propose: (command: MetaCommand) => Promise<void>
-  readonly query: (request: QueryRequest) => AsyncIterable<QueryEvent>
+  readonly query: RunQuery
   readonly writeRows: CatalogWriter['writeRows']
   readonly castToFloats: ComputeContext['castToFloats']
   /** Resolves when the written rows are synced, and a majority of the cluster has them. */
@@ -73,14 +73,21 @@ export async function runStep(
   // A node with a wrong clock, or without all rows, must not begin.
   agreement?.checkWrite()
   agreement?.checkQuery({ needsRows: true })
-  const { runs, buckets } = planStep(waiting, view.window, bounds, (run) => valueCounts(state, database, view, run))
+  const { runs, buckets } = planStep(
+    gapsFirst(waiting, definition.history?.gaps ?? [], bounds),
+    view.window,
+    bounds,
+    (run) => valueCounts(state, database, view, run),
+  )
   const { openNs: completeNs, floorNs } = bounds
   await advance(parts, placed, { kind: 'begin', runId, buckets, completeNs, floorNs, missing: NOTHING_MISSING })
   // A policy has got longer since the plan, which passes over the buckets that were too old. They all stay on the list.
   if ((currentBounds(state, placed, nowNs)?.firstNs ?? bounds.firstNs) < bounds.firstNs) return []
   const changes = state.changedBuckets.of(database, definition)
+  // The step catches up with the other nodes once, and not for each statement.
+  const request = { database, nowNs, signal, consistency: 'one', isStoredOnly: true } as const
   const stream: ComputeContext['stream'] = (text, passedTypes) =>
-    askFor(parts, { text, database, nowNs, signal, ...(passedTypes && { passedTypes }) })
+    runOwnQuery(parts.query, { ...(passedTypes && { passedTypes }), ...request }, text)
   const ask: ComputeContext['ask'] = async (text, passedTypes) => {
     const frames: SeriesFrame[] = []
     for await (const frame of stream(text, passedTypes)) frames.push(frame)
@@ -96,11 +103,13 @@ export async function runStep(
     }
   }
   const seamNs = view.rollup === undefined ? ALL_TIME.startNs : later(bounds.firstNs, view.rollup.adoptedNs)
+  const expired = { ...ALL_TIME, endNs: view.rollup === undefined ? changes.floorNs : seamNs }
+  const knownGaps = rangeSetOf([expired, ...(definition.history?.gaps ?? [])])
   const wake = (run: BucketRun): Promise<void> =>
     advance(parts, placed, { kind: 'wake', buckets: bucketListOf([run]), floorNs, missing: NOTHING_MISSING })
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs }
+    const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs, knownGaps }
     const { failures, ...lists } = await computeAll(runs, signal, context)
     await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
@@ -213,16 +222,4 @@ function valueCounts(state: ViewState, database: string, view: ViewQuery, run: B
   return measurementsOf(state, database, view, run).map((measurement) =>
     Math.max(countIn(view.sourcePolicy, measurement), countIn(view.targetPolicy, view.targetOf(measurement))),
   )
-}
-
-async function* askFor(
-  { query }: ViewParts,
-  asked: Pick<QueryRequest, 'text' | 'database' | 'nowNs' | 'signal' | 'passedTypes'>,
-): AsyncGenerator<SeriesFrame> {
-  const rest = { retentionPolicy: '', params: null, isReadOnlyContext: false, limits: NO_LIMITS, authorizer: null }
-  // The step has caught up with the other nodes already.
-  for await (const event of query({ consistency: 'one', isStoredOnly: true, ...asked, ...rest })) {
-    if (event.kind === 'frame') yield event.frame
-    else if (event.error !== null) throw new HyperbyteError(event.errorCode ?? 'invalid', event.error)
-  }
 }

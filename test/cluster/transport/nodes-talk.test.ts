@@ -214,12 +214,12 @@ test('a node speaks all versions since the first release, and refuses others', a
   // A node of the first release asks like this until it has the state of its cluster.
   expect(await refusalOf(address, 'leave', { protocol: '3', version: '4' })).toBe('')
   expect(await refusalOf(address, 'leave', { protocol: '4', version: '4' })).toBe('')
-  expect(await refusalOf(address, 'leave', { protocol: '7', version: '8' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '8', version: '9' })).toBe('')
   heard.length = 0
-  for (const protocol of ['3', '8']) {
+  for (const protocol of ['3', '9']) {
     const reason = await refusalOf(address, 'leave', { protocol })
     expect(reason).toMatch(
-      `the receiving node supports versions 4 to 7 of the cluster's protocol, the sending one uses ${protocol}`,
+      `the receiving node supports versions 4 to 8 of the cluster's protocol, the sending one uses ${protocol}`,
     )
     expect(refused.pop()).toBe(reason)
   }

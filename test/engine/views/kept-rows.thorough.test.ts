@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { formatTime } from '../../../src/engine/index.js'
+import { printView } from '../../../src/engine/query/views/view-query.js'
 import { TestMembers } from '../test-members.js'
 import { DROP, day, lastDays, pointsOn, rowsOf, SUMS, ViewUnderTest, YEARS } from './open-view.js'
 import { runTurn, runTurns } from './run-turns.js'
@@ -108,6 +109,43 @@ describe('a new view that finds rows of others', () => {
     await view.db.write(`cpu,host=a v=7 ${day(50)}\ncpu,host=a v=8 ${day(30)}`, 'db', 'years')
     expect(await view.after(`${SUMS} FROZEN BEFORE '${formatTime(day(40))}'`)).toBe('7 8 3')
     expect(await view.afterWrite(`cpu,host=a v=9 ${day(20)}`)).toBe('7 8 9 3')
+  })
+})
+
+describe('a view that a restore creates', () => {
+  const frozenBefore = (daysAgo: number) => `FROZEN BEFORE '${formatTime(day(daysAgo))}'`
+  const rowsOn = (days: number[], series = 'cpu,host=a') => days.map((each) => `${series} v=3 ${day(each)}`).join('\n')
+
+  test('follows a write beside a frozen row before its first turn', async () => {
+    const view = await ViewUnderTest.open(pointsOn([8, 7]), '')
+    await view.db.write(rowsOn([9, 8, 7]), 'db', 'years')
+    await view.db.ask(`${SUMS} ${frozenBefore(8)}`)
+    expect(await view.afterWrite(`cpu,host=a v=10 ${day(8, 1)}`)).toBe('3 13 3')
+  })
+
+  test('follows writes beside a kept row, and into other series of its bucket', async () => {
+    const view = await ViewUnderTest.open(`${pointsOn([5, 3])}\n${pointsOn([4], 'cpu,host=b')}`, '')
+    await view.db.write(`${rowsOn([5, 4, 3])}\n${rowsOn([4], 'cpu,host=b')}`, 'db', 'years')
+    await view.db.ask(`${SUMS} KEEP ROWS FROM '${formatTime(day(4))}' TO '${formatTime(day(3))}'`)
+    expect(await view.afterWrite(`cpu,host=a v=10 ${day(3, 1)}\ncpu,host=b v=10 ${day(4, 1)}`)).toBe('3 3 13 13')
+  })
+
+  test('keeps a row whose points were partly too old for the policy', async () => {
+    const view = await ViewUnderTest.open(`cpu,host=a v=2 ${day(8, 23)}`, '')
+    await view.db.write(rowsOn([8]), 'db', 'years')
+    expect(await view.after(`ALTER RETENTION POLICY autogen ON db DURATION 8d; ${SUMS} ${frozenBefore(8)}`)).toBe('3')
+  })
+
+  test('infers no expiry from the rows of a view that is created after it', async () => {
+    const view = await ViewUnderTest.open(pointsOn([2]))
+    await view.db.ask('CREATE RETENTION POLICY side ON db DURATION INF REPLICATION 1')
+    await view.db.write(pointsOn([50], 'mem'), 'db', 'side')
+    await view.after(SUMS.replace('av', 'other').replace('/.*/', 'side./.*/'))
+    const database = view.db.engine.catalog.database('db')!
+    const create = printView(database, database.views![0].definition, view.status)
+    await view.after(`DROP MATERIALIZED VIEW other ON db; DROP MATERIALIZED VIEW av ON db; ${create}`)
+    expect(await view.afterWrite(pointsOn([30]))).toBe('3 3')
+    expect(view.status.frozenNs).toBeNull()
   })
 })
 

@@ -35,23 +35,33 @@ export function readPastQuery(text: string): PastQuery {
     throw new HyperbyteError('invalid', 'the buckets of GROUP BY time(…, now()) move with every run')
   }
   const selects = selectsOf(source)
-  const sources = selects.flatMap((select) => select.sources.filter((each) => each.kind === 'measurement'))
-  const target = source.target!
-  // `:MEASUREMENT` stands for the name of each source.
-  const targets = target.name === '' ? sources.map(({ name, regex }) => ({ ...target, name, regex })) : [target]
-  const policies = [...sources, target].map(({ database, retentionPolicy }) => ({ database, retentionPolicy }))
+  const { sources, targets } = measurementsOf(source)
+  const policies = [...sources, ...targets].map(({ database, retentionPolicy }) => ({ database, retentionPolicy }))
   const functions = selects.flatMap(functionsOverBuckets)
   const lasting = functions.find((name) => !PAIRWISE.includes(name))
   const isLimited = selects.some((each) => each.limit + each.offset + each.seriesLimit + each.seriesOffset > 0)
   return {
     policies: [...new Map(policies.map((policy) => [JSON.stringify(policy), policy])).values()],
-    sources: sources.map(printMeasurement).join(', '),
-    targets: targets.map((each) => printMeasurement({ ...each, isTarget: false })).join(', '),
+    sources: printFrom(sources),
+    targets: printFrom(targets),
     looksBack: functions.length > 0,
     rangeDependence: lasting === undefined ? (isLimited ? 'a limit or an offset' : null) : `${lasting}()`,
     bucketAt: (timeNs) => bucketAt(window, timeNs),
     selectOver: (range, nowNs) => selectOver(source, range, nowNs),
   }
+}
+
+/** What a SELECT … INTO reads and writes. */
+export function measurementsOf(select: SelectStatement): Record<'sources' | 'targets', MeasurementRef[]> {
+  const sources = selectsOf(select).flatMap((each) => each.sources.filter((source) => source.kind === 'measurement'))
+  const target = select.target!
+  // `:MEASUREMENT` stands for the name of each source.
+  const targets = target.name === '' ? sources.map(({ name, regex }) => ({ ...target, name, regex })) : [target]
+  return { sources, targets }
+}
+
+export function printFrom(measurements: readonly MeasurementRef[]): string {
+  return measurements.map((each) => printMeasurement({ ...each, isTarget: false })).join(', ')
 }
 
 function selectsOf(select: SelectStatement): SelectStatement[] {

@@ -49,6 +49,11 @@ export function planRun(schedule: RunSchedule, lastRunNs: bigint | null, nowNs: 
   return { dueNs, range: range.startNs < range.endNs ? range : null }
 }
 
+/** The first moment after `timeNs` at which the query is due. */
+export function nextDueNs(schedule: RunSchedule, timeNs: bigint): bigint {
+  return bucketEnd(stepsOf(schedule), timeNs)
+}
+
 /** The query is due at the start of each of these buckets. */
 function stepsOf({ window, resampleEvery }: RunSchedule): Window {
   const { offsetNs, zoneOffset } = window

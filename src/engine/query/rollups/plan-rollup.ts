@@ -213,7 +213,7 @@ async function adopt(
   const { name } = definition
   const { intervalNs, keptRanges, onConflict } = statement
   const { nowNs } = context.request
-  const late = { onConflict, expiredNs: source.durationNs === 0n ? ALL_TIME.startNs : nowNs - source.durationNs }
+  const late = { onConflict, expiredNs: keptSince(source, context) }
   // A loss that the statement names is no expiry, and does not move the seam.
   const losses = rangeSetOf(keptRanges.map((each) => intersection(each, { ...ALL_TIME, startNs: late.expiredNs })))
   const passed = rangeSetOf([...losses, { ...ALL_TIME, endNs: range.startNs }]).map((each) =>
@@ -300,7 +300,7 @@ async function refuseGap(
  */
 async function refuseEarlierStart(defined: NewRollup, context: SelectContext): Promise<void> {
   const { database, source, target, definition } = defined
-  const { catalog, request } = context
+  const { catalog } = context
   for (const { name } of database.retentionPolicies) {
     const every = name.startsWith(source.name) && /^_(\d+[smhd])$/.exec(name.slice(source.name.length))
     const intervalNs = every ? parseDuration(every[1]) : 0n
@@ -311,7 +311,7 @@ async function refuseEarlierStart(defined: NewRollup, context: SelectContext): P
       firstNs = (await firstTime(table, { ...ALL_TIME, endNs: firstNs }, context)) ?? firstNs
     }
     if (firstNs === ALL_TIME.endNs) return
-    const keptNs = target.durationNs === 0n ? ALL_TIME.startNs : request.nowNs - target.durationNs
+    const keptNs = keptSince(target, context)
     const startNs = ceilToInterval(await endOfFirstRawBucket(defined, keptNs, context), intervalNs)
     const ranges = rangeSetOf([{ startNs, endNs: floorToInterval(firstNs, intervalNs) }])
     const place = { database: database.name, retentionPolicy: source.name }
@@ -321,6 +321,10 @@ async function refuseEarlierStart(defined: NewRollup, context: SelectContext): P
     const problem = `it would have a gap before ${end}, where only ${name} has all data`
     throw refusal(target.name, `${problem}; add FROZEN BEFORE '${end}' to leave the earlier raw points to that rollup`)
   }
+}
+
+function keptSince({ durationNs }: RetentionPolicy, { catalog, request }: SelectContext): bigint {
+  return durationNs === 0n ? ALL_TIME.startNs : earlier(request.nowNs, catalog.trustedNowNs(durationNs)) - durationNs
 }
 
 function refusal(name: string, reason: string): HyperbyteError {

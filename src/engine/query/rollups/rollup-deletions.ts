@@ -25,6 +25,21 @@ export function rowsInRollup<Rows extends Pick<RemovedRows, 'retentionPolicy' | 
   return range.startNs < range.endNs ? [{ ...rows, retentionPolicy: rollup.name, range }] : []
 }
 
+/** Names the rollups that have shard groups with these rows; null if none has. It reads no file, so damaged ones can be deleted. */
+export function describeLoss(
+  rollups: readonly Rollup[],
+  deletions: readonly Pick<RowDeletion, 'database' | 'retentionPolicy' | 'measurement' | 'range'>[],
+  { catalog }: PointsContext,
+): string | null {
+  const isHit = (rollup: Rollup): boolean =>
+    deletions
+      .flatMap((rows) => rowsInRollup(rollup, rows))
+      .some((rows) => catalog.fieldTypes(rows, rows.range).size > 0)
+  const names = rollups.filter(isHit).map(({ name }) => name)
+  if (names.length === 0) return null
+  return `this also deletes the matching buckets of rollup ${names.join(' and ')}; to remove old raw points alone, shorten their retention policy`
+}
+
 /** Throws `invalid`. The coarsest rollup comes first, because its bounds mostly fit the others too. */
 export async function refuseCutBuckets(
   rollups: readonly Rollup[],

@@ -38,7 +38,7 @@ export function viewQueryOf(definition: ViewDefinition): ViewQuery {
 
 /** The statement that creates the view. `history`: where its raw data is missing. */
 export function printView(
-  { name: database, retentionPolicies }: Database,
+  { name: database, retentionPolicies, views = [] }: Database,
   definition: ViewDefinition,
   history: ViewHistory = NO_HISTORY,
 ): string {
@@ -52,7 +52,11 @@ export function printView(
     const losses = subtractRanges(keptRanges, [{ ...ALL_TIME, endNs: rollup.adoptedNs }])
     return printStatement({ kind: 'create-rollup', database, frozenNs, keptRanges: losses, onConflict: null, ...own })
   }
-  const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs, keptRanges }
+  // Without FROZEN BEFORE, the new view would infer expiry from older rows, which may be those of another view.
+  const isShared =
+    keepsNames && views.some(({ definition: other }) => other.name !== name && other.targetPolicy === targetPolicy)
+  const floorNs = frozenNs ?? (isShared && history !== NO_HISTORY ? ALL_TIME.startNs : null)
+  const clauses = { retentionPolicy: targetPolicy, keepsNames, frozenNs: floorNs, keptRanges }
   return printStatement({ kind: 'create-view', name, database, source, ...clauses })
 }
 

@@ -100,7 +100,7 @@ export function wasShownBeforeJump(
   return false
 }
 
-export interface UndoneJump {
+interface UndoneJump {
   /** The last trusted time before it. */
   readonly fromNs: bigint
   readonly aheadNs: bigint

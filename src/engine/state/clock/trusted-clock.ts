@@ -18,7 +18,7 @@ import {
   isFromSlowClock,
   lookAtClock,
   netJumpNs,
-  type UndoneJump,
+  TOLERANCE_NS,
   undoneJump,
   wasShownBeforeJump,
 } from './clock-note.js'
@@ -27,6 +27,9 @@ import {
 const READING_NS = 1_000_000_000n
 /** Longer than the copies of repairs and replaced files are kept. */
 const REMEMBERED_MS_MIN = 90 * 86_400_000
+
+/** The correction of a clock may come with a restart of the machine, during which no uptime counts. */
+const RESTART_NS = 3_600_000_000_000n
 
 interface ClockParts {
   readonly options: EngineOptions
@@ -89,9 +92,18 @@ export class TrustedClock {
     return endNs + durationNs <= this.nowNs(durationNs) && !isFromSlowClock(this.#note, durationNs, id)
   }
 
-  /** The jump ahead that the last jump back has corrected; null if there is none. */
-  undoneJump(): UndoneJump | null {
-    return undoneJump(this.#noteAt())
+  /** For a reading that lies in the future now: the last trusted time before the clock went ahead; null if that is unknown. */
+  trustedBefore(readNs: bigint): bigint | null {
+    const note = this.#noteAt()
+    const backNs = readNs - note.wallNs
+    // So small a step is no jump, and has left no note.
+    return backNs > 0n && backNs <= TOLERANCE_NS ? note.wallNs - backNs : (undoneJump(note)?.fromNs ?? null)
+  }
+
+  /** Whether the clock has jumped ahead as far as this time, and then back by the same amount. */
+  hasReturnedFrom(timeNs: bigint): boolean {
+    const undone = undoneJump(this.#noteAt())
+    return undone !== null && undone.restNs < RESTART_NS && timeNs <= this.#note.wallNs + undone.aheadNs + TOLERANCE_NS
   }
 
   /** Whether the clock has jumped since the last `save`. */

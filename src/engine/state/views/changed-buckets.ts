@@ -6,11 +6,11 @@
 import type { MeasurementBatch } from '../../domain/points/point-batch.js'
 import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
 import type { TableName } from '../../domain/table-name.js'
-import { ALL_TIME, intersection, later, type TimeRange } from '../../domain/time-range.js'
+import { ALL_TIME, earlier, intersection, later, type TimeRange } from '../../domain/time-range.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../../metadata/bucket-list.js'
 import { keptByMeasurement } from '../../metadata/kept-list.js'
 import { hasViews, type MaterializedView, type ViewDefinition } from '../../metadata/materialized-view.js'
-import { KEPT_ROWS_LEVEL } from '../../metadata/meta-state.js'
+import { KEPT_ROWS_LEVEL, type MetaCommand } from '../../metadata/meta-state.js'
 import type { ShardGroup } from '../../metadata/shard-groups.js'
 import { viewQueryOf } from '../../query/views/view-query.js'
 import type { MetaChange } from '../../registry/registry.js'
@@ -170,8 +170,16 @@ export class ChangedBuckets {
     if (isNoted) await this.save()
   }
 
-  /** Call it while the view exists, and record the returned changes together with its drop. */
-  noteDrop(database: string, name: string): MetaChange[] {
+  /** Call it before the command changes the metadata, and record the returned changes together with that. */
+  noteCommand(command: MetaCommand): MetaChange[] {
+    if (command.kind === 'drop-view') return this.#noteDrop(command.database, command.name)
+    if (command.kind !== 'advance-view' || command.step.kind !== 'rewind') return []
+    const changes = this.of(command.database, command)
+    if (changes.floorNs <= command.step.fromFloorNs) changes.floorNs = earlier(changes.floorNs, command.step.floorNs)
+    return this.toStore()
+  }
+
+  #noteDrop(database: string, name: string): MetaChange[] {
     const view = this.#viewsOf(database).find(({ definition }) => definition.name === name)
     if (view === undefined) return []
     const { createdNs, sourcePolicy, targetPolicy } = view.definition

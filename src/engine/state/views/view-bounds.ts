@@ -4,6 +4,7 @@ import { ALL_TIME, earlier, later } from '../../domain/time-range.js'
 import type { MaterializedView, ViewDefinition } from '../../metadata/materialized-view.js'
 import type { RetentionPolicy } from '../../metadata/meta-state.js'
 import { type ViewQuery, viewQueryOf } from '../../query/views/view-query.js'
+import type { Metadata } from '../engine-metadata.js'
 import { cutBefore, cutFrom } from './bucket-cuts.js'
 import { isForeign } from './other-writers.js'
 import type { ViewState } from './view-state.js'
@@ -25,7 +26,7 @@ export interface ViewBounds {
   readonly openNs: bigint
 }
 
-/** Both policies of the view must exist. */
+/** Both policies of the view must exist. `nowNs` is the wall clock: it ends buckets, but the trusted clock ages them. */
 export function boundsOf(state: ViewState, { database, definition, progress }: PlacedView, nowNs: bigint): ViewBounds {
   const view = viewQueryOf(definition)
   const { window, sourcePolicy, targetPolicy } = view
@@ -35,7 +36,7 @@ export function boundsOf(state: ViewState, { database, definition, progress }: P
   const expiredNs = expiredBefore(state, database, definition, nowNs)
   let floorNs = later(progress.floorNs, state.changedBuckets.of(database, definition).floorNs)
   // CREATE ROLLUP has compared the rows, and needs no guess.
-  if (progress.completeNs === ALL_TIME.startNs && view.rollup === undefined) {
+  if (progress.completeNs === ALL_TIME.startNs && view.rollup === undefined && !definition.history?.isFloorKnown) {
     // A new view has seen no expiry. Older rows in its target show that there was one, whatever the policy's duration is today.
     const wholeNs = earlier(storedNs, openNs)
     if (hasRowsBefore(state, database, view, cutBefore(window, wholeNs))) floorNs = later(floorNs, wholeNs)
@@ -45,7 +46,9 @@ export function boundsOf(state: ViewState, { database, definition, progress }: P
   // Shard groups may have expired on a node that has not reported it yet.
   const frozenNs = expiredNs === ALL_TIME.startNs ? floorNs : later(floorNs, cutBefore(window, expiredNs))
   const target = state.policy(database, targetPolicy)!
-  const keptNs = view.rollup === undefined ? keptSince(target, nowNs) : keptGroupsSince(state, database, target, nowNs)
+  const trustedNs = trustedAt(state, target, nowNs)
+  const keptNs =
+    view.rollup === undefined ? keptSince(target, trustedNs) : keptGroupsSince(state, database, target, trustedNs)
   const firstNs = cutFrom(window, later(frozenNs, keptNs))
   return {
     floorNs,
@@ -65,8 +68,12 @@ export function expiredBefore(
 ): bigint {
   const policy = state.policy(database, sourcePolicy)
   if (policy === undefined || policy.durationNs === 0n) return ALL_TIME.startNs
-  const expirableNs = keptGroupsSince(state, database, policy, nowNs)
+  const expirableNs = keptGroupsSince(state, database, policy, trustedAt(state, policy, nowNs))
   return earlier(expirableNs, oldestGroupNs(state, database, sourcePolicy) ?? nowNs)
+}
+
+function trustedAt({ trustedClock }: ViewState, { durationNs }: RetentionPolicy, wallNs: bigint): bigint {
+  return earlier(wallNs, trustedClock.nowNs(durationNs))
 }
 
 export function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigint {
@@ -74,7 +81,7 @@ export function keptSince({ durationNs }: RetentionPolicy, nowNs: bigint): bigin
 }
 
 /** The start of the oldest shard group that is not due to expire. Queries read a rollup from there on, so it must be complete there. */
-export function keptGroupsSince(state: ViewState, database: string, policy: RetentionPolicy, nowNs: bigint): bigint {
+export function keptGroupsSince(state: Metadata, database: string, policy: RetentionPolicy, nowNs: bigint): bigint {
   return later(ALL_TIME.startNs, state.shardGroups.spanAt(database, policy, keptSince(policy, nowNs)).startNs)
 }
 

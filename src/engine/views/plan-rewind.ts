@@ -1,0 +1,94 @@
+/**
+ * A clock that was ahead leaves the progress of a view in the future. Then each write counts as late, and a floor in the future makes a
+ * rollup refuse all points. This file plans the step that takes the progress back.
+ *
+ * A clock that is behind looks the same, so the step must do no harm in that case. Computing buckets again does none. The floor goes
+ * back past rows of the view only if the clock is known to have returned from there, and these rows become kept rows.
+ */
+
+import { ALL_TIME, earlier, intersection, later } from '../domain/time-range.js'
+import { printMeasurement } from '../influxql/print-statement.js'
+import { bucketListOf } from '../metadata/bucket-list.js'
+import { keptInEachGroup } from '../metadata/kept-list.js'
+import { type MissingRows, NOTHING_MISSING, type ViewStep } from '../metadata/materialized-view.js'
+import { REWIND_LEVEL } from '../metadata/meta-state.js'
+import { findLastTime } from '../query/own-query.js'
+import { measurementRef, viewQueryOf } from '../query/views/view-query.js'
+import { TOLERANCE_NS } from '../state/clock/clock-note.js'
+import { cutAfter, cutBefore } from '../state/views/bucket-cuts.js'
+import { keptSince, type PlacedView } from '../state/views/view-bounds.js'
+import type { ViewState } from '../state/views/view-state.js'
+import type { ViewParts } from './run-step.js'
+
+/** Network time corrects a slow clock well within this time. */
+const HOUR_NS = 3_600_000_000_000n
+
+export function isFloorAhead({ options }: ViewState, { progress }: PlacedView): boolean {
+  return progress.floorNs > options.nowNs()
+}
+
+/** Returns null when the progress is not in the future, or has to stay there. */
+export async function planRewind(
+  parts: ViewParts,
+  view: PlacedView,
+  signal: AbortSignal,
+): Promise<(ViewStep & { readonly missing: MissingRows }) | null> {
+  const { state } = parts
+  const { database, definition, progress } = view
+  const nowNs = state.options.nowNs()
+  const isBehind = state.trustedClock.jumpedNs(HOUR_NS) < -TOLERANCE_NS
+  const isCompleteAhead = !isBehind && progress.completeNs > nowNs + TOLERANCE_NS
+  // If a slow clock lowers the floor, a finite source freezes these buckets again by their age.
+  const mayThaw =
+    isFloorAhead(state, view) && (!isBehind || state.policy(database, definition.sourcePolicy)!.durationNs > 0n)
+  if (!(isCompleteAhead || mayThaw) || !state.hasLevel(REWIND_LEVEL)) return null
+  state.options.agreement?.checkWrite()
+  const floorNs = mayThaw ? await findFloor(parts, view, nowNs, signal) : progress.floorNs
+  if (floorNs === progress.floorNs && !isCompleteAhead) return null
+  const range = { startNs: floorNs, endNs: progress.floorNs }
+  const { fieldTypes } = state.runtime(database)
+  const thawed = bucketListOf(
+    writtenBy(state, view).flatMap(({ source: measurement, target }) =>
+      fieldTypes
+        .groupsIn(definition.targetPolicy, target, range)
+        .map((group) => ({ measurement, range: intersection(group, range) })),
+    ),
+  )
+  const completeNs = cutBefore(viewQueryOf(definition).window, nowNs)
+  return {
+    kind: 'rewind',
+    completeNs,
+    floorNs,
+    fromFloorNs: progress.floorNs,
+    missing: { ...NOTHING_MISSING, kept: keptInEachGroup(thawed) },
+  }
+}
+
+/** The end of the last frozen row, but not before the oldest time that the source accepts. */
+async function findFloor(
+  { state, query }: ViewParts,
+  view: PlacedView,
+  nowNs: bigint,
+  signal: AbortSignal,
+): Promise<bigint> {
+  const { database, definition, progress } = view
+  const { window, sourcePolicy, targetPolicy, rollup } = viewQueryOf(definition)
+  const hasReturned = state.trustedClock.hasReturnedFrom(progress.floorNs)
+  const startNs = later(keptSince(state.policy(database, sourcePolicy)!, nowNs), rollup?.adoptedNs ?? ALL_TIME.startNs)
+  const range = { startNs: cutBefore(window, startNs), endNs: hasReturned ? nowNs : progress.floorNs }
+  const from = writtenBy(state, view).map(({ target }) => printMeasurement(measurementRef(target, targetPolicy)))
+  await state.options.agreement?.catchUp('all-rows', 'a materialized view')
+  let floorNs = range.startNs
+  for (const each of from) {
+    const lastNs = await findLastTime(query, { database, nowNs, signal }, each, { ...range, startNs: floorNs })
+    if (lastNs !== null) floorNs = cutAfter(window, lastNs)
+  }
+  return earlier(floorNs, progress.floorNs)
+}
+
+function writtenBy(state: ViewState, { database, definition }: PlacedView) {
+  return state.measurementsOf(database, definition.targetPolicy).flatMap((target) => {
+    const source = viewQueryOf(definition).sourceOf(target)
+    return source === null ? [] : [{ source, target }]
+  })
+}
