@@ -84,7 +84,7 @@ export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
   ...REPAIRS.map((action) => `repair-${action}` as const),
-  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup', 'switch-layout'] as const),
+  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup', 'switch-layout', 'jump-clock'] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
@@ -107,6 +107,7 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'run-views' | 'read-views' | 'begin-archive' }
   | { readonly kind: 'create-rollup'; readonly every: Every }
   | { readonly kind: 'adopt-rollup'; readonly missed: Write }
+  | ClockJump
   | RepairStep
   | SeamStep
   | { readonly kind: 'undo-repair' | 'drop-repair' }
@@ -122,6 +123,19 @@ export type Step = { readonly node?: number } & (
 export interface Restore extends Range {
   readonly kind: `restore-${(typeof RESTORES)[number]}`
   readonly writes: readonly Write[]
+}
+
+export interface ClockJump {
+  readonly kind: 'jump-clock'
+  /** The error of the clock. It goes back to 1970 at most. */
+  readonly days: number
+  /** All members of a cluster have the wrong clock, and not only one. */
+  readonly isEverywhere: boolean
+  /** Whether the node runs while its clock goes wrong, and while it is corrected. */
+  readonly there: 'running' | 'restart' | 'kill'
+  readonly back: ClockJump['there']
+  /** Arrives while the clock is wrong. */
+  readonly write: Write
 }
 
 export interface RepairStep {

@@ -11,6 +11,7 @@ import { isSeamStep, type SeamStep } from './seam/seam-step.js'
 import type { World } from './sites/site.js'
 import * as change from './steps/change-rows.js'
 import { FeedCopy } from './steps/feed-copy.js'
+import { jumpClock } from './steps/jump-clock.js'
 import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
@@ -94,6 +95,8 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
       return await dropRepair(run)
     case 'expire':
       return await expire(run, copy, step.policy, step.time, step.isKilled)
+    case 'jump-clock':
+      return await jumpClock(run, step)
     case 'lose':
       return await lose(run, copy, step.choice)
     case 'flush':

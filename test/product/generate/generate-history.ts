@@ -47,6 +47,7 @@ export function generateHistory(seed: number, roundCount: number): History {
   const repairDice = new Dice(seed)
   const rollupDice = new Dice(seed)
   const shapeDice = new Dice(seed)
+  const clockDice = new Dice(seed)
   const hasRollup = seed % 2 === 1
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
@@ -66,6 +67,7 @@ export function generateHistory(seed: number, roundCount: number): History {
       steps.push({ kind: 'tier' }, { kind: 'restart', tuning: dice.below(1000) }, ask, ...changes(dice))
     }
     steps.push(...repairs(repairDice, REPAIRS[(seed * roundCount + round) % REPAIRS.length]))
+    if ((seed + round) % 3 === 2) steps.push(jumpClock(clockDice))
     if (round === 0 && dice.chance(0.4)) steps.push(...expire(dice))
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
@@ -107,6 +109,12 @@ function rollUp(dice: Dice, round: number): Step[] {
     },
     write1(dice),
   ]
+}
+
+function jumpClock(dice: Dice): Step {
+  const [there, back] = times(2, () => dice.choice(['running', 'running', 'restart', 'kill'] as const))
+  const days = dice.choice([-100_000, -200, -0.125, 0.125, 400, 1826])
+  return { kind: 'jump-clock', days, there, back, isEverywhere: dice.chance(0.5), write: write(dice) }
 }
 
 function repairs(dice: Dice, action: Action['kind']): Step[] {

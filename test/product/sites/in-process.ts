@@ -5,6 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { cp, rename, rm } from 'node:fs/promises'
+import { uptime } from 'node:os'
 import path from 'node:path'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import { SHARING_LIMITS, type SharingLimits } from '../../../src/engine/compaction/pack-tables.js'
@@ -16,7 +17,7 @@ import { openServerFor, type TestServer } from '../../daemon/http/open-test-serv
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, IN_SPANS, testEngineOptions } from '../../engine/open-test-engine.js'
 import { type Answer, askPostgres } from '../client.js'
-import type { Place, Site, World } from './site.js'
+import type { Place, Site, SiteClock, World } from './site.js'
 
 /** Their lengths have no common divisor, so a tuning picks from each list independently. */
 const READ_LIMITS = [
@@ -77,6 +78,13 @@ export function inProcess(lacks: World['lacks'], optionsOf: (place: Place) => Pa
 
 class InProcessSite implements Site {
   readonly isSelfRunning = false
+  readonly clock: SiteClock = {
+    set: async (_node, errorMs) => {
+      this.#clockErrorMs = errorMs
+    },
+    settle: () => this.#served!.engine.retention.enforce(),
+  }
+  #clockErrorMs = 0
   readonly #options: Partial<EngineOptions>
   #served: TestServer<Engine> | null = null
 
@@ -97,7 +105,8 @@ class InProcessSite implements Site {
     if (tuning % 3 === 0 && hasWal(wal)) await convertToOld(wal)
     const engine = await openEngine({
       ...testEngineOptions(this.dataDir),
-      nowNs: createSystemClock(),
+      nowNs: createSystemClock(() => Date.now() + this.#clockErrorMs),
+      uptimeMs: () => uptime() * 1000,
       randomBytes,
       hasHousekeeping: false,
       readLimits: READ_LIMITS[tuning % READ_LIMITS.length],

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { TestCluster } from '../../cluster/test-cluster.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
+import { ProcessClocks, WRONG_CLOCK } from './process-clocks.js'
 import type { Place, Site, World } from './site.js'
 
 const SIGNALS = { restart: 'SIGTERM', kill: 'SIGKILL' } as const
@@ -17,6 +18,7 @@ export const ONE_PROCESS: World = {
     const serve = (now: Place) => serveBin(['--data-dir', dataDir], { environment: environmentOf(now) })
     let server: ServedBin = await serve(place)
     return siteOf(dataDir, () => [server.url], {
+      clock: new ProcessClocks([dataDir], async () => {}),
       stop: async (how) => void (await stopServed(server, SIGNALS[how])),
       start: async (_node, now) => {
         server = await serve(now)
@@ -43,7 +45,12 @@ export const THREE_NODES: World = {
       },
     })
     const nodes = [1, 2, 3]
+    const clock = new ProcessClocks(
+      nodes.map((node) => cluster.directoryOf(node)),
+      () => waitForAll(),
+    )
     const waitForAll = async (): Promise<void> => {
+      if (!clock.areEqual) return
       for (const use of ['?queries', '']) for (const node of nodes) await cluster.waitForReady(node, use)
     }
     await waitForAll()
@@ -52,6 +59,7 @@ export const THREE_NODES: World = {
       start: (node, now) =>
         cluster.startNode(node + 1, { environment: { ...environment, ...environmentOf(now) } }).then(waitForAll),
       close,
+      clock,
     })
   },
 }
@@ -59,6 +67,7 @@ export const THREE_NODES: World = {
 function environmentOf({ tierUrl, environment, layout }: Place): Record<string, string> {
   return {
     ...environment,
+    NODE_OPTIONS: `--require ${JSON.stringify(WRONG_CLOCK)}`,
     HYPERBYTE_DATA_LAYOUT: layout,
     HYPERBYTE_TIER_URL: tierUrl,
     HYPERBYTE_DATA_LOG_KEEP_AGE: 'inf',
@@ -67,7 +76,7 @@ function environmentOf({ tierUrl, environment, layout }: Place): Record<string, 
   }
 }
 
-function siteOf(dataDir: string, urlsOf: () => string[], life: Pick<Site, 'stop' | 'start' | 'close'>): Site {
+function siteOf(dataDir: string, urlsOf: () => string[], life: Pick<Site, 'stop' | 'start' | 'close' | 'clock'>): Site {
   const compact = async (...flags: string[]): Promise<void> => {
     for (const url of urlsOf()) await runHere(['debug', 'compact', '--host', url, '--yes', ...flags])
   }

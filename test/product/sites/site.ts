@@ -34,6 +34,8 @@ export interface Site {
   readonly dataDir: string
   /** Views and retention run by themselves, so a test has to wait for them. */
   readonly isSelfRunning: boolean
+  /** Absent where the test cannot set it. */
+  readonly clock?: SiteClock
   stop(how: 'restart' | 'kill', node: number): Promise<void>
   start(node: number, place: Place): Promise<void>
   flush(): Promise<unknown>
@@ -49,4 +51,11 @@ export interface Site {
   /** The broken invariants of the tables, and what safety checks have found. */
   violations?(): readonly string[]
   close(): Promise<void>
+}
+
+export interface SiteClock {
+  /** The node may be stopped. */
+  set(node: number, errorMs: number): Promise<void>
+  /** Waits until all nodes have their clocks, and lets retention look at them. */
+  settle(): Promise<void>
 }

@@ -61,7 +61,7 @@ export async function shortenPolicy(
   })
 }
 
-async function alter(run: Run, policy: string, duration: string, url = run.url): Promise<void> {
+export async function alter(run: Run, policy: string, duration: string, url = run.url): Promise<void> {
   await run.say(`ALTER RETENTION POLICY ${policy} ON db DURATION ${duration}`, 'db', url)
 }
 

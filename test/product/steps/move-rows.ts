@@ -86,9 +86,6 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
       return true
     }
   }
-  // These restores create the views again. In its first pass, a view keeps a changed row that follows a frozen one.
-  const hasFrozenRows = run.model.db.views.some(({ frozenBefore }) => frozenBefore !== undefined)
-  if (hasFrozenRows && !step.kind.startsWith('restore-into')) await settleViews(run)
   // The repository's newest set is now that of an earlier life of the site.
   if (step.kind !== 'restore-replace') await newRepository(run)
   return true
