@@ -20,6 +20,7 @@ type Reads = Pick<
   | 'features'
   | 'withFeature'
   | 'highestStamp'
+  | 'clockNote'
   | 'allFiles'
   | 'tombstones'
   | 'shardGroups'
@@ -183,6 +184,10 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
 
   async withFeature(feature: Feature): Promise<MetaChange> {
     return { kind: 'set-features', features: [...this.#features, feature] }
+  }
+
+  async clockNote(): Promise<null> {
+    return null
   }
 
   async highestStamp(): Promise<bigint> {

@@ -128,7 +128,7 @@ test.each([
   const rollup = await RollupUnderTest.open(
     [MONTH, pointsOfDays(30, 0, 'cpu,host=b'), pointsOfDays(30, 0, 'mem')].join('\n'),
   )
-  expect(await rollup.messages(statement)).toEqual([])
+  expect(await rollup.messages(statement)).toEqual([expect.stringContaining('of rollup autogen_1h')])
   await rollup.db.ask(statement, 'all')
   const text = 'SELECT count(v), sum(v) FROM /.*/ GROUP BY *; SHOW SERIES'
   expect(await rollup.db.ask(text)).toEqual(await rollup.db.ask(text, 'all'))

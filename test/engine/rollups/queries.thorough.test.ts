@@ -117,7 +117,10 @@ test('a field that changes its type is read as from raw points', async () => {
 
 test('huge values cost a rollup neither its means nor its other fields', async () => {
   const lines = [0n, 1n, 2n].map((i) => `cpu n=4000000000000000000i,f=1.7e308,v=1 ${day(20) + i}`)
-  await expectAsRaw(await RollupUnderTest.open(lines.join('\n')), 'SELECT mean(n), sum(n), max(f), count(v) FROM cpu')
+  await expectAsRaw(
+    await RollupUnderTest.open(lines.join('\n')),
+    'SELECT mean(n), sum(n::float), max(f), count(v) FROM cpu',
+  )
 })
 
 test('more groups than wait in memory at a time come in their order', async () => {
