@@ -7,7 +7,7 @@ import { VIEW_POLICY } from '../model/view.js'
 import type { Run } from '../run.js'
 import { write } from './change-rows.js'
 import { alter, durationSince } from './lose-rows.js'
-import { readAll } from './read-rows.js'
+import { settleViews } from './read-rows.js'
 
 const DAY_MS = 86_400_000
 
@@ -33,7 +33,7 @@ export async function jumpClock(run: Run, step: ClockJump): Promise<boolean> {
   await run.eventually(() => clock.settle())
   await set(0, step.back)
   // An endless target would compute its history again, and hide a skipped bucket.
-  await readAll(run)
+  await settleViews(run)
   await run.eventually(() => checkProgress(run))
   for (const policy of policies.toReversed()) await alter(run, policy, 'INF')
   return true
