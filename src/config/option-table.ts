@@ -417,6 +417,12 @@ export const OPTIONS = {
     scope: 'start',
     text: 'How much of its flushed WAL the server keeps after a backup, for backup --log, at most half of the free space. It includes deleted points. 0: none.',
   }),
+  'data.query-log-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: 'Log each statement of /query and /sql before it runs. Changes are logged anyway. InfluxDB has it on by default.',
+  }),
   'data.column-cache-size': option<number>({
     parser: size({ min: 0, max: TIB }),
     default: memoryShare(1 / 12, 32 * MIB, 512 * MIB),
@@ -454,6 +460,12 @@ export const OPTIONS = {
     default: 30_000,
     scope: 'start',
     text: 'Timeout of a query. `SELECT … INTO` has no limit unless you set this. 0: no limit.',
+  }),
+  'coordinator.log-queries-after': option<number>({
+    parser: duration({ min: 0, max: 7 * DAY_MS }),
+    default: 0,
+    scope: 'start',
+    text: 'Log a warning when a query of /query or /sql has run for this long. 0: never.',
   }),
   'coordinator.max-concurrent-queries': option<number>({
     parser: integer({ min: 0, max: 100_000 }),

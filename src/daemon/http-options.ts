@@ -45,6 +45,8 @@ export function toHttpSettings(
     isAuthEnabled: values['http.auth-enabled'],
     isPingAuthenticated: values['http.ping-auth-enabled'],
     isDebugForAdmins: values['http.pprof-auth-enabled'],
+    isQueryLogged: values['data.query-log-enabled'],
+    slowQueryMs: values['coordinator.log-queries-after'],
     isDatabaseCreatedOnWrite,
     sharedSecret: values['http.shared-secret'],
   }

@@ -122,7 +122,7 @@ export {
 export type { EngineEvent } from './ports/engine-event.js'
 export type { EngineFaults, EngineLog, EngineOptions } from './ports/engine-options.js'
 export type { WriteFormat, WriteOutcome, WriteRequest } from './ports/write-request.js'
-export type { Catalog, QueryAuthorizer, QueryLimits, QueryRequest } from './query/catalog.js'
+export type { Catalog, QueryAuthorizer, QueryLimits, QueryObserver, QueryRequest } from './query/catalog.js'
 export { type PastQuery, readPastQuery } from './query/continuous/past-query.js'
 export type { QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
 export { RestoredBuckets } from './query/rollups/restored-buckets.js'

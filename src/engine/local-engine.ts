@@ -285,6 +285,7 @@ export class LocalEngine implements Engine, WritePath {
   query(request: QueryRequest): AsyncIterable<QueryEvent> {
     return runQuery(request, {
       statistics: this.#statistics,
+      walTimeNs: this.#state.options.nowNs,
       onStatement: (statement, database) => this.#state.redo.logStatement(statement, database),
       onCopy: (select, nowNs) => this.continuousQueries.noteCopy(select, nowNs),
       ...this.#stage(),

@@ -7,7 +7,7 @@ export interface ServerEvent {
   /** RFC 3339, UTC. */
   readonly time: string
   readonly level: EventLevel
-  /** `flush`, `compaction`, `retention`, `start`, `job`, `fault`, `refusal`. */
+  /** `flush`, `compaction`, `retention`, `start`, `job`, `fault`, `refusal`, `change`. */
   readonly kind: string
   readonly text: string
 }

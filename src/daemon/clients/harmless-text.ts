@@ -7,6 +7,7 @@ import { maskControls } from '../../client/text/mask-controls.js'
 
 export const NAME_CHARACTERS_MAX = 100
 const REASON_CHARACTERS_MAX = 300
+const STATEMENT_CHARACTERS_MAX = 4000
 const QUOTED_LINE_CHARACTERS_MAX = 120
 
 export const REDACTED = '[REDACTED]'
@@ -14,6 +15,11 @@ export const REDACTED = '[REDACTED]'
 /** For the name of a user or a database, an address, or the id of a request. */
 export function harmlessName(name: string): string {
   return harmless(name, NAME_CHARACTERS_MAX)
+}
+
+/** For a printed statement, which has no password of a user. */
+export function harmlessStatement(text: string): string {
+  return harmless(text, STATEMENT_CHARACTERS_MAX)
 }
 
 /** For an error message. It loses the parts that quote a query, because any query may contain a password. */

@@ -84,6 +84,9 @@ export interface HttpSettings extends ServiceSettings {
   readonly isPingAuthenticated: boolean
   /** Only admins may read /debug/vars and /debug/requests. */
   readonly isDebugForAdmins: boolean
+  readonly isQueryLogged: boolean
+  /** A query that runs longer is logged. 0: none is. */
+  readonly slowQueryMs: number
   readonly keepAliveTimeoutMs: number
   /** Time that a client has to send its header. */
   readonly headersTimeoutMs: number
@@ -121,6 +124,8 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   isMonitoringAuthenticated: true,
   isPingAuthenticated: false,
   isDebugForAdmins: false,
+  isQueryLogged: false,
+  slowQueryMs: 0,
   // Longer than Telegraf's flush interval (10 s) and than most proxies' own.
   keepAliveTimeoutMs: 75_000,
   headersTimeoutMs: 10_000,

@@ -31,7 +31,7 @@ function clientOf({ req, user, database }: Exchange): Client {
 }
 
 /** Behind a proxy: `10.0.0.5 via 127.0.0.1`. Any client can send the header, so the address of the peer always stays. */
-function addressOf({ socket, headers }: IncomingMessage): string {
+export function addressOf({ socket, headers }: IncomingMessage): string {
   const peer = plainAddress(socket.remoteAddress)
   const forwarded = headers['x-forwarded-for']
   if (typeof forwarded !== 'string') return peer

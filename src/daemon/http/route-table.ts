@@ -36,6 +36,7 @@ import {
 } from './routes/status.js'
 import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
 import type { ServerContext } from './server-context.js'
+import { logChangeByRoute } from './statement-log.js'
 
 export interface Route {
   readonly methods: readonly string[]
@@ -79,6 +80,14 @@ function debugCounters(serve: Route['serve']): Route {
 
 function status(methods: readonly string[], serve: Parameters<typeof forAdmins>[0]): Route {
   return { methods, access: 'credentials', kind: 'other', serve: forAdmins(serve) }
+}
+
+/** For admins. Its methods other than GET change something. */
+function control(methods: readonly string[], serve: Parameters<typeof forAdmins>[0]): Route {
+  return status(methods, (context, exchange) => {
+    if (exchange.req.method !== 'GET') logChangeByRoute(context, exchange)
+    return serve(context, exchange)
+  })
 }
 
 const CHECKPOINTS: Route = {
@@ -156,19 +165,19 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/debug/requests', debugCounters(serveDebugRequests)],
   [CHECKPOINTS_PATH, CHECKPOINTS],
   ['/api/v1/top', status(['GET'], serveSample)],
-  ['/api/v1/cluster', status(['GET', 'POST'], serveCluster)],
+  ['/api/v1/cluster', control(['GET', 'POST'], serveCluster)],
   ['/api/v1/log', status(['GET', 'POST'], serveLog)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', status(['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/events', status(['GET'], serveEvents)],
   ['/api/v1/jobs', status(['GET'], serveJobs)],
-  ['/api/v1/jobs/cancel', status(['POST'], serveCancelJob)],
+  ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],
   ['/api/v1/statements', status(['GET'], serveStatements)],
-  ['/api/v1/statements/forget', status(['POST'], serveForgetStatements)],
+  ['/api/v1/statements/forget', control(['POST'], serveForgetStatements)],
   ['/api/v1/measurements', status(['GET'], serveMeasurements)],
   ['/api/v1/columns', status(['GET'], serveColumns)],
-  ['/api/v1/faults', status(['GET', 'POST', 'DELETE'], serveFaults)],
-  ['/api/v1/compact', status(['POST'], serveCompact)],
+  ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
+  ['/api/v1/compact', control(['POST'], serveCompact)],
   ['/health', { methods: ['GET'], access: 'ping', kind: 'other', serve: serveHealth }],
   ['/health/ready', READY],
   ['/ready', READY],

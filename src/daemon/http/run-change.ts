@@ -3,14 +3,18 @@
 import { Ending, HyperbyteError } from '../../engine/index.js'
 import type { Identity } from '../auth/authenticator.js'
 import { authorizerOf } from '../auth/query-authorizer.js'
+import type { Exchange } from './exchange.js'
 import type { ServerContext } from './server-context.js'
+import { StatementLog } from './statement-log.js'
 
 /** Throws the error of the statement: `forbidden`, `unavailable`, `conflict`, and `invalid` for all others. */
 export async function runChange(
-  { engine, settings, runningQueries, nowNs }: ServerContext,
+  context: ServerContext,
+  exchange: Exchange,
   identity: Identity,
   { text, database }: { readonly text: string; readonly database: string },
 ): Promise<void> {
+  const { engine, settings, runningQueries, nowNs } = context
   const ending = new Ending()
   runningQueries.add(ending)
   try {
@@ -24,6 +28,7 @@ export async function runChange(
       limits: settings.limits,
       authorizer: authorizerOf(identity, engine.catalog),
       user: identity.kind === 'user' ? identity.user.name : '',
+      observer: new StatementLog(context, exchange, database),
       signal: ending,
     })
     for await (const event of events) {

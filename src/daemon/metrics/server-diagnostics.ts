@@ -78,7 +78,7 @@ export function serverDiagnostics(values: ConfigValues, uptime: Uptime): Diagnos
 
 function coordinatorFacts(values: ConfigValues): Diagnostic['facts'] {
   return {
-    'log-queries-after': '0s',
+    'log-queries-after': span(values['coordinator.log-queries-after']),
     'max-concurrent-queries': values['coordinator.max-concurrent-queries'],
     'max-select-buckets': values['coordinator.max-select-buckets'],
     'max-select-point': values['coordinator.max-select-point'],

@@ -183,6 +183,7 @@ export interface QueryRequest {
   readonly consistency?: Consistency | undefined
   /** The user's name, for the list of running queries. */
   readonly user?: string
+  readonly observer?: QueryObserver
   /**
    * Called with each SQL statement that DuckDB begins for this query. Call the returned function with the number of
    * rows when the statement ends.
@@ -198,4 +199,13 @@ export interface QueryRequest {
   readonly onSilentNodes?: (nodes: readonly number[]) => void
   /** Aborts when the client disconnects or the server shuts down. */
   readonly signal: EndSignal
+}
+
+/** Follows a query for the server log. The texts have no passwords of users. */
+export interface QueryObserver {
+  /** Returns the function to call when the query has ended. */
+  onQuery(id: number, printText: () => string): (() => void) | null
+  onStatement(printText: () => string): void
+  /** Called before a statement changes anything. A restore to `timeNs` has all earlier changes. Returns the function for its error. */
+  onChange(text: string, timeNs: bigint): (error: string) => void
 }

@@ -57,6 +57,8 @@ export interface MetaStatementContext extends DeletionContext {
   readonly randomBytes: (byteCount: number) => Uint8Array
   /** The statement may create an admin only if there is none. */
   readonly isFirstAdmin?: boolean
+  /** Called when a plan turns out to change the metadata. */
+  readonly beforeChange?: () => void
 }
 
 /** Whether the statement changes something. With GET, such a statement gets InfluxDB's deprecation warning. */
@@ -193,10 +195,11 @@ async function createView(
  */
 async function applyPlan(
   plan: (meta: MetaState) => MetaCommand | null | Promise<MetaCommand | null>,
-  { catalog, writer }: MetaStatementContext,
+  { catalog, writer, beforeChange }: MetaStatementContext,
 ): Promise<void> {
   const command = await plan(catalog.meta)
   if (command === null) return
+  beforeChange?.()
   try {
     await writer.applyMeta(command)
   } catch (error) {

@@ -42,7 +42,10 @@ export interface QueryDemands {
   readonly needsRows: boolean
 }
 
-type Asked = Pick<QueryRequest, 'database' | 'user' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes'>
+type Asked = Pick<
+  QueryRequest,
+  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes'
+>
 
 interface CaughtUp {
   /** Why the node has not caught up. It is the error of the first statement that changes something. */
@@ -83,11 +86,14 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   }
   const { id, ending, progress, finish: unlist } = queries.start({ printText: demands.printText, database, user })
   const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs)
+  const onEnd = asked.observer?.onQuery(id, demands.printText)
   const finish = (): void => {
+    onEnd?.()
     stop()
     unlist()
   }
   const measure: AdmittedQuery['measure'] = (printText) => {
+    asked.observer?.onStatement(printText)
     const startedMs = queries.nowMs()
     const rowsBefore = progress.answeredRowCount
     return (isFailed) => {

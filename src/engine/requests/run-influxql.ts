@@ -50,6 +50,8 @@ export interface QueryStage extends AdmissionParts {
   readonly locks?: SliceLocks
   /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
   readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
+  /** The clock of the WAL. */
+  readonly walTimeNs?: () => bigint
   /** Called just before a statement runs. */
   readonly onStatement?: (statement: Statement, database: string) => void
   /** Called after a SELECT … INTO has succeeded. */
@@ -160,6 +162,10 @@ async function* runStatement(
 ): AsyncGenerator<QueryEvent, HyperbyteError | null> {
   const copy = { writtenCount: 0 }
   let leave: Leave | null = null
+  let onFailure: ((error: string) => void) | undefined
+  const beforeChange = (): void => {
+    onFailure ??= request.observer?.onChange(printStatement(statement), stage.walTimeNs?.() ?? request.nowNs)
+  }
   try {
     throwIfEnded(request.signal)
     const { locks } = stage
@@ -169,9 +175,10 @@ async function* runStatement(
       leave = isDrop(statement)
         ? locks.force(touches)
         : (locks.tryEnter(touches) ?? (await locks.enter(touches, request.signal)))
+    if (isAlwaysReported(statement)) beforeChange()
     stage.onStatement?.(statement, request.database)
     const delivery = deliveryOf(statement)
-    const frames = framesOf(statement, request, stage, { progress, copy, statementId, warnings })
+    const frames = framesOf(statement, request, stage, { progress, copy, statementId, warnings, beforeChange })
     let isClosed = false
     // A client that has stopped reading may never ask for the next frame. It must not keep memory and files of an ended query.
     const close = (): void => {
@@ -193,6 +200,7 @@ async function* runStatement(
     if (statement.kind === 'select' && isInto(statement)) await stage.onCopy?.(statement, request.nowNs)
     return null
   } catch (error) {
+    onFailure?.((error as Error).message)
     if (!(error instanceof HyperbyteError) || error.code === 'internal') throw error
     // Storage knows only that it was interrupted; the signal knows why.
     const cause = error.code === 'query-interrupted' ? explainEnd(error, request.signal) : error
@@ -208,6 +216,11 @@ async function* runStatement(
   }
 }
 
+/** Collectors repeat their CREATE, so it is reported only once its plan has a change. */
+function isAlwaysReported(statement: Statement): boolean {
+  return statement.kind === 'kill-query' || (isChange(statement) && !statement.kind.startsWith('create-'))
+}
+
 function isDrop({ kind }: Statement): boolean {
   return DROPS.has(kind) || kind === 'drop-shard'
 }
@@ -217,13 +230,14 @@ interface StatementRun {
   readonly progress: QueryProgress
   readonly copy: IntoContext['copy']
   readonly warnings: string[]
+  readonly beforeChange: () => void
 }
 
 function framesOf(
   statement: Statement,
   request: QueryRequest,
   stage: QueryStage,
-  { progress, copy, statementId, warnings }: StatementRun,
+  { progress, copy, statementId, warnings, beforeChange }: StatementRun,
 ): AsyncGenerator<SeriesFrame> {
   switch (statement.kind) {
     case 'select': {
@@ -244,7 +258,7 @@ function framesOf(
     }
     case 'create-rollup': {
       const unlimited = { ...request, isStoredOnly: true, limits: NO_LIMITS }
-      return createRollup(statement, stage, selectContext(unlimited, stage, progress, warnings))
+      return createRollup(statement, stage, selectContext(unlimited, stage, progress, warnings), beforeChange)
     }
     case 'explain': {
       const context = selectContext(request, stage, progress, warnings)
@@ -259,7 +273,18 @@ function framesOf(
         warnings.push(text)
         stage.log?.warn(text, { database, query: printStatement(statement) })
       }
-      const context = { database, retentionPolicy, nowNs, authorizer, pace, isFirstAdmin, warn, ...stage, catalog }
+      const context = {
+        database,
+        retentionPolicy,
+        nowNs,
+        authorizer,
+        pace,
+        isFirstAdmin,
+        beforeChange,
+        warn,
+        ...stage,
+        catalog,
+      }
       return runMetaStatement(statement, context)
     }
   }
@@ -269,10 +294,12 @@ async function* createRollup(
   statement: CreateRollup,
   stage: QueryStage,
   context: SelectContext,
+  beforeChange: () => void,
 ): AsyncGenerator<SeriesFrame> {
   const commands = await planCreateRollup(statement, stage.views?.list() ?? [], context)
-  if (statement.isPreview) yield* (await stage.explainRollup?.(statement, context)) ?? []
-  else for (const command of commands) await stage.writer.applyMeta(command)
+  if (statement.isPreview) return yield* (await stage.explainRollup?.(statement, context)) ?? []
+  if (commands.length > 0) beforeChange()
+  for (const command of commands) await stage.writer.applyMeta(command)
 }
 
 function selectContext(

@@ -43,7 +43,7 @@ export async function openServerFor<E extends Engine>(
   engine: E,
   settings: Partial<HttpSettings> = {},
   faults: FaultBoard | null = null,
-  shared: Partial<Pick<ListenerServices, 'activity' | 'clients'>> = {},
+  shared: Partial<Pick<ListenerServices, 'activity' | 'clients' | 'log'>> = {},
 ): Promise<TestServer<E>> {
   const logged: string[] = []
   const record = (message: string, fields?: Record<string, unknown>) => {

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { formatTimeNs } from '../../../src/operations/backup/set-id.js'
@@ -17,7 +17,8 @@ export async function openIncident(optionsIn: (folder: string) => Partial<Engine
   const nowNs = createSystemClock()
   const startNs = nowNs() - 100_000_000_000_000n
   const db = await openAt(path.join(folder, 'node'), { nowNs, randomBytes, ...optionsIn(folder) })
-  const { server } = await openServerFor(db.engine)
+  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+  const { server, send } = await openServerFor(db.engine, {}, null, { log })
   onTestFinished(async () => {
     await server.close()
     await db.engine.close()
@@ -35,6 +36,8 @@ export async function openIncident(optionsIn: (folder: string) => Partial<Engine
     db,
     folder,
     url: server.url,
+    log,
+    send,
     run,
     json,
     save: (flags = '') => json(`backup --host URL ${flags}`.trim()),

@@ -129,3 +129,14 @@ test.each([
   const { exit, stderr } = await run(`backup --host URL --log${flags}`)
   expect([exit > 0, stderr]).toEqual([true, expect.stringContaining(reason)])
 })
+
+test('the time in the log of changes lies between a statement and the one before it', async () => {
+  const { log, send, put, save, json, countsIn } = await openIncident()
+  await save()
+  await put('temp', 1, 10)
+  await send('POST', `/query?db=db&q=${encodeURIComponent('SELECT v INTO copy FROM temp; DROP MEASUREMENT temp')}`)
+  await save('--log')
+  const [, { at }] = log.info.mock.calls.findLast(([message]) => message === 'change')!
+  await json(`restore --at ${at} --into back`)
+  expect(await countsIn('back')).toEqual({ copy: 10, temp: 10 })
+})

@@ -40,7 +40,7 @@ export async function serveBucket(context: ServerContext, exchange: Exchange, id
     const database = id.slice(0, -bucket.rp.length - 1)
     const policy = `RETENTION POLICY ${quoteName(bucket.rp)} ON ${quoteName(database)}`
     if (exchange.req.method === 'PATCH') return await change(call, { id, database, policy })
-    await runChange(context, identity, { text: `DROP ${policy}`, database })
+    await runChange(context, exchange, identity, { text: `DROP ${policy}`, database })
     exchange.noContent()
   })
 }
@@ -92,7 +92,7 @@ async function create(call: Call): Promise<void> {
     existing === undefined
       ? `CREATE DATABASE ${quoteName(database)} WITH ${durations} NAME ${quoteName(policy)}`
       : `CREATE RETENTION POLICY ${quoteName(policy)} ON ${quoteName(database)} ${durations}`
-  await runChange(context, identity, { text, database })
+  await runChange(context, exchange, identity, { text, database })
   exchange.json(201, JSON.stringify(findBucket(call, `${database}/${policy}`)))
 }
 
@@ -101,7 +101,7 @@ async function change(call: Call, { id, database, policy }: Record<'id' | 'datab
   if (name !== '' && name !== id) throw new HyperbyteError('invalid', 'a bucket cannot be renamed')
   if (everySeconds === null) throw new HyperbyteError('invalid', 'only the retentionRules of a bucket can be changed')
   const text = `ALTER ${policy} DURATION ${everySeconds}s${shardSeconds === 0 ? '' : ` SHARD DURATION ${shardSeconds}s`}`
-  await runChange(call.context, call.identity, { text, database })
+  await runChange(call.context, call.exchange, call.identity, { text, database })
   call.exchange.json(200, JSON.stringify(findBucket(call, id)))
 }
 

@@ -15,6 +15,7 @@ import { isDebugName, makeDocument, printDocument } from '../../debug/make-docum
 import type { DiskFacts } from '../../status/process-facts.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
+import { logChangeByRoute } from '../statement-log.js'
 
 export const DEBUG_PATH = '/api/v1/debug/'
 
@@ -25,6 +26,7 @@ export async function serveDebug(context: ServerContext, exchange: Exchange, ide
   if (!isDebugName(name)) return exchange.plain(404, '404 page not found\n')
   const method = isChange(name) ? 'POST' : 'GET'
   if (exchange.req.method !== method) return exchange.plain(405, 'Method Not Allowed\n', 'Allow', method)
+  if (isChange(name)) logChangeByRoute(context, exchange)
   const gone = new AbortController()
   exchange.res.once('close', () => gone.abort())
   const { engine, nowNs, startedAtMs, activity, settings, mergeJobs } = context

@@ -31,7 +31,10 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  await runChange(context, identity, { text: deleteStatement({ retentionPolicy, ...orderOf(body) }), database })
+  await runChange(context, exchange, identity, {
+    text: deleteStatement({ retentionPolicy, ...orderOf(body) }),
+    database,
+  })
   exchange.json(200, '')
 }
 

@@ -23,6 +23,7 @@ import { readBody } from '../read-body.js'
 import { refuseUnread } from '../refuse-unread.js'
 import { sendPieces } from '../send-pieces.js'
 import type { ServerContext } from '../server-context.js'
+import { StatementLog } from '../statement-log.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { type QueryParameters, readQueryParameters } from './query-parameters.js'
 
@@ -90,6 +91,7 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
       limits: settings.limits,
       consistency: READ_CONSISTENCIES.get(parameters.consistency),
       user: identity.kind === 'user' ? identity.user.name : '',
+      observer: new StatementLog(context, exchange, parameters.database),
       onSilentNodes: (nodes) => {
         exchange.silentNodes = nodes.join(', ')
       },
