@@ -34,6 +34,8 @@ export interface BlobStore {
   list(prefix: string): AsyncIterable<StoredBlob>
   /** Removes a blob; does nothing when there is none. */
   remove(key: string): Promise<void>
+  /** Removes temporary files of writers that died. Returns their number. */
+  removeLeftovers?(nowMs: number): Promise<number>
   /** After this, everything written so far survives a loss of power. */
   sync(): Promise<void>
   /** For a store behind a network: after the signal, each request gets a few seconds and no retry. */

@@ -104,7 +104,8 @@ export type Step = { readonly node?: number } & (
   /** `isTargetShort`: the view's policy is at first too short for the history. */
   | { readonly kind: 'create-view'; readonly view: View; readonly isTargetShort?: boolean }
   | { readonly kind: 'drop-view'; readonly name: string }
-  | { readonly kind: 'run-views' | 'read-views' | 'begin-archive' }
+  | { readonly kind: 'run-views' | 'read-views' }
+  | { readonly kind: 'begin-archive'; readonly isEncrypted: boolean }
   | { readonly kind: 'create-rollup'; readonly every: Every }
   | { readonly kind: 'adopt-rollup'; readonly missed: Write }
   | ClockJump

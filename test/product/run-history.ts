@@ -130,7 +130,7 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
     case 'backup':
       return await backUp(run)
     case 'begin-archive':
-      return await recovery.begin()
+      return await recovery.begin(step.isEncrypted)
     case 'restore-at':
       await copy.giveUp()
       return await recovery.restore(step.writes[0].seed)

@@ -25,6 +25,7 @@ const imports = (...names: string[]) =>
 const mounts = (...flags: string[]) => runs('unshare', ...flags, 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir())
 
 const CHECKS = {
+  age: runs('age', '--version'),
   bash: runs('bash', '--version'),
   chromium: runs('chromium', '--version'),
   collectd: exists('/usr/sbin/collectd'),

@@ -34,6 +34,17 @@ export const repoFlag = {
     helpValue: 'DIR|s3://…',
     summary: 'The backup repository.',
   }),
+  'passphrase-file': Flags.string({
+    env: 'HYPERBYTE_BACKUP_PASSPHRASE_FILE',
+    helpGroup: LOCATION,
+    helpValue: 'FILE',
+    summary: "A file with the repository's passphrase. A new repository is then encrypted.",
+  }),
+}
+
+export interface RepoFlagValues {
+  readonly repo: string
+  readonly 'passphrase-file'?: string | undefined
 }
 
 /** For commands that lock the repository. */

@@ -17,7 +17,6 @@ import { Repository } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { contentOf } from '../../operations/backup/set-content.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
-import { openStore } from '../../operations/backup/store/open-store.js'
 import { describeFailure } from '../failure/describe-failure.js'
 import { exitCode } from '../failure/exit-codes.js'
 import type { TargetFlagValues } from '../open-target.js'
@@ -27,6 +26,7 @@ import { talk } from '../talk/talk.js'
 import {
   type KeepFlagValues,
   type PaceFlagValues,
+  type RepoFlagValues,
   type SelectionFlagValues,
   toKeepLogMs,
   toLabels,
@@ -35,10 +35,15 @@ import {
 } from './backup-flags.js'
 import { type BackupFigures, writeMetricsFile } from './metrics-file.js'
 import { type BackupSource, createSet, withBackupSource } from './open-backup-source.js'
+import { openRepoStore } from './open-repo-store.js'
 import { standBack } from './stand-back.js'
 
-export interface CreateFlags extends TargetFlagValues, SelectionFlagValues, KeepFlagValues, PaceFlagValues {
-  readonly repo: string
+export interface CreateFlags
+  extends TargetFlagValues,
+    SelectionFlagValues,
+    KeepFlagValues,
+    PaceFlagValues,
+    RepoFlagValues {
   readonly 'wait-lock': number
   readonly type: CreateOptions['type']
   readonly 'full-every': number
@@ -92,7 +97,7 @@ export interface BackupJob {
 
 export async function withBackupJob<T>(flags: CreateFlags, run: (job: BackupJob) => Promise<T>): Promise<T> {
   standBack()
-  const store = await openStore(flags.repo, process.env)
+  const store = await openRepoStore(flags)
   const progress = ProgressReporter.fromFlags(flags)
   try {
     return await runInterruptible(

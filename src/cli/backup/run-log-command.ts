@@ -39,9 +39,10 @@ export async function runLogCommand(flags: CreateFlags, program: string): Promis
 }
 
 async function archiveServer(source: BackupSource, job: BackupJob, program: string): Promise<Archived> {
-  const repository = await Repository.openOrCreate(job.store)
+  const log = source.log()
+  const repository = await Repository.openOrCreate(job.store, job.pace.signal)
   try {
-    return { newSet: null, ...(await extend(repository, source.log(), job)) }
+    return { newSet: null, ...(await extend(repository, log, job)) }
   } catch (error) {
     if (!(error instanceof NoStartError)) throw error
     const last = (await repository.completeSets()).at(-1)

@@ -14,9 +14,9 @@ import { type Checkpoint, type EngineOptions, ROWS_IN_CLICKHOUSE } from '../../e
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
-import { Repository, ROOT_KEY } from '../../operations/backup/repository/repository.js'
+import { Repository } from '../../operations/backup/repository/repository.js'
+import { ROOT_KEY } from '../../operations/backup/repository/repository-root.js'
 import { toSelection } from '../../operations/backup/selection.js'
-import { openStore } from '../../operations/backup/store/open-store.js'
 import { chooseSet, ForeignSetError, type SetChoice } from '../../operations/restore/choose-set.js'
 import {
   type IfExists,
@@ -33,6 +33,7 @@ import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type Moment, type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
+import { openRepoStore } from './open-repo-store.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 import { readTierOptions, runFromTier } from './restore-with-tier.js'
 
@@ -52,6 +53,7 @@ export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, Pac
   readonly clickhouse?: string
   readonly config?: string
   readonly 'temp-dir'?: string
+  readonly 'passphrase-file'?: string
   readonly 'if-exists': IfExists
   readonly 'skip-damaged': boolean
   readonly verify: boolean
@@ -99,7 +101,7 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
   const selection = toSelection(toSelectionFlags(flags))
   // A repository may have a folder with backups of InfluxDB beside its own files.
   if (!existsSync(join(flags.repo, ROOT_KEY))) refuseInfluxFiles(flags.repo, 'missing')
-  const store = await openStore(flags.repo, process.env)
+  const store = await openRepoStore({ ...flags, repo: flags.repo })
   const progress = ProgressReporter.fromFlags(flags)
   try {
     const outcome = await runInterruptible(

@@ -46,6 +46,7 @@ const EXIT_OF_BACKUP_ERROR = {
   damaged: 'mismatch',
   conflict: 'conflict',
   locked: 'locked',
+  denied: 'denied',
   'too-new': 'conflict',
   usage: 'usage',
 } as const satisfies Record<BackupErrorKind, ExitName>

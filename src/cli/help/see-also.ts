@@ -16,6 +16,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'backup copy': ['backup verify', 'restore'],
   'backup create': ['restore', 'backup list', 'backup verify', 'backup prune'],
   'backup list': ['backup show', 'backup verify', 'restore'],
+  'backup passphrase': ['backup copy', 'backup create'],
   'backup pin': ['backup prune', 'backup list'],
   'backup prune': ['backup pin', 'backup list'],
   'backup show': ['backup list', 'backup verify', 'restore'],

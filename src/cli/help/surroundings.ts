@@ -50,6 +50,12 @@ export const VARIABLES: readonly Surrounding[] = [
     isFor: (command) => connects(command) && command.flags['rp'] !== undefined,
   },
   { name: 'HYPERBYTE_BACKUP_REPO', meaning: 'The repository, instead of --repo.', isFor: withFlag('repo') },
+  { name: 'HYPERBYTE_BACKUP_PASSPHRASE', meaning: 'The passphrase of the repository.', isFor: withFlag('repo') },
+  {
+    name: 'HYPERBYTE_BACKUP_PASSPHRASE_FILE',
+    meaning: 'A file with the passphrase, instead of --passphrase-file.',
+    isFor: withFlag('repo'),
+  },
   {
     name: 'HYPERBYTE_SOURCE_USERNAME',
     meaning: 'The user name on the source, instead of --source-username.',

@@ -13,12 +13,15 @@ export default class BackupCopy extends BaseCommand {
   static override description =
     `Copies and verifies only the blobs that the target lacks. Copies one set at a time, oldest first; run the same command again to resume. Without --set, it also copies the archived WAL. Skips damaged sets. Does not copy pins.
 
+A copy of an encrypted repository is encrypted too, with a key of its own.
+
 EXIT CODES
   0 done   4 a repository is unreachable   5 not allowed   6 no such repository or set   7 --to holds something else
   8 a set is damaged and was skipped   9 another process uses a repository   11 disk full`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --to s3://bucket/hb',
     '<%= config.bin %> <%= command.id %> --repo s3://bucket/hb --to ./hb --set latest --rate 50MiB',
+    'An encrypted copy of a plain repository:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --to s3://bucket/hb --to-passphrase-file secret.txt',
   ]
   static override flags = {
     ...repoFlags,
@@ -27,6 +30,16 @@ EXIT CODES
       helpGroup: 'LOCATION',
       helpValue: 'DIR|s3://…',
       summary: 'The repository to copy to; created if it does not exist.',
+    }),
+    'to-passphrase-file': Flags.string({
+      helpGroup: 'LOCATION',
+      helpValue: 'FILE',
+      summary: 'A file with the passphrase of --to, if it is not that of --repo.',
+    }),
+    decrypt: Flags.boolean({
+      exclusive: ['to-passphrase-file'],
+      helpGroup: 'LOCATION',
+      summary: 'Store the sets of an encrypted repository unencrypted.',
     }),
     set: Flags.string({
       default: 'all',
@@ -50,12 +63,12 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupCopy)
-    const [{ BytePace }, { copySets }, { openStore }] = await Promise.all([
+    const [{ BytePace }, { copySets }, { openCopyStores }] = await Promise.all([
       import('../../operations/backup/byte-pace.js'),
       import('../../operations/backup/copy-sets.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-copy-stores.js'),
     ])
-    const [from, to] = [await openStore(flags.repo, process.env), await openStore(flags.to, process.env)]
+    const { from, to } = await openCopyStores(flags)
     const progress = ProgressReporter.fromFlags(flags)
     try {
       const { copied, present, damaged, blobs, bytes } = await runInterruptible(

@@ -42,13 +42,13 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupList)
-    const [{ listChains, listChanges }, { listSets }, { Repository }, { openStore }] = await Promise.all([
+    const [{ listChains, listChanges }, { listSets }, { Repository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/archive/list-archive.js'),
       import('../../operations/backup/list-sets.js'),
       import('../../operations/backup/repository/repository.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-repo-store.js'),
     ])
-    const repository = await Repository.open(await openStore(flags.repo, process.env))
+    const repository = await Repository.open(await openRepoStore(flags))
     const chains = await listChains(repository)
     const archive = chains.map(chainDocument)
     if (flags.changes) {
@@ -74,6 +74,7 @@ EXIT CODES
       schema: 'hyperbyte.backup.list/2',
       repo: flags.repo,
       repository: repository.id,
+      encrypted: repository.isEncrypted,
       sets: sets.map((set) => ({ ...toDocument(set), ahead: isAhead(set, nowMs) })),
       archive,
     }

@@ -22,12 +22,12 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupPin)
-    const [{ findSet }, { Repository }, { openStore }] = await Promise.all([
+    const [{ findSet }, { Repository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/show-set.js'),
       import('../../operations/backup/repository/repository.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-repo-store.js'),
     ])
-    const repository = await Repository.open(await openStore(flags.repo, process.env))
+    const repository = await Repository.open(await openRepoStore(flags))
     const { id } = await findSet(repository, flags.set)
     await repository.setPin(id, !flags.remove)
     this.log(flags.remove ? `${id} is no longer pinned` : `${id} is pinned`)

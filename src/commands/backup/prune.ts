@@ -41,11 +41,11 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(BackupPrune)
     const rules = toRetentionRules(flags)
-    const [{ BytePace }, { hasRules }, { pruneRepository }, { openStore }] = await Promise.all([
+    const [{ BytePace }, { hasRules }, { pruneRepository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/byte-pace.js'),
       import('../../operations/backup/plan-retention.js'),
       import('../../operations/backup/prune-repository.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-repo-store.js'),
     ])
     const setIds = flags.set ?? []
     if (!flags.partial && setIds.length === 0 && !hasRules(rules) && flags['keep-log'] === undefined) {
@@ -54,7 +54,7 @@ EXIT CODES
         hint: 'add for example --keep-daily 14, or --partial to remove only what failed backups left',
       })
     }
-    const store = await openStore(flags.repo, process.env)
+    const store = await openRepoStore(flags)
     const progress = ProgressReporter.fromFlags(flags)
     let outcome: PruneOutcome
     try {

@@ -38,12 +38,12 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupShow)
-    const [{ showSet }, { Repository }, { openStore }] = await Promise.all([
+    const [{ showSet }, { Repository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/show-set.js'),
       import('../../operations/backup/repository/repository.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-repo-store.js'),
     ])
-    const repository = await Repository.open(await openStore(flags.repo, process.env))
+    const repository = await Repository.open(await openRepoStore(flags))
     const { manifest, tables, check, isPinned } = await showSet(repository, flags.set, (text) =>
       this.trouble(`warning: ${text}`),
     )

@@ -47,12 +47,12 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupVerify)
-    const [{ BytePace }, { verifyRepository }, { openStore }] = await Promise.all([
+    const [{ BytePace }, { verifyRepository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/byte-pace.js'),
       import('../../operations/backup/verify-repository.js'),
-      import('../../operations/backup/store/open-store.js'),
+      import('../../cli/backup/open-repo-store.js'),
     ])
-    const store = await openStore(flags.repo, process.env)
+    const store = await openRepoStore(flags)
     const progress = ProgressReporter.fromFlags(flags)
     try {
       const outcome = await runInterruptible(

@@ -7,6 +7,8 @@ export type BackupErrorKind =
   | 'damaged'
   /** The target exists already, or holds something else. */
   | 'conflict'
+  /** The passphrase is wrong or missing. */
+  | 'denied'
   /** Another process works on the repository. */
   | 'locked'
   /** A newer program wrote it, in a format that this one does not know. */

@@ -10,7 +10,8 @@ export interface Doomed {
   readonly sets: readonly string[]
   /** The user has named the sets. */
   readonly isNamed: boolean
-  readonly blobs: readonly { readonly sha256: string }[]
+  /** Their keys. */
+  readonly blobs: ReadonlySet<string>
   readonly archive: ArchivePlan
 }
 
@@ -25,14 +26,15 @@ export async function checkPrune(repository: Repository, { sets, isNamed, blobs,
     const needed = objects.find(({ last }) => last > BigInt(log.lastSequence))
     if (needed !== undefined) fail(`the archive needs ${needed.key}`)
   }
-  if (sets.length + blobs.length === 0) return
+  if (sets.length + blobs.size === 0) return
   const newest = isNamed ? undefined : (await readOrigins(repository)).at(-1)
   if (newest !== undefined && sets.includes(newest.id)) fail(`${newest.id} is the newest set`)
-  const doomed = new Set(blobs.map(({ sha256 }) => sha256))
   await runParallel(await repository.completeSets(), JOB_COUNT, async ({ id, isPinned }) => {
     if (sets.includes(id)) return isPinned ? fail(`${id} is pinned`) : undefined
     const { files, registry, log, clickhouse } = await repository.manifest(id)
-    const needed = [...files, ...registry.segments, ...log.segments].find(({ sha256 }) => doomed.has(sha256))
+    const needed = [...files, ...registry.segments, ...log.segments].find(({ sha256 }) =>
+      blobs.has(repository.blobKey(sha256)),
+    )
     if (needed !== undefined) fail(`${id} needs the blob ${needed.sha256}`)
     if (sets.includes(clickhouse?.base ?? '')) fail(`${id} needs its base ${clickhouse?.base}`)
   })

@@ -8,6 +8,7 @@ import type { BlobStore } from '../../object-store/blob-store.js'
 import { BackupError } from './backup-error.js'
 import type { ClickHouseSet } from './repository/manifest.js'
 import { folderOf, type Repository } from './repository/repository.js'
+import { isEncrypting } from './repository/repository-root.js'
 import type { SetContent } from './set-content.js'
 
 export function clickhouseSet(id: string, set: ClickHouseSet): SetContent {
@@ -59,4 +60,11 @@ async function checkFolder(
     if (!(error instanceof BackupError)) throw error
     return [...faults, { name: `sets/${set.base}.json`, reason: `its base cannot be read: ${error.message}` }]
   }
+}
+
+/** Throws `usage`. */
+export function refuseEncryption(store: BlobStore): void {
+  if (!isEncrypting(store)) return
+  const text = 'an encrypted repository cannot have sets of ClickHouse, which writes and reads their files itself'
+  throw new BackupError('usage', text, { hint: 'omit the passphrase, and encrypt the disk or the bucket instead' })
 }

@@ -12,6 +12,7 @@ import { copyArchive } from './archive/copy-archive.js'
 import { usableChains } from './archive/list-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
+import { refuseEncryption } from './clickhouse-set.js'
 import { copyHere } from './copy-here.js'
 import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
@@ -55,7 +56,7 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
     return { ...sets, blobs: sets.blobs + objects, bytes: sets.bytes + bytes, damaged: [...sets.damaged, ...damaged] }
   }
   if (isDryRun) return await withArchive(await Repository.openIfThere(to), (copying) => copying.preview())
-  const target = await Repository.openOrCreate(to)
+  const target = await Repository.openOrCreate(to, signal)
   return await withLock(from, { mode: 'read', waitMs: waitLockMs, signal }, () =>
     withLock(to, { mode: 'write', waitMs: waitLockMs, signal }, (confirm) =>
       withArchive(target, (copying) => copying.run(target, confirm)),
@@ -68,7 +69,7 @@ class Copying {
   readonly #source: Repository
   /** null in a preview, when the target does not exist yet. */
   readonly #existing: Repository | null
-  /** Blobs that the target has: SHA-256 → size. */
+  /** Blobs that the target has: key → size. */
   #targetBlobs: Map<string, number> = new Map()
   readonly #damaged = new Map<string, string>()
 
@@ -119,7 +120,7 @@ class Copying {
         await target.writeBlob(sha256, size, pace.pass(source.readBlob(sha256, size)))
         if (isReadBack) await readBack(target, sha256, size, (byteCount) => pace.limit(byteCount))
       }
-      this.#targetBlobs.set(sha256, size)
+      this.#targetBlobs.set(target.blobKey(sha256), size)
       written.blobs++
       written.bytes += size
       pace.endFile()
@@ -151,9 +152,8 @@ class Copying {
   /** The blobs to copy. A set that lacks files is copied without them. */
   async #absentBlobs(manifest: Manifest): Promise<[sha256: string, size: number][]> {
     const missing = new Set((await this.#source.missingFiles(manifest)).map(({ sha256 }) => sha256))
-    return [...blobsOf(manifest)].filter(
-      ([sha256, size]) => this.#targetBlobs.get(sha256) !== size && !missing.has(sha256),
-    )
+    const sizeThere = (sha256: string) => this.#existing && this.#targetBlobs.get(this.#existing.blobKey(sha256))
+    return [...blobsOf(manifest)].filter(([sha256, size]) => sizeThere(sha256) !== size && !missing.has(sha256))
   }
 
   /** Oldest first. */
@@ -184,6 +184,7 @@ class Copying {
         const manifest = await this.#source.manifest(id)
         for (const [sha256, size] of await this.#absentBlobs(manifest)) absent.set(sha256, size)
         const content = contentOf(manifest)
+        if (manifest.clickhouse !== undefined) refuseEncryption(this.#options.to)
         const [fault] = await content.checkFolder(this.#source)
         if (fault !== undefined) throw new BackupError('damaged', fault.reason)
         for (const [key, size] of content.folderFiles()) absent.set(key, size)

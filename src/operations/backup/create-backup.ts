@@ -98,7 +98,7 @@ export async function createBackup(options: CreateOptions): Promise<CreateOutcom
   const { store, waitLockMs, pace, isDryRun } = options
   store.stopOn?.(pace.signal)
   if (isDryRun) return await new Creation(options, null, async () => undefined).run()
-  const repository = await Repository.openOrCreate(store)
+  const repository = await Repository.openOrCreate(store, pace.signal)
   return await withLock(store, { mode: 'write', waitMs: waitLockMs, signal: pace.signal }, (confirm) =>
     new Creation(options, repository, confirm).run(),
   )

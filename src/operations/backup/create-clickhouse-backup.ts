@@ -9,7 +9,7 @@ import { type BackupOrigin, type BackupStep, HyperbyteError, syncPath, type Tabl
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import { chooseType } from './choose-type.js'
-import { doneBytesOf, placeOf } from './clickhouse-set.js'
+import { doneBytesOf, placeOf, refuseEncryption } from './clickhouse-set.js'
 import type { CreateOptions, CreateOutcome } from './create-backup.js'
 import type { ClickHouseSet, Manifest } from './repository/manifest.js'
 import { folderOf, Repository } from './repository/repository.js'
@@ -27,6 +27,7 @@ const NO_LOG = { ...NO_BLOB, flushedSequence: '0', lastSequence: '0', records: 0
 
 export async function createClickHouseBackup(options: Options): Promise<CreateOutcome> {
   const { store, selection, verify, isDryRun, waitLockMs, pace } = options
+  refuseEncryption(store)
   if (selection !== null) {
     const text = 'ClickHouse backs up all databases together, so --database, --rp, --start and --end cannot be used'
     throw new BackupError('usage', text, { hint: 'hyperbyte export saves a part of the data' })

@@ -160,6 +160,7 @@ export async function missingFiles(
 ): Promise<ManifestFile[]> {
   const missing = new Map<string, ManifestFile>()
   const sizes = files.length === 0 ? undefined : await repository?.blobSizes()
-  for (const file of files) if (sizes?.get(file.sha256) !== file.size) missing.set(file.sha256, file)
+  for (const file of files)
+    if (repository === null || sizes?.get(repository.blobKey(file.sha256)) !== file.size) missing.set(file.sha256, file)
   return [...missing.values()]
 }

@@ -125,7 +125,5 @@ async function unneededBytes(repository: Repository, sets: readonly ListedSet[])
     if (head === null) continue
     for (const sha256 of blobsOf(await repository.manifest(id)).keys()) needed.add(sha256)
   }
-  let bytes = 0
-  for await (const { sha256, size } of repository.blobs()) if (!needed.has(sha256)) bytes += size
-  return bytes
+  return [...(await repository.otherBlobs(needed)).values()].reduce((sum, size) => sum + size, 0)
 }

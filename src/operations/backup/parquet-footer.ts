@@ -27,3 +27,24 @@ export async function readFooter(
   if (groupRows !== Number(rowCount)) throw new Error(`its row groups have ${groupRows} rows, it says ${rowCount}`)
   return { rowCount: Number(rowCount), rowGroupCount: groups.length }
 }
+
+/** Keeps the end of a file that is read from its start, so that the footer needs no second read. */
+export class FileTail {
+  readonly start: number
+  readonly #pieces: Uint8Array[] = []
+  #offset = 0
+
+  constructor(byteCount: number) {
+    this.start = Math.max(0, byteCount - TAIL_BYTES)
+  }
+
+  add(piece: Uint8Array): void {
+    const part = piece.subarray(Math.max(0, this.start - this.#offset))
+    if (part.length > 0) this.#pieces.push(part)
+    this.#offset += piece.length
+  }
+
+  slice(start: number, end: number): Buffer {
+    return Buffer.concat(this.#pieces).subarray(start - this.start, end - this.start)
+  }
+}

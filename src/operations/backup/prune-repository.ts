@@ -17,7 +17,6 @@ import { Repository, type SetEntry, setOfKey } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { contentOf } from './set-content.js'
 import { setTimeMs } from './set-id.js'
-import { DirectoryStore } from './store/directory-store.js'
 
 /** Requests at a time; most of them wait for a disk or a network. */
 const JOB_COUNT = 8
@@ -57,7 +56,7 @@ export async function pruneRepository(options: PruneOptions): Promise<PruneOutco
   if (isDryRun) return await prune(repository, options)
   return await withLock(store, { mode: 'prune', waitMs: waitLockMs, signal: pace.signal }, async (confirm) => {
     const outcome = await prune(repository, options, confirm)
-    if (store instanceof DirectoryStore) await store.removeLeftovers(options.nowMs)
+    await store.removeLeftovers?.(options.nowMs)
     return outcome
   })
 }
@@ -84,14 +83,14 @@ async function prune(
   const unneeded = await findUnneeded(repository, needs, removed, pace)
   const isGone = (id: string): boolean => !needs.has(id) || removed.has(id)
   const files = [...(await repository.folderSizes(null))].filter(([key]) => isGone(setOfKey(key)))
-  const sizes = [...unneeded.map(({ size }) => size), ...files.map(([, size]) => size)]
+  const sizes = [...unneeded.values(), ...files.map(([, size]) => size)]
   for (const { byteCount } of [...archive.cuts.flatMap(({ objects }) => objects), ...archive.strays])
     sizes.push(byteCount)
   if (!isDryRun) {
     await checkPrune(repository, {
       sets: [...plan.removed, ...partial],
       isNamed: setIds.length > 0,
-      blobs: unneeded,
+      blobs: new Set(unneeded.keys()),
       archive,
     })
     await cutArchive(repository, archive, async () => {
@@ -106,11 +105,11 @@ async function prune(
       await confirm()
       await repository.removeFolder(id)
     }
-    pace.begin('remove', null, unneeded.length)
-    await runParallel(unneeded, JOB_COUNT, async ({ sha256 }) => {
+    pace.begin('remove', null, unneeded.size)
+    await runParallel([...unneeded.keys()], JOB_COUNT, async (key) => {
       pace.signal.throwIfAborted()
       await confirm()
-      await repository.removeBlob(sha256)
+      await repository.store.remove(key)
       pace.endFile()
     })
   }
@@ -265,7 +264,7 @@ async function findUnneeded(
   needs: NeedsOfSets,
   removed: ReadonlySet<string>,
   pace: BytePace,
-): Promise<{ sha256: string; size: number }[]> {
+): Promise<Map<string, number>> {
   const needed = new Set<string>()
   for (const [id, found] of needs) {
     if (removed.has(id)) continue
@@ -282,7 +281,5 @@ async function findUnneeded(
     for (const sha256 of found.blobs) needed.add(sha256)
   }
   pace.signal.throwIfAborted()
-  const unneeded: { sha256: string; size: number }[] = []
-  for await (const blob of repository.blobs()) if (!needed.has(blob.sha256)) unneeded.push(blob)
-  return unneeded
+  return await repository.otherBlobs(needed)
 }

@@ -13,6 +13,7 @@
  * The check changes nothing in the repository except for the note of its outcome beside each set.
  */
 
+import { createHash } from 'node:crypto'
 import { ClientError } from '../../client/client-error.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
@@ -21,9 +22,9 @@ import { type ArchiveReport, verifyArchive } from './archive/verify-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { LogReader, wholeRecords } from './log-records.js'
-import { readFooter } from './parquet-footer.js'
+import { FileTail, readFooter } from './parquet-footer.js'
 import { blobsOf, type Manifest, type ManifestFile } from './repository/manifest.js'
-import { blobKey, Repository } from './repository/repository.js'
+import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { readSegments, type SegmentedBlob } from './repository/segments.js'
 import { contentOf } from './set-content.js'
@@ -154,13 +155,14 @@ class Verification {
     const present: [string, number][] = []
     for (const [sha256, size] of blobsOf(manifest)) {
       if (this.#known.has(sha256)) continue
-      const found = this.#sizes.get(sha256)
-      const key = blobKey(sha256)
+      const key = this.#repository.blobKey(sha256)
+      const found = this.#sizes.get(key)
       const reason = found === undefined ? `${key} is missing` : `${key} has ${found} bytes instead of ${size}`
       this.#known.set(sha256, found === size ? null : { stage: 'files', reason })
       if (found === size) present.push([sha256, size])
     }
     const chosen = chooseShare(present, readShare, this.#suspects)
+    const parquetHashes = new Set(manifest.files.map(({ sha256 }) => sha256))
     let checkedBytes = 0
     pace.begin(
       'verify',
@@ -168,8 +170,13 @@ class Verification {
       chosen.length,
     )
     await runParallel(chosen, jobCount, async ([sha256, size]) => {
-      const fault = await this.#repository.blobFault(sha256, size, pace.take)
+      const tail = new FileTail(size)
+      const fault = await this.#repository.blobFault(sha256, size, (byteCount, piece) => {
+        tail.add(piece)
+        return pace.take(byteCount)
+      })
       if (fault !== null) this.#known.set(sha256, { stage: 'hashes', reason: fault })
+      else if (parquetHashes.has(sha256)) this.#footers.set(sha256, await this.#readFooter(sha256, size, tail))
       checkedBytes += size
       pace.endFile()
     })
@@ -214,7 +221,8 @@ class Verification {
   async #footerFaults(files: readonly ManifestFile[]): Promise<Fault[]> {
     const { pace, jobCount } = this.#options
     const faults: Fault[] = []
-    const unknown = files.filter(({ sha256 }) => !this.#footers.has(sha256))
+    // To reach the footer of an encrypted file, one would have to read all of it.
+    const unknown = this.#repository.isEncrypted ? [] : files.filter(({ sha256 }) => !this.#footers.has(sha256))
     pace.begin('footers', null, unknown.length)
     await runParallel(unknown, jobCount, async ({ sha256, size }) => {
       this.#footers.set(sha256, await this.#readFooter(sha256, size))
@@ -228,15 +236,17 @@ class Verification {
           : footer.rowCount === rows
             ? null
             : `it has ${footer.rowCount} rows instead of ${rows}`
-      if (reason !== null) faults.push({ stage: 'content', name: path, reason: `${blobKey(sha256)}: ${reason}` })
+      if (reason !== null)
+        faults.push({ stage: 'content', name: path, reason: `${this.#repository.blobKey(sha256)}: ${reason}` })
     }
     return faults
   }
 
-  async #readFooter(sha256: string, size: number): Promise<{ rowCount: number } | { reason: string }> {
+  async #readFooter(sha256: string, size: number, tail?: FileTail): Promise<{ rowCount: number } | { reason: string }> {
     const { pace } = this.#options
     try {
       return await readFooter(size, async (start, end) => {
+        if (tail !== undefined && start >= tail.start) return tail.slice(start, end)
         await pace.limit(end - start)
         return await this.#repository.readBlobRange(sha256, start, end)
       })
@@ -270,10 +280,22 @@ class Verification {
     const { pace, readShare } = this.#options
     const faults: Fault[] = []
     if (readShare < 1) return faults
-    for (const [sha256, size] of this.#sizes) {
-      if (this.#known.has(sha256)) continue
-      const reason = await this.#repository.blobFault(sha256, size, pace.take)
-      if (reason !== null) faults.push({ stage: 'hashes', name: blobKey(sha256), reason })
+    const repository = this.#repository
+    const named = new Set([...this.#known.keys()].map((sha256) => repository.blobKey(sha256)))
+    for (const name of this.#sizes.keys()) {
+      if (named.has(name)) continue
+      const hash = createHash('sha256')
+      try {
+        for await (const piece of pace.pass(repository.store.read(name))) hash.update(piece)
+        if (repository.blobKey(hash.digest('hex')) === name) continue
+        faults.push({
+          stage: 'hashes',
+          name,
+          reason: `${repository.store.location}/${name} is damaged: its SHA-256 is wrong`,
+        })
+      } catch (error) {
+        faults.push({ stage: 'hashes', name, reason: this.#reasonOf(error) })
+      }
     }
     return faults
   }

@@ -5,7 +5,7 @@ import type { BlobStore } from '../../../src/object-store/blob-store.js'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
 import { type CopyOptions, type CopyOutcome, copySets } from '../../../src/operations/backup/copy-sets.js'
 import { listSets } from '../../../src/operations/backup/list-sets.js'
-import { blobKey, Repository } from '../../../src/operations/backup/repository/repository.js'
+import { blobKeyOf, Repository } from '../../../src/operations/backup/repository/repository.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
 import { openStore } from '../../../src/operations/backup/store/open-store.js'
 import { verifyRepository } from '../../../src/operations/backup/verify-repository.js'
@@ -118,7 +118,7 @@ test('what was cut off goes on, and sets that were done by then are whole', asyn
 test('a damaged set is left out and named, and the others are copied', async () => {
   const { files } = await (await Repository.open(repo.store)).manifest(ids[1])
   const { sha256 } = files.find(({ measurement }) => measurement === 'n') ?? files[0]
-  const blob = path.join(repo.store.location, blobKey(sha256))
+  const blob = path.join(repo.store.location, blobKeyOf(sha256))
   const bytes = await readFile(blob)
   bytes[9] ^= 4
   await writeFile(blob, bytes)

@@ -5,7 +5,7 @@ import { ClientError } from '../../../src/client/client-error.js'
 import { BytePace } from '../../../src/operations/backup/byte-pace.js'
 import { listSets } from '../../../src/operations/backup/list-sets.js'
 import { NO_RULES } from '../../../src/operations/backup/plan-retention.js'
-import { blobKey, Repository } from '../../../src/operations/backup/repository/repository.js'
+import { blobKeyOf, Repository } from '../../../src/operations/backup/repository/repository.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
 import type { VerifyOptions, VerifyOutcome } from '../../../src/operations/backup/verify-repository.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
@@ -103,7 +103,7 @@ test('a share is some of the bytes, other ones each time, and always what was ba
   }
   expect(checked.size).toBeGreaterThan(1)
 
-  const blob = path.join(repo.store.location, blobKey(files[4].sha256))
+  const blob = path.join(repo.store.location, blobKeyOf(files[4].sha256))
   const whole = await readFile(blob)
   const damaged = Buffer.from(whole)
   damaged[20] ^= 1
@@ -122,7 +122,7 @@ test('what a check found bad is copied again by the next backup, once', async ()
   const repository = await Repository.open(repo.store)
   const [{ id }] = await repository.completeSets()
   const [file] = (await repository.manifest(id)).files
-  const blob = path.join(repo.store.location, blobKey(file.sha256))
+  const blob = path.join(repo.store.location, blobKeyOf(file.sha256))
   const damaged = await readFile(blob)
   damaged[9] ^= 1
   await writeFile(blob, damaged)

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { blobKey } from '../../../src/operations/backup/repository/repository.js'
+import { blobKeyOf } from '../../../src/operations/backup/repository/repository.js'
 import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
 
 let repo: TestRepository
@@ -15,7 +15,7 @@ beforeEach(async () => {
   await repo.create()
   const { files } = (await repo.create()).manifest
   const { sha256, size } = files.find(({ measurement }) => measurement === 'lost') ?? files[0]
-  damaged = blobKey(sha256)
+  damaged = blobKeyOf(sha256)
   await writeFile(path.join(repo.store.location, damaged), Buffer.alloc(size))
 })
 

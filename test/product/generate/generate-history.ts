@@ -74,7 +74,11 @@ export function generateHistory(seed: number, roundCount: number): History {
     if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.choice(REPAIRS)))
     if ((seed + round) % 3 === 1) steps.push({ kind: 'restore-at', writes: [write(new Dice(seed + round))] })
     const isArchived = steps.slice(roundStart).some(({ kind }) => kind === 'restore-at')
-    if (isArchived) steps.splice(round === 0 ? 0 : roundStart, 0, { kind: 'begin-archive' })
+    if (isArchived)
+      steps.splice(round === 0 ? 0 : roundStart, 0, {
+        kind: 'begin-archive',
+        isEncrypted: new Dice(seed + round).chance(0.25),
+      })
     steps.push({ kind: 'read' }, ask)
   }
   steps.push(...closeUp(dice))

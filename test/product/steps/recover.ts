@@ -1,6 +1,6 @@
 /** Archives the WAL of the first node beside the other steps, remembers the model after each of them, and restores one of those moments. */
 
-import { rm } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ask } from '../client.js'
@@ -9,7 +9,6 @@ import type { Model, Run } from '../run.js'
 import type { Site } from '../sites/site.js'
 import { eachOf, newRepository } from './move-rows.js'
 
-const REPO = ['--repo', 'archive']
 const MOMENT_COUNT_MAX = 12
 const STEPS_PER_LOG = 7
 const STEPS_PER_SET = 40
@@ -20,14 +19,17 @@ export class Recovery {
   #site: Site | null = null
   #moments: { readonly at: string; readonly model: Model }[] = []
   #stepCount = 0
+  #isEncrypted = false
 
   constructor(run: Run) {
     this.#run = run
   }
 
-  async begin(): Promise<boolean> {
+  async begin(isEncrypted = this.#isEncrypted): Promise<boolean> {
     if (!this.#run.has('restore-at')) return false
     await rm(path.join(this.#run.folder, 'archive'), { recursive: true, force: true })
+    await writeFile(path.join(this.#run.folder, 'passphrase'), 'secret')
+    this.#isEncrypted = isEncrypted
     this.#site = this.#run.site
     this.#moments = []
     await this.#backUp()
@@ -50,7 +52,9 @@ export class Recovery {
     const moments = [...this.#moments, { at: 'latest', model: run.model }]
     const { at, model } = moments[choice % moments.length]
     const fill = async (dataDir: string): Promise<void> => {
-      const document = JSON.parse(await run.command(['restore', ...REPO, '--at', at, '--into', dataDir, '--json']))
+      const document = JSON.parse(
+        await run.command(['restore', ...this.#repo, '--at', at, '--into', dataDir, '--json']),
+      )
       if (!document.is_time_reached) throw new Error(`the restore has reached only ${document.time}`)
     }
     await run.moveTo(await run.newPlace(), { fill })
@@ -58,6 +62,10 @@ export class Recovery {
     this.#site = null
     await newRepository(run)
     return true
+  }
+
+  get #repo(): string[] {
+    return ['--repo', 'archive', ...(this.#isEncrypted ? ['--passphrase-file', 'passphrase'] : [])]
   }
 
   async #mark(): Promise<void> {
@@ -79,6 +87,6 @@ export class Recovery {
   }
 
   #backUp(...flags: string[]): Promise<string> {
-    return this.#run.command(['backup', ...REPO, '--host', this.#run.site.urls[0], '--json', ...flags])
+    return this.#run.command(['backup', ...this.#repo, '--host', this.#run.site.urls[0], '--json', ...flags])
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A backup repository: sets, and the blobs that they name. The key of a blob is the SHA-256 of its bytes.
+ * A backup repository: sets, and the blobs that they name. The key of a blob has the SHA-256 of its bytes, or with encryption an HMAC of that.
  * docs/internals/formats/backup-repository.md describes every key.
  *
  *   hyperbyte-backup        marks a repository      sets/ID.json     manifest, written last
@@ -9,20 +9,20 @@
  *   log/…                   the archived WAL, see archive/archive.ts
  */
 
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { assert } from '../../../engine/index.js'
 import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
-import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
+import { bytesOf, piecesOf, readWhole } from '../../../object-store/bytes-of.js'
 import { copyFileChecked } from '../../copy-file.js'
 import { runParallel } from '../../run-parallel.js'
 import { BackupError } from '../backup-error.js'
 import { formatOf, type Manifest, type MissingFile } from './manifest.js'
+import { changePassphrase, createRoot, isEncrypting, openRoot, type Root } from './repository-root.js'
 import { seal, unseal } from './sealed-document.js'
 
-export const ROOT_KEY = 'hyperbyte-backup'
 const SET_KEY = /^sets\/([^/]+)\.(json|partial|pin|check)$/
-const BLOB_KEY = /^blobs\/([0-9a-f]{2})\/([0-9a-f]{64})$/
+const BLOB_KEY = /^blobs\/[0-9a-f]{2}\/[0-9a-f]{64}$/
 const FOLDERS = 'clickhouse/'
 const REMOVAL_COUNT_MAX = 8
 
@@ -52,15 +52,17 @@ export interface SetBeginning {
 export class Repository {
   readonly store: BlobStore
   readonly id: string
+  readonly #root: Root
 
-  private constructor(store: BlobStore, id: string) {
+  private constructor(store: BlobStore, root: Root) {
     this.store = store
-    this.id = id
+    this.id = root.repository
+    this.#root = root
   }
 
   /** Throws `missing` when the place holds no repository. */
   static async open(store: BlobStore): Promise<Repository> {
-    const found = await Repository.#find(store)
+    const found = await Repository.openIfThere(store)
     if (found !== null) return found
     throw new BackupError('missing', `${store.location} is not a backup repository`, {
       hint: 'hyperbyte backup --repo creates one with the first set',
@@ -69,36 +71,21 @@ export class Repository {
 
   /** null when there is none. */
   static async openIfThere(store: BlobStore): Promise<Repository | null> {
-    return await Repository.#find(store)
+    const root = await openRoot(store)
+    return root && new Repository(store, root)
   }
 
   /** Creates a repository in an empty place. Throws `conflict` when the place holds something else. */
-  static async openOrCreate(store: BlobStore): Promise<Repository> {
-    const found = await Repository.#find(store)
-    if (found !== null) return found
-    for await (const { key } of store.list('')) {
-      throw new BackupError('conflict', `${store.location} holds ${key} and is not a backup repository`, {
-        hint: 'name an empty location with --repo',
-      })
-    }
-    const repository = new Repository(store, randomUUID())
-    const content = { repository: repository.id, created: new Date().toISOString() }
-    await store.write(ROOT_KEY, piecesOf(seal('repository', content)))
-    await store.sync()
-    return repository
+  static async openOrCreate(store: BlobStore, signal?: AbortSignal): Promise<Repository> {
+    return new Repository(store, (await openRoot(store)) ?? (await createRoot(store, signal)))
   }
 
-  static async #find(store: BlobStore): Promise<Repository | null> {
-    const bytes = await readWhole(store, ROOT_KEY)
-    if (bytes === null) return null
-    try {
-      const { repository } = unseal('repository', `${store.location}/${ROOT_KEY}`, bytes) as { repository: string }
-      return new Repository(store, repository)
-    } catch (error) {
-      // A web server that responds to every path is no damaged repository. A listing tells them apart.
-      for await (const _ of store.list('sets/')) break
-      throw error
-    }
+  get isEncrypted(): boolean {
+    return this.#root.key !== undefined
+  }
+
+  changePassphrase(passphrase: string): Promise<void> {
+    return changePassphrase(this.store, this.#root, passphrase)
   }
 
   /** Oldest first: an id is the time of its set. */
@@ -147,11 +134,12 @@ export class Repository {
 
   /** The note of a backup that has not ended; null when the backup has ended, or the note cannot be read. */
   async beginning(id: string): Promise<SetBeginning | null> {
-    const bytes = await readWhole(this.store, `sets/${id}.partial`)
     try {
+      const bytes = await readWhole(this.store, `sets/${id}.partial`)
       return bytes === null ? null : (JSON.parse(bytes.toString()) as SetBeginning)
-    } catch {
-      return null
+    } catch (error) {
+      if (error instanceof SyntaxError || error instanceof BackupError) return null
+      throw error
     }
   }
 
@@ -199,13 +187,17 @@ export class Repository {
     await this.writeCheck(id, { time: new Date().toISOString(), isGood: false, readShare, bad: all })
   }
 
+  blobKey(sha256: string): string {
+    return blobKeyOf(isEncrypting(this.store) ? this.store.nameOf(sha256) : sha256)
+  }
+
   async hasBlob(sha256: string, size: number): Promise<boolean> {
-    return (await this.store.size(blobKey(sha256))) === size
+    return (await this.store.size(this.blobKey(sha256))) === size
   }
 
   /** Throws `damaged`, and stores nothing, when the bytes do not match the hash. */
   async writeBlob(sha256: string, size: number, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-    await this.store.write(blobKey(sha256), verified(pieces, sha256, size, 'what was read'))
+    await this.store.write(this.blobKey(sha256), verified(pieces, sha256, size, 'what was read'))
   }
 
   /**
@@ -219,7 +211,7 @@ export class Repository {
     onBytes: (byteCount: number) => Promise<void>,
   ): Promise<boolean> {
     if (this.store.copyIn === undefined) return false
-    await this.store.copyIn(blobKey(sha256), file, async (copy) => {
+    await this.store.copyIn(this.blobKey(sha256), file, async (copy) => {
       for await (const { length } of verified(copy, sha256, size, 'what was copied')) await onBytes(length)
     })
     return true
@@ -227,7 +219,7 @@ export class Repository {
 
   /** The file of this machine that holds a blob; null when blobs lie elsewhere. */
   fileOfBlob(sha256: string): string | null {
-    return this.store.fileOf(blobKey(sha256))
+    return this.store.fileOf(this.blobKey(sha256))
   }
 
   /**
@@ -239,7 +231,7 @@ export class Repository {
     { sha256, size }: { readonly sha256: string; readonly size: number },
     onBytes: (byteCount: number) => Promise<void>,
   ): Promise<void> {
-    const key = blobKey(sha256)
+    const key = this.blobKey(sha256)
     const file = this.store.fileOf(key)
     assert(file !== null, 'only a blob that has a file is copied')
     try {
@@ -255,7 +247,7 @@ export class Repository {
 
   /** Throws `damaged` when the blob is missing, and at the end when the bytes did not match the hash. */
   async *readBlob(sha256: string, size: number): AsyncGenerator<Uint8Array> {
-    const key = blobKey(sha256)
+    const key = this.blobKey(sha256)
     try {
       yield* verified(this.store.read(key), sha256, size, `${this.store.location}/${key}`)
     } catch (error) {
@@ -265,9 +257,13 @@ export class Repository {
   }
 
   /** What is wrong with a blob, null when nothing is. */
-  async blobFault(sha256: string, size: number, onBytes: (byteCount: number) => Promise<void>): Promise<string | null> {
+  async blobFault(
+    sha256: string,
+    size: number,
+    onBytes: (byteCount: number, piece: Uint8Array) => Promise<void>,
+  ): Promise<string | null> {
     try {
-      for await (const { length } of this.readBlob(sha256, size)) await onBytes(length)
+      for await (const piece of this.readBlob(sha256, size)) await onBytes(piece.length, piece)
       return null
     } catch (error) {
       if (error instanceof BackupError) return error.message
@@ -287,27 +283,25 @@ export class Repository {
 
   /** Part of a blob, unchecked. */
   readBlobRange(sha256: string, start: number, end: number): Promise<Buffer> {
-    return bytesOf(this.store.read(blobKey(sha256), { start, end }))
+    return bytesOf(this.store.read(this.blobKey(sha256), { start, end }))
   }
 
-  async *blobs(): AsyncGenerator<{ sha256: string; size: number }> {
-    for await (const { key, byteCount } of this.store.list('blobs/')) {
-      const match = BLOB_KEY.exec(key)
-      if (match !== null) yield { sha256: match[2], size: byteCount }
-    }
-  }
-
-  /**
-   * SHA-256 → size of every blob. One listing is much faster than a request for each blob, which takes minutes with S3.
-   */
+  /** Key → size of every blob. One listing is much faster than a request for each blob, which takes minutes with S3. */
   async blobSizes(): Promise<Map<string, number>> {
     const sizes = new Map<string, number>()
-    for await (const { sha256, size } of this.blobs()) sizes.set(sha256, size)
+    for await (const { key, byteCount } of this.store.list('blobs/')) if (BLOB_KEY.test(key)) sizes.set(key, byteCount)
+    return sizes
+  }
+
+  /** Key → size of every blob whose SHA-256 is not among these. */
+  async otherBlobs(hashes: Iterable<string>): Promise<Map<string, number>> {
+    const sizes = await this.blobSizes()
+    for (const sha256 of hashes) sizes.delete(this.blobKey(sha256))
     return sizes
   }
 
   removeBlob(sha256: string): Promise<void> {
-    return this.store.remove(blobKey(sha256))
+    return this.store.remove(this.blobKey(sha256))
   }
 
   /** Key → size of every file in the folder of a set; null = in the folders of all sets. */
@@ -335,8 +329,8 @@ export function setOfKey(key: string): string {
   return key.split('/')[1]
 }
 
-export function blobKey(sha256: string): string {
-  return `blobs/${sha256.slice(0, 2)}/${sha256}`
+export function blobKeyOf(name: string): string {
+  return `blobs/${name.slice(0, 2)}/${name}`
 }
 
 async function* verified(
@@ -354,13 +348,4 @@ async function* verified(
   }
   if (length !== size) throw new BackupError('damaged', `${what} has ${length} bytes instead of ${size}`)
   if (hash.digest('hex') !== sha256) throw new BackupError('damaged', `${what} is damaged: its SHA-256 is wrong`)
-}
-
-async function readWhole(store: BlobStore, key: string): Promise<Buffer | null> {
-  try {
-    return await bytesOf(store.read(key))
-  } catch (error) {
-    if (error instanceof MissingBlobError) return null
-    throw error
-  }
 }

@@ -92,7 +92,6 @@ export class DirectoryStore implements BlobStore {
     }
   }
 
-  /** Removes temporary files of writers that died. Returns their number. */
   async removeLeftovers(nowMs: number): Promise<number> {
     let removedCount = 0
     const directory = path.join(this.#root, TEMPORARY)

@@ -1,0 +1,30 @@
+/** Opens both sides of `backup copy`. The target has the passphrase of the source, unless a flag says otherwise. */
+
+import { BackupError } from '../../operations/backup/backup-error.js'
+import { readRoot } from '../../operations/backup/repository/repository-root.js'
+import { openStore } from '../../operations/backup/store/open-store.js'
+import type { RepoFlagValues } from './backup-flags.js'
+import { passphraseOf, readPassphrase, withPassphrase } from './open-repo-store.js'
+
+interface CopyFlagValues extends RepoFlagValues {
+  readonly to: string
+  readonly 'to-passphrase-file'?: string
+  readonly decrypt: boolean
+}
+
+export async function openCopyStores(flags: CopyFlagValues) {
+  const file = flags['to-passphrase-file']
+  const ofSource = passphraseOf(flags)
+  const ofTarget = flags.decrypt ? null : file === undefined ? ofSource : readPassphrase(file)
+  const [from, to] = [await openStore(flags.repo, process.env), await openStore(flags.to, process.env)]
+  const root = await readRoot(to)
+  if (root !== null && root.key === undefined && ofTarget !== null) {
+    const hint = `name a new location with --to${ofSource === null ? '' : ', or use --decrypt to store the sets unencrypted'}`
+    throw new BackupError('conflict', `${to.location} is not encrypted`, { hint })
+  }
+  if (root?.key !== undefined && ofTarget === null) {
+    const hint = flags.decrypt ? 'name a new location with --to' : 'add --to-passphrase-file FILE'
+    throw new BackupError('denied', `${to.location} is encrypted, and no passphrase is given for it`, { hint })
+  }
+  return { from: await withPassphrase(from, ofSource), to: await withPassphrase(to, ofTarget) }
+}

@@ -1,0 +1,40 @@
+/** Changes the passphrase of an encrypted repository. */
+
+import { Flags } from '@oclif/core'
+import { repoFlag } from '../../cli/backup/backup-flags.js'
+import { BaseCommand } from '../../cli/base-command.js'
+
+export default class BackupPassphrase extends BaseCommand {
+  static override summary = 'Change the passphrase of an encrypted repository'
+  static override description =
+    `The passphrase protects the repository's key, so only one small object changes. Running backups go on.
+
+The key itself stays. If a stranger may have had the old passphrase and the repository, move to a new key with \`backup copy --to-passphrase-file\`.
+
+EXIT CODES
+  0 done   4 repository unreachable   5 wrong passphrase   6 no such repository   7 the repository is not encrypted`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --repo /backup/hb --passphrase-file old.txt --new-passphrase-file new.txt',
+  ]
+  static override flags = {
+    ...repoFlag,
+    'new-passphrase-file': Flags.string({
+      required: true,
+      helpValue: 'FILE',
+      summary: 'A file with the new passphrase.',
+    }),
+  }
+
+  async run() {
+    const { flags } = await this.parse(BackupPassphrase)
+    const [{ Repository }, { openRepoStore, readPassphrase }] = await Promise.all([
+      import('../../operations/backup/repository/repository.js'),
+      import('../../cli/backup/open-repo-store.js'),
+    ])
+    const passphrase = readPassphrase(flags['new-passphrase-file'])
+    const repository = await Repository.open(await openRepoStore(flags))
+    await repository.changePassphrase(passphrase)
+    this.log(`${flags.repo} has the new passphrase; give it to your backup jobs now`)
+    return { schema: 'hyperbyte.backup.passphrase/1', repo: flags.repo }
+  }
+}
