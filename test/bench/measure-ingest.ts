@@ -71,12 +71,12 @@ export async function sendLoad(
   server: BenchServer,
   load: LoadFile,
   connectionCount: number,
-  manner: Pick<LoadJob, 'rowsPerSecond' | 'isRetried'> = {},
+  manner: Partial<Pick<LoadJob, 'database' | 'rowsPerSecond' | 'isRetried'>> = {},
 ) {
   return runClient<LoadJob, LoadOutcome>('loader', {
+    database: DATABASE,
     ...manner,
     ports: [server.port],
-    database: DATABASE,
     path: load.path,
     batches: load.batches,
     connectionCount,

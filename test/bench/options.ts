@@ -25,6 +25,7 @@ const PARTS = [
   'version',
   'victoria',
   'backup',
+  'archive',
   'import',
   'backfill',
   'influx-files',
@@ -105,6 +106,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
                          version (time of --version); backup; import; backfill;
+                         archive (fleet beside backup --log, and its restore; --scale multiplies a round);
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
@@ -131,7 +133,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --busy-seconds N     time for which each server gets twenty panels at once (8)
   --trickle-minutes N  time for which the trickle runs (20)
   --point-seconds N    time for each round of single-point writes (5)
-  --backup-gib N       size of the database that is backed up (1)
+  --backup-gib N       size of the database that is backed up, or of the archive (1)
   --import-rows N      rows of the Parquet file that is imported (250000)
   --backfill-rows N    rows of ten fields that are copied from influxd (180000)
   --leader-kills N     how often the leader of the cluster is killed (50)

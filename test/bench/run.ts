@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rowCountOf } from './devops-load.js'
 import { type LoadFile, writeLoadFile } from './load-file.js'
+import { measureArchive } from './measure-archive.js'
 import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
 import { measureChurn } from './measure-churn.js'
@@ -225,6 +226,11 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     announce(`backup of ${run.backupGibibytes} GiB`)
     const ours = kinds.at(-1)!
     measured.backup = await measureBackup(ours, { repository: REPOSITORY, workDir, gibibytes: run.backupGibibytes })
+  }
+  if (has('archive') && !run.isSelfComparison) {
+    announce(`an archive of ${run.backupGibibytes} GiB`)
+    const [reference, ours] = [kinds.at(run.otherDir === undefined ? -1 : 0)!, kinds.at(-1)!].map(withoutStallProbe)
+    measured.archive = await measureArchive(reference!, ours!, { repository: REPOSITORY, ...run })
   }
   if (has('cluster')) {
     announce('a cluster of three nodes')

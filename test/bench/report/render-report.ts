@@ -1,5 +1,6 @@
 /** Turns measurements into the table people read: the figure that is asked for beside the figure that was measured. */
 
+import type { ArchiveResult } from '../measure-archive.js'
 import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
 import type { ChurnResult } from '../measure-churn.js'
@@ -30,6 +31,7 @@ import type { TierResult } from '../measure-tier.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import type { ViewsResult } from '../measure-views.js'
+import { archiveRows } from './archive-rows.js'
 import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
@@ -78,6 +80,7 @@ export type Measurements = {
   tier?: TierResult
   rollups?: RollupsResult
   views?: ViewsResult
+  archive?: ArchiveResult
   repairs?: RepairsResult
   restart?: RestartResult[]
   points?: PointResult[]
@@ -117,6 +120,7 @@ export function renderReport(measured: Measurements): string {
     ...tierRows(measured.tier),
     ...viewRows(measured.views),
     ...rollupRows(measured.rollups),
+    ...archiveRows(measured.archive),
     ...repairRows(measured.repairs),
     ...diskRows(measured.disk),
     ...restartRows(measured.restart),
