@@ -1,4 +1,4 @@
-import { cp, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises'
+import { cp, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -187,4 +187,15 @@ test('ClickHouse stops a backup when its client leaves', async () => {
   const statuses = `SELECT groupArray(status) FROM system.backups WHERE name LIKE '%${path.basename(folder)}/slow%'`
   const ask = async () => (await Promise.all(database.options.urls.map((each) => database.ask(statuses, each)))).join()
   await expect.poll(ask).toContain('BACKUP_CANCELLED')
+})
+
+test('encryption and the archive of the WAL are refused by name', async () => {
+  const { url, folder, run, backUp } = await openSource()
+  const [passphrase, other] = [path.join(folder, 'passphrase'), path.join(folder, 'other')]
+  await writeFile(passphrase, 'secret')
+  const refusal = { exit: 2, stderr: expect.stringContaining('cannot have sets of ClickHouse') }
+  expect(await run('backup', '--host', url, '--passphrase-file', passphrase)).toMatchObject(refusal)
+  expect((await run('backup', '--host', url, '--passphrase-file', passphrase, '--log')).stderr).toContain('ClickHouse')
+  await backUp()
+  expect(await run('backup', 'copy', '--to', other, '--to-passphrase-file', passphrase)).toMatchObject(refusal)
 })

@@ -40,7 +40,9 @@ export async function runLogCommand(flags: CreateFlags, program: string): Promis
 
 async function archiveServer(source: BackupSource, job: BackupJob, program: string): Promise<Archived> {
   const log = source.log()
-  const repository = await Repository.openOrCreate(job.store, job.pace.signal)
+  // A server without a WAL refuses `state`, and so gets no repository.
+  const create = () => log.state().then(() => Repository.openOrCreate(job.store, job.pace.signal))
+  const repository = (await Repository.openIfThere(job.store)) ?? (await create())
   try {
     return { newSet: null, ...(await extend(repository, log, job)) }
   } catch (error) {
@@ -50,7 +52,7 @@ async function archiveServer(source: BackupSource, job: BackupJob, program: stri
       job.pace.warn(`${error.message}, so a new set is taken; the archive cannot reach the time before it`)
   }
   const { manifest: newSet } = await takeSet(source, job, { selection: null, program })
-  const extension = await extend(repository, source.log(), job).catch((cause) => {
+  const extension = await extend(repository, log, job).catch((cause) => {
     if (!(cause instanceof NoStartError)) throw cause
     const hint = "raise data.backup-log-size, or free space on the server's disk"
     throw new BackupError('conflict', `the server has not kept its WAL since the new set ${newSet.id}`, { hint, cause })

@@ -142,7 +142,7 @@ test('a check that is stopped, or loses its repository, gives no verdict', async
     }
     const progress = { ...NO_PROGRESS, update }
     const pace = new BytePace({ bytesPerSecond: null, progress, signal: controller.signal })
-    await expect(verify(null, { pace }), phase).rejects.toThrow('stopped')
+    await expect(verify(null, { pace, readShare: phase === 'footers' ? 0 : 1 }), phase).rejects.toThrow('stopped')
   }
   class LostStore extends DirectoryStore {
     override async *read(key: string, range?: { start: number; end: number }): AsyncGenerator<Uint8Array> {
@@ -202,7 +202,7 @@ test('nothing is removed while a manifest that stays cannot be read', async () =
 test('a repository of a newer format is refused, and another place as well', async () => {
   const root = path.join(repo.store.location, 'hyperbyte-backup')
   const text = await readFile(root, 'utf8')
-  await writeFile(root, text.replace('hyperbyte-repository 1 ', 'hyperbyte-repository 2 '))
+  await writeFile(root, text.replace('hyperbyte-repository 1 ', 'hyperbyte-repository 3 '))
   await expect(verify()).rejects.toMatchObject({ kind: 'too-new' })
   await expect(repo.restore('copy')).rejects.toMatchObject({ kind: 'too-new' })
   await expect(repo.create({ store: new DirectoryStore(repo.source.dataDir) })).rejects.toMatchObject({

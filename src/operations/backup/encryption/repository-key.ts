@@ -15,6 +15,12 @@ const CHUNK_BYTES = 2 ** 16
 const TAG_BYTES = 16
 const IDENTITY_FILE = /^# names: ([0-9a-f]{64})\n(AGE-SECRET-KEY-1\w+)\n$/
 
+// Our oldest versions of Node call X25519 experimental, and cron would mail that warning every minute.
+process.emitWarning = new Proxy(process.emitWarning, {
+  apply: (emit, self, args) =>
+    String(args[0]).includes('X25519 Web Crypto') ? undefined : Reflect.apply(emit, self, args),
+})
+
 /** The bytes were not encrypted with this key, or have changed. */
 export class DecryptionError extends Error {}
 
