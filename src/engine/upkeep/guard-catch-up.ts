@@ -1,6 +1,7 @@
 /**
  * An ordinary run of a continuous query computes recent buckets. A run that catches up, or whose clock is behind, can reach buckets
  * whose raw points have expired, and would replace their results by partial ones. This file takes such buckets out of a run.
+ * A month or a year can be longer than the retention of its source, so it is guarded in ordinary runs too.
  */
 
 import { ALL_TIME, earlier, later, type TimeRange } from '../domain/time-range.js'
@@ -8,12 +9,15 @@ import type { MeasurementRef, SelectStatement } from '../influxql/ast.js'
 import type { FailedRange } from '../metadata/continuous-run.js'
 import { measurementsOf, printFrom } from '../query/continuous/past-query.js'
 import type { RunPlan } from '../query/continuous/plan-resumption.js'
-import { bucketEnd, bucketStart, type Window } from '../query/operators/window.js'
+import { bucketEnd, bucketStart, isCalendar, type Window } from '../query/operators/window.js'
+import { viewQueryOf } from '../query/views/view-query.js'
 import { TOLERANCE_NS } from '../state/clock/clock-note.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { keptGroupsSince } from '../state/views/view-bounds.js'
 
 const EXPIRED = 'the query has missed these intervals, and their raw points may have expired'
+const TOO_SHORT =
+  'the source does not keep its raw points for the whole interval; lengthen its retention policy, or give it a rollup'
 const TOO_MANY = 'the query has missed more intervals than it catches up on'
 
 export interface GuardContext {
@@ -58,6 +62,15 @@ export async function guardCatchUp(
       const gap = { startNs: later(startNs, bucketStart(window, missedFromNs)), endNs: earlier(firstNs, endNs) }
       if (gap.startNs < gap.endNs) gaps.push({ error: EXPIRED, ...gap })
     }
+    if (
+      isCalendar(window) &&
+      firstNs < earlier(goneNs, endNs) &&
+      !sources.every((source) => hasRollup(source, context))
+    ) {
+      const wholeNs = earlier(bucketEnd(window, goneNs - 1n), endNs)
+      gaps.push({ error: TOO_SHORT, startNs: firstNs, endNs: wholeNs })
+      firstNs = wholeNs
+    }
     if (firstNs < endNs) ranges.push({ startNs: firstNs, endNs })
   }
   const pointNs = passedOver && (await lastTimeIn(printFrom(sources), passedOver))
@@ -81,6 +94,11 @@ function expiryOf({ database, retentionPolicy }: MeasurementRef, { state, select
     doubtedNs: later(keptNs, shownNs),
     isClockBehind,
   }
+}
+
+function hasRollup({ database, retentionPolicy }: MeasurementRef, { state }: GuardContext): boolean {
+  const views = state.database(database)?.views ?? []
+  return views.some(({ definition }) => definition.rollup && viewQueryOf(definition).sourcePolicy === retentionPolicy)
 }
 
 function worseOf(a: Expiry, b: Expiry): Expiry {

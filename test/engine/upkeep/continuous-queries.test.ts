@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type EngineFaults, readPastQuery } from '../../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { RollupUnderTest } from '../rollups/open-rollup.js'
 
 let db: TestEngine
 const NEVER = new AbortController().signal
@@ -188,4 +189,25 @@ test('two clients that create the same query at once both succeed, and it is lis
   await Promise.all([CREATE, CREATE, policy, policy].map((text) => db.ask(text)))
   expect(await db.ask('SHOW CONTINUOUS QUERIES')).toHaveLength(1)
   expect(await db.ask('SHOW RETENTION POLICIES')).toHaveLength(2)
+})
+
+test.each([
+  ['without a rollup is reported as missing', '', [], 1],
+  [
+    'into a rollup has its whole sum',
+    'CREATE ROLLUP ON db.autogen EVERY 1d DURATION INF;',
+    [expect.stringContaining('sum=3')],
+    0,
+  ],
+])('a month whose start has expired %s', async (_, rollup, rows, gapCount) => {
+  const at = (date: string): bigint => BigInt(Date.parse(date)) * 1_000_000n
+  await db.write(`meter v=1 ${at('2023-11-01')}\nmeter v=2 ${at('2023-11-13')}`)
+  await db.ask('CREATE RETENTION POLICY years ON db DURATION INF REPLICATION 1')
+  await new RollupUnderTest(db).settle(`${rollup} ALTER RETENTION POLICY autogen ON db DURATION 7d`)
+  await db.ask(
+    'CREATE CONTINUOUS QUERY q ON db RESAMPLE EVERY 1d BEGIN SELECT sum(v) INTO years.monthly FROM meter GROUP BY time(1mo) END',
+  )
+  await runAt(at('2023-11-14'))
+  expect(await db.ask('SELECT * FROM years.monthly')).toEqual(rows)
+  expect(db.engine.continuousQueries.list()[0].run?.failedRanges).toHaveLength(gapCount)
 })
