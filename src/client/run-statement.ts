@@ -13,6 +13,7 @@ export interface StatementOptions {
   readonly paramsJson?: string
   /** As in `ReadCall`. */
   readonly readsRollups?: boolean
+  readonly onWarning?: (text: string) => void
   readonly signal?: AbortSignal
 }
 
@@ -22,7 +23,7 @@ export type AnswerRow = Readonly<Record<string, AnswerValue>>
 export async function runStatement(
   target: QueryTarget,
   text: string,
-  { database = '', retentionPolicy = '', paramsJson = '', readsRollups, signal }: StatementOptions = {},
+  { database = '', retentionPolicy = '', paramsJson = '', readsRollups, onWarning, signal }: StatementOptions = {},
 ): Promise<readonly AnswerSeries[]> {
   const call = {
     text,
@@ -35,6 +36,7 @@ export async function runStatement(
     signal,
   }
   const { results = [], error } = await mergeAnswers(target.query(call))
+  for (const { text } of results.flatMap(({ messages = [] }) => messages)) onWarning?.(text)
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
   if (failure === undefined) return results.flatMap((result) => result.series ?? [])
   throw new ClientError(kindOfStatementError(failure), failure, target.kind === 'server' ? { host: target.name } : {})

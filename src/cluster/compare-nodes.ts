@@ -3,9 +3,10 @@
  * majority agrees and this node differs, it copies the majority's files.
  */
 
-import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   bucketKey,
+  type DayDigests,
   DIGEST_VERSION,
   type EngineLog,
   HyperbyteError,
@@ -16,6 +17,7 @@ import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { confirmDifferences, type Difference, findDifferences, nodesInTheRight } from './node/compare-digests.js'
+import { coverageOf } from './node/comparison-coverage.js'
 import { positionsOf } from './positions.js'
 import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
@@ -44,6 +46,12 @@ export interface ComparisonParts {
   readonly intervalMs: number
   readonly isSelfRepairing: boolean
   readonly log: EngineLog
+}
+
+interface Findings {
+  readonly found: readonly Difference[]
+  /** The digests of the last round. */
+  readonly known: ReadonlyMap<NodeId, DayDigests>
 }
 
 export class NodeComparison {
@@ -99,17 +107,18 @@ export class NodeComparison {
   }
 
   /** Returns where these nodes differ now. Throws if one of them sends no digests. */
-  async diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
-    const found = await this.#turns.run(() => this.#find(true, nodes))
-    return found.flatMap((difference) => {
+  async diff(nodes: readonly NodeId[]): Promise<ClusterDiff> {
+    const { found, known } = await this.#turns.run(() => this.#find(true, nodes))
+    const differences = found.flatMap((difference) => {
       const digests = new Map([...difference.digests].filter(([node]) => nodes.includes(node)))
       return new Set(digests.values()).size < 2 ? [] : describe({ ...difference, digests })
     })
+    return { differences, compared: coverageOf(known, nodes) }
   }
 
   async #compare(isNow: boolean, from: NodeId | null): Promise<RepairOutcome> {
     const { id, voters, isSelfRepairing } = this.#parts
-    const found = await this.#find(isNow, from === null ? [] : [from])
+    const { found, known } = await this.#find(isNow, from === null ? [] : [from])
     const sources = new Map<Difference, NodeId>()
     for (const difference of found) {
       const right = from === null ? nodesInTheRight(difference, voters()) : [from]
@@ -130,23 +139,28 @@ export class NodeComparison {
       sources.has(difference) ? !isRepaired : from === null && nodesInTheRight(difference, voters()).length === 0,
     )
     this.#report(undecided.map(describe))
-    return { node: id, repaired: isRepaired ? [...sources.keys()].map(describe) : [], undecided: this.differences }
+    return {
+      node: id,
+      repaired: isRepaired ? [...sources.keys()].map(describe) : [],
+      undecided: this.differences,
+      ...(isNow && { compared: coverageOf(known, from === null ? voters() : [id, from]) }),
+    }
   }
 
-  async #find(isNow: boolean, needed: readonly NodeId[]): Promise<readonly Difference[]> {
+  async #find(isNow: boolean, needed: readonly NodeId[]): Promise<Findings> {
     const { condition, intervalMs } = this.#parts
     const first = await this.#collect({ least: [], appliedIndex: 0, isNow }, needed)
     const suspects = findDifferences(digestsOf(first))
-    if (suspects.length === 0) return []
+    if (suspects.length === 0) return { found: [], known: digestsOf(first) }
     await condition.wait(() => false, isNow ? CONFIRM_NOW_MS : intervalMs / CONFIRM_SHARE)
     // Each node first catches up to the highest positions of the first round.
     const again = await this.#collect({ ...highestOf([...first.values()]), isNow }, needed)
     const confirmed = confirmDifferences(suspects, findDifferences(digestsOf(again)))
     const indexes = new Set([...again.values()].map(({ appliedIndex }) => appliedIndex))
-    if (confirmed.length === 0 || indexes.size === 1) return confirmed
+    if (confirmed.length === 0 || indexes.size === 1) return { found: confirmed, known: digestsOf(again) }
     // The nodes responded at different applied indexes, so a delete in between may explain the difference.
     const last = await this.#collect({ ...highestOf([...again.values()]), isNow }, needed)
-    return confirmDifferences(confirmed, findDifferences(digestsOf(last)))
+    return { found: confirmDifferences(confirmed, findDifferences(digestsOf(last))), known: digestsOf(last) }
   }
 
   #report(differences: readonly ClusterDifference[]): void {

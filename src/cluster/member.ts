@@ -1,6 +1,6 @@
 /** A cluster member. It forwards metadata changes to the leader, waits for writes to replicate, and serves its peers' requests. */
 
-import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { ClusterDiff, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   AGREED_TYPES_LEVEL,
   type Agreement,
@@ -489,7 +489,7 @@ export class Member implements Agreement {
     return outcomes
   }
 
-  diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
+  diff(nodes: readonly NodeId[]): Promise<ClusterDiff> {
     return this.#comparison.diff(nodes)
   }
 

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
-import type { ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { ClusterDiff, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   type Agreement,
   type AskedConsistency,
@@ -112,7 +112,7 @@ export class ClusterNode implements Agreement {
   }
 
   /** Returns where these nodes have different points. */
-  diff(nodes: readonly NodeId[]): Promise<readonly ClusterDifference[]> {
+  diff(nodes: readonly NodeId[]): Promise<ClusterDiff> {
     return this.#requireMember().diff(nodes)
   }
 

@@ -33,6 +33,10 @@ EXIT CODES
       helpValue: 'FILE',
       summary: 'Begin at the position in this file. "write --changes --state" writes it; this command only reads it.',
     }),
+    position: Flags.boolean({
+      exclusive: ['follow'],
+      summary: 'Print only the position at which the output would begin, to save it for --state.',
+    }),
     follow: Flags.boolean({ char: 'f', summary: 'Wait for new changes, and reconnect when the server restarts.' }),
   }
 
@@ -48,6 +52,7 @@ EXIT CODES
     await withClient(flags, async (client) => {
       let last = ''
       for await (const text of fetchChanges(client, { warn: (text) => this.trouble(text), ...options })) {
+        if (flags.position) return await print(`${/^# position=(\S+)/.exec(text)![1]}\n`)
         // A pipe gets an unchanged position too: only a write shows that its reader has ended.
         if (!process.stdout.isTTY || !last.endsWith(text)) await print(maskFor(process.stdout, text))
         last = text

@@ -19,7 +19,10 @@ const START_MS = Date.parse('2026-12-01T00:00:00Z')
 async function writeDays(cluster: TestCluster, dayCount: number): Promise<void> {
   await cluster.ask(1, 'CREATE DATABASE db WITH DURATION INF SHARD DURATION 1d')
   for (let day = 0; day < dayCount; day++) {
-    const line = (_: unknown, i: number) => `m,host=${i % 5} v=${i} ${START_MS + day * DAY_MS + i * 1000}000000`
+    // The first day has 1,200 further fields.
+    const more = (i: number) => Array.from({ length: day === 0 ? 12 : 0 }, (_, k) => `,f${12 * i + k}=1`).join('')
+    const line = (_: unknown, i: number) =>
+      `m,host=${i % 5} v=${i}${more(i)} ${START_MS + day * DAY_MS + i * 1000}000000`
     await cluster.writeSurely(1, Array.from({ length: 100 }, line).join('\n'))
   }
 }
@@ -69,7 +72,10 @@ test('a node that has lost a day gets it back from the others, which agree', asy
   await waitForCounts(cluster, [1, 2, 3], 400)
   expect(cluster.logOf(2)).toContain('this node differs from other nodes; copying their points')
   const again = await runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
-  expect(again).toMatchObject({ exit: 0, stdout: 'all nodes have the same points\n' })
+  expect(again).toMatchObject({
+    exit: 0,
+    stdout: 'all nodes have the same points\ncompared 400 points in 4 days of measurements\n',
+  })
 
   // Two nodes cannot know who is right.
   const [wrong, right] = [await idOf(cluster, 2), await idOf(cluster, 1)]

@@ -13,11 +13,12 @@ import {
   withoutConflicts,
 } from '../../operations/backfill/backfill-plan.js'
 import { carryPolicies, carryTheRest, missingUsers, type NewUser } from '../../operations/backfill/carry-metadata.js'
+import { type LeftOutView, ViewCarrier } from '../../operations/backfill/carry-views.js'
 import { copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
 import { copyShards } from '../../operations/backfill/files/copy-shards.js'
 import type { FileSource } from '../../operations/backfill/files/file-source.js'
 import type { Followed } from '../../operations/backfill/follow-source.js'
-import { followedUntilMs, type Journal } from '../../operations/backfill/journal.js'
+import { doneSlices, followedUntilMs, type Journal } from '../../operations/backfill/journal.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { type RunTally, runBackfill } from '../../operations/backfill/run-backfill.js'
 import type { ServerSource } from '../../operations/backfill/server-source.js'
@@ -49,6 +50,8 @@ export class DatabaseCopy implements Followed {
   readonly #options: DatabaseCopyOptions
   readonly #state: StateDirectory
   readonly #settings: BackfillSettings
+  /** Null when the source is InfluxDB's files. */
+  readonly #views: ViewCarrier | null
   #plan: BackfillPlan
   /** The target, once it has the database and the policies of the plan. */
   #ready: Promise<Target>
@@ -64,6 +67,11 @@ export class DatabaseCopy implements Followed {
     this.#state = state
     this.#settings = settings
     this.#plan = plan
+    const { source, warnOnce: onWarning } = options
+    this.#views =
+      source.kind === 'files'
+        ? null
+        : new ViewCarrier({ source: source.client, database: settings.targetDatabase, state, onWarning })
     this.journal = state.openJournal()
     this.fromMs = followedUntilMs(this.journal.entries) ?? Date.parse(plan.plannedAt)
     this.#ready = this.#prepare()
@@ -89,6 +97,10 @@ export class DatabaseCopy implements Followed {
     return this.#settings.choice === 'fail' ? conflictsOf(this.#plan) : []
   }
 
+  get leftOutViews(): readonly LeftOutView[] {
+    return this.#views?.leftOut ?? []
+  }
+
   redo(slices: readonly Slice[]): void {
     for (const slice of slices) this.journal.append({ kind: 'redo', ...slice })
   }
@@ -97,12 +109,12 @@ export class DatabaseCopy implements Followed {
   async copy(): Promise<RunTally> {
     const { source } = this.#options
     if (source.kind === 'files') return await this.#copyShards(source)
-    const options = this.#runOptions(source)
-    const tally = await runBackfill(options)
-    const target = await this.#ready
-    await this.#carryTheRest(target)
-    const { targetDatabase } = this.#settings
-    const late = await copyMissing({ ...options, target, targetDatabase, nowMs: Date.now() })
+    const tally = await runBackfill(this.#runOptions(source))
+    // A view needs the raw points of all its buckets, also in shard groups that have begun since the plan.
+    if (this.#wantedPlan.views?.length) await this.#refreshPlan(source)
+    await this.#carryTheRest(await this.#ready)
+    const late = await copyMissing({ ...(await this.#missingOptions(source)), nowMs: Date.now() })
+    await this.#carryViews()
     return {
       ...tally,
       rowCount: tally.rowCount + late.rowCount,
@@ -112,18 +124,12 @@ export class DatabaseCopy implements Followed {
 
   /** Refreshes the plan before each look of `--follow`. */
   readonly refresh = async (): Promise<Omit<MissingOptions, 'nowMs'>> => {
-    const { source, flags } = this.#options
+    const { source } = this.#options
     assert(source.kind === 'server', 'only a server can be followed')
-    const plan = await refreshPlan(source, this.#plan, scopeOf(flags))
-    if (JSON.stringify(plan) !== JSON.stringify(this.#plan)) {
-      this.#plan = plan
-      this.#state.save(plan, this.#settings)
-      this.#tellConflicts()
-      this.#ready = this.#prepare()
-      await this.#carryTheRest(await this.#ready)
-    }
-    const { targetDatabase } = this.#settings
-    return { ...this.#runOptions(source), target: await this.#ready, targetDatabase }
+    const { views } = this.#wantedPlan
+    if (await this.#refreshPlan(source)) await this.#carryTheRest(await this.#ready)
+    if (JSON.stringify(views) !== JSON.stringify(this.#wantedPlan.views)) await this.copy()
+    return await this.#missingOptions(source)
   }
 
   /** Users of the source that the target lacks; none when the target does not list its users. */
@@ -135,9 +141,42 @@ export class DatabaseCopy implements Followed {
     this.journal.close()
   }
 
+  get #wantedPlan(): BackfillPlan {
+    return this.#settings.areViewsSkipped ? { ...this.#plan, views: [] } : this.#plan
+  }
+
+  /** Resolves with whether the plan has changed. */
+  async #refreshPlan(source: ServerSource): Promise<boolean> {
+    const plan = await refreshPlan(source, this.#plan, scopeOf(this.#options.flags))
+    if (JSON.stringify(plan) === JSON.stringify(this.#plan)) return false
+    this.#plan = plan
+    this.#state.save(plan, this.#settings)
+    this.#tellConflicts()
+    this.#ready = this.#prepare()
+    return true
+  }
+
+  async #missingOptions(source: ServerSource): Promise<Omit<MissingOptions, 'nowMs'>> {
+    return { ...this.#runOptions(source), target: await this.#ready, targetDatabase: this.#settings.targetDatabase }
+  }
+
+  async #carryViews(): Promise<void> {
+    const copied = new Set(this.#work().plan.measurements)
+    const incomplete = [
+      ...this.#plan.measurements.filter((measurement) => !copied.has(measurement)),
+      ...doneSlices(this.journal.entries).filter(({ rejectedCount }) => rejectedCount > 0),
+    ]
+    await this.#views?.finish(
+      await this.#ready,
+      this.#wantedPlan,
+      new Set(incomplete.map(({ retentionPolicy }) => retentionPolicy)),
+    )
+  }
+
   #prepare(): Promise<Target> {
     const ready = this.#options.opening.then(async (target) => {
-      await carryPolicies(target, this.#plan, this.#settings.targetDatabase, this.#options.warnOnce)
+      if (this.#views !== null) await this.#views.prepare(target, this.#wantedPlan)
+      else await carryPolicies(target, this.#plan, this.#settings.targetDatabase, this.#options.warnOnce)
       return target
     })
     // The first write awaits the promise and gets the failure. This handler only prevents an unhandled rejection.

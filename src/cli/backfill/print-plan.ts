@@ -28,6 +28,7 @@ function printPlan(product: string, plan: BackfillPlan): string {
     `source  ${product} ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
     `carry   ${count(policies.length, 'policy', 'policies')}   ${count(continuousQueries.length, 'continuous query', 'continuous queries')}   ${count(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
   ]
+  if (plan.views !== undefined) lines.push(`views   ${list(plan.views.map(({ name }) => name))}`)
   if (subscriptions.length > 0) lines.push(`leave   subscriptions ${list(subscriptions)}`)
   if (conflicts.length > 0) {
     const places = list(conflicts.map(({ place, types }) => `${place} (${types.join(', ')})`))

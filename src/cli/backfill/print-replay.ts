@@ -10,6 +10,7 @@ import type { ReplayDocument } from './replay-document.js'
 type Result = ReplayDocument['results'][number]
 
 const VERDICT_WORDS = {
+  empty: 'without values on both servers',
   equal: 'equal',
   order: 'equal but for an order that InfluxDB leaves undefined',
   rounding: 'equal but for the last digits of floats',
@@ -97,7 +98,7 @@ function printFinding(
     const { series, source, target } = difference
     facts.push(`series: ${series}`, `source: ${source ?? 'no row'}`, `target: ${target ?? 'no row'}`)
   }
-  if (verdict === 'unsettled') facts.push('if no points arrive any more, compare them too with --settle 0s')
+  if (verdict === 'unsettled') facts.push('if no points arrive any more, compare the recent ones too with --settle 0s')
   if (verdict === 'different' && statement.startsWith('SHOW'))
     facts.push('--settle does not apply to SHOW; if this name is newer than the copy, run the backfill again')
   const title = VERDICT_WORDS[verdict].replace(/^./, (letter) => letter.toUpperCase())
@@ -120,8 +121,9 @@ function printTimes(results: readonly Result[]): string[] {
 }
 
 function printVerdicts({ verdicts, results }: ReplayDocument): string[] {
+  const valueCount = results.reduce((sum, { values }) => sum + values, 0)
   return printCounts(
-    `Replayed ${formatCounted(results.length, 'shape')}:`,
+    `Replayed ${formatCounted(results.length, 'shape')}, and compared ${formatCounted(valueCount, 'value')}:`,
     VERDICTS.map((name) => [verdicts[name], VERDICT_WORDS[name]]),
   )
 }

@@ -62,6 +62,9 @@ function nextSteps(
   { state, connectionFlags, writerOf, isFromFiles, undecided = [] }: NextStepFacts,
 ): string[] {
   const run = ['backfill', 'run', '--state', state, ...connectionFlags]
+  if (differences.some(({ what }) => what === 'view')) {
+    return [`next: ${resumeCommand(run)} creates the missing views and rollups, or says why it cannot`]
+  }
   // A policy that only the target has stays as it is.
   const isMissing = ({ what, source, target }: SliceDifference): boolean =>
     (what === 'policy' && source !== 'none') ||

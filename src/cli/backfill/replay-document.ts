@@ -64,7 +64,10 @@ export function exitOf({ dry_run, verdicts, unparsed, skipped, results }: Replay
   return isAnyCompared && verdicts['unchecked'] + skipped.overflow === 0 ? 'ok' : 'partial'
 }
 
-function resultOf({ shape, verdict, text, times, difference, reason }: ShapeOutcome, { connections }: Replayed) {
+function resultOf(
+  { shape, verdict, text, times, difference, reason, valueCount }: ShapeOutcome,
+  { connections }: Replayed,
+) {
   const { database, retentionPolicy } = shape
   const meanMs = (side: 'sourceMs' | 'targetMs') =>
     times.length === 0 ? null : Number((times.reduce((sum, each) => sum + each[side], 0) / times.length).toFixed(2))
@@ -80,6 +83,7 @@ function resultOf({ shape, verdict, text, times, difference, reason }: ShapeOutc
     retention_policy: retentionPolicy,
     statement: text,
     queries: shape.queryCount,
+    values: valueCount,
     rewritten: shape.isRewritten,
     source_ms: meanMs('sourceMs'),
     target_ms: meanMs('targetMs'),

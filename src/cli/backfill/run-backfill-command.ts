@@ -22,6 +22,7 @@ import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { DatabaseCopy, type DatabaseCopyOptions, scopeOf } from './database-copy.js'
+import { describeLeftOutView, withLeftOutViews } from './left-out-views.js'
 import { type OpenSourceFlags, refuseWritingSource, type Source, withBackfillSource } from './open-source.js'
 import { parseRedo } from './parse-redo.js'
 import { planFromFlags, readPlanFile, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
@@ -43,6 +44,8 @@ export interface RunFlags extends TargetFlagValues, OpenSourceFlags, ScopeFlagVa
   readonly 'errors-file'?: string
   readonly gzip: boolean
   readonly users: boolean
+  /** Absent: as in the last run. */
+  readonly views?: boolean
   readonly redo?: readonly string[]
   readonly follow: boolean
   readonly overlap: number
@@ -212,11 +215,16 @@ class Run {
     if (!flags.users) await this.#tellUsers()
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
-    return summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
+    const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
       ...this.#options,
       conflicts,
       files: source.kind === 'files' ? { damages: source.damages, keptPasswordCount: this.#keptPasswordCount } : null,
     })
+    return withLeftOutViews(summary, this.#leftOutViews())
+  }
+
+  #leftOutViews() {
+    return [...this.#copies.values()].flatMap((copy) => copy.leftOutViews)
   }
 
   close(): void {
@@ -241,6 +249,7 @@ class Run {
       hosts: target.host === undefined ? null : [...target.host],
       dataDir: target['data-dir'] ?? null,
       targetDatabase: flags['to-database'] ?? saved?.settings.targetDatabase ?? database,
+      ...(!(flags.views ?? !saved?.settings.areViewsSkipped) && { areViewsSkipped: true }),
       choice:
         saved === null
           ? flags['on-type-conflict']
@@ -284,6 +293,7 @@ class Run {
     reporter.note(`existing points are copied; copying new ones every ${seconds} s until Ctrl-C`)
     const databases = async () => {
       await this.#beginNew()
+      for (const view of this.#leftOutViews()) this.#options.warnOnce(describeLeftOutView(view).join('\n'))
       return [...this.#copies.values()]
     }
     return await followSource({ databases, overlapMs, intervalMs, nowMs: Date.now, progress: reporter, signal })

@@ -73,7 +73,7 @@ async function chooseDatabases(state: StateDirectory, source: Source, window: Ti
   const present = await source.listDatabases()
   for (const part of state.begun()) {
     const saved = part.readPlan()
-    const { targetDatabase, choice } = part.readSettings()
+    const { targetDatabase, choice, areViewsSkipped } = part.readSettings()
     // One of several databases may have been dropped. All that its copy still has is then a difference.
     const isDropped = !state.hasPlan && !present.includes(saved.source.database)
     const plan = isDropped
@@ -85,7 +85,7 @@ async function chooseDatabases(state: StateDirectory, source: Source, window: Ti
           namesDigest: namesDigestOf({ policies: [], measurements: [] }),
         }
       : await refreshPlan(source, narrow(saved, window), { retentionPolicies: [], window })
-    chosen.push({ plan, targetDatabase, choice })
+    chosen.push({ plan: areViewsSkipped ? { ...plan, views: [] } : plan, targetDatabase, choice })
   }
   if (state.hasPlan || state.readChosen() !== null) return chosen
   if (source.kind === 'files') source.noteAllDamages()

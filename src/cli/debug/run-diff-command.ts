@@ -9,6 +9,7 @@ import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { copyDifferences } from '../../operations/diff/copy-differences.js'
 import { type DiffLevel, type DiffReport, diffTargets } from '../../operations/diff/diff-targets.js'
 import { RateLimiter } from '../../operations/rate-limiter.js'
+import type { ExitName } from '../failure/exit-codes.js'
 import { OperationError } from '../failure/operation-error.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
@@ -27,6 +28,7 @@ export interface DiffFlags extends Omit<TargetFlagValues, 'host' | 'data-dir'> {
   readonly level: DiffLevel
   readonly since?: bigint
   readonly until?: bigint
+  readonly 'include-expired'?: boolean
   readonly rows: number
   readonly rate?: number
   readonly fix: boolean
@@ -67,19 +69,25 @@ export async function runDiffCommand(sides: DiffSides, flags: DiffFlags, print: 
   )
   const { differences, files, measurementCount, rowCounts, retryCount } = report
   return {
-    isEqual: (fix?.remaining ?? differences).length === 0,
+    exit: exitOf({ ...report, differences: fix?.remaining ?? differences }),
     document: {
       schema: 'hyperbyte.debug.diff/1',
       a: isPath(sides.a) ? sides.a : withoutLogin(sides.a),
       b: isPath(sides.b) ? sides.b : withoutLogin(sides.b),
       measurements: measurementCount,
       rows: { a: rowCounts.a, b: rowCounts.b },
+      expired_rows: report.expiredCounts,
       retries: retryCount,
       differences,
       files,
       fix,
     },
   }
+}
+
+function exitOf({ differences, rowCounts, expiredCounts }: DiffReport): ExitName {
+  if (differences.length > 0) return 'mismatch'
+  return rowCounts.a + rowCounts.b === 0 && expiredCounts.a + expiredCounts.b > 0 ? 'partial' : 'ok'
 }
 
 interface DiffRun {
@@ -104,6 +112,7 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
     measurement: flags.measurement ?? null,
     startNs: flags.since ?? null,
     endNs: flags.until ?? null,
+    ...(!flags['include-expired'] && { nowMs: Date.now() }),
     rowCountMax: flags.rows,
     limiterOf: () => limiterOf(flags),
     files: renameFiles(await readFiles(a, b, flags.level), flags),
@@ -117,6 +126,9 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
   print(
     `${word} in ${measurementCount} measurement${measurementCount === 1 ? '' : 's'}, ${rowCounts.a} and ${rowCounts.b} rows`,
   )
+  const { expiredCounts: expired } = report
+  if (expired.a + expired.b > 0)
+    print(`  ignored ${expired.a} and ${expired.b} expired rows, which differ; --include-expired reports them`)
   if (retryCount > 0) print(`  ${retryCount} queries were repeated, which does not change the result`)
   const equalCount = files?.filter(({ rows_differ }) => !rows_differ).length ?? 0
   if (equalCount > 0)

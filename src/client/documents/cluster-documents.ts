@@ -89,10 +89,28 @@ export interface ClusterDifference {
   readonly points: readonly { readonly node: number; readonly count: number }[]
 }
 
-/** The answer to `/api/v1/cluster?diff=1,3`. */
-export interface ClusterDiffDocument {
-  readonly schema: 'hyperbyte.cluster.diff/1'
+/** What a comparison has covered. Each measurement's day counts once. */
+export interface ComparisonCoverage {
+  readonly days: number
+  readonly points: number
+  /** Days that were skipped, because they were being written or about to expire. */
+  readonly changing_days: number
+  /** Days for which a node could not compute a digest, and the first of them. */
+  readonly failed_days: number
+  readonly failures: readonly (Omit<ClusterDifference, 'points'> & { readonly node: number })[]
+  /** Nodes that have sent no digests. */
+  readonly absent_nodes: readonly number[]
+}
+
+export interface ClusterDiff {
   readonly differences: readonly ClusterDifference[]
+  /** Absent before 0.6.0. */
+  readonly compared?: ComparisonCoverage
+}
+
+/** The answer to `/api/v1/cluster?diff=1,3`. */
+export interface ClusterDiffDocument extends ClusterDiff {
+  readonly schema: 'hyperbyte.cluster.diff/1'
 }
 
 /** What a comparison of one node with the others has brought. */
@@ -102,6 +120,8 @@ export interface RepairOutcome {
   readonly repaired: readonly ClusterDifference[]
   /** Days on which nobody knows who is right. */
   readonly undecided: readonly ClusterDifference[]
+  /** Absent before 0.6.0. */
+  readonly compared?: ComparisonCoverage
 }
 
 export interface ClusterReader {

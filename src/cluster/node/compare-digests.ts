@@ -57,9 +57,9 @@ function keyOf(day: Bucket & { readonly startNs: bigint }): string {
   return `${bucketKey(day)} ${day.startNs}`
 }
 
-const DAY_NS = 86_400_000_000_000n
+export const DAY_NS = 86_400_000_000_000n
 
-function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], dayNs: bigint): boolean {
+export function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], dayNs: bigint): boolean {
   return startNs < dayNs + DAY_NS && dayNs < endNs
 }
 

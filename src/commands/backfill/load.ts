@@ -9,6 +9,7 @@ import { runImportLines } from '../../cli/import/import-lines-command.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
 import { refuseInfluxFiles } from '../../cli/refuse-influx-files.js'
 import { resumeCommand } from '../../cli/resume-command.js'
+import type { Target } from '../../client/target.js'
 
 export default class BackfillLoad extends BaseCommand {
   static override summary = 'Load a dump or an InfluxDB 1.x export'
@@ -17,7 +18,7 @@ export default class BackfillLoad extends BaseCommand {
 Creates databases and retention policies, and from a dump also continuous queries. With --state, the same command resumes after an interruption.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, some points were refused   4 target unreachable   5 not allowed   6 no such file
+  0 done   2 wrong flag   3 done, some points or views were left out   4 target unreachable   5 not allowed   6 no such file
   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from-dir ./dump --to http://new:8086',
@@ -48,34 +49,38 @@ EXIT CODES
     }
     const warn = (text: string): void => this.trouble(`warning: ${text}`)
     const context = { section: 'start', database: flags['to-database'] ?? '', retentionPolicy: '' } as const
+    const dump = flags['from-dir'] === undefined ? null : await prepareDump(flags['from-dir'], flags, warn)
     const summary =
-      flags['from-export'] === undefined
+      dump !== null
         ? await runImportLines(flags, {
             ...call,
-            files: await prepareDump(flags['from-dir']!, flags, warn),
+            files: dump.files,
             areStatementsRun: false,
             databaseOverride: flags['to-database'] ?? null,
           })
         : await runImportLines(flags, {
             ...call,
-            files: [{ path: flags['from-export'], context }],
+            files: [{ path: flags['from-export']!, context }],
             areStatementsRun: true,
             databaseOverride: flags['to-database'] ?? null,
           })
     if (flags['from-dir'] !== undefined && !flags['dry-run']) {
       await carryQueries(flags['from-dir'], flags, warn)
     }
-    return this.conclude(summary)
+    const { withLeftOutViews } = await import('../../cli/backfill/left-out-views.js')
+    return this.conclude(withLeftOutViews(summary, dump?.leftOut ?? []))
   }
 }
 
 type LoadFlags = Parameters<typeof withTarget>[0] & { readonly 'to-database'?: string; readonly 'dry-run': boolean }
 
-/** Creates database and policies in the target, then returns the files of the dump. */
+/** Creates database and policies in the target, then returns the files of the dump, and the views that the target lacks. */
 async function prepareDump(directory: string, flags: LoadFlags, onWarning: (text: string) => void) {
   const { StateDirectory } = await import('../../operations/backfill/state-directory.js')
   const { dumpFiles } = await import('../../operations/backfill/dump-files.js')
   const { carryPolicies } = await import('../../operations/backfill/carry-metadata.js')
+  const { viewsToCreate, withInfinite } = await import('../../operations/backfill/carry-views.js')
+  const { viewsOf } = await import('../../operations/backfill/list-views.js')
   const dump = new StateDirectory(directory)
   if (!dump.hasPlan) {
     refuseInfluxFiles(directory, 'missing')
@@ -86,10 +91,26 @@ async function prepareDump(directory: string, flags: LoadFlags, onWarning: (text
   }
   const plan = dump.readPlan()
   const database = flags['to-database'] ?? plan.source.database
-  if (!flags['dry-run']) {
-    await withTarget(flags, (target) => carryPolicies(target, plan, database, onWarning), { isCreated: true })
+  const prepare = async (target: Target) => {
+    const missing = await viewsToCreate(target, database, viewsOf(plan))
+    await carryPolicies(
+      target,
+      withInfinite(
+        plan,
+        missing.map(({ sourcePolicy }) => sourcePolicy),
+      ),
+      database,
+      onWarning,
+    )
+    return missing
   }
-  return dumpFiles(dump, database)
+  const views = flags['dry-run'] ? [] : await withTarget(flags, prepare, { isCreated: true })
+  const leftOut = views.map((view) => ({
+    database,
+    view,
+    reason: 'a dump does not record where its raw data is missing',
+  }))
+  return { files: dumpFiles(dump, database), leftOut }
 }
 
 /** Runs last, because a continuous query has nothing to read before the points are loaded, and a write limit would reject them. */

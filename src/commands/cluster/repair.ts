@@ -2,6 +2,7 @@
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { describeCoverage } from '../../cli/cluster/describe-coverage.js'
 import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
 import { describeDifference } from '../../cli/cluster/render-cluster.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
@@ -26,7 +27,8 @@ If no majority agrees, as with two nodes, choose the correct node with --node an
 for a week.
 
 EXIT CODES
-  0 all nodes agree   4 server unreachable   5 not an admin   6 a single node   7 a node is unreachable   8 nodes still differ`
+  0 all nodes agree   3 some points could not be compared   4 server unreachable   5 not an admin   6 a single node
+  7 a node is unreachable   8 nodes still differ`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node 2 --from 1',
@@ -58,11 +60,17 @@ EXIT CODES
       }
       const undecided = new Set(document.nodes.flatMap((outcome) => outcome.undecided.map(describeDifference)))
       for (const text of undecided) this.log(`nodes differ: ${text}`)
+      const isEqual = undecided.size === 0 && document.nodes.every(({ repaired }) => repaired.length === 0)
+      const verdict = flags.node === undefined ? 'all nodes have the same points' : `node ${flags.node} needs no repair`
+      const { lines, hasGaps } = describeCoverage(
+        document.nodes.map(({ compared }) => compared),
+        isEqual ? verdict : null,
+      )
+      for (const line of lines) this.log(line)
       if (undecided.size > 0) {
         this.log('choose the correct node: hyperbyte cluster repair --node WRONG --from RIGHT')
         process.exitCode = exitCode('mismatch')
-      } else if (document.nodes.every(({ repaired }) => repaired.length === 0))
-        this.log('all nodes have the same points')
+      } else if (hasGaps) process.exitCode = exitCode('partial')
       return document
     })
   }

@@ -2,6 +2,7 @@
 
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { describeCoverage } from '../../cli/cluster/describe-coverage.js'
 import { refuseConflict } from '../../cli/cluster/refuse-conflict.js'
 import { describeDifference } from '../../cli/cluster/render-cluster.js'
 import { flagsOfSide } from '../../cli/debug/flags-of-side.js'
@@ -29,8 +30,9 @@ The command reads both sides in parts, with one query at a time on each. If a se
 --fix treats the first side as correct. For days that differ, and for measurements that the second side lacks, it writes every row of the first side to the second, then compares again. It keeps rows that only the second side has, and creates no databases or policies.
 
 EXIT CODES
-  0 no difference, or --fix --yes has removed them all   1 a side failed   4 a server is unreachable   5 not allowed
-  6 no such database or directory   7 one of --nodes is unreachable   8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
+  0 no difference, or --fix --yes has removed them all   1 a side failed   3 no difference, but the comparison is incomplete
+  4 a server is unreachable   5 not allowed   6 no such database or directory   7 one of --nodes is unreachable
+  8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> http://old:8086 http://new:8086 --database telegraf --since -7d',
     '<%= config.bin %> <%= command.id %> http://db1:8086 /restored/hyperbyte --level row',
@@ -84,6 +86,9 @@ EXIT CODES
         'How closely to compare: names and types (metadata), each day (bucket), also files, or also the rows of days that differ.',
     }),
     ...timeRangeFlags,
+    'include-expired': Flags.boolean({
+      summary: 'Also report differences in points that are past the duration of their policy.',
+    }),
     rows: Flags.integer({ default: 20, min: 1, helpValue: 'N', summary: 'List at most this many rows of a day.' }),
     rate: Flags.integer({ min: 1, helpValue: 'N', summary: 'Read at most this many rows per second from each side.' }),
     fix: Flags.boolean({
@@ -99,8 +104,8 @@ EXIT CODES
     const { b } = args
     if (b === undefined) throw new OperationError('name two servers or directories', { exit: 'usage' })
     const { runDiffCommand } = await import('../../cli/debug/run-diff-command.js')
-    const { isEqual, document } = await runDiffCommand({ a: args.a, b }, flags, (line) => this.log(line))
-    if (!isEqual) process.exitCode = exitCode('mismatch')
+    const { exit, document } = await runDiffCommand({ a: args.a, b }, flags, (line) => this.log(line))
+    if (exit !== 'ok') process.exitCode = exitCode(exit)
     return document
   }
 
@@ -113,8 +118,10 @@ EXIT CODES
     )
     const document = (await asked.catch(refuseConflict)) as ClusterDiffDocument
     for (const difference of document.differences) this.log(describeDifference(difference))
-    if (document.differences.length === 0) this.log('the nodes have the same points')
-    else process.exitCode = exitCode('mismatch')
+    const isEqual = document.differences.length === 0
+    const { lines, hasGaps } = describeCoverage([document.compared], isEqual ? 'the nodes have the same points' : null)
+    for (const line of lines) this.log(line)
+    if (!isEqual || hasGaps) process.exitCode = exitCode(isEqual ? 'partial' : 'mismatch')
     return document
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type {
-  ClusterDifference,
+  ClusterDiff,
   ClusterDocument,
   ClusterNodeView,
   RaftEntryDocument,
@@ -46,7 +46,7 @@ export interface ClusterControl {
   /** Compares one node with the others, or all, and corrects it. `from`: the node that is right; null = what more than half have. */
   repair(node: number | null, from: number | null): Promise<readonly RepairOutcome[]>
   /** Where these nodes have different points. */
-  diff(nodes: readonly number[]): Promise<readonly ClusterDifference[]>
+  diff(nodes: readonly number[]): Promise<ClusterDiff>
   /** `read` returns what this server says of itself, for the operators of other nodes. */
   describeServer(read: () => Promise<unknown>): void
 }

@@ -32,6 +32,8 @@ export type ChangesPage =
       readonly next: string
       /** The WAL has more records after `next`. */
       readonly hasMore: boolean
+      /** The WAL no longer has the first changes of the feed. */
+      readonly hasExpired: boolean
     }
   | { readonly kind: 'gone'; readonly cause: string; readonly oldest: string }
 
@@ -54,7 +56,7 @@ export async function readChanges(state: FeedState, request: ChangesRequest): Pr
     return { kind: 'gone', cause, oldest: printPosition({ run: feed.run, sequence: feed.floor, itemCount: 0 }) }
   }
   const { pieces, next, hasMore } = page!
-  return { kind: 'changes', pieces, next: printPosition(next), hasMore }
+  return { kind: 'changes', pieces, next: printPosition(next), hasMore, hasExpired: feed.hasExpired }
 }
 
 function checkFeed({ options, wal }: FeedState): void {

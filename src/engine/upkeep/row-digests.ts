@@ -39,8 +39,14 @@ export interface DayDigest extends Bucket {
 /** A day that is in neither list has no points. */
 export interface DayDigests {
   readonly days: readonly DayDigest[]
-  /** Points there are being written, have not been digested yet, or are about to expire. */
-  readonly unsure: readonly (TimeRange & { readonly table: TableName })[]
+  readonly unsure: readonly UnsureRange[]
+}
+
+/** Points there are being written, have not been digested, or are about to expire. */
+interface UnsureRange extends TimeRange {
+  readonly table: TableName
+  /** The digest could not be computed. Nodes before 0.6.0 do not say. */
+  readonly hasFailed?: boolean
 }
 
 interface Day {
@@ -58,6 +64,7 @@ interface KnownDay {
   readonly content: string
   readonly sinceMs: number
   digest: string | null
+  hasFailed?: true
 }
 
 export class RowDigests {
@@ -89,16 +96,16 @@ export class RowDigests {
 
   async list(): Promise<DayDigests> {
     const days: DayDigest[] = []
-    const unsure: DayDigests['unsure'][number][] = []
+    const unsure: UnsureRange[] = []
     for (const day of await this.#days()) {
       const { bucketStartNs, range } = day
       const { name: table } = day.table
-      const { digest } = this.#entryOf(day)
-      if (digest === null || day.isExpiring) unsure.push({ table, ...range })
+      const { digest, hasFailed = false } = this.#entryOf(day)
+      if (digest === null || day.isExpiring) unsure.push({ table, hasFailed: hasFailed && !day.isExpiring, ...range })
       else if (digest !== '') days.push({ table, bucketStartNs, startNs: range.startNs, digest })
     }
     for (const { table, minNs, maxNs } of this.#state.storage.spansInMemory()) {
-      unsure.push({ table, startNs: minNs, endNs: maxNs + 1n })
+      unsure.push({ table, hasFailed: false, startNs: minNs, endNs: maxNs + 1n })
     }
     return { days, unsure }
   }
@@ -192,6 +199,7 @@ export class RowDigests {
       const files = table.filesOfGroup(bucketStartNs)
       if (contentOf(table, files, range) === entry.content) entry.digest = digest
     } catch (error) {
+      entry.hasFailed = true
       // A damaged file is in the list of damages.
       if (!this.#waits.isStopped) this.#state.logFault(`compute the digests of ${measurement}`, error)
     }

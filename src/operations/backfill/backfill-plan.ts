@@ -37,6 +37,8 @@ export interface BackfillPlan {
    */
   readonly namesDigest?: string
   readonly continuousQueries: readonly PlannedContinuousQuery[]
+  /** Materialized views, including those of rollups. Absent: none. */
+  readonly views?: readonly PlannedView[]
   readonly users: readonly PlannedUser[]
   /** Names of subscriptions. The backfill does not carry them over. */
   readonly subscriptions: readonly string[]
@@ -95,6 +97,8 @@ export interface PlannedContinuousQuery {
   /** The whole statement. */
   readonly text: string
 }
+
+export type PlannedView = PlannedContinuousQuery
 
 export interface PlannedUser {
   readonly name: string

@@ -83,7 +83,7 @@ async function carryDefault(
   }
 }
 
-function isLonger(duration: string, other: string): boolean {
+export function isLonger(duration: string, other: string): boolean {
   const [ms, otherMs] = [duration, other].map((text) => toDurationMs(text) || Number.POSITIVE_INFINITY)
   return ms > otherMs
 }

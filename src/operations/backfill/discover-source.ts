@@ -1,6 +1,6 @@
 /**
  * Asks an InfluxDB 1.x what it holds: policies and their shard groups, measurements with fields and tags by policy,
- * continuous queries, users and subscriptions. It runs only small statements and reads no rows.
+ * continuous queries, views, users and subscriptions. It runs only small statements and reads no rows.
  */
 
 import { ClientError } from '../../client/client-error.js'
@@ -20,6 +20,7 @@ import {
   type PlannedUser,
   plannedLimits,
 } from './backfill-plan.js'
+import { listViews, viewsOf } from './list-views.js'
 
 export interface DiscoverOptions {
   readonly database: string
@@ -47,7 +48,11 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
   refuseUnknownDatabase(source.name, database, await listOwnDatabases(source))
   const policies = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
-  for (const { name } of policies) pushAll(measurements, await discoverMeasurements(source, database, name))
+  const views = await listViews(source, database)
+  // Buckets are copied before their raw points. A new rollup would take a bucket that is ahead of them for expired history.
+  const computed = new Set(viewsOf({ views, policies }).map(({ targetPolicy }) => targetPolicy))
+  const ordered = policies.toSorted((a, b) => Number(computed.has(b.name)) - Number(computed.has(a.name)))
+  for (const { name } of ordered) pushAll(measurements, await discoverMeasurements(source, database, name))
   const chosenMeasurements = chooseMeasurements(measurements, options)
   const continuousQueries = await discoverContinuousQueries(source, database)
   const warnings = resampleWarnings(continuousQueries)
@@ -61,6 +66,7 @@ export async function discoverSource(source: Target, options: DiscoverOptions): 
     window: { startNs: `${options.window.startNs}`, endNs: `${options.window.endNs}` },
     namesDigest: namesDigestOf({ policies, measurements: chosenMeasurements }),
     continuousQueries,
+    ...(views.length > 0 && { views }),
     users: await discoverUsers(source, database, warnings),
     subscriptions: await discoverSubscriptions(source, database, warnings),
     warnings,

@@ -28,6 +28,8 @@ export interface BackfillSettings {
   readonly dataDir: string | null
   readonly targetDatabase: string
   readonly choice: TypeChoice
+  /** With `--no-views`. */
+  readonly areViewsSkipped?: boolean
 }
 
 export class StateDirectory {
@@ -83,6 +85,16 @@ export class StateDirectory {
   saveChosen(databases: readonly string[] | null): void {
     makeDirectorySync(this.path)
     this.#write('chosen.json', { databases })
+  }
+
+  /** The durations that policies of the target get once their views are carried over. */
+  readDurations(): Map<string, string> {
+    const path = join(this.path, 'durations.json')
+    return new Map(existsSync(path) ? Object.entries<string>(JSON.parse(readFileSync(path, 'utf8'))) : [])
+  }
+
+  saveDurations(durations: ReadonlyMap<string, string>): void {
+    this.#write('durations.json', Object.fromEntries(durations))
   }
 
   readPlan(): BackfillPlan {

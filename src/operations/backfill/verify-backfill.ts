@@ -1,5 +1,5 @@
 /**
- * Compares source and target in their present state: first the policies, then slice by slice every measurement that one
+ * Compares source and target in their present state: first the policies and views, then slice by slice every measurement that one
  * of them has. It compares the number of values of each field in all slices. A share of the slices is also read from
  * both sides and compared by times, sums and hashes.
  */
@@ -11,7 +11,7 @@ import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { compareDigests, type Difference, digestOf, type FieldDigest } from '../rows/digest.js'
 import { countValues, readRows } from '../rows/read-rows.js'
-import { clipRanges, oldestKeptNs, subtractRanges } from '../rows/time-ranges.js'
+import { clipRanges, keptRange, subtractRanges } from '../rows/time-ranges.js'
 import type { Slice } from '../rows/work-list.js'
 import { upsert } from '../upsert.js'
 import {
@@ -22,8 +22,9 @@ import {
   rangesOf,
 } from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
-import { limitsText, toDurationMs } from './carry-metadata.js'
+import { limitsText } from './carry-metadata.js'
 import { discoverSource } from './discover-source.js'
+import { missingViews, viewsOf } from './list-views.js'
 import { refreshPlan } from './refresh-plan.js'
 import { fieldTypesOf, settledField, type TypeChoice, tableOf } from './settle-types.js'
 
@@ -43,13 +44,13 @@ export interface VerifyOptions {
 export interface SliceDifference {
   readonly database: string
   readonly retentionPolicy: string
-  /** '' when the policy itself differs. */
+  /** '' when a policy or a view differs. */
   readonly measurement: string
   /** null when the difference has no time. */
   readonly startNs: string | null
   readonly endNs: string | null
   readonly field: string
-  readonly what: Difference['what'] | 'policy'
+  readonly what: Difference['what'] | 'policy' | 'view'
   readonly source: string
   readonly target: string
 }
@@ -67,8 +68,8 @@ export async function verifyBackfill(options: VerifyOptions): Promise<Verificati
   const there = await planOfTarget(options)
   const slices = [...slicesOf(plan, there, Date.now())]
   const found: SliceDifference[][] = []
-  const ofPolicies = comparePolicies(plan, there)
-  let [done, readSliceCount, pointCount, differenceCount] = [0, 0, 0, ofPolicies.length]
+  const ofMetadata = [...comparePolicies(plan, there), ...compareViews(plan, there)]
+  let [done, readSliceCount, pointCount, differenceCount] = [0, 0, 0, ofMetadata.length]
   for (const [index, compared] of [...slices.entries()].sort(([, a], [, b]) => byRange(a.slice, b.slice))) {
     signal.throwIfAborted()
     // Spread evenly: 10 % means every tenth slice, not the first ones.
@@ -85,7 +86,7 @@ export async function verifyBackfill(options: VerifyOptions): Promise<Verificati
     const details = [{ name: 'differences', value: differenceCount }]
     progress.update({ phase: 'verify', done: ++done, total: slices.length, unit: 'slices', details })
   }
-  return { sliceCount: slices.length, readSliceCount, pointCount, differences: [...ofPolicies, ...found.flat()] }
+  return { sliceCount: slices.length, readSliceCount, pointCount, differences: [...ofMetadata, ...found.flat()] }
 }
 
 function byRange(a: Slice, b: Slice): number {
@@ -104,7 +105,7 @@ async function planOfTarget({ target, plan, targetDatabase }: VerifyOptions): Pr
       (error instanceof ClientError && error.kind === 'missing') ||
       (error instanceof HyperbyteError && error.code === 'database-not-found')
     if (!isMissing) throw error
-    return { ...asked, policies: [], measurements: [] }
+    return { ...asked, policies: [], measurements: [], views: [] }
   }
 }
 
@@ -122,6 +123,18 @@ function comparePolicies(plan: BackfillPlan, there: BackfillPlan): SliceDifferen
     const place = { database, retentionPolicy: name, measurement: '', field: '', startNs: null, endNs: null }
     return [{ ...place, what: 'policy' as const, source, target }]
   })
+}
+
+/** A view that only the target has is the user's own. */
+function compareViews(plan: BackfillPlan, { views = [] }: BackfillPlan): SliceDifference[] {
+  const place = { database: plan.source.database, measurement: '', field: '', startNs: null, endNs: null }
+  return missingViews(viewsOf(plan), views).map(({ name, title, sourcePolicy }) => ({
+    ...place,
+    retentionPolicy: sourcePolicy,
+    what: 'view',
+    source: title,
+    target: views.some((view) => view.name === name) ? 'a different one' : 'none',
+  }))
 }
 
 function printPolicy({ duration, shardGroupDuration, isDefault }: PlannedPolicy): string {
@@ -154,7 +167,11 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan, nowMs: number): Gene
     const measurement = here.get(key) ?? { ...found, fields: [] }
     const names = new Set(measurement.fields.map(({ name }) => name))
     const extraFields = (others.get(key)?.fields ?? []).filter(({ name }) => !names.has(name))
-    const kept = keptBy([plan, there], found.retentionPolicy, nowMs)
+    const policies = [...plan.policies, ...there.policies].filter(({ name }) => name === found.retentionPolicy)
+    const kept = keptRange(
+      policies.map(({ duration }) => duration),
+      nowMs,
+    )
     const ranges = clipRanges(rangesOf(plan, found.retentionPolicy), kept)
     const groups = clipRanges(rangesOf(there, found.retentionPolicy), kept)
     // A query returns one type of a field, so it must stay within one shard group of the target.
@@ -170,15 +187,6 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan, nowMs: number): Gene
 function splitAt(range: TimeRange, groups: readonly TimeRange[]): TimeRange[] {
   const parts = clipRanges(groups, range)
   return parts.length > 1 ? [...parts, ...subtractRanges([range], parts)] : [range]
-}
-
-/** The time in which both sides keep points. A side may still have older ones, until it drops their shard group. */
-function keptBy(plans: readonly BackfillPlan[], retentionPolicy: string, nowMs: number): TimeRange {
-  const durations = plans
-    .map(({ policies }) => toDurationMs(policies.find(({ name }) => name === retentionPolicy)?.duration ?? '0s'))
-    .filter((ms) => ms > 0)
-  if (durations.length === 0) return ALL_TIME
-  return { ...ALL_TIME, startNs: oldestKeptNs(Math.min(...durations), nowMs) }
 }
 
 /** After the copy renamed or left out values of a field, its counts cannot be compared. */

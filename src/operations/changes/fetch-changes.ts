@@ -26,6 +26,11 @@ export async function* fetchChanges(client: HttpClient, options: FetchOptions): 
     const { text, header } = await (isFollowing ? outlast(ask, warn) : ask())
     const next = header('x-hyperbyte-next')
     if (next === null) throw new ClientError('unexpected', `${client.name} responds, but not with a change feed`)
+    if (header('x-hyperbyte-expired') === 'true') {
+      warn(
+        'warning: earlier changes have expired, and are skipped; a copy that lacks them needs a new hyperbyte backfill',
+      )
+    }
     yield text
     if (!isFollowing && header('x-hyperbyte-more') !== 'true') return
     from = next

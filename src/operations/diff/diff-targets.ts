@@ -4,6 +4,7 @@
  * sides in InfluxQL, so a side may be a server, a directory, or an InfluxDB.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
 import {
@@ -13,15 +14,17 @@ import {
   listMeasurements,
   listOwnDatabases,
   listPolicies,
+  type Policy,
 } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { formatDay } from '../../client/text/format-number.js'
-import { intersection, type PointColumns, type TimeRange } from '../../engine/client.js'
+import { ALL_TIME, intersection, type PointColumns, type TimeRange } from '../../engine/client.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import { type DayDigest, Digest } from '../rows/digest.js'
-import { dayOf } from '../rows/time-ranges.js'
+import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type DifferingDay, diffFiles, type FileDifference } from './diff-files.js'
+import { ExpiredPoints } from './expired-points.js'
 import { printRows } from './print-rows.js'
 import { type DiffTable, joinTypes, SideReader, type TableReading } from './side-reader.js'
 
@@ -38,6 +41,8 @@ export interface DiffOptions {
   readonly measurement: string | null
   readonly startNs: bigint | null
   readonly endNs: bigint | null
+  /** With the current time, differences in expired points are only counted. */
+  readonly nowMs?: number
   /** At most so many differing rows are listed for a day. */
   readonly rowCountMax: number
   /** Makes a limit of rows per second for one side; null = no limit. */
@@ -83,20 +88,32 @@ export interface DiffReport {
   /** Number of queries that the server stopped or did not answer, and that were repeated. */
   readonly retryCount: number
   readonly rowCounts: { readonly a: number; readonly b: number }
+  /** The expired rows of the measurements in which these differ. `rowCounts` omits them. */
+  readonly expiredCounts: DiffReport['rowCounts']
 }
 
 export async function diffTargets(a: Target, b: Target, options: DiffOptions): Promise<DiffReport> {
   const diff = new Diff(a, b, options)
   await diff.run()
-  const { differences, parts, tables, rowCounts, retryCount } = diff
+  const { differences, parts, tables, rowCounts, expiredCounts, retryCount } = diff
   const measurements = new Set(tables.map(({ table }) => `${table.database}\0${table.measurement}`))
-  return { differences, parts, files: diff.diffFiles(), measurementCount: measurements.size, rowCounts, retryCount }
+  return {
+    differences,
+    parts,
+    files: diff.diffFiles(),
+    measurementCount: measurements.size,
+    rowCounts,
+    expiredCounts,
+    retryCount,
+  }
 }
 
 interface TableToCompare {
   readonly table: DiffTable
   readonly fields: Both<FieldTypes>
   readonly types: FieldTypes
+  /** The part of the window in which no point has expired. */
+  readonly kept: TimeRange
   /** Spans of time in which each side may have rows. */
   readonly ranges: Both<readonly TimeRange[]>
 }
@@ -109,7 +126,7 @@ interface DayToCompare {
   readonly rowCount: number
 }
 
-const ALL_TIME: TimeRange = { startNs: -(2n ** 63n), endNs: 2n ** 63n - 1n }
+const UNBOUNDED: TimeRange = { startNs: -(2n ** 63n), endNs: 2n ** 63n - 1n }
 
 /** At most so many rows are held as text at a time: some tens of megabytes. */
 const PRINTED_ROWS = 50_000
@@ -122,6 +139,7 @@ class Diff {
   readonly parts: DifferingPart[] = []
   readonly tables: TableToCompare[] = []
   readonly rowCounts = { a: 0, b: 0 }
+  readonly expiredCounts = { a: 0, b: 0 }
   retryCount = 0
   /** Days on which rows differ. */
   readonly #days: DifferingDay[] = []
@@ -140,7 +158,7 @@ class Diff {
     this.#a = new SideReader(a, { limiter: limiterOf(), signal, warn })
     this.#b = new SideReader(b, { limiter: limiterOf(), signal, warn, databaseAs })
     this.#options = options
-    this.#window = { startNs: startNs ?? ALL_TIME.startNs, endNs: endNs ?? ALL_TIME.endNs }
+    this.#window = { startNs: startNs ?? UNBOUNDED.startNs, endNs: endNs ?? UNBOUNDED.endNs }
   }
 
   async run(): Promise<void> {
@@ -148,6 +166,7 @@ class Diff {
     if (this.#options.level === 'metadata') return
     this.#totalCount = this.tables.reduce((sum, { ranges: [a, b] }) => sum + a.length + b.length, 0)
     for (const table of this.tables) {
+      await this.#countExpired(table)
       await this.#diffTable(table)
       this.#doneCount += table.ranges[0].length + table.ranges[1].length
     }
@@ -186,19 +205,24 @@ class Diff {
   }
 
   async #diffDatabase(database: string): Promise<void> {
-    const policies = this.#common(
-      'policy',
-      `${database}.`,
-      ...(await this.#both((reader) => readPolicies(reader, database))),
-    )
+    const listed = await this.#both((reader) => reader.list(listPolicies, database))
+    const policies = this.#common('policy', `${database}.`, printPolicies(listed[0]), printPolicies(listed[1]))
+    const expired = new ExpiredPoints(listed.flat(), this.#options.nowMs)
     const { measurement: only } = this.#options
     const [measurementsA, measurementsB] = await this.#both((reader) => readMeasurements(reader, database, only))
-    for (const measurement of measurementsA.keys()) {
-      if (measurementsB.has(measurement)) continue
-      for (const policy of policies) await this.#addMissing({ database, policy, measurement })
+    for (const [reader, own, other] of [
+      [this.#a, measurementsA, measurementsB],
+      [this.#b, measurementsB, measurementsA],
+    ] as const) {
+      for (const [measurement, text] of own) {
+        if (other.has(measurement)) continue
+        const tables = policies.map((policy) => ({ database, policy, measurement }))
+        if (await hasExpired(reader, tables, expired)) other.set(measurement, text)
+        else if (reader === this.#a) for (const table of tables) await this.#addMissing(table)
+      }
     }
     for (const measurement of this.#common('measurement', `${database}.`, measurementsA, measurementsB)) {
-      for (const policy of policies) await this.#addTable({ database, policy, measurement })
+      for (const policy of policies) await this.#addTable({ database, policy, measurement }, expired)
     }
   }
 
@@ -207,13 +231,16 @@ class Diff {
     if (fields.size > 0) this.#addPart(table, this.#window, null, fields)
   }
 
-  async #addTable(table: DiffTable): Promise<void> {
+  async #addTable(table: DiffTable, expired: ExpiredPoints): Promise<void> {
     const fields = await this.#both((reader) => readFields(reader, table))
-    this.#common('field', `${nameOf(table)}.`, printTypes(fields[0]), printTypes(fields[1]))
+    const [a, b] = await this.#both((reader, side) =>
+      expired.keptFields(reader, table, { own: fields[side], other: fields[1 - side] }),
+    )
+    this.#common('field', `${nameOf(table)}.`, printTypes(a), printTypes(b))
     const types = joinTypes(...fields)
     const isRead = this.#options.level !== 'metadata'
     const ranges = await this.#both(async (reader) => (isRead ? await reader.rangesOf(table, types, this.#window) : []))
-    this.tables.push({ table, fields, types, ranges })
+    this.tables.push({ table, fields, types, ranges, kept: intersection(this.#window, expired.keptRange(table)) })
     this.#report('metadata', 0)
   }
 
@@ -223,7 +250,15 @@ class Diff {
     this.parts.push({ table, range, rowCount, fields, obstacle })
   }
 
-  async #diffTable({ table, fields, types, ranges }: TableToCompare): Promise<void> {
+  async #countExpired({ table, types, ranges, kept }: TableToCompare): Promise<void> {
+    const before = { ...ALL_TIME, endNs: kept.startNs }
+    const [a, b] = await this.#both((reader, side) =>
+      readDays(reader, { table, types, ranges: clipRanges(ranges[side], before) }),
+    )
+    addRows(isDeepStrictEqual(a, b) ? this.rowCounts : this.expiredCounts, [a, b])
+  }
+
+  async #diffTable({ table, fields, types, ranges, kept }: TableToCompare): Promise<void> {
     const fractions = [0, 0]
     const [daysA, daysB] = await this.#both((reader, side) => {
       const onProgress = (fraction: number, rowCount: number): void => {
@@ -231,16 +266,15 @@ class Diff {
         this.#readCount += rowCount
         this.#report(nameOf(table), fractions[0] + fractions[1])
       }
-      return readDays(reader, { table, types, ranges: ranges[side], onProgress })
+      return readDays(reader, { table, types, ranges: clipRanges(ranges[side], kept), onProgress })
     })
-    for (const facts of daysA.values()) this.rowCounts.a += facts.rowCount
-    for (const facts of daysB.values()) this.rowCounts.b += facts.rowCount
+    addRows(this.rowCounts, [daysA, daysB])
     for (const day of [...new Set([...daysA.keys(), ...daysB.keys()])].sort((x, y) => (x < y ? -1 : 1))) {
       const [a, b] = [daysA.get(day), daysB.get(day)]
       if (a?.rowCount === b?.rowCount && a?.hash === b?.hash) continue
       this.#note('bucket', `${nameOf(table)} ${formatDay(day)}`, printFacts(a), printFacts(b))
       this.#days.push({ table, dayNs: day })
-      const range = intersection(dayOf(day), this.#window)
+      const range = intersection(dayOf(day), kept)
       if (a !== undefined) this.#addPart(table, range, a.rowCount, fields[0])
       if (this.#options.level !== 'row') continue
       const rowCount = Math.max(a?.rowCount ?? 0, b?.rowCount ?? 0)
@@ -303,6 +337,22 @@ class Diff {
   }
 }
 
+/** Whether a measurement has only expired points. `tables` has it in each policy. */
+async function hasExpired(reader: SideReader, tables: readonly DiffTable[], expired: ExpiredPoints): Promise<boolean> {
+  let hasFields = false
+  for (const table of tables) {
+    const fields = await readFields(reader, table)
+    if (fields.size > 0 && !(await expired.cover(reader, table, fields))) return false
+    hasFields ||= fields.size > 0
+  }
+  return hasFields
+}
+
+function addRows(counts: { a: number; b: number }, [a, b]: Both<Map<bigint, DayDigest>>): void {
+  for (const { rowCount } of a.values()) counts.a += rowCount
+  for (const { rowCount } of b.values()) counts.b += rowCount
+}
+
 async function readDays(reader: SideReader, reading: TableReading): Promise<Map<bigint, DayDigest>> {
   const total = new Digest()
   await reader.read(reading, () => {
@@ -354,8 +404,7 @@ function thereOf(names: readonly string[]): Map<string, string> {
   return new Map(names.map((name) => [name, 'there']))
 }
 
-async function readPolicies(reader: SideReader, database: string): Promise<Map<string, string>> {
-  const policies = await reader.list(listPolicies, database)
+function printPolicies(policies: readonly Policy[]): Map<string, string> {
   return new Map(
     policies.map(({ name, duration, shardGroupDuration, isDefault }) => [
       name,

@@ -12,12 +12,9 @@ import { retryBusy } from '../retry.js'
 import { shardRanges, tryShardGroups } from '../rows/list-tables.js'
 import { readSpans } from '../rows/read-rows.js'
 import { selectByType } from '../rows/select-text.js'
-import { SliceReader } from '../rows/slice-reader.js'
+import { SLICE_ROWS, SliceReader } from '../rows/slice-reader.js'
 import { clipRanges } from '../rows/time-ranges.js'
 import { WorkList } from '../rows/work-list.js'
-
-/** A server usually reads so many rows in half a second, which is far from its limits. */
-const SLICE_ROWS = 500_000
 
 export interface SideReaderOptions {
   /** Limits the rows per second; null = no limit. */
@@ -76,6 +73,11 @@ export class SideReader {
     const groups = await (this.#groups ??= retryBusy(() => tryShardGroups(this.target), signal))
     if (groups !== null) return clipRanges(shardRanges(groups, reading), window)
     return clipRanges(rangeSetOf(await retryBusy(() => readSpans(reading), signal)), window)
+  }
+
+  async hasRows(table: DiffTable, types: FieldTypes, range: TimeRange): Promise<boolean> {
+    const { signal } = this.#options
+    return (await retryBusy(() => readSpans({ range, signal, ...this.#tableOf(table, types) }), signal)).length > 0
   }
 
   /** Rejects with the signal's reason, or with a failure that retrying does not help. */

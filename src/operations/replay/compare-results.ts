@@ -43,6 +43,15 @@ export function compareResults(statement: Statement, results: Results): Comparis
   return difference === null ? { verdict: 'order' } : { verdict: 'different', difference }
 }
 
+/** The number of values in a result, without times and nulls. */
+export function valueCountOf(series: readonly AnswerSeries[]): number {
+  let count = 0
+  for (const { columns, values = [] } of series) {
+    for (const row of values) count += row.filter((value) => value !== null).length - Number(hasTime(columns, row))
+  }
+  return count
+}
+
 /** Whether both results have the same series and columns, and agree in a property of each series' rows. */
 export function agreeIn(results: Results, property: (rows: readonly Row[]) => unknown): boolean {
   const [source, target] = [results.source, results.target].map((series) =>

@@ -5,20 +5,21 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { listPolicies, type Policy } from '../../client/list-schema.js'
-import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
-import { printStatement, type SelectStatement, type Statement, withTime } from '../../engine/index.js'
+import { ALL_TIME, printStatement, type SelectStatement, type Statement, withTime } from '../../engine/index.js'
 import type { SourceGuard } from '../backfill/source-guard.js'
 import { type RateLimiter, SYSTEM_CLOCK } from '../rate-limiter.js'
+import { keptRange } from '../rows/time-ranges.js'
 import { askServer, type ReplayServer, type Reply, UNPROVEN } from './ask-server.js'
-import { compareResults, type Results, type RowDifference } from './compare-results.js'
+import { compareResults, type Results, type RowDifference, valueCountOf } from './compare-results.js'
 import { pinTime } from './pin-time.js'
 import { planTieCheck } from './plan-tie-check.js'
 import { proveReadOnly } from './read-only.js'
 import type { Shape } from './shape-index.js'
 import { measurementsOf, rewriteStatement } from './statement-tree.js'
 
-/** From the best to the worst. A shape gets the worst verdict of its samples. */
+/** From the best to the worst. A shape gets the worst verdict of its samples, so it is `empty` only if all of them are. */
 export const VERDICTS = [
+  'empty',
   'equal',
   'order',
   'rounding',
@@ -39,6 +40,8 @@ interface Judgement {
 interface Finding extends Judgement {
   /** The statement as it was sent. */
   readonly text: string
+  /** The number of the source's values on which the verdict rests. */
+  readonly valueCount: number
 }
 
 type Times = Readonly<Record<'sourceMs' | 'targetMs', number>>
@@ -83,29 +86,42 @@ export class Replayer {
     for (const text of shape.samples) {
       const logged = proveReadOnly(text)
       if (logged === null) {
-        findings.push({ verdict: 'unchecked', reason: UNPROVEN.message, text })
+        findings.push({ verdict: 'unchecked', reason: UNPROVEN.message, text, valueCount: 0 })
         continue
       }
       await this.#options.guard.pass(this.#options.signal)
       await this.#loadPolicies(logged, shape)
       const nowMs = Date.now()
-      const statement = pinTime(shape.isRewritten ? this.#withoutDefaultPolicy(logged) : logged, toNs(nowMs))
-      const run = await this.#run(statement, shape)
+      const statement = shape.isRewritten ? this.#withoutDefaultPolicy(logged) : logged
+      const run = await this.#run(pinTime(statement, toNs(nowMs)), shape)
       if (run.times !== null) times.push(run.times)
-      let { finding } = run
-      if (finding.verdict === 'different') {
-        finding = (await this.#examine(statement, shape, nowMs)) ?? { ...finding, verdict: 'unsettled' }
-      }
+      const finding =
+        run.finding.verdict === 'different' ? await this.#examine(run.finding, statement, shape, nowMs) : run.finding
       findings.push(finding)
       if (finding.verdict === 'different') break
     }
     const [worst] = findings.sort((a, b) => VERDICTS.indexOf(b.verdict) - VERDICTS.indexOf(a.verdict))
-    return { shape, times, ...worst }
+    return { shape, times, ...worst, valueCount: findings.reduce((sum, { valueCount }) => sum + valueCount, 0) }
   }
 
-  /** Looks for the cause of a difference. Returns null if the settled points agree. */
-  async #examine(statement: Statement, shape: Shape, nowMs: number): Promise<Finding | null> {
-    const settled = statement.kind === 'select' ? this.#settledPart(statement, shape, nowMs) : statement
+  /** Looks for the cause of a difference. If no settled points are left in its time range, the query runs as it would have before the settle time. */
+  async #examine(first: Finding, statement: Statement, shape: Shape, nowMs: number): Promise<Finding> {
+    for (const askedMs of new Set([nowMs, nowMs - this.#options.settleMs])) {
+      const pinned = pinTime(statement, toNs(askedMs))
+      const finding = await this.#confirm(
+        pinned.kind === 'select' ? this.#settledPart(pinned, shape, nowMs) : pinned,
+        shape,
+      )
+      if (finding.verdict === 'unsettled') return { ...first, verdict: 'unsettled', valueCount: finding.valueCount }
+      if (finding.verdict !== 'empty') return finding
+    }
+    const reason =
+      'the results differ, and have only recent or expiring points; update the copy, and use a shorter --settle'
+    return { ...first, verdict: 'unchecked', reason, valueCount: 0 }
+  }
+
+  /** Judges the settled part of a query that has differed. */
+  async #confirm(settled: Statement, shape: Shape): Promise<Finding> {
     let { finding, results } = await this.#run(settled, shape)
     const check = finding.verdict === 'different' && settled.kind === 'select' ? planTieCheck(settled, results) : null
     if (check !== null) {
@@ -121,7 +137,8 @@ export class Replayer {
       finding = (await this.#run(settled, shape)).finding
       if (JSON.stringify(finding) === JSON.stringify(before)) return finding
     }
-    if (isAgreement(finding.verdict)) return null
+    if (finding.verdict === 'empty') return finding
+    if (isAgreement(finding.verdict)) return { ...finding, verdict: 'unsettled' }
     return { reason: 'the results differ, and keep changing', ...finding, verdict: 'unchecked' }
   }
 
@@ -134,8 +151,11 @@ export class Replayer {
     await limiter?.take(Math.max(1, source.valueCount), signal)
     const results = { source: source.series, target: target.series }
     const failure = judgeFailures({ source, target })
+    const judgement = failure ?? compareResults(statement, results)
+    const valueCount = failure === null ? valueCountOf(source.series) : 0
+    const verdict = valueCount === 0 && isAgreement(judgement.verdict) ? 'empty' : judgement.verdict
     return {
-      finding: { text: query.text, ...(failure ?? compareResults(statement, results)) },
+      finding: { text: query.text, valueCount, ...judgement, verdict },
       results,
       times: failure === null ? { sourceMs: source.elapsedMs, targetMs: target.elapsedMs } : null,
     }
@@ -168,12 +188,12 @@ export class Replayer {
   /** Leaves out recent points, and the points that either server may have expired. */
   #settledPart(select: SelectStatement, shape: Shape, nowMs: number): SelectStatement {
     const { settleMs } = this.#options
-    const durationsMs = measurementsOf(select).map(({ database, retentionPolicy }) => {
+    const durations = measurementsOf(select).map(({ database, retentionPolicy }) => {
       const policy = this.#policyOf(database || shape.database, retentionPolicy || shape.retentionPolicy)
-      return parseDurationMs(policy?.duration ?? '0s') || Number.POSITIVE_INFINITY
+      return policy?.duration ?? '0s'
     })
-    const startMs = nowMs - Math.min(...durationsMs) + settleMs
-    const bounds = { startNs: Number.isFinite(startMs) ? toNs(startMs) : null, endNs: toNs(nowMs - settleMs) }
+    const { startNs } = keptRange(durations, nowMs)
+    const bounds = { startNs: startNs > ALL_TIME.startNs ? startNs : null, endNs: toNs(nowMs - settleMs) }
     return { ...select, condition: withTime(select.condition, bounds) }
   }
 }

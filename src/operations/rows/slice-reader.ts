@@ -9,6 +9,8 @@ import { isWorthHalving } from '../retry.js'
 import { type Reading, readRows } from './read-rows.js'
 import type { Slice, WorkList } from './work-list.js'
 
+/** A server usually reads so many rows in half a second, which is far from its limits. */
+export const SLICE_ROWS = 500_000
 /** After more failures in a row than this, the work ends. */
 const FAILURES_MAX = 8
 const FAILURE_WAIT_MS = 1000

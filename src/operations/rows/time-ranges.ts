@@ -1,6 +1,14 @@
 /** Computes with sets of time ranges, half-open, in nanoseconds. Pure. */
 
-import { floorToInterval, intersection, rangeSetOf, subtractRangeSet, type TimeRange } from '../../engine/client.js'
+import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
+import {
+  ALL_TIME,
+  floorToInterval,
+  intersection,
+  rangeSetOf,
+  subtractRangeSet,
+  type TimeRange,
+} from '../../engine/client.js'
 
 const DAY_NS = 86_400_000_000_000n
 
@@ -35,6 +43,15 @@ const EXPIRY_MARGIN_MS = 60_000
 /** The oldest time that a policy is sure to accept and to keep for now. */
 export function oldestKeptNs(durationMs: number, nowMs: number): bigint {
   return BigInt(nowMs - durationMs + EXPIRY_MARGIN_MS) * 1_000_000n
+}
+
+/**
+ * The time in which all of these policies keep points, and in which a copy must therefore be equal. A server may still have older points, until it
+ * drops their shard group. Durations are as SHOW RETENTION POLICIES prints them.
+ */
+export function keptRange(durations: readonly string[], nowMs: number): TimeRange {
+  const shortestMs = Math.min(...durations.map((text) => parseDurationMs(text) || Number.POSITIVE_INFINITY))
+  return Number.isFinite(shortestMs) ? { ...ALL_TIME, startNs: oldestKeptNs(Math.floor(shortestMs), nowMs) } : ALL_TIME
 }
 
 /** The parts of `ranges` inside `window`. */

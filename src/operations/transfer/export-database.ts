@@ -14,7 +14,8 @@ import { type FieldType, type PointColumns, pushAll, rangeAround, type TimeRange
 import { settledField, settleTypes } from '../backfill/settle-types.js'
 import type { ProgressSink } from '../progress.js'
 import { type ListedTable, listTables, shardRanges, tryShardGroups } from '../rows/list-tables.js'
-import { type Reading, readRows, readSpans } from '../rows/read-rows.js'
+import { type Reading, readSpans } from '../rows/read-rows.js'
+import { readRowsOnce } from '../rows/read-rows-once.js'
 import { selectByType } from '../rows/select-text.js'
 import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
@@ -236,14 +237,16 @@ async function exportRange(
   }
   const output: Output = await openOutput(table, path, options, totals)
   let rowCount = 0
+  const write = async (points: PointColumns): Promise<void> => {
+    await output.write(settleTypes(points, table.types, options.format === 'line' ? 'keep' : 'suffix').columns)
+    rowCount += points.rowCount
+    totals.rowCount += points.rowCount
+    const details = [{ name: 'files', value: totals.fileCount }]
+    options.progress.update({ phase: 'export', done: totals.rowCount, total: null, unit: 'rows', details })
+  }
+  const warn = (message: string) => options.progress.warn(message)
   try {
-    for await (const points of readTable(table, range, options)) {
-      await output.write(points)
-      rowCount += points.rowCount
-      totals.rowCount += points.rowCount
-      const details = [{ name: 'files', value: totals.fileCount }]
-      options.progress.update({ phase: 'export', done: totals.rowCount, total: null, unit: 'rows', details })
-    }
+    for (const reading of planReads(table, range, options)) await readRowsOnce(reading, { write, warn })
     // A day without rows gets no file.
     if (rowCount === 0 && options.isDaily) return await output.abandon()
     await output.finish()
@@ -290,13 +293,6 @@ function openText(table: TableFields, path: string | null, options: ExportOption
       totals.formulaCount += formatter.formulaCount ?? 0
     },
     abandon: () => file.abandon(),
-  }
-}
-
-async function* readTable(table: TableFields, range: TimeRange, options: ExportOptions): AsyncGenerator<PointColumns> {
-  const choice = options.format === 'line' ? 'keep' : 'suffix'
-  for (const reading of planReads(table, range, options)) {
-    for await (const points of readRows(reading)) yield settleTypes(points, table.types, choice).columns
   }
 }
 

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { describeCoverage } from '../../../src/cli/cluster/describe-coverage.js'
 import { confirmDifferences, findDifferences, nodesInTheRight } from '../../../src/cluster/node/compare-digests.js'
+import { coverageOf } from '../../../src/cluster/node/comparison-coverage.js'
 import type { DayDigests } from '../../../src/engine/index.js'
 
 const DAY_NS = 86_400_000_000_000n
@@ -52,4 +54,24 @@ test('more than half of the members are right, also when one of them says nothin
   expect(nodesInTheRight(two, [1, 2, 3])).toEqual([])
   const [five] = differencesOf(nodeWith('1-a'), nodeWith('1-b'), nodeWith('1-a'), nodeWith(null), nodeWith('1-a'))
   expect(nodesInTheRight(five, [1, 2, 3, 4, 5])).toEqual([1, 3, 5])
+})
+
+const withCause = ({ days, unsure }: DayDigests, hasFailed: boolean) => ({
+  days,
+  unsure: unsure.map((range) => ({ hasFailed, ...range })),
+})
+const PARTLY = nodeWith('7-a', null)
+
+test.each([
+  ['equal nodes', [nodeWith('7-a', '2-b'), nodeWith('7-a', '2-b')], false, 'same\ncompared 9 points in 2 days'],
+  ['a failed digest', [nodeWith('7-a'), withCause(PARTLY, true)], true, 'node 2: db.autogen.m on 1970-01-02'],
+  ['an older node without a digest', [nodeWith('7-a', '2-b'), PARTLY], true, 'without a checksum'],
+  ['a day that changes', [withCause(PARTLY, false), PARTLY], false, 'not compared: 1 day'],
+  ['nothing but such a day', [withCause(nodeWith(null), false), nodeWith()], true, 'compared 0 points'],
+  ['a silent node', [nodeWith('7-a')], true, 'not compared: node 2'],
+])('the report names %s', (name, nodes, hasGaps, text) => {
+  const report = describeCoverage([coverageOf(new Map(nodes.map((digests, i) => [i + 1, digests])), [1, 2])], 'same')
+  expect(report.hasGaps).toBe(hasGaps)
+  expect(report.lines.join('\n')).toContain(text)
+  expect(report.lines.includes('same')).toBe(name === 'equal nodes')
 })

@@ -1,3 +1,5 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { DayDigests } from '../../../src/engine/upkeep/row-digests.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
@@ -46,4 +48,18 @@ test('nothing is said of points that are being written', async () => {
   const { days, unsure } = await engine.engine.replica.buckets.digests(false)
   expect(days).toHaveLength(1)
   expect(unsure).toMatchObject([{ startNs: 9n, endNs: 10n }])
+})
+
+test('the digest of many fields is that of released nodes', async () => {
+  const engine = await open()
+  await engine.write(`m ${Array.from({ length: 37 }, (_, i) => `f${i}=${i}`)} 1\nm f5=1 2`)
+  expect((await digestsOf(engine)).days).toMatchObject([{ digest: '2-8b265ed91c4f5233' }])
+})
+
+test('a day whose file cannot be read is marked as failed', async () => {
+  const engine = await open()
+  await engine.write('m v=1 1')
+  await engine.engine.flush()
+  await rm(join(engine.dataDir, 'data', 'db'), { recursive: true })
+  expect(await digestsOf(engine)).toMatchObject({ days: [], unsure: [{ hasFailed: true }] })
 })

@@ -62,6 +62,7 @@ test('two databases with the same points do not differ, however they came to the
     files: null,
     measurementCount: 2,
     retryCount: 0,
+    expiredCounts: { a: 0, b: 0 },
     rowCounts: { a: 4, b: 4 },
   })
 })

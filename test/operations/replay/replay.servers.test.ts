@@ -108,7 +108,7 @@ needs('influxd').describe('backfill replay', () => {
       expect(await query(target, statement, database), statement).not.toEqual(await query(source, statement, database))
     }
     expect(alarms.length).toBeLessThan(results.length / 50)
-    expect(verdicts['equal']).toBeGreaterThan(results.length / 2)
+    expect(verdicts['equal']).toBeGreaterThan((results.length - verdicts['empty']) / 2)
   })
 
   test.each(['GET', 'POST'])(
@@ -142,6 +142,44 @@ needs('influxd').describe('backfill replay', () => {
     const log = await logOf('edges', ['SELECT count(v) FROM m'])
     expect(await replay(log, '--settle', '1h')).toMatchObject({ exit: 0, found: ['unsettled'] })
     expect(await replay(log)).toMatchObject({ exit: 8, found: ['different'] })
+  })
+
+  const minutesAgo = (count: number) => `${Date.now() - count * 60_000}000000`
+
+  test('results without values are no evidence, and a recent query is compared at an earlier time', async () => {
+    await fill('recent', ['other v=1 1'])
+    await write(source, 'autogen', [`m v=1 ${minutesAgo(10)}`], 'recent')
+    const log = await logOf('recent', ['SELECT v FROM m WHERE time > now() - 30m'])
+    expect(await run(log, '--settle', '1h')).toMatchObject({ exit: 3, stdout: expect.stringContaining('Not compared') })
+    const older = [`m v=2 ${minutesAgo(70)}`]
+    await write(source, 'autogen', older, 'recent')
+    expect(await replay(log, '--settle', '1h')).toMatchObject({ exit: 8, found: ['different'] })
+    await write(target, 'autogen', older, 'recent')
+    expect(await replay(log, '--settle', '1h')).toMatchObject({
+      exit: 0,
+      results: [{ verdict: 'unsettled', values: 1 }],
+    })
+    expect(await replay(await logOf('recent', ['SELECT v FROM nothing']))).toMatchObject({
+      exit: 3,
+      verdicts: { empty: 1, equal: 0 },
+    })
+  })
+
+  test('debug diff only counts the expired points that influxd still has, with their fields and measurements', async () => {
+    await fill('expiring', [`m v=1 ${minutesAgo(1)}`])
+    const old = minutesAgo(30 * 1440 + 1)
+    await write(source, 'autogen', [`m v=2,gone=1 ${old}`, `gone v=1 ${old}`], 'expiring')
+    for (const server of [source, target])
+      await query(server, 'ALTER RETENTION POLICY autogen ON expiring DURATION 30d')
+    const diff = (...flags: string[]) => runHere(['debug', 'diff', target.url, source.url, '-d', 'expiring', ...flags])
+    expect(await diff()).toMatchObject({
+      exit: 0,
+      stdout: expect.stringContaining('1 and 1 rows\n  ignored 0 and 2 expired rows'),
+    })
+    expect((await diff('--include-expired')).exit).toBe(8)
+    expect((await diff('--measurement', 'gone')).exit).toBe(3)
+    await write(source, 'autogen', [`gone v=1 ${minutesAgo(29 * 1440)}`], 'expiring')
+    expect((await diff()).exit).toBe(8)
   })
 
   test('a random choice among equal points is no difference', async () => {

@@ -49,7 +49,7 @@ export class FeedCopy {
     const site = await run.open(PLAIN_NODE, place)
     const state = path.join(place.folder, 'position')
     await this.#pipe(site, state, ['--from', 'now'])
-    const ends = ['--source', run.site.urls[0], '--database', 'db', '--to', site.urls[0]]
+    const ends = ['--source', run.site.urls[0], '--database', 'db', '--to', site.urls[0], '--no-views']
     await run.command(['backfill', 'run', ...ends, '--on-type-conflict', 'keep', '--state', `${state}-backfill`])
     this.#copy = { site, state }
     return this.#copy

@@ -34,7 +34,7 @@ async function diff(cluster: ClusterControl, exchange: Exchange): Promise<void> 
   if (nodes.length < 2 || !nodes.every(Number.isInteger)) {
     return exchange.error(400, 'diff must have at least two comma-separated node IDs')
   }
-  await answer(exchange, async () => ({ schema: 'hyperbyte.cluster.diff/1', differences: await cluster.diff(nodes) }))
+  await answer(exchange, async () => ({ schema: 'hyperbyte.cluster.diff/1', ...(await cluster.diff(nodes)) }))
 }
 
 async function repair(cluster: ClusterControl, exchange: Exchange): Promise<void> {

@@ -71,6 +71,11 @@ export class FeedHistory {
     return ends.reduce((a, b) => (a > b ? a : b))
   }
 
+  /** Whether the WAL lacks changes that the feed once had. */
+  get hasExpired(): boolean {
+    return this.floor > this.#note!.runs[0].after
+  }
+
   /** Call it after the replay. `startCount`: the starts before this one. The next commit records the new run. */
   async begin(startCount: number): Promise<void> {
     const { options, registry } = this.#state

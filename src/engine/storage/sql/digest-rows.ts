@@ -54,10 +54,16 @@ function digestSql(relation: string, fields: readonly RelationField[]): string {
     ({ name }, i) =>
       `CASE WHEN f${i} IS NULL THEN 0::UBIGINT ELSE hash(_series, "time", ${quoteString(name)}, f${i}) END`,
   )
-  const point = hashes.reduce((joined, hash) => `xor(${joined}, ${hash})`)
+  const point = xorOf(hashes)
   const isThere = fields.map((_, i) => `f${i} IS NOT NULL`).join(' OR ')
   return (
     `SELECT count(*)::UBIGINT, (coalesce(sum(point), 0) % ${SERIES_IDS})::UBIGINT ` +
     `FROM (SELECT ${point} AS point FROM (${relation}) WHERE ${isThere})`
   )
+}
+
+/** A balanced tree, because DuckDB limits the depth of an expression to 1000. */
+function xorOf(terms: readonly string[]): string {
+  const half = terms.length >> 1
+  return half === 0 ? terms[0] : `xor(${xorOf(terms.slice(0, half))}, ${xorOf(terms.slice(half))})`
 }

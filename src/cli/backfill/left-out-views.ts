@@ -1,0 +1,34 @@
+/** Names the views and rollups that a copy lacks. Pure. */
+
+import { printStatement } from '../../engine/index.js'
+import type { LeftOutView } from '../../operations/backfill/carry-views.js'
+import { exitCode } from '../failure/exit-codes.js'
+import type { OperationSummary } from '../operation-summary.js'
+
+export function withLeftOutViews(summary: OperationSummary, leftOut: readonly LeftOutView[]): OperationSummary {
+  if (leftOut.length === 0) return summary
+  const items = leftOut.map((each) => ({
+    database: each.database,
+    name: each.view.name,
+    reason: each.reason,
+    statement: statementOf(each),
+  }))
+  return {
+    lines: [...summary.lines, ...leftOut.flatMap(describeLeftOutView)],
+    document: { ...summary.document, left_out_views: items },
+    exitCode: summary.exitCode || exitCode('partial'),
+  }
+}
+
+export function describeLeftOutView(leftOut: LeftOutView): string[] {
+  const { database, view, reason } = leftOut
+  return [
+    `left out ${view.title} of ${database}: ${reason}`,
+    `  copied results are plain points in ${view.targetPolicy}; do not shorten ${view.sourcePolicy} while nothing aggregates it`,
+    `  the source has: ${statementOf(leftOut)}`,
+  ]
+}
+
+function statementOf({ database, view }: LeftOutView): string {
+  return printStatement({ ...view.statement, database })
+}

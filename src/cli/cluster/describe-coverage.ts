@@ -1,0 +1,41 @@
+/** Says how much a comparison of nodes has covered, and what it has left out. Pure. */
+
+import type { ComparisonCoverage } from '../../client/documents/cluster-documents.js'
+import { formatCounted } from '../progress/format-quantity.js'
+
+/** Each node that has compared gives a report, and the worst one counts. `verdict` is the sentence for nodes that agree, or null if they do not. */
+export function describeCoverage(
+  reports: readonly (ComparisonCoverage | undefined)[],
+  verdict: string | null,
+): { lines: string[]; hasGaps: boolean } {
+  const known = reports.filter((report) => report !== undefined).sort((a, b) => a.days - b.days)
+  const worst = known.find(hasGaps) ?? known.at(0)
+  const hasAnyGaps = known.some(hasGaps)
+  const isWhole = worst?.changing_days === 0
+  const head = verdict === null || hasAnyGaps ? [] : [isWhole ? verdict : 'the compared days have no difference']
+  const details =
+    worst === undefined ? ['nodes before version 0.6.0 do not report how much they compare'] : detailsOf(worst)
+  return { lines: [...head, ...details], hasGaps: hasAnyGaps }
+}
+
+/** The current day of a busy cluster always changes. That is a gap only if nothing else was compared. */
+function hasGaps({ days, changing_days, failed_days, absent_nodes }: ComparisonCoverage): boolean {
+  return failed_days > 0 || absent_nodes.length > 0 || (days === 0 && changing_days > 0)
+}
+
+function detailsOf({ days, points, changing_days, failed_days, failures, absent_nodes }: ComparisonCoverage): string[] {
+  const counted = (count: number) => `${formatCounted(count, 'day')} of measurements`
+  const omissions = [
+    ...absent_nodes.map((node) => `node ${node}, which is unreachable or behind; see hyperbyte cluster status`),
+    ...(changing_days === 0 ? [] : [`${counted(changing_days)} with arriving or expiring points`]),
+    ...(failed_days === 0 ? [] : [`${counted(failed_days)} without a checksum; the node's log has the cause`]),
+  ]
+  return [
+    `compared ${formatCounted(points, 'point')} in ${counted(days)}`,
+    ...omissions.map((text) => `not compared: ${text}`),
+    ...failures.map(
+      ({ node, database, retention_policy, measurement, day }) =>
+        `  node ${node}: ${database}.${retention_policy}.${measurement} on ${day}`,
+    ),
+  ]
+}

@@ -1,0 +1,64 @@
+/** Counts what a comparison of digests has covered, in days of measurements. A day counts only if every node has said what it has there. */
+
+import type { ComparisonCoverage } from '../../client/documents/cluster-documents.js'
+import { formatDay } from '../../client/text/format-number.js'
+import { floorToInterval } from '../../engine/client.js'
+import type { DayDigest, DayDigests } from '../../engine/index.js'
+import type { NodeId } from '../raft/messages.js'
+import { DAY_NS, overlapsDay } from './compare-digests.js'
+
+const LISTED_FAILURES_MAX = 20
+
+interface TableDays {
+  readonly table: DayDigest['table']
+  /** The number of points on each node, by the start of the day. */
+  readonly counts: Map<bigint, number[]>
+  readonly unsure: (DayDigests['unsure'][number] & { readonly node: NodeId })[]
+}
+
+export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readonly NodeId[]): ComparisonCoverage {
+  const totals = { days: 0, points: 0, changing_days: 0, failed_days: 0 }
+  const failures: ComparisonCoverage['failures'][number][] = []
+  for (const { table, counts, unsure } of byTable([...known].filter(([node]) => nodes.includes(node)))) {
+    for (const [dayNs, points] of counts) {
+      const causes = unsure.filter((range) => overlapsDay(range, dayNs))
+      // An older node gives no cause. Its digest has failed, unless the day changes on a newer node too.
+      const isChanging = causes.some(({ hasFailed }) => hasFailed === false)
+      const failed = causes.find(({ hasFailed = !isChanging }) => hasFailed)
+      if (causes.length === 0) {
+        totals.days++
+        totals.points += Math.max(...points)
+      } else if (failed === undefined) totals.changing_days++
+      else if (++totals.failed_days <= LISTED_FAILURES_MAX) {
+        const { database, retentionPolicy, measurement } = table
+        failures.push({
+          node: failed.node,
+          database,
+          retention_policy: retentionPolicy,
+          measurement,
+          day: formatDay(dayNs),
+        })
+      }
+    }
+  }
+  return { ...totals, failures, absent_nodes: nodes.filter((node) => !known.has(node)) }
+}
+
+function byTable(known: readonly (readonly [NodeId, DayDigests])[]): Iterable<TableDays> {
+  const tables = new Map<string, TableDays>()
+  const add = ({ table, startNs }: Pick<DayDigest, 'table' | 'startNs'>, index: number, count: number): TableDays => {
+    const key = JSON.stringify([table.database, table.retentionPolicy, table.measurement])
+    const days: TableDays = tables.get(key) ?? { table, counts: new Map(), unsure: [] }
+    const dayNs = floorToInterval(startNs, DAY_NS)
+    const counts = days.counts.get(dayNs) ?? known.map(() => 0)
+    counts[index] += count
+    days.counts.set(dayNs, counts)
+    tables.set(key, days)
+    return days
+  }
+  for (const [index, [node, { days, unsure }]] of known.entries()) {
+    for (const day of days) add(day, index, Number.parseInt(day.digest, 10))
+    for (const range of unsure) add(range, index, 0).unsure.push({ node, ...range })
+  }
+  return tables.values()
+}

@@ -1,0 +1,142 @@
+/**
+ * Carries materialized views and rollups from one HyperbyteDB to another, in the order in which an operator would create them:
+ *
+ *   1. `prepare` creates the policies of each view as infinite, so that the target accepts and keeps all points of the source.
+ *   2. The backfill copies the raw points and the results.
+ *   3. `finish` creates the views, and then gives the policies their durations.
+ *
+ * If a view is left out, the policy that it reads stays infinite, because its points would expire without an aggregate.
+ */
+
+import { toDuration } from '../../client/ensure-policy.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { listDatabases, listPolicies } from '../../client/list-schema.js'
+import { runStatement } from '../../client/run-statement.js'
+import type { Target } from '../../client/target.js'
+import { ALL_TIME, quoteName } from '../../engine/client.js'
+import { printStatement } from '../../engine/index.js'
+import { isRefused } from '../retry.js'
+import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
+import { carryPolicies, isLonger, toDurationMs } from './carry-metadata.js'
+import { listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
+import type { StateDirectory } from './state-directory.js'
+
+const INFINITE = '0s'
+const NS_PER_MS = 1_000_000n
+
+export interface LeftOutView {
+  readonly database: string
+  readonly view: View
+  readonly reason: string
+}
+
+interface ViewCarrierOptions {
+  readonly source: HttpClient
+  /** The name on the target. */
+  readonly database: string
+  readonly state: Pick<StateDirectory, 'readDurations' | 'saveDurations'>
+  readonly onWarning: (text: string) => void
+}
+
+export class ViewCarrier {
+  readonly #options: ViewCarrierOptions
+  leftOut: readonly LeftOutView[] = []
+
+  constructor(options: ViewCarrierOptions) {
+    this.#options = options
+  }
+
+  async prepare(target: Target, plan: BackfillPlan): Promise<void> {
+    const { database, state, onWarning } = this.#options
+    const missing = await viewsToCreate(target, database, viewsOf(plan))
+    const durations = state.readDurations()
+    if (missing.length > 0) {
+      const names = missing.flatMap(({ sourcePolicy, targetPolicy }) => [sourcePolicy, targetPolicy])
+      const existing = (await listDatabases(target)).includes(database) ? await listPolicies(target, database) : []
+      for (const { name, duration } of plan.policies.filter(({ name }) => names.includes(name))) {
+        // A policy of the target never ends up shorter than it was.
+        const before = durations.get(name) ?? existing.find((policy) => policy.name === name)?.duration ?? duration
+        durations.set(name, isLonger(before, duration) ? before : duration)
+      }
+      state.saveDurations(durations)
+    }
+    await carryPolicies(target, withInfinite(plan, [...durations.keys()]), database, onWarning)
+  }
+
+  /** `incomplete` names the policies of which points were rejected or skipped. */
+  async finish(target: Target, plan: BackfillPlan, incomplete: ReadonlySet<string>): Promise<void> {
+    const { database, state, onWarning } = this.#options
+    const leftOut: LeftOutView[] = []
+    // Created first, a view with KEEP NAMES could take the rows of another view for its own.
+    const views = viewsOf(plan).sort((a, b) => Number(keepsNames(a)) - Number(keepsNames(b)))
+    const missing = await viewsToCreate(target, database, views)
+    for (const view of views) {
+      // The CREATE of an existing rollup adopts the copied buckets.
+      const reason =
+        (missing.includes(view) ? obstacleOf(view, plan, incomplete) : null) ?? (await this.#create(target, plan, view))
+      if (reason !== null) leftOut.push({ database, view, reason })
+    }
+    this.leftOut = leftOut
+    const durations = state.readDurations()
+    if (durations.size === 0) return
+    const unaggregated = leftOut.map(({ view }) => view.sourcePolicy)
+    for (const [name, duration] of durations) {
+      if (duration === INFINITE || unaggregated.includes(name)) continue
+      await runStatement(
+        target,
+        `ALTER RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)} DURATION ${toDuration(duration)}`,
+      )
+    }
+    state.saveDurations(new Map())
+    await carryPolicies(target, withInfinite(plan, unaggregated), database, onWarning)
+  }
+
+  /** Resolves with the reason of a refusal, or with null. */
+  async #create(target: Target, plan: BackfillPlan, view: View): Promise<string | null> {
+    const { source, database, onWarning } = this.#options
+    try {
+      const statement = { ...view.statement, database, ...(await readHistory(source, plan.source.database, view)) }
+      if (statement.kind === 'create-rollup') {
+        const policy = (await listPolicies(target, database)).find(({ name }) => name === view.targetPolicy)
+        statement.durationNs = BigInt(toDurationMs(policy?.duration ?? INFINITE)) * NS_PER_MS
+      }
+      await runStatement(target, printStatement(statement), {
+        onWarning: (text) => onWarning(`${view.title}: ${text}`),
+      })
+      return null
+    } catch (error) {
+      if (!isRefused(error)) throw error
+      return /found (ROLLUP|MATERIALIZED)/.test(error.message) ? 'the target does not have this feature' : error.message
+    }
+  }
+}
+
+export async function viewsToCreate(target: Target, database: string, views: readonly View[]): Promise<View[]> {
+  return views.length === 0 ? [] : missingViews(views, await listViews(target, database))
+}
+
+export function withInfinite(plan: BackfillPlan, names: readonly string[]): BackfillPlan {
+  const policies = plan.policies.map((policy) =>
+    names.includes(policy.name) ? { ...policy, duration: INFINITE } : policy,
+  )
+  return { ...plan, policies }
+}
+
+/** Over a part of its raw points, a view would overwrite right results, and a rollup would move its seam. */
+function obstacleOf(
+  { sourcePolicy, targetPolicy }: View,
+  plan: BackfillPlan,
+  incomplete: ReadonlySet<string>,
+): string | null {
+  const { startNs, endNs } = windowOfPlan(plan)
+  if (!plan.policies.some(({ name }) => name === targetPolicy)) return `its policy ${targetPolicy} is not copied`
+  if (startNs > ALL_TIME.startNs || endNs < ALL_TIME.endNs) return 'only a time range is copied'
+  if (isEdited(plan) || plan.wantedMeasurements?.length) return 'only some measurements are copied'
+  return incomplete.has(sourcePolicy) || incomplete.has(targetPolicy)
+    ? 'some of its points were rejected or left out'
+    : null
+}
+
+function keepsNames({ statement }: View): boolean {
+  return statement.kind === 'create-rollup' || statement.keepsNames
+}

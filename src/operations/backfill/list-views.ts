@@ -1,0 +1,76 @@
+/** Reads the materialized views and rollups of a server. InfluxDB has none. */
+
+import { HttpClient } from '../../client/http-client.js'
+import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
+import { viewSection } from '../../client/sections/view-section.js'
+import type { Target } from '../../client/target.js'
+import { assert } from '../../engine/client.js'
+import { parseQuery, printStatement, type Statement } from '../../engine/index.js'
+import { isRefused } from '../retry.js'
+import { parseTime } from '../rows/list-tables.js'
+import type { BackfillPlan, PlannedView } from './backfill-plan.js'
+
+export interface View {
+  readonly name: string
+  /** `rollup NAME` or `view NAME`. */
+  readonly title: string
+  readonly statement: Extract<Statement, { kind: 'create-view' | 'create-rollup' }>
+  readonly sourcePolicy: string
+  readonly targetPolicy: string
+}
+
+export async function listViews(target: Target, database: string): Promise<PlannedView[]> {
+  return (await showViews(target, database)).map(({ name, query }) => ({ name: String(name), text: String(query) }))
+}
+
+async function showViews(target: Target, database: string): Promise<AnswerRow[]> {
+  // The statement would stand in InfluxDB's log, where a replay reports it.
+  if (target instanceof HttpClient && !(await target.ping()).isHyperbyte) return []
+  try {
+    return rowsOf(await runStatement(target, 'SHOW MATERIALIZED VIEWS'), database)
+  } catch (error) {
+    if (isRefused(error) && error.message.includes('found MATERIALIZED')) return []
+    throw error
+  }
+}
+
+/** The views that read a policy of the plan. */
+export function viewsOf({ views = [], policies }: Pick<BackfillPlan, 'views' | 'policies'>): View[] {
+  return views.map(parseView).filter(({ sourcePolicy }) => policies.some(({ name }) => name === sourcePolicy))
+}
+
+function parseView({ name, text }: PlannedView): View {
+  const [statement] = parseQuery(text, null)
+  if (statement.kind === 'create-rollup') {
+    return { name, title: `rollup ${name}`, statement, sourcePolicy: statement.retentionPolicy, targetPolicy: name }
+  }
+  assert(statement.kind === 'create-view', 'a view has the statement that creates it')
+  const [from] = statement.source.sources
+  assert(from.kind === 'measurement', 'a view has no subquery')
+  return {
+    name,
+    title: `view ${name}`,
+    statement,
+    sourcePolicy: from.retentionPolicy,
+    targetPolicy: statement.retentionPolicy,
+  }
+}
+
+/** The views for which `others` has none with the same name and results. A rollup's duration belongs to its policy. */
+export function missingViews(views: readonly View[], others: readonly PlannedView[]): View[] {
+  const keyOf = ({ title, statement }: View) =>
+    statement.kind === 'create-rollup' ? title : printStatement({ ...statement, database: '' })
+  const keys = new Set(others.map(parseView).map(keyOf))
+  return views.filter((view) => !keys.has(keyOf(view)))
+}
+
+/** Where the raw data of a view is missing. Without that, a new view would compute those rows again from the remaining points. */
+export async function readHistory(source: HttpClient, database: string, { name }: View) {
+  const frozen = (await showViews(source, database)).find((row) => row['name'] === name)?.['frozen_before']
+  const { materialized_views: states = [] } = Object(await source.getJson('/api/v1/debug/server'))
+  const state = viewSection.read(states).find((each) => each.database === database && each.name === name)
+  return {
+    frozenNs: frozen ? parseTime(frozen) : null,
+    keptRanges: (state?.keptRows ?? []).map(({ from, to }) => ({ startNs: parseTime(from), endNs: parseTime(to) })),
+  }
+}

@@ -1,0 +1,114 @@
+/** Backfills between two of our servers, whose source has a rollup over expired raw points. */
+
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import Dump from '../../../src/commands/backfill/dump.js'
+import Load from '../../../src/commands/backfill/load.js'
+import Run from '../../../src/commands/backfill/run.js'
+import Verify from '../../../src/commands/backfill/verify.js'
+import { ViewCarrier } from '../../../src/operations/backfill/carry-views.js'
+import { runInProcess } from '../../commands/run-in-process.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { TEST_NOW_NS } from '../../engine/open-test-engine.js'
+import { HOURLY, KEEP_A_WEEK, pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
+import { day } from '../../engine/views/open-view.js'
+
+const VIEW = 'CREATE MATERIALIZED VIEW sums ON db INTO years AS SELECT sum(v) FROM autogen.cpu GROUP BY time(1d)'
+const YEARS = 'CREATE RETENTION POLICY years ON db DURATION 100w REPLICATION 1'
+
+async function open() {
+  vi.setSystemTime(Number(TEST_NOW_NS / 1_000_000n))
+  onTestFinished(() => void vi.useRealTimers())
+  const source = await RollupUnderTest.open(pointsOfDays(10, 4), `${YEARS}; ${VIEW}; ${HOURLY}; ${KEEP_A_WEEK}`)
+  const target = await RollupUnderTest.open('', 'DROP DATABASE db')
+  const [from, to] = await Promise.all(
+    [source, target].map(async ({ db }) => {
+      const { server } = await openServerFor(db.engine)
+      onTestFinished(() => server.close())
+      return server.url
+    }),
+  )
+  const state = join(target.db.dataDir, 'state')
+  return {
+    source,
+    target,
+    from,
+    to,
+    state,
+    run: (...flags: string[]) =>
+      runInProcess(Run, '--source', from, '--to', to, '-d', 'db', '--state', state, '--yes', ...flags),
+    verify: () => runInProcess(Verify, '--state', state),
+    rawDays: () => target.db.engine.catalog.database('db')!.retentionPolicies[0].durationNs / 86_400_000_000_000n,
+  }
+}
+
+test('rollups and views arrive with their history, also after an interruption, and CREATE can be repeated', async () => {
+  const { source, target, run, verify, rawDays } = await open()
+  const finish = vi.spyOn(ViewCarrier.prototype, 'finish').mockRejectedValueOnce(new Error('stopped'))
+  onTestFinished(() => finish.mockRestore())
+  await expect(run()).rejects.toThrow('stopped')
+  expect(rawDays()).toBe(0n)
+  expect(await run()).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('warning') })
+  await target.settle(`${HOURLY}; ${VIEW}`)
+  expect([await target.totals(), rawDays()]).toEqual(['count=432 sum=1296', 7n])
+  for (const text of ['SHOW MATERIALIZED VIEWS', 'SELECT * FROM years.sums'])
+    expect(await target.db.ask(text)).toEqual(await source.db.ask(text))
+  expect(await verify()).toMatchObject({ exit: 0 })
+
+  // After the switch, each server has a part of a bucket.
+  await source.db.write(`cpu,host=a v=10 ${day(1)}`)
+  await target.db.write(`cpu,host=a v=20 ${day(1) + 1n}`)
+  for (const side of [source, target]) await side.settle()
+  for (let round = 0; round < 2; round++) {
+    await run('--redo', 'cpu', '--redo', 'sums')
+    await target.settle()
+  }
+  expect(await target.row('SELECT last(sum_v) FROM autogen_1h.cpu')).toBe('last=30')
+  expect(await target.row('SELECT last(sum) FROM years.sums')).toBe('last=30')
+})
+
+test('a kept row is not computed again from the remaining points, also under another name', async () => {
+  const { source, target, run } = await open()
+  await source.settle(`DROP MATERIALIZED VIEW sums ON db; DELETE FROM autogen.cpu WHERE time = ${day(6)}; ${VIEW}`)
+  expect(await run('--to-database', 'copy')).toMatchObject({ exit: 0 })
+  await target.settle()
+  expect((await target.db.ask('SELECT sum(sum) FROM years.sums', 'copy')).join()).toContain('sum=1296')
+})
+
+test('a rollup that the target refuses is named, and raw points do not expire there', async () => {
+  const { target, run, verify, rawDays } = await open()
+  vi.spyOn(target.db.engine.catalog, 'rollupRefusal', 'get').mockReturnValue('rollups need storage = parquet')
+  expect(await run()).toMatchObject({
+    exit: 3,
+    stderr: expect.stringContaining('left out rollup autogen_1h of db: rollups need'),
+  })
+  expect(rawDays()).toBe(0n)
+  expect(await verify()).toMatchObject({ exit: 8, stdout: expect.stringContaining('rollup autogen_1h') })
+})
+
+test('a copy of a time range names the views', async () => {
+  const { run, rawDays } = await open()
+  expect(await run('--end', '2023-11-08T00:30:00Z')).toMatchObject({
+    exit: 3,
+    document: { left_out_views: [{ name: 'sums' }, { name: 'autogen_1h' }] },
+  })
+  expect(rawDays()).toBe(0n)
+})
+
+test('a dump names the views', async () => {
+  const { from, to, state, rawDays } = await open()
+  await runInProcess(Dump, '--source', from, '-d', 'db', '--out', state)
+  expect(await runInProcess(Load, '--from-dir', state, '--to', to)).toMatchObject({
+    exit: 3,
+    stderr: expect.stringContaining('CREATE ROLLUP'),
+  })
+  expect(rawDays()).toBe(0n)
+})
+
+test('--no-views copies only points and policies, also in later runs', async () => {
+  const { target, run, verify, rawDays } = await open()
+  await run('--no-views')
+  await run()
+  expect([await target.db.ask('SHOW MATERIALIZED VIEWS'), rawDays()]).toEqual([[], 7n])
+  expect(await verify()).toMatchObject({ exit: 0 })
+})

@@ -1,0 +1,40 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ClientError } from '../../../src/client/client-error.js'
+import { encodeLines } from '../../../src/client/codec/encode-line-protocol.js'
+import { ALL_TIME } from '../../../src/engine/client.js'
+import { listTables } from '../../../src/operations/rows/list-tables.js'
+import { readRowsOnce } from '../../../src/operations/rows/read-rows-once.js'
+import { pickRows } from '../../../src/operations/transfer/pick-rows.js'
+import { openTestClient } from '../../client/open-test-client.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { openTestEngine } from '../../engine/open-test-engine.js'
+
+test('each row comes once, although queries time out in the middle of a series', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  const { server } = await openServerFor(db.engine)
+  onTestFinished(() => server.close())
+  const target = await openTestClient(server.url)
+  onTestFinished(() => target.close())
+  const lines = Array.from({ length: 60 }, (_, i) => `m${['', ',h=a', ',k=b'][i % 3]} v=${i} ${i * 1e14}`)
+  await db.write(lines.join('\n'))
+  const read = target.readColumns.bind(target)
+  vi.spyOn(target, 'readColumns').mockImplementation(async function* (call) {
+    let count = 0
+    for await (const points of read(call)) {
+      for (let row = 0; row < points.rowCount; row++) {
+        if (++count > 25) throw new ClientError('rejected', 'query-timeout limit exceeded')
+        yield pickRows(points, [row])
+      }
+    }
+  })
+  const [table] = await listTables({ target, database: 'db', retentionPolicy: 'autogen' })
+  const written: string[] = []
+  const warn = vi.fn()
+  await readRowsOnce(
+    { ...table, range: ALL_TIME, signal: new AbortController().signal },
+    { warn, write: async (points) => void written.push(...encodeLines(points).lines) },
+  )
+  expect(written.sort()).toEqual(lines.sort())
+  expect(warn.mock.calls.length).toBeGreaterThan(1)
+})
