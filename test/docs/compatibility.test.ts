@@ -33,3 +33,10 @@ test('a sum over a filled subquery has each bucket once, with all series', async
     [180, 212],
   ])
 })
+
+test('first and last return the greatest value of a tie, as InfluxDB does over a subquery and in buckets', async () => {
+  await db.write([3, 5, 1, 4, 2].map((value, host) => `tie,h=${host} f=${value} 10`).join('\n'))
+  for (const from of ['tie', '(SELECT f FROM tie)', 'tie WHERE time >= 0 AND time < 1m GROUP BY time(1m)']) {
+    expect(await db.ask(`SELECT first(f), last(f) FROM ${from}`)).toEqual([expect.stringContaining('first=5 last=5')])
+  }
+})

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { compare } from '../../bench/explain-differences.js'
 import type { Answer } from '../harness/answer.js'
 import { isDocumented } from './documented.js'
 
@@ -57,6 +58,13 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
     rows('[[3,2],[5,2]]'),
   ],
   [
+    'an empty bucket twice',
+    'SELECT percentile(f, 95) + sum(f) FROM m GROUP BY time(1m)',
+    rows('[[1,null],[1,null],[2,5]]'),
+    rows('[[1,null],[2,5]]'),
+    rows('[[2,5]]'),
+  ],
+  [
     'buckets that are not made',
     'SELECT last(f) FROM m GROUP BY time(1s) fill(none)',
     error('max-select-buckets limit exceeded: (9000/5000)'),
@@ -87,4 +95,31 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
 ])('%s is forgiven, and nothing beside it', (_, text, influxd, ours, other) => {
   expect(isDocumented({ text, influxd, ours })).toBe(true)
   expect(isDocumented({ text, influxd, ours: other })).toBe(false)
+})
+
+const BY_MINUTE = 'FROM m GROUP BY time(1m)'
+
+test.each<[text: string, influxd: Answer, wrong: Answer]>([
+  [`SELECT mean(f) ${BY_MINUTE} fill(0)`, rows('[[1,5],[2,0]]'), rows('[[1,5],[2,null]]')],
+  [
+    `SELECT mean(f) ${BY_MINUTE}, h fill(0)`,
+    rows('[[1,5]]', '"tags":{"h":"a"},'),
+    rows('[[1,5]]', '"tags":{"h":"b"},'),
+  ],
+  ['SELECT * FROM m ORDER BY time DESC', rows('[[2,5],[1,6]]'), rows('[[1,6],[2,5]]')],
+  ['SELECT * FROM m GROUP BY *', rows('[[1,5]]'), rows('[[1,5]]', '"tags":{"h":""},')],
+  ['SELECT percentile(f, 95) FROM m WHERE f > 9', answer('{"results":[{"statement_id":0}]}'), rows('[[1,5]]')],
+  ['SELECT percentile(f, 5) FROM m WHERE f > 9', answer('{"results":[{"statement_id":0}]}'), rows('[[1,5]]')],
+  ...[95, 5].flatMap((share): [string, Answer, Answer][] => [
+    [`SELECT percentile(f, ${share}) ${BY_MINUTE} LIMIT 1`, rows('[[1,5]]'), rows('[[1,5],[2,6]]')],
+    [`SELECT percentile(f, ${share}) ${BY_MINUTE} fill(0)`, rows('[[1,5],[2,0]]'), rows('[[1,5]]')],
+  ]),
+  ['SELECT percentile(f, 5) + sum(f) FROM m', rows('[[0,5]]'), rows('[[1,5]]')],
+  [IN_SUBQUERY, rows('[[2,5],[1,6],[1,6]]'), rows('[[1,6],[2,5]]')],
+  [`SELECT integral(f) ${BY_MINUTE} LIMIT 5`, rows('[[1,5],[2,6]]'), rows('[[1,5]]')],
+  ['SHOW SERIES', keys('m,t=1', 'm,t=2'), keys('m,t=2', 'm,t=1')],
+])('a wrong answer to %s is reported', (text, influxd, ours) => {
+  expect(isDocumented({ text, influxd, ours })).toBe(false)
+  const [expected, actual] = [influxd, ours].map(({ status, body }) => ({ status, body: Buffer.from(body) }))
+  expect(compare(text, expected, actual)).toBeDefined()
 })

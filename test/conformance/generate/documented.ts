@@ -1,6 +1,6 @@
 /**
- * Differences that docs/reference/compatibility.md tells, recognised in the two answers to a statement. Each rule forgives one of them
- * and what follows from it, nothing else.
+ * Differences that docs/reference/compatibility.md tells, recognised in the two answers to a statement. Each rule checks that its
+ * cause is present, and accepts only what follows from that cause.
  */
 
 import type { Answer } from '../harness/answer.js'
@@ -27,7 +27,10 @@ const listsDeletedSeries: Rule = ({ text, influxd, ours }) => {
   if (text !== 'SHOW SERIES') return false
   const [theirKeys, ourKeys] = [influxd, ours].map(({ body }) => seriesKeys(body))
   const isLeft = (key: string): boolean => ourKeys.some((other) => other !== key && other.startsWith(key))
-  return ourKeys.every((key) => theirKeys.includes(key)) && theirKeys.every((k) => ourKeys.includes(k) || isLeft(k))
+  return (
+    theirKeys.length > ourKeys.length &&
+    theirKeys.filter((key) => ourKeys.includes(key) || !isLeft(key)).join('\n') === ourKeys.join('\n')
+  )
 }
 
 function seriesKeys(body: string): readonly string[] {
@@ -38,35 +41,37 @@ function seriesKeys(body: string): readonly string[] {
 /** A tag that no series has any more is still grouped by, as '', and has a column without values. */
 const listsDeletedTags: Rule = ({ text, influxd, ours }) => {
   if (!/^SELECT \* FROM /.test(text)) return false
-  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(withoutEmptyTags(body)))
-  return theirs.length === all.length && theirs.every((series, i) => isSameBut(series, all[i]))
-}
-
-function withoutEmptyTags(body: string): string {
-  return body.replace(/"tags":\{[^}]*\}/g, (tags) => tags.replace(/,?"(?:[^"\\]|\\.)*":""/g, '').replace('{,', '{'))
-}
-
-/** Columns that `other` lacks and that are null in all rows do not count. */
-function isSameBut(series: ExactJson, other: ExactJson): boolean {
-  const names = itemsOf(member(other, 'columns')).map(printExactJson)
-  const rows = itemsOf(member(series, 'values')).map(itemsOf)
-  const counts = itemsOf(member(series, 'columns')).map(
-    (name, i) => names.includes(printExactJson(name)) || rows.some((row) => printExactJson(row[i]) !== 'null'),
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body))
+  return (
+    theirs.length === all.length &&
+    theirs.some((series, i) => headOf(series) !== headOf(all[i])) &&
+    theirs.every((series, i) => isSameBut(series, all[i]))
   )
-  const pick = (row: ExactJson): string[] =>
-    itemsOf(row)
-      .filter((_, i) => counts[i])
-      .map(printExactJson)
-  const texts = (tree: ExactJson, cells: (row: ExactJson) => string[]): string =>
-    JSON.stringify([
-      [member(tree, 'name'), member(tree, 'tags') ?? NO_TAGS],
-      cells(member(tree, 'columns')!),
-      itemsOf(member(tree, 'values')).map(cells).sort(),
-    ])
-  return texts(series, pick) === texts(other, (row) => itemsOf(row).map(printExactJson))
 }
 
-const NO_TAGS: ExactJson = { kind: 'object', entries: [] }
+/** Tags and columns that `other` lacks do not count if they are empty. Only rows of the same time may change places. */
+function isSameBut(series: ExactJson, other: ExactJson): boolean {
+  const [theirs, ours] = [series, other].map(tableOf)
+  const counts = theirs.columns.map(
+    (name, i) => ours.columns.includes(name) || theirs.rows.some((row) => row[i] !== 'null'),
+  )
+  const pick = (row: readonly string[]) => row.filter((_, i) => counts[i])
+  const tags = theirs.tags.filter(([key, value]) => value !== '' || ours.tags.some(([own]) => own === key))
+  const print = ({ name, tags, columns, rows }: typeof ours) =>
+    JSON.stringify([name, tags, columns, rows.map(([time]) => time), [...rows].sort()])
+  return print({ name: theirs.name, tags, columns: pick(theirs.columns), rows: theirs.rows.map(pick) }) === print(ours)
+}
+
+/** A series with its cells as JSON. */
+function tableOf(series: ExactJson) {
+  const cellsOf = (row: ExactJson | null) => itemsOf(row).map(printExactJson)
+  return {
+    name: printExactJson(member(series, 'name') ?? NOTHING),
+    tags: Object.entries<string>(JSON.parse(printExactJson(member(series, 'tags') ?? NOTHING))),
+    columns: cellsOf(member(series, 'columns')),
+    rows: itemsOf(member(series, 'values')).map(cellsOf),
+  }
+}
 
 /**
  * Rows of several series come out of a subquery with functions in the order of time, as of 1.7.7, and those of one time and series
@@ -76,20 +81,19 @@ const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
   if (!/\bFROM \(SELECT [^(]*\w\(.*\bGROUP BY\b/.test(text)) return false
   const isDescending = / ORDER BY time DESC/.test(text)
   const isOrdered = (answer: Answer) => rowsOf(answer).every((rows) => isInOrder(rows.map(timeOf), isDescending))
-  const listParts = isOrdered(influxd) ? rowsWithHead : distinctCells
+  const listParts = isOrdered(influxd) ? rowsWithHead : placedCells
   const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(listParts).sort())
   return isOrdered(ours) && theirs.join() === all.join()
 }
 
 /** Each value with its series, time and column. */
-function distinctCells(series: ExactJson): string[] {
+function placedCells(series: ExactJson): string[] {
   const head = headOf(series)
-  const cells = itemsOf(member(series, 'values')).flatMap((row) =>
+  return itemsOf(member(series, 'values')).flatMap((row) =>
     itemsOf(row)
       .map(printExactJson)
       .flatMap((cell, i) => (i === 0 || cell === 'null' ? [] : `${head} ${timeOf(row)} ${i} ${cell}`)),
   )
-  return [...new Set(cells)]
 }
 
 function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): boolean {
@@ -99,44 +103,81 @@ function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): 
 /** The series of `integral` come in no order, each in as many parts as others come in between; LIMIT counts in each part. */
 const mixesIntegrals: Rule = ({ text, influxd, ours }) => {
   if (!/\bintegral\(.* GROUP BY\b/.test(text)) return false
-  const [theirs, all] = [influxd, ours].map((answer) => joinedSeries(seriesOf(withDigits(answer, 14).body)))
+  const [theirs, all] = [influxd, ours].map((answer) => partsByHead(seriesOf(withDigits(answer, 14).body)))
+  // Only a series in several parts can exceed the limit.
+  const isSame = (parts: readonly string[][], own: readonly string[][] = []) =>
+    own.length === 1 &&
+    parts
+      .flat()
+      .slice(0, parts.length > 1 ? limitOf(text) : undefined)
+      .join() === own[0].join()
+  return theirs.size === all.size && [...theirs].every(([head, parts]) => isSame(parts, all.get(head)))
+}
+
+/** The LIMIT of the outermost SELECT. */
+function limitOf(text: string): number {
   return (
-    theirs.size === all.size &&
-    [...theirs].every(([key, rows]) => (isLimited(text) ? rows.startsWith(all.get(key) ?? '-') : all.get(key) === rows))
+    Number(/ LIMIT (\d+)(?: S?(?:OFFSET|LIMIT) \d+)*(?: tz\('[^']*'\))?$/i.exec(text)?.[1]) || Number.POSITIVE_INFINITY
   )
 }
 
-function isLimited(text: string): boolean {
-  return / LIMIT [1-9]/.test(text)
-}
-
-function joinedSeries(parts: readonly ExactJson[]): ReadonlyMap<string, string> {
-  const joined = new Map<string, string>()
+/** The rows of each part of each series. */
+function partsByHead(parts: readonly ExactJson[]): ReadonlyMap<string, string[][]> {
+  const found = new Map<string, string[][]>()
   for (const part of parts) {
-    const key = headOf(part)
-    const rows = itemsOf(member(part, 'values')).map(printExactJson)
-    joined.set(key, [joined.get(key) ?? '', ...rows].join('\n'))
+    const head = headOf(part)
+    found.set(head, [...(found.get(head) ?? []), itemsOf(member(part, 'values')).map(printExactJson)])
   }
-  return joined
+  return found
 }
 
 /** Equal values among more than twelve: which of their points is the percentile. */
 const choosesAmongEquals: Rule = ({ text, influxd, ours }) =>
   /\bpercentile\(/.test(text) &&
+  // Beside another function, the time is not that of a point.
+  !/^SELECT (?:(?! FROM ).)*\b(count|sum|mean|median|mode|min|max|first|last|spread|stddev)\(.* FROM [^(]*$/.test(
+    text,
+  ) &&
   !/\btime\(/.test(text) &&
   compareAnswers(influxd, ours, [{ kind: 'mask-time', reason: 'ties' }, ties]) === null
 
 /**
- * Behind a bucket or series without a value at the rank of a percentile, influxd has no more of it; beside other functions
- * it may have the row of an empty bucket twice.
+ * After a bucket or series without a value at the rank of a percentile, influxd has no further values of it. The rank is the rounded
+ * share of the count, so it exists for every percentile from 50 to 100.
  */
 const endsAtMissingRank: Rule = ({ text, influxd, ours }) => {
-  if (!/\bpercentile\(/.test(text)) return false
-  const filled = /\bfill\((-?[\d.]+)\)/.exec(text)?.[1]
-  const unfilled = (body: string) =>
-    body.replace(/(?<=,)-?[\d.]+(?=[,\]])/g, (cell) => (cell === filled ? 'null' : cell))
-  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(unfilled(body)).flatMap(rowsWithHead))
-  return theirs.length <= all.length && theirs.every((row, i) => row === all[i])
+  const shares = Array.from(text.matchAll(/\bpercentile\([^()]*, ([\d.]+)\)/g), ([, share]) => Number(share))
+  const hasGroups = /\bGROUP BY\b|\bFROM (?:\S*\/|\S+,)/.test(text)
+  if (!hasGroups || !shares.some((share) => share > 0 && share < 50)) return false
+  const [theirCounts, counts] = [influxd, ours].map((answer) => rowsOf(answer).map(({ length }) => length))
+  if (counts.some((count, i) => count > limitOf(text) || count < (theirCounts[i] ?? 0))) return false
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(unfilled(text, body)).flatMap(rowsWithHead))
+  return theirs.length < all.length && theirs.every((row, i) => row === all[i])
+}
+
+/** With a percentile beside other functions, influxd may have the row of an empty bucket twice. */
+const repeatsEmptyBucket: Rule = ({ text, influxd, ours }) => {
+  if (!/\bpercentile\(.*\btime\(/.test(text)) return false
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(unfilled(text, body)))
+  const isRepeated = (row: ExactJson, i: number, rows: readonly ExactJson[]) =>
+    !hasValue(row) && rows.some((other, k) => timeOf(other) === timeOf(row) && (k < i || hasValue(other)))
+  const rows = theirs.map((series) => itemsOf(member(series, 'values')))
+  const isSame = (series: ExactJson, i: number): boolean => {
+    const single = rows[i].filter((row, k) => !isRepeated(row, k, rows[i]))
+    // A repeated row counts for the LIMIT.
+    const own = itemsOf(member(series, 'values')).slice(0, rows[i].length === limitOf(text) ? single.length : undefined)
+    return headOf(series) === headOf(theirs[i]) && own.map(printExactJson).join() === single.map(printExactJson).join()
+  }
+  return rows.some((each) => each.some(isRepeated)) && theirs.length === all.length && all.every(isSame)
+}
+
+function fillOf(text: string): string | undefined {
+  return /\bfill\((-?[\d.]+)\)/.exec(text)?.[1]
+}
+
+function unfilled(text: string, body: string): string {
+  const filled = fillOf(text)
+  return body.replace(/(?<=,)-?[\d.]+(?=[,\]])/g, (cell) => (cell === filled ? 'null' : cell))
 }
 
 function rowsWithHead(series: ExactJson): string[] {
@@ -170,16 +211,26 @@ function withDigits(answer: Answer, digits: number): Answer {
   return { ...answer, body: answer.body.replace(numbers, (number) => Number(number).toPrecision(digits)) }
 }
 
-/** The number of fill() stands in place of a missing text too. */
+/** The columns of functions that never return a string. */
+const NUMERIC_COLUMN = /^"(count|sum|mean|median|min|max|spread|stddev|percentile|integral)["_]/
+
+/** The number of fill() stands in place of a missing string too. Such a column has only strings and nulls. */
 const fillsTexts: Rule = ({ text, influxd, ours }) => {
-  const number = /\bfill\((-?[\d.]+)\)/.exec(text)?.[1]
-  const [theirs, all] = [influxd, ours].map((answer) => rowsOf(answer).flat().map(itemsOf))
-  const isSame = (cell: string, other: string): boolean => cell === other || (cell === number && other === 'null')
-  return (
-    number !== undefined &&
-    theirs.length === all.length &&
-    theirs.every((row, i) => row.every((cell, k) => isSame(printExactJson(cell), printExactJson(all[i][k] ?? NOTHING))))
+  const number = fillOf(text)
+  const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body))
+  if (number === undefined || theirs.map(headOf).join() !== all.map(headOf).join()) return false
+  const tables = all.map(tableOf)
+  const hasTexts = (tables[0]?.columns ?? []).map(
+    (name, k) =>
+      !NUMERIC_COLUMN.test(name) && tables.every(({ rows }) => rows.every((row) => /^("|null)/.test(row[k]))),
   )
+  const isSame = (row: readonly string[], own: readonly string[]) =>
+    row.every((cell, k) => cell === own[k] || (hasTexts[k] && cell === number && own[k] === 'null'))
+  return theirs
+    .map(tableOf)
+    .every(
+      ({ rows }, i) => rows.length === tables[i].rows.length && rows.every((row, k) => isSame(row, tables[i].rows[k])),
+    )
 }
 
 /** An error about points left out counts those of one shard. */
@@ -196,6 +247,7 @@ const RULES: readonly Rule[] = [
   mixesIntegrals,
   choosesAmongEquals,
   endsAtMissingRank,
+  repeatsEmptyBucket,
   leavesFloats,
   countsUnmadeBuckets,
   roundsLastDigits,

@@ -12,7 +12,7 @@ import { localToUtcOf } from '../../domain/zone-offset.js'
 import type { Expr, MeasurementRef, SelectStatement, Source, SubQuery } from '../../influxql/ast.js'
 import { isPriorFill } from '../../influxql/prior-fill.js'
 import { splitTime } from '../../influxql/split-time.js'
-import { varRefsOf } from '../../influxql/walk-expr.js'
+import { rewriteExpr, varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog, QueryRequest } from '../catalog.js'
 import { bucketCount, isCalendar, movedStart, type Window } from '../operators/window.js'
 import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } from './column-kinds.js'
@@ -92,7 +92,7 @@ export function* normaliseSelect(
     tables: isWithoutArguments ? [] : isDescending ? [...tables].reverse() : tables,
     subqueries: isWithoutArguments ? [] : grouped,
     timeName,
-    condition,
+    condition: condition && uncastUnknown(condition, kinds),
     conditionFields: fieldsOf(condition, kinds),
     range,
     scanRange,
@@ -200,6 +200,14 @@ function sumsSubquery({ calls, subqueries }: Pick<SelectPlan, 'calls' | 'subquer
     subqueries.length > 0 &&
     calls.some(({ transforms }) => transforms.some(({ function: name }) => name === 'cumulative_sum'))
   )
+}
+
+/** As in InfluxDB, `::field` has no effect on a name that no source has. The name then counts as a missing tag. */
+function uncastUnknown(condition: Expr, kinds: ColumnKinds): Expr {
+  const isUnknown = (node: Expr) =>
+    node.kind === 'varref' && node.type === 'field' && kinds.typeOfName(node.name) === 'unknown'
+  if (!varRefsOf(condition).some(isUnknown)) return condition
+  return rewriteExpr(condition, (node) => (node.kind === 'varref' && isUnknown(node) ? { ...node, type: null } : node))
 }
 
 function fieldsOf(condition: Expr | null, kinds: ColumnKinds): ReadonlyMap<string, FieldType> {

@@ -43,14 +43,14 @@ export function splitByValue(condition: Expr, values: readonly string[]): readon
   })
 }
 
-/** Returns a comparison of `value` as a function. One with a number or boolean is about the field, and gives null. */
+/** Returns a comparison of `value` as a function. A tag value equals no number or boolean. `!=` with one is about the field, and gives null. */
 function comparisonOf(node: Expr): ((value: string) => boolean) | null {
   if (node.kind !== 'binary' || node.lhs.kind !== 'varref') return null
   const { op, lhs, rhs } = node
   if (lhs.name !== 'value' || lhs.type === 'tag') return null
   switch (op) {
     case '=':
-      return rhs.kind === 'string' ? (value) => value === rhs.value : null
+      return (value) => rhs.kind === 'string' && value === rhs.value
     case '!=':
       return rhs.kind === 'string' ? (value) => value !== rhs.value : null
     case '=~':

@@ -16,7 +16,7 @@ test('tag values are chosen by the value itself where a field is called so, and 
   expect(await values("value !~ /x/ AND fs = 'xfs'")).toEqual(['dev sdb'])
   expect(await values("value = 'sda' OR fs = 'xfs'")).toEqual(['dev sda', 'dev sdb', 'fs xfs'])
   expect(await values("value = 'sda' AND time > 5")).toEqual(['dev sda'])
-  expect(await values('value = 1')).toEqual(['dev sda', 'dev sdb', 'fs ext4', 'fs xfs'])
+  expect(await values('value = 7')).toEqual([])
   expect(await values("value != 0 AND fs = 'xfs'")).toEqual(['dev sdb', 'fs xfs'])
   expect(await ask("SHOW TAG VALUES FROM plain WITH KEY = dev WHERE value = 'x'", catalog)).toEqual(['dev sda'])
 })
