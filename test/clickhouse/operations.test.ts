@@ -197,3 +197,16 @@ test('health, status, top and metrics name a shard that is away, until it is bac
   await clickhouse.startShard(2, STRICT)
   await expect.poll(() => statusOf('/ready')).toBe(200)
 })
+
+test('a backfill names the rollup that ClickHouse cannot have, and keeps the raw points', async () => {
+  await ask(parquet, 'CREATE DATABASE demo WITH DURATION 7d; CREATE ROLLUP ON demo EVERY 1h DURATION INF')
+  await write(parquet, 'db=demo', 'power w=1')
+  const state = ['--to', server.url, '--state', at('rollup')]
+  const copied = await runHere(['backfill', 'run', '--source', parquet.url, '-d', 'demo', ...state])
+  expect(copied).toMatchObject({ exit: 3, stderr: expect.stringContaining('rollup autogen_1h of demo: rollups need') })
+  expect(await ask(server, 'SHOW RETENTION POLICIES ON demo')).toContain('autogen,0s')
+  expect(await runHere(['backfill', 'verify', ...state])).toMatchObject({
+    exit: 8,
+    stdout: expect.stringContaining('rollup autogen_1h'),
+  })
+})

@@ -115,6 +115,15 @@ export class Replayer {
       if (finding.verdict === 'unsettled') return { ...first, verdict: 'unsettled', valueCount: finding.valueCount }
       if (finding.verdict !== 'empty') return finding
     }
+    // A write that was in flight may have arrived since.
+    const pinned = pinTime(statement, toNs(nowMs))
+    const bounds = { startNs: null, endNs: toNs(nowMs) }
+    const past = pinned.kind === 'select' ? { ...pinned, condition: withTime(pinned.condition, bounds) } : pinned
+    for (const pauseMs of PAUSES_MS) {
+      await SYSTEM_CLOCK.sleep(pauseMs, this.#options.signal)
+      const { finding } = await this.#run(past, shape)
+      if (isAgreement(finding.verdict)) return finding
+    }
     const reason =
       'the results differ, and have only recent or expiring points; update the copy, and use a shorter --settle'
     return { ...first, verdict: 'unchecked', reason, valueCount: 0 }

@@ -357,3 +357,10 @@ test.each(['utf8', 'utf16le'] as const)('a sidecar file in %s may have a byte or
   await place.run('m.csv')
   expect(await place.points()).toEqual([`m,h=a v=1 ${A}`])
 })
+
+test('a column that the sidecar file lacks does not turn its tags into fields', async () => {
+  const place = await open({ 'm.csv': `time,h,v,w\n${A},a,1.5,2.5\n`, '.m.columns.json': SIDECAR })
+  expect(await place.run('m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags h') })
+  await place.run('m.csv --tags h')
+  expect(await place.points()).toEqual([`m,h=a v=1.5,w=2.5 ${A}`])
+})

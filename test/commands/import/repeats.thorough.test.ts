@@ -219,3 +219,24 @@ test('--dedup-column compares the rows of all files, and keeps fields that only 
   await place.run('. -m m --map version=skip --dedup-column version')
   expect(await place.points()).toEqual([`m v=1i,w=3i ${T}`])
 })
+
+test.each(['', ' --tags lot', ' --tags lot --duplicates keep'])(
+  '--skip-existing lot%s refuses a delivery that is partly stored',
+  async (flags) => {
+    const rows: [number, string, number][] = [
+      [0, 'x', 1],
+      [1e9, 'x', 2],
+      [flags.includes('keep') ? 1e9 : 2e9, 'x', 3],
+    ]
+    const place = await open({ 'part.csv': table('lot,v', rows.slice(0, 2)), 'all.csv': table('lot,v', rows) })
+    const skipping = () => place.run(`all.csv -m m --skip-existing lot${flags}`)
+    await place.run(`part.csv -m m${flags}`)
+    expect(await skipping()).toMatchObject({
+      exit: 2,
+      stderr: expect.stringContaining('only some of the rows whose lot is x'),
+    })
+    await place.run(`all.csv -m m${flags}`)
+    expect(await skipping()).toMatchObject({ exit: 0, stderr: expect.stringContaining('imported 0 rows') })
+    expect(await place.points()).toHaveLength(3)
+  },
+)

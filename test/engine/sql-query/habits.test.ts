@@ -82,3 +82,9 @@ test.each([
 test('parameters have no gaps', async () => {
   await expect(askSql(db.engine, 'SELECT $2', { parameters: untyped('a', 'b') })).rejects.toThrow('skips a parameter')
 })
+
+test('an unsigned value in a column of integers does not wrap around', async () => {
+  await write('wide v=-1i 1', 'wide v=7u 1764000000', 'wide v=18446744073709551615u 1769900000')
+  expect(await ask("SELECT min(v), max(v) FROM wide WHERE time < '2026-01-01'")).toEqual([['-1', '7']])
+  await expect(ask('SELECT max(v) FROM wide')).rejects.toThrow('an unsigned value beyond BIGINT')
+})

@@ -18,6 +18,8 @@ import { runHere } from '../../support/run-here.js'
 import { argumentsOf } from '../../support/split-shell-words.js'
 import { query, write } from '../backfill/from-influxd.js'
 
+const minutesAgo = (count: number) => `${Date.now() - count * 60_000}000000`
+
 needs('influxd').describe('backfill replay', () => {
   let source: ServerProcess
   let target: ServerProcess
@@ -67,7 +69,8 @@ needs('influxd').describe('backfill replay', () => {
   test('panels and generated statements raise no false alarm while writes arrive', async () => {
     const load = { hostCount: 8, hours: repetitions({ short: 1, long: 13 }), seed: 1 }
     const lines = [...generateLines(load)]
-    await fill('panels', lines)
+    // The panel over five minutes is compared an hour earlier.
+    await fill('panels', [...lines, lines[0].trim().replace(/\d+$/, minutesAgo(60))])
     let log = await logOf('panels', [
       ...makeQueryFamilies(load, 3).flatMap(({ questions }) => questions.map(({ text }) => text)),
       'SELECT mean(usage_user) FROM cpu WHERE time > now() - 5m GROUP BY time(1s, now())',
@@ -143,8 +146,6 @@ needs('influxd').describe('backfill replay', () => {
     expect(await replay(log, '--settle', '1h')).toMatchObject({ exit: 0, found: ['unsettled'] })
     expect(await replay(log)).toMatchObject({ exit: 8, found: ['different'] })
   })
-
-  const minutesAgo = (count: number) => `${Date.now() - count * 60_000}000000`
 
   test('results without values are no evidence, and a recent query is compared at an earlier time', async () => {
     await fill('recent', ['other v=1 1'])

@@ -1,13 +1,15 @@
 /** Compiles SQL that reads a field of one source as the type that a request asks for. */
 
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
-import { quoteIdentifier } from '../../duckdb/quote-sql.js'
+import { quoteIdentifier, quoteString } from '../../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../../duckdb/sql-type.js'
 import type { Source } from '../source-set.js'
 
 export interface RelationField {
   readonly name: string
   readonly type: FieldType
+  /** An unsigned value that is too large for an integer fails the query. InfluxQL wraps it around. */
+  readonly isChecked?: boolean
 }
 
 /**
@@ -17,7 +19,11 @@ export interface RelationField {
 export function compileField(stored: ReadonlyMap<string, readonly TypedSql[]>, field: RelationField): string {
   const expressions = (stored.get(field.name) ?? [])
     .toSorted((a, b) => Number(b.type === field.type) - Number(a.type === field.type))
-    .map(({ sql, type }) => castExpression(sql, type, field.type))
+    .map(({ sql, type }) =>
+      field.isChecked && type === 'unsigned' && field.type === 'integer'
+        ? checkedInteger(sql, field.name)
+        : castExpression(sql, type, field.type),
+    )
     .filter((sql) => sql !== null)
   if (expressions.length === 0) return `NULL::${SQL_TYPE[field.type]}`
   return expressions.length === 1 ? expressions[0] : `coalesce(${expressions.join(', ')})`
@@ -62,6 +68,11 @@ function castExpression(sql: string, from: FieldType, to: FieldType): string | n
   if (to === 'integer') return `CASE WHEN ${sql} IS NULL THEN NULL ELSE ${integer} END`
   const large = `coalesce(try_cast(trunc(${sql}) AS UBIGINT), 0)`
   return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(`${integer}::HUGEINT`, to)} ELSE ${large} END`
+}
+
+function checkedInteger(sql: string, name: string): string {
+  const text = `field ${JSON.stringify(name)} has integers, and an unsigned value beyond BIGINT; give it one type with REPAIR … CAST`
+  return `CASE WHEN ${sql} >= ${HALF_RANGE} THEN error(${quoteString(text)}) ELSE ${sql}::BIGINT END`
 }
 
 const HALF_RANGE = '9223372036854775808'

@@ -65,7 +65,8 @@ export async function openRelation(
       }
       const isFew = series !== null && series.length <= IN_LIST_MAX
       const predicate = isFew ? `_series IN (${Array.from(series, (each) => seriesTable.idOf(each)).join(', ')})` : ''
-      sql = compileRelation(set, fields, range, predicate, { keys: tagKeys, dictionary })
+      const checked = fields.map((field) => ({ isChecked: true, ...field }))
+      sql = compileRelation(set, checked, range, predicate, { keys: tagKeys, dictionary })
     }
     return {
       sql,

@@ -53,19 +53,19 @@ export function keysOf(points: PointColumns, { name, isTag }: KeyName): (row: nu
   return (row) => (field !== undefined && isValid(field.validity, row) ? keyOf(field.values[row]) : null)
 }
 
-/** Reads the points of the target that have the field, or for a tag one point of each series. `range`: null = all time. */
+/** Reads the points of the target that have the field, or for a tag one point of each series, unless `isWhole`. Without `range`, it reads all time. */
 export async function* readExisting(
   place: TablePlace,
   measurement: string,
   { name, isTag }: KeyName,
   signal: AbortSignal,
-  range: TimeRange | null = null,
+  { range, isWhole = false }: { readonly range?: TimeRange; readonly isWhole?: boolean } = {},
 ): AsyncGenerator<PointColumns> {
   const types = await typesIn(place, measurement)
   const fields = isTag ? [...types.keys()] : types.has(name) ? [name] : []
   if (fields.length === 0) return
   const picks = fields.map((field) => `${quoteName(field)}::field`).join(', ')
-  const where = range === null ? '' : ` WHERE time >= ${range.firstNs} AND time <= ${range.lastNs}`
-  const text = `SELECT ${picks} FROM ${sourceIn(place, measurement)}${where} GROUP BY *${isTag ? ' LIMIT 1' : ''}`
+  const where = range === undefined ? '' : ` WHERE time >= ${range.firstNs} AND time <= ${range.lastNs}`
+  const text = `SELECT ${picks} FROM ${sourceIn(place, measurement)}${where} GROUP BY *${isTag && !isWhole ? ' LIMIT 1' : ''}`
   yield* place.target.readColumns({ text, database: place.database, types, signal })
 }

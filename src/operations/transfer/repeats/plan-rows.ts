@@ -7,6 +7,7 @@
 
 import type { PointColumns } from '../../../engine/index.js'
 import type { ProgressSink } from '../../progress.js'
+import { TableFault } from '../table/cell.js'
 import type { DamagedFiles } from '../table/damaged-files.js'
 import type { ReadingWishes, TablePlace } from '../table/open-tables.js'
 import type { PointTable, RowBatch } from '../table/point-table.js'
@@ -39,8 +40,8 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
   const isRanked = reading.dedupColumn !== ''
   if (duplicates === 'last' && key === null && !isRanked) return new RowFates([])
   const spans = new SeriesSpans()
+  const ranges = new Map<string, TimeRange>()
   if (key === null) {
-    const ranges = new Map<string, TimeRange>()
     await readAll(tables, options, (batch) => {
       spans.add(batch)
       if (duplicates === 'keep') widen(ranges, batch)
@@ -55,13 +56,22 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
     const sorting = { sorter, spans, hashes, key }
     const rowCounts = await readAll(tables, options, (batch, file, first) => {
       if (duplicates === 'check') losses.watch(batch)
+      if (key?.isTag && batch.rowCount > 0) widen(ranges, batch)
       addRows(sorting, batch, file, first)
     })
+    const rowCount = rowCounts.reduce((sum, count) => sum + count, 0)
     const fates = new RowFates(rowCounts)
     if (key !== null && place !== null) {
       for (const measurement of new Set(tables.flatMap((table) => table.measurements))) {
         for await (const points of readExisting(place, measurement, key, signal)) addRows(sorting, points, TARGET, 0)
       }
+      for (const [measurement, { firstNs, lastNs }] of ranges) {
+        // `--duplicates keep` has moved a row by less than the number of rows.
+        const range = { firstNs, lastNs: lastNs + BigInt(rowCount) }
+        for await (const points of readExisting(place, measurement, key, signal, { range, isWhole: true }))
+          addRows(sorting, points, TARGET, 0)
+      }
+      await refusePartlyStored(sorter, tables, options)
     }
     if (key !== null) await sorter.each('known', signal, (row) => fates.leaveOut(row))
     if (isRanked) await sorter.each('ranked', signal, supersede(fates))
@@ -72,12 +82,27 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
       signal,
       watchOverwrites(fates, (row, changed) => losses.add(row, changed)),
     )
-    const warning = losses.judge(rowCounts.reduce((sum, count) => sum + count, 0) - fates.leftOutCount, hashes.names)
+    const warning = losses.judge(rowCount - fates.leftOutCount, hashes.names)
     if (warning !== null) progress.warn(warning)
     return fates
   } finally {
     sorter.close()
   }
+}
+
+/** After an interrupted import, `--skip-existing` would skip the rest of the rows that share a value. */
+async function refusePartlyStored(
+  sorter: RowSorter,
+  tables: readonly PointTable[],
+  { duplicates, keyColumn }: RepeatWishes,
+): Promise<void> {
+  const found = await sorter.findPartlyStored(duplicates === 'keep')
+  if (found === null) return
+  const [measurement, value] = JSON.parse(found.key)
+  throw new TableFault(
+    `${tables[found.file].path}: ${measurement} has only some of the rows whose ${keyColumn} is ${value}, and --skip-existing would skip the others; ` +
+      'delete the stored ones, or import this file without that flag',
+  )
 }
 
 function widen(ranges: Map<string, TimeRange>, { measurement, timestamps, rowCount }: PointColumns): void {
@@ -97,7 +122,7 @@ async function warnOfOverlap(
 ): Promise<void> {
   if (place === null) return
   for (const [measurement, range] of ranges) {
-    for await (const points of readExisting(place, measurement, { name: '', isTag: true }, signal, range)) {
+    for await (const points of readExisting(place, measurement, { name: '', isTag: true }, signal, { range })) {
       if (!spans.of(points).some(({ rowCount }) => rowCount > 0)) continue
       progress.warn(
         `${measurement} already has points in the series and time range of this import, and --duplicates keep replaces those with the time of a row; --skip-existing COLUMN keeps them, given a column that identifies a row`,

@@ -91,6 +91,23 @@ export class RowSorter {
     }
   }
 
+  /** Finds a key of which the target has some of a file's points, but fewer than the file. `areRepeatsKept`: rows of one series and time do not merge. */
+  async findPartlyStored(areRepeatsKept: boolean): Promise<{ readonly file: number; readonly key: string } | null> {
+    this.#appender.flushSync()
+    const points = 'count(DISTINCT (series, ns))'
+    const found = await this.#connection.runAndReadAll(
+      `WITH stored AS (SELECT DISTINCT key, series, ns FROM rows WHERE file = ${TARGET}),
+        given AS (SELECT file, key, series, ns, field FROM rows WHERE file <> ${TARGET} AND octet_length(hashes) > 0)
+      SELECT file, key
+      FROM (SELECT file, key, ${areRepeatsKept ? 'count(*)' : points} AS wanted FROM given GROUP BY file, key, field HAVING wanted > 1)
+      JOIN (SELECT key, count(*) AS present FROM stored GROUP BY key) USING (key)
+      SEMI JOIN (FROM given SEMI JOIN stored USING (key, series, ns)) USING (file, key)
+      WHERE present < wanted ORDER BY file, key LIMIT 1`,
+    )
+    const [row] = found.getRows()
+    return row === undefined ? null : { file: Number(row[0]), key: String(row[1]) }
+  }
+
   close(): void {
     this.#appender.closeSync()
     this.#connection.closeSync()

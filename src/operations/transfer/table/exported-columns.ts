@@ -19,7 +19,7 @@ import {
   tableOfPath,
 } from '../../../engine/index.js'
 import { readSidecar } from '../read-sidecar.js'
-import type { Heading, Role } from './cell.js'
+import { type Heading, type Role, TableFault } from './cell.js'
 import { isObject, parseObject } from './sources/json-values.js'
 
 /** Key of the note in the metadata of a Parquet file. */
@@ -144,6 +144,13 @@ export function mixedFieldsIn({ fields }: ExportedColumns): string[] {
   return names.filter((name, index) => names.indexOf(name) !== index)
 }
 
-export function explainHeading(heading: Heading, note: ExportedColumns): Heading {
-  return { ...heading, roles: rolesIn(note, heading.names) ?? heading.roles }
+/** Throws when the note does not fit, and its tags would become fields although no flag names the roles. */
+export function explainHeading(heading: Heading, note: ExportedColumns, areRolesNamed: boolean): Heading {
+  const roles = rolesIn(note, heading.names)
+  if (roles !== null) return { ...heading, roles }
+  const tags = heading.names.filter((name, i) => Object.hasOwn(note.tags, name) && heading.roles[i] === null)
+  if (tags.length === 0 || areRolesNamed) return heading
+  throw new TableFault('its columns have changed since the export; name the tags with --tags', {
+    answers: [`--tags ${tags.join()}`],
+  })
 }

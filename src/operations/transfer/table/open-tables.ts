@@ -134,7 +134,8 @@ async function openTable(
   const measurement = told || note?.measurement || dataSet || measurementOf(path)
   for (const field of note === null ? [] : mixedFieldsIn(note)) survey.profileOf(measurement, field).isMixed = true
   const tagKeys = await tagKeysIn(place, measurement, dataSet === null ? [] : [...partitions.keys()])
-  const explain = (heading: Heading): Heading => (note === null ? heading : explainHeading(heading, note))
+  const explain = (heading: Heading): Heading =>
+    note === null ? heading : explainHeading(heading, note, roles.tags.length + roles.maps.length > 0)
   const named = new Set([...namesIn(roles), ...tagKeys].flatMap((name) => [name, name.replaceAll('.', '_')]))
   const isNamed = (name: string): boolean => named.has(name)
   const isMark = markTestOf(wishes.missingMarks)
