@@ -29,6 +29,14 @@ export function answerSql({ policy, measurements, start, end, where }: Question,
     const others = [...types].filter((type) => type !== main && !isNumeric(type))
     return [{ name: field, field, type: main }, ...others.map((type) => ({ name: `${field}~${type}`, field, type }))]
   })
+  // SQL refuses an unsigned value that its column of integers cannot hold.
+  const isTooLarge = (value: unknown) => typeof value === 'bigint' && value >= 2n ** 63n
+  if (
+    columns.some(
+      ({ field, type }) => type === 'integer' && table.points.some(({ fields }) => isTooLarge(fields[field])),
+    )
+  )
+    return []
   const host = where && 'tag' in where && where.tag === 'host' && /^!?=$/.test(where.op) ? where : undefined
   // SQL sees times in microseconds. A bound just after a full one becomes `>` or `<=`.
   const range = { start: start && ceilTo(start), end: end && ceilTo(end) }

@@ -136,7 +136,14 @@ export async function backfill(run: Run, isOffline: boolean): Promise<boolean> {
   const args = ['backfill', 'run', ...source, '--state', path.join(place.folder, 'state')]
   const fill: Fill = (dataDir, environment) => run.command([...args, '--data-dir', dataDir], { environment })
   await run.moveTo(place, isOffline ? { fill } : { load: (url) => run.command([...args, '--to', url]) })
-  return await arrive(run)
+  run.model = eachOf(run.model, (database) => database.rewritten())
+  await settleViews(run)
+  // The views and the rollup have arrived too. A script may still repeat their CREATE.
+  const { views, rollup } = run.model.db
+  if (rollup !== null) await run.createRollup(rollup)
+  for (const view of views) await run.createView(view)
+  await newRepository(run)
+  return true
 }
 
 /** Only points have arrived. The views and the rollup are created again, and find their old rows. */
