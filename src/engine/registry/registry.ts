@@ -187,11 +187,6 @@ export function fileEntryOf({ key, value }: RegistryEntry): FileEntry | null {
   return bytesText(key).startsWith('file\0') ? (parseJson(bytesText(value)) as FileEntry) : null
 }
 
-/** The tombstone in this entry; null for any other kind of entry. */
-export function tombstoneOf({ key, value }: RegistryEntry): TombstoneEntry | null {
-  return bytesText(key).startsWith('tombstone\0') ? parseTombstone(bytesText(value)) : null
-}
-
 /** A file that a merge or a drop made superfluous. */
 export interface RemovedFile {
   readonly id: number
