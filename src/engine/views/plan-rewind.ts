@@ -36,11 +36,12 @@ export async function planRewind(
   const { state } = parts
   const { database, definition, progress } = view
   const nowNs = state.options.nowNs()
-  const isBehind = state.trustedClock.jumpedNs(HOUR_NS) < -TOLERANCE_NS
+  const jumpedNs = state.trustedClock.jumpedNs(HOUR_NS)
+  const isBehind = jumpedNs < -TOLERANCE_NS
   const isCompleteAhead = !isBehind && progress.completeNs > nowNs + TOLERANCE_NS
-  // If a slow clock lowers the floor, a finite source freezes these buckets again by their age.
-  const mayThaw =
-    isFloorAhead(state, view) && (!isBehind || state.policy(database, definition.sourcePolicy)!.durationNs > 0n)
+  // A clock that may be behind thaws only buckets that their age freezes again after its correction.
+  const agedNs = keptSince(state.policy(database, definition.sourcePolicy)!, nowNs - jumpedNs)
+  const mayThaw = isFloorAhead(state, view) && (!isBehind || progress.floorNs <= agedNs)
   if (!(isCompleteAhead || mayThaw) || !state.hasLevel(REWIND_LEVEL)) return null
   state.options.agreement?.checkWrite()
   const floorNs = mayThaw ? await findFloor(parts, view, nowNs, signal) : progress.floorNs
@@ -64,7 +65,7 @@ export async function planRewind(
   }
 }
 
-/** The end of the last frozen row, but not before the oldest time that the source accepts. */
+/** The end of the last frozen row, but not before the oldest time that the source accepts. The floor stays if that row is in the future. */
 async function findFloor(
   { state, query }: ViewParts,
   view: PlacedView,
@@ -83,7 +84,7 @@ async function findFloor(
     const lastNs = await findLastTime(query, { database, nowNs, signal }, each, { ...range, startNs: floorNs })
     if (lastNs !== null) floorNs = cutAfter(window, lastNs)
   }
-  return earlier(floorNs, progress.floorNs)
+  return floorNs <= cutAfter(window, nowNs) ? earlier(floorNs, progress.floorNs) : progress.floorNs
 }
 
 function writtenBy(state: ViewState, { database, definition }: PlacedView) {

@@ -229,6 +229,18 @@ describe('a rollup', () => {
     expect(server.view.error).toBeNull()
   })
 
+  test('keeps its seam through a clock that is behind, also after the raw policy has got longer', async () => {
+    const server = await Server.open(ROLLUP)
+    await server.write(day(20))
+    await server.say(WEEK)
+    await server.pass(0n)
+    await server.say(WEEK.replace('7d', '100d'))
+    await server.setClock(TO_1970_NS)
+    await server.pass(2n * HOUR_NS)
+    await server.setClock(0n)
+    expect(server.view.frozenNs).toBe(day(19))
+  })
+
   test('answers for expired times while the clock is wrong', async () => {
     const server = await Server.open(ROLLUP)
     await server.write(day(20), 20, DAY_NS)
