@@ -10,6 +10,8 @@ import { alter, durationSince } from './lose-rows.js'
 import { settleViews } from './read-rows.js'
 
 const DAY_MS = 86_400_000
+/** A smaller difference is no jump. */
+const TOLERANCE_MS = 600_000
 
 export async function jumpClock(run: Run, step: ClockJump): Promise<boolean> {
   const { clock, urls } = run.site
@@ -42,6 +44,8 @@ export async function jumpClock(run: Run, step: ClockJump): Promise<boolean> {
 async function checkProgress(run: Run): Promise<void> {
   if (!run.has('views')) return
   const [views] = await ask(run.url, 'db', ['SHOW MATERIALIZED VIEWS'])
-  const ahead = [...views.values()].flat().find((row) => Date.parse(row['complete_up_to'] as string) > Date.now())
+  const ahead = [...views.values()]
+    .flat()
+    .find((row) => Date.parse(row['complete_up_to'] as string) > Date.now() + TOLERANCE_MS)
   if (ahead !== undefined) throw new Error(`view ${ahead['name']} is complete up to ${ahead['complete_up_to']}`)
 }
