@@ -15,6 +15,7 @@ EXIT CODES
   0 done   4 repository unreachable   5 wrong passphrase   6 no such repository   7 the repository is not encrypted`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --passphrase-file old.txt --new-passphrase-file new.txt',
+    'With the old passphrase in HYPERBYTE_BACKUP_PASSPHRASE:\n<%= config.bin %> <%= command.id %> --repo s3://bucket/hb --new-passphrase-file new.txt',
   ]
   static override flags = {
     ...repoFlag,

@@ -67,7 +67,7 @@ export function generateHistory(seed: number, roundCount: number): History {
       steps.push({ kind: 'tier' }, { kind: 'restart', tuning: dice.below(1000) }, ask, ...changes(dice))
     }
     steps.push(...repairs(repairDice, REPAIRS[(seed * roundCount + round) % REPAIRS.length]))
-    if ((seed + round) % 3 === 2) steps.push(jumpClock(clockDice))
+    if ([2, 4, 5].includes((seed + round) % 6)) steps.push(jumpClock(clockDice))
     if (round === 0 && dice.chance(0.4)) steps.push(...expire(dice))
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))

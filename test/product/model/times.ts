@@ -46,9 +46,11 @@ export function bucketStart(interval: Interval, time: bigint): bigint {
   let start: bigint | undefined
   for (let moment = floorTo(time, QUARTER); start === undefined; moment -= QUARTER) {
     passed.push(`${zone} ${length} ${offset} ${moment}`)
+    start = localStarts.get(passed.at(-1)!)
+    if (start !== undefined) break
     const before = [1n, 2n, 3n, 4n].map((count) => localBucket(interval, moment - count * QUARTER))
     const own = localBucket(interval, moment)
-    start = localStarts.get(passed.at(-1)!) ?? (before.every((each) => each < own) ? moment : undefined)
+    if (before.every((each) => each < own)) start = moment
   }
   for (const key of passed) localStarts.set(key, start)
   return start
