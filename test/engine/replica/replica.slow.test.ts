@@ -310,7 +310,8 @@ test('what was removed does not come back after the nodes have forgotten the rem
   }
   const [first, second] = pair.nodes.map(({ engine }) => engine.replica)
   expect(await second.readLog(0n, 2 ** 20)).toBe(null)
-  expect(await second.readLog(2n, 2 ** 20)).toMatchObject({ through: 3n })
+  // Record 3 is the note of the removal.
+  expect(await second.readLog(2n, 2 ** 20)).toMatchObject({ through: 4n })
   expect(await first.readReceivedLog(2, 0n, 2 ** 20)).toBe(null)
 })
 
