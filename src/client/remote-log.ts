@@ -14,7 +14,8 @@ export function remoteLog(client: HttpClient): LogSource {
     async state() {
       const document = await client.askApi('GET', PATH, CATCH_UP_MS_MAX).catch((error) => {
         if (!(error instanceof ClientError) || error.status !== 404) throw error
-        const text = 'the WAL of this server cannot be archived: it is not hyperbyte, or older than version 0.6.0'
+        const text =
+          'the WAL of this server cannot be archived: it is not hyperbyte, or older than version 0.6.0 and needs an upgrade'
         throw new ClientError('unexpected', text, { status: 404, cause: error })
       })
       const state = readLogState(document as LogStateDocument)

@@ -1,5 +1,6 @@
 /** Prints the archive of the WAL for `backup list`: as text, and as parts of the document of `--json`. */
 
+import { parsePlace } from '../../operations/backup/archive/find-moment.js'
 import type { ListedChain, ListedChange } from '../../operations/backup/archive/list-archive.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { renderTable } from '../output/render-table.js'
@@ -19,8 +20,17 @@ export function describeChains(chains: readonly ListedChain[]): string {
 
 /** A statement is never cut to the width of the terminal: its end may tell it from another. */
 export function describeChanges(changes: readonly ListedChange[], isHeaderShown: boolean): string {
-  const columns = ['--at', 'DATABASE', 'STATEMENT'].map((name) => ({ name, align: 'left' as const }))
-  const rows = changes.map(({ at, database, statement }) => [at, database || '–', statement])
+  const needsTime = changes.some(({ at }) => parsePlace(at) !== null)
+  const columns = ['--at', ...(needsTime ? ['TIME'] : []), 'DATABASE', 'STATEMENT'].map((name) => ({
+    name,
+    align: 'left' as const,
+  }))
+  const rows = changes.map(({ at, timeNs, database, statement }) => [
+    at,
+    ...(needsTime ? [formatTimeNs(timeNs)] : []),
+    database || '–',
+    statement,
+  ])
   return renderTable(columns, rows, { isHeaderShown }).trimEnd()
 }
 

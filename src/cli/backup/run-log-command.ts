@@ -3,6 +3,7 @@
 import { type LogSource, openSurvivingWal } from '../../engine/index.js'
 import { endNsOf } from '../../operations/backup/archive/chain.js'
 import { type Extension, extendArchive, NoStartError } from '../../operations/backup/archive/extend-archive.js'
+import { isEndCutOff } from '../../operations/backup/archive/list-archive.js'
 import { BackupError } from '../../operations/backup/backup-error.js'
 import type { Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
@@ -44,12 +45,14 @@ async function archiveServer(source: BackupSource, job: BackupJob, program: stri
   const create = () => log.state().then(() => Repository.openOrCreate(job.store, job.pace.signal))
   const repository = (await Repository.openIfThere(job.store)) ?? (await create())
   try {
-    return { newSet: null, ...(await extend(repository, log, job)) }
+    const extension = await extend(repository, log, job)
+    if (!(await isEndCutOff(repository, extension.chain))) return { newSet: null, ...extension }
+    job.pace.warn('backup verify has found damage in the archive, so a new set is taken')
   } catch (error) {
     if (!(error instanceof NoStartError)) throw error
     const last = (await repository.completeSets()).at(-1)
     if (last !== undefined)
-      job.pace.warn(`${error.message}, so a new set is taken; the archive cannot reach the time before it`)
+      job.pace.warn(`${error.message}, so a new set is taken; changes before it that no backup has cannot be restored`)
   }
   const { manifest: newSet } = await takeSet(source, job, { selection: null, program })
   const extension = await extend(repository, log, job).catch((cause) => {

@@ -5,6 +5,7 @@ import { checkDocument, selectionDocument } from '../../cli/backup/backup-docume
 import { repoFlag } from '../../cli/backup/backup-flags.js'
 import { chainDocument, changeDocument, describeChains, describeChanges } from '../../cli/backup/print-archive.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { exitCode } from '../../cli/failure/exit-codes.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { type ListColumn, listFlags, renderList, terminalWidth } from '../../cli/output/list-table.js'
 import { formatAge, formatBytes } from '../../cli/progress/format-quantity.js'
@@ -12,6 +13,7 @@ import { talk } from '../../cli/talk/talk.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { isFrom, isSameHistory } from '../../operations/backup/history.js'
 import type { ListedSet, SetHead } from '../../operations/backup/list-sets.js'
+import { isSafetySet } from '../../operations/backup/repository/manifest.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs } from '../../operations/backup/set-id.js'
 
 const NOTHING = '–'
@@ -19,7 +21,7 @@ const NOTHING = '–'
 export default class BackupList extends BaseCommand {
   static override summary = 'List the backup sets of a repository'
   static override description =
-    `The newest set comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set is dated in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
+    `The newest set comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set is dated in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). TIME RANGE is that of the files, without the WAL. DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
 
 If the repository has an archive of the WAL, the times that \`restore --at\` reaches follow the sets. --changes lists the destructive statements in the archive instead, oldest first, each with the --at that ends just before it.
 
@@ -55,17 +57,22 @@ EXIT CODES
       const hint = `hyperbyte backup --repo ${flags.repo} --log saves the newest changes`
       if (chains.length === 0)
         throw new OperationError(`${flags.repo} has no archive of the WAL`, { exit: 'missing', hint })
-      const changes = await listChanges(repository)
+      const changes = await listChanges(repository, (reason) => {
+        process.exitCode = exitCode('mismatch')
+        talk.trouble(`warning: ${reason}; the server log has the statements that this list lacks, each with its "at"`)
+      })
+      if (chains.some(({ isDamaged }) => isDamaged))
+        talk.trouble('warning: the archive is damaged; see hyperbyte backup verify')
       if (changes.length > 0) this.log(describeChanges(changes, !flags['no-header']))
       else talk.note(`the archive has no destructive statement; ${hint}`)
       return { schema: 'hyperbyte.backup.changes/1', repo: flags.repo, archive, changes: changes.map(changeDocument) }
     }
     const sets = await listSets(repository)
     const nowMs = Date.now()
-    const newest = sets.find(({ head }) => head !== null)?.head ?? null
+    const newest = sets.find(({ head }) => head !== null && !isSafetySet(head))?.head ?? null
     const columns = columnsOf(flags.repo, nowMs, newest)
     const isNoteShown = sets.some(
-      (set) => set.state === 'partial' || isAhead(set, nowMs) || describeHistory(set.head, newest) !== null,
+      (set) => set.state === 'partial' || isAhead(set, nowMs) || describeOrigin(set.head, newest) !== null,
     )
     const shown = isNoteShown ? columns : columns.filter(({ name }) => name !== 'NOTE')
     this.log(renderList(shown, sets, flags, terminalWidth()))
@@ -86,9 +93,11 @@ function isAhead({ timeMs }: Pick<ListedSet, 'timeMs'>, nowMs: number): boolean 
   return timeMs - nowMs > CLOCK_TOLERANCE_MS
 }
 
-/** How the history of a set differs from that of the newest one; null when it is the same, or the databases differ. */
-function describeHistory(head: SetHead | null, newest: SetHead | null): string | null {
-  if (head === null || newest === null || head.instance !== newest.instance) return null
+/** How the origin of a set differs from that of the newest one; null when it is the same. */
+function describeOrigin(head: SetHead | null, newest: SetHead | null): string | null {
+  if (head === null || newest === null) return null
+  if (isSafetySet(head)) return 'the safety set of a restore'
+  if (head.instance !== newest.instance) return `of another server, ${head.instance.slice(0, 8)}`
   const [own, last] = [head.restores ?? [], newest.restores ?? []]
   if (isSameHistory(own, last)) return null
   return isFrom(last, own)
@@ -160,7 +169,7 @@ function columnsOf(repo: string, nowMs: number, newest: SetHead | null): ListCol
         if (set.state === 'partial') return `run: hyperbyte backup prune --repo ${repo} --partial`
         return isAhead(set, nowMs)
           ? `wrong clock; after a later backup: hyperbyte backup prune --repo ${repo} --set ${set.id}`
-          : (describeHistory(set.head, newest) ?? '')
+          : (describeOrigin(set.head, newest) ?? '')
       },
     },
   ]

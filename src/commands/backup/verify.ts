@@ -70,6 +70,10 @@ EXIT CODES
       )
       const faults = faultsOf(outcome)
       progress.finish({ faults: faults.length })
+      if (outcome.archive?.faults.length)
+        progress.warn(
+          'take a new set now, so that restores of later moments do not need the damaged part of the archive',
+        )
       if (faults.length > 0) process.exitCode = exitCode('mismatch')
       if (!flags.quiet || faults.length > 0) this.log(describe(outcome))
       else if (outcome.sets.length === 0) progress.warn(`${flags.repo} has no sets, so nothing was checked`)

@@ -6,7 +6,7 @@
 import type { LogPosition } from '../../engine/index.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
-import type { History } from './history.js'
+import { type History, isSameHistory } from './history.js'
 import { isSafetySet, type Manifest } from './repository/manifest.js'
 import type { Repository, SetEntry } from './repository/repository.js'
 import { parseTimeNs, setTimeMs } from './set-id.js'
@@ -84,4 +84,18 @@ export async function readOrigins(repository: Repository): Promise<SetOrigin[]> 
     }
   })
   return inOrderMade(origins).filter(({ id }) => !safetyIds.has(id))
+}
+
+/**
+ * Finds a set of another copy of the database, if both were backed up by turns. `historyOf` cuts a history off at the moment
+ * in question: before the restore, both were one.
+ */
+export function findOtherCopy(
+  sets: readonly SetOrigin[],
+  newest: SetOrigin,
+  historyOf: (history: History) => History,
+): SetOrigin | undefined {
+  const since = sets.slice(sets.findIndex(({ restores }) => isSameHistory(restores, newest.restores)))
+  const wanted = historyOf(newest.restores)
+  return since.findLast((set) => set.instance !== null && !isSameHistory(historyOf(set.restores), wanted))
 }

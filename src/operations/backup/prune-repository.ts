@@ -136,9 +136,9 @@ function withSafetySets(plan: RetentionPlan, sets: readonly OwnedSet[]): Retenti
 }
 
 function tellGap({ kept }: RetentionPlan, pace: BytePace): void {
-  const spared = [...kept].filter(([, reasons]) => reasons.includes('gap')).map(([id]) => id)
+  const spared = [...kept].filter(([, reasons]) => reasons.includes('gap'))
   if (spared.length === 0) return
-  const gap = `a long gap follows the set ${spared.sort().at(-1)}: either backups have paused, or the clock is wrong`
+  const gap = 'a long gap lies between two sets: either backups have paused, or the clock is wrong'
   pace.warn(`${gap}. --keep-within does not count that gap, and so keeps ${spared.length} more of the earlier sets`)
 }
 

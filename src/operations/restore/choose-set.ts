@@ -5,8 +5,8 @@ import { type Chain, endNsOf, type PlacedSet, setsIn } from '../backup/archive/c
 import { findMoment } from '../backup/archive/find-moment.js'
 import { usableChains } from '../backup/archive/list-archive.js'
 import { BackupError } from '../backup/backup-error.js'
-import { type History, historyAt, isSameHistory, isSetIn, ownerOf } from '../backup/history.js'
-import { placeOf, readOrigins, type SetOrigin } from '../backup/made-order.js'
+import { type History, historyAt, isFrom, isSameHistory, isSetIn, ownerOf } from '../backup/history.js'
+import { findOtherCopy, placeOf, readOrigins, type SetOrigin } from '../backup/made-order.js'
 import type { Manifest } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
 import { contentOf } from '../backup/set-content.js'
@@ -42,6 +42,8 @@ export interface ChosenSet {
   readonly goal: LogGoal | null
   /** The last set from before the restore that began this history; null when there is none, or the user named a set. */
   readonly beforeRestore: string | null
+  /** For the end of a named set's archive: the last set of a server that was restored from it. */
+  readonly afterRestore?: string | undefined
 }
 
 /** The chosen set has no Parquet files. Only the program that wrote it can restore it. */
@@ -94,7 +96,10 @@ async function chooseEnd(repository: Repository, sets: readonly SetOrigin[], of?
     ? ({ cause: `the head of the chain of ${stray.key} is missing or damaged`, isDamage: true } as const)
     : null
   const own = { history, chain, atNs: null, after: 0n, through: BigInt(log.lastSequence) }
-  return { ...latest, manifest, goal: { ...(goal ?? own), doubt } }
+  const heir = sets.findLast(
+    (set) => !isOwn(set) && set.instance === manifest.instance && isFrom(set.restores, history),
+  )
+  return { ...latest, manifest, afterRestore: heir?.id, goal: { ...(goal ?? own), doubt } }
 }
 
 /** The chain with the newest records of the set's server, unless the set is newer. Only the WALs of two nodes compare by time. */
@@ -178,23 +183,21 @@ function noSet({ store: { location } }: Repository, reason: string): never {
   throw new BackupError('missing', `${location} ${reason}`, { hint: `hyperbyte backup list --repo ${location}` })
 }
 
-/** With sets of two databases in one repository, "the newest" could be of either, so the user has to name one. */
+/** With sets of two servers in one repository, "the newest" could be of either, so the user has to name one. */
 function refuseMixture(sets: readonly SetOrigin[]): void {
-  const instances = new Set(sets.flatMap(({ instance }) => instance ?? []))
-  if (instances.size <= 1) return
-  throw new BackupError('usage', `the repository holds sets of ${instances.size} different databases`, {
-    hint: 'name one with --set ID; hyperbyte backup list shows them',
+  const newest = new Map(sets.flatMap((set) => (set.instance === null ? [] : [[set.instance, set] as const])))
+  if (newest.size <= 1) return
+  const choices = [...newest.values()].map(
+    ({ id, databases }) => `--set ${id} (${databases.join(', ') || 'no database'})`,
+  )
+  throw new BackupError('usage', `the repository holds sets of ${newest.size} different servers`, {
+    hint: `name the server by its newest set: ${choices.join(' or ')}`,
   })
 }
 
-/**
- * The same for a database and a restored copy of it that were backed up by turns. `historyOf` cuts a history off at the moment
- * in question: before the restore, both were one.
- */
+/** The same for a database and a restored copy of it. */
 function refuseCopies(sets: readonly SetOrigin[], newest: SetOrigin, historyOf: (history: History) => History): void {
-  const since = sets.slice(sets.findIndex(({ restores }) => isSameHistory(restores, newest.restores)))
-  const wanted = historyOf(newest.restores)
-  const other = since.findLast((set) => set.instance !== null && !isSameHistory(historyOf(set.restores), wanted))
+  const other = findOtherCopy(sets, newest, historyOf)
   if (other === undefined) return
   throw new BackupError('usage', `${other.id} is of a copy of the database that ${newest.id} is of`, {
     hint: 'name the one that you mean with --set ID; hyperbyte backup list shows them',

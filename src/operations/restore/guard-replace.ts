@@ -20,7 +20,7 @@ import { type History, isFrom, isSameHistory, lastSharedSequence } from '../back
 import { wholeRecords } from '../backup/log-records.js'
 import type { Selection } from '../backup/repository/manifest.js'
 import { formatTimeNs } from '../backup/set-id.js'
-import type { PlanOptions, RestorePlan } from './plan-restore.js'
+import type { PlanOptions, RestorePlan, Shortfall } from './plan-restore.js'
 
 /** What the guard reads of a server or of a data directory. */
 export type TargetState = Pick<Checkpoint, 'registry' | 'wal' | 'release'> & {
@@ -52,15 +52,20 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
     (each): each is Selection =>
       options.renames.database === null && (each?.retentionPolicies ?? each?.start ?? each?.end ?? null) !== null,
   )
-  if (plan.shortfall === null && (parts.length === 0 || target.open === null)) return
-  if (target.open === null) throw refuseOlder(plan, `${target.name} is damaged, and may have newer points`)
+  const shortfall = plan.shortfall ?? (options.choice.kind === 'end' ? endOfArchive(plan) : null)
+  if (shortfall === null && (parts.length === 0 || target.open === null)) return
+  if (target.open === null) throw refuseOlder(plan, shortfall!, `${target.name} is damaged, and may have newer points`)
   const state = await target.open()
   try {
     for await (const rows of storedRows(plan, state)) {
       if (!target.databases.includes(rows.database)) continue
       const name = `${rows.database}.${rows.retentionPolicy}`
-      if (plan.shortfall !== null && rows.isNewer) {
-        throw refuseOlder(plan, `${target.name} ${rows.isOriginal ? 'has' : 'may have'} newer points in ${name}`)
+      if (shortfall !== null && rows.isNewer) {
+        throw refuseOlder(
+          plan,
+          shortfall,
+          `${target.name} ${rows.isOriginal ? 'has' : 'may have'} newer points in ${name}`,
+        )
       }
       if (!rows.isOriginal || parts.every((part) => covers(part, rows))) continue
       const text = `--if-exists replace removes all of ${rows.database}, but ${name} has points outside the restored policies and times`
@@ -73,13 +78,19 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
   }
 }
 
-function refuseOlder({ shortfall, end, manifest, laterRecords }: RestorePlan, loss: string): BackupError {
+/** Whoever asks for `latest` means to lose nothing. */
+function endOfArchive({ repository, end }: RestorePlan): Shortfall {
+  const advice = `hyperbyte backup --repo ${repository.store.location} --log saves the newer changes, also with --data-dir`
+  return { text: `${formatTimeNs(end.untilNs)}: the repository ends there`, advice, isDamage: false }
+}
+
+function refuseOlder({ end, manifest, laterRecords }: RestorePlan, shortfall: Shortfall, loss: string): BackupError {
   const flag = laterRecords === null ? `--set ${manifest.id}` : `--at ${formatTimeNs(end.untilNs)}`
   return new BackupError(
     'conflict',
-    `nothing was replaced, because ${loss}, and the restore reaches only ${shortfall!.text}`,
+    `nothing was replaced, because ${loss}, and the restore reaches only ${shortfall.text}`,
     {
-      hint: `${shortfall!.advice}. To discard the newer points, ask for the older state with ${flag} instead`,
+      hint: `${shortfall.advice}. To discard the newer points, ask for the older state with ${flag} instead`,
     },
   )
 }

@@ -10,11 +10,12 @@ import type { Repository } from '../backup/repository/repository.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isDatabaseIn, isFileIn, type Renames } from '../backup/selection.js'
 import { formatTimeNs } from '../backup/set-id.js'
-import type { ChosenSet, LogGoal } from './choose-set.js'
+import type { ChosenSet, LogGoal, SetChoice } from './choose-set.js'
 import { findPieces, pieceOfSet, readMetadata } from './log-pieces.js'
 import { endOfSet, findEnd, type LogEnd, type LogGap, readLog } from './read-log.js'
 
 export interface PlanOptions {
+  readonly choice: SetChoice
   readonly selection: Selection | null
   /** Absent: all measurements. The restored directory may have parts of others. */
   readonly measurements?: readonly string[] | undefined

@@ -44,7 +44,7 @@ import { formatTimeNs } from '../backup/set-id.js'
 import { bytesBelow, freeBytesAt } from '../disk-space.js'
 import { runParallel } from '../run-parallel.js'
 import { checkDirectory } from './check-directory.js'
-import { type ChosenSet, chooseSet, type LogGoal, newerChain, type SetChoice } from './choose-set.js'
+import { type ChosenSet, chooseSet, type LogGoal, newerChain } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
 import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
 import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
@@ -55,7 +55,6 @@ export type IfExists = 'fail' | 'merge' | 'replace'
 export interface RestoreDirectoryOptions extends PlanOptions {
   readonly store: BlobStore
   readonly into: string
-  readonly choice: SetChoice
   readonly ifExists: Exclude<IfExists, 'merge'>
   /** Go on with the set of the restore that was cut off, even if there is a newer one. */
   readonly isResumed: boolean
@@ -197,7 +196,13 @@ class DirectoryRestore {
     const chosen = await chooseSet(this.#repository, choice)
     if (chosen.beforeRestore !== null) {
       const copies = `the newest set ${chosen.manifest.id} and the earlier set ${chosen.beforeRestore} may be of different copies`
-      pace.warn(`${copies}: the database was restored between them`)
+      pace.warn(
+        `${copies}: the database was restored between them. If the restored server took the place of the old one, all is well`,
+      )
+    }
+    if (chosen.afterRestore !== undefined) {
+      const later = `for the changes since then, use --set ${chosen.afterRestore}`
+      pace.warn(`the set ${chosen.manifest.id} is from before a restore of its server; ${later}`)
     }
     return chosen
   }

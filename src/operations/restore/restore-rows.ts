@@ -44,6 +44,7 @@ import {
   restoreDirectory,
 } from './restore-directory.js'
 import { keyOf, ROWS_PER_SCAN, type Slice, StagedRows } from './staged-rows.js'
+import { suggestStatements } from './suggest-statements.js'
 import { TargetDatabases } from './target-databases.js'
 
 export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into' | 'ifExists'> {
@@ -87,6 +88,8 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
 /** The content of `STAGE/outcome`. A stage of an earlier version has no `target`. */
 type Staged = RestoreOutcome & { readonly target?: TargetPlan }
 
+const TYPE_HINT =
+  'give the field its old type with REPAIR … CAST, or another name with REPAIR … RENAME, and run the restore again. Or use --to-database'
 const OUTCOME = 'outcome'
 const BEGUN = 'begun'
 const NOTHING_WRITTEN = {
@@ -261,8 +264,8 @@ class RowRestore {
       return writtenRows > 0 && expiredRows > 0
     })
     const leftOut = await this.#defineTheRest(databases, isWhole, partlyExpired)
+    const suggestions = await suggestStatements(this.#target, { databases, lackedGrants, leftOut }, this.#options)
     await this.#keepWithoutRollups(rollups)
-    const suggestions = await this.#suggest(databases, lackedGrants)
     if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
       this.#options.pace.warn(
         `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
@@ -310,24 +313,6 @@ class RowRestore {
       await this.#target.keepForEver(database, source)
       this.#options.pace.warn(describeLostRollup(rollup))
     }
-  }
-
-  async #suggest(databases: readonly Database[], lacked: readonly PlannedGrant[]): Promise<string[]> {
-    const { selection, pace } = this.#options
-    const statements = lacked.filter(({ isCertain }) => !isCertain).map(printGrant)
-    for (const text of statements) {
-      pace.warn(`the target lacks a privilege that the backup has. Unless it was revoked on purpose, run: ${text}`)
-    }
-    for (const database of selection?.retentionPolicies ? [] : databases) {
-      const text = await this.#target.defaultPolicyChange(database)
-      if (text === null) continue
-      statements.push(text)
-      const effect = 'so queries without a policy miss the restored points'
-      pace.warn(
-        `the default policy of ${database.name} differs from that of the backup, ${effect}. To change that, run: ${text}`,
-      )
-    }
-    return statements
   }
 
   /**
@@ -555,7 +540,9 @@ class RowRefusals implements RefusalHandler {
 
   async onRefused(_columns: readonly PointColumns[], { message }: ClientError): Promise<void> {
     const match = /^partial write: points beyond retention policy\b.* dropped=(\d+)$/.exec(message.trim())
-    if (match === null) throw new BackupError('conflict', `${this.#place} refuses rows of ${this.#name}: ${message}`)
+    const advice = message.includes('field type conflict') ? { hint: TYPE_HINT } : {}
+    if (match === null)
+      throw new BackupError('conflict', `${this.#place} refuses rows of ${this.#name}: ${message}`, advice)
     this.expiredRows += Number(match[1])
   }
 

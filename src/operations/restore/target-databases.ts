@@ -95,6 +95,17 @@ export class TargetDatabases {
     return `ALTER RETENTION POLICY ${quoteName(defaultRetentionPolicy)} ON ${quoteName(database)} DEFAULT`
   }
 
+  /** The statements that give the target's endless policies the durations of these. A collector that creates a database again makes such a policy. */
+  async durationChanges({ name: database, retentionPolicies }: Database): Promise<string[]> {
+    const endless = (await listPolicies(this.#target, database)).filter(({ duration }) => duration === '0s')
+    return retentionPolicies
+      .filter(({ name, durationNs }) => durationNs > 0n && endless.some((policy) => policy.name === name))
+      .map(
+        ({ name, durationNs }) =>
+          `ALTER RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)} DURATION ${printDuration(durationNs)}`,
+      )
+  }
+
   /** Passes over users that were dropped meanwhile. */
   async grant(statements: readonly string[]): Promise<void> {
     for (const text of statements) await this.#refusalOf(text)

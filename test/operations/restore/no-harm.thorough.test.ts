@@ -120,3 +120,34 @@ test.each([
   expect(await restored.ask('SHOW RETENTION POLICIES')).toEqual([expect.stringContaining('name=autogen duration=0s')])
   await restored.engine.close()
 })
+
+test('replace with --at latest refuses to discard what the archive lacks', async () => {
+  const { db, put, save, run, json, countsIn } = await openIncident()
+  await put('temp', 1, 60)
+  await save('--log')
+  await put('temp', 61, 72)
+  expect(await run(`${TO_SERVER} --at latest --if-exists replace`)).toMatchObject({ exit: 7 })
+  await db.engine.close()
+  const line = 'restore --at latest --into node --if-exists replace'
+  expect(await run(line)).toMatchObject({ exit: 7, stderr: expect.stringContaining('--log saves') })
+  await json('backup --log --data-dir node')
+  await json(line)
+  expect(await countsIn('node')).toEqual({ temp: 72 })
+})
+
+test('a database that a collector has created again: the way past a new type, and to the old duration', async () => {
+  const { db, put, save, run, json } = await openIncident()
+  await db.ask('ALTER RETENTION POLICY autogen ON db DURATION 7d')
+  await put('temp', 1, 5)
+  await save()
+  const [, time] = /time=(\d+)/.exec((await db.ask('SELECT last(v) FROM temp'))[0])!
+  await db.ask('DROP DATABASE db; CREATE DATABASE db')
+  await db.write(`temp,room=b v=7i ${time}`)
+  const line = `${TO_SERVER} --if-exists merge`
+  expect(await run(line)).toMatchObject({ exit: 7, stderr: expect.stringContaining('REPAIR … CAST') })
+  await db.ask('REPAIR temp CAST v AS float')
+  expect((await json(line)).suggested_statements).toEqual([
+    expect.stringMatching(/"autogen" ON "db" DURATION (168h|7d|604800)/),
+  ])
+  expect(await countsOf(db)).toEqual({ temp: 6 })
+})

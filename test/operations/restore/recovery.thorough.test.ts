@@ -1,8 +1,9 @@
 /** A mistake loses nothing, and a dead disk loses only what the archive has not got yet. */
 
-import { rm } from 'node:fs/promises'
+import { readdir, rm, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, test } from 'vitest'
+import { runHere } from '../../support/run-here.js'
 import { countsOf, openIncident } from './open-incident.js'
 
 const TO_SERVER = 'restore --host URL --temp-dir . --database db'
@@ -139,4 +140,42 @@ test('the time in the log of changes lies between a statement and the one before
   const [, { at }] = log.info.mock.calls.findLast(([message]) => message === 'change')!
   await json(`restore --at ${at} --into back`)
   expect(await countsIn('back')).toEqual({ copy: 10, temp: 10 })
+})
+
+test('after verify has found damage, --log takes one new set, and the intact statements are still listed', async () => {
+  const { db, folder, put, save, run, json, countsIn } = await openIncident()
+  await save()
+  for (const name of ['a', 'b']) {
+    await put(name, 1, 10)
+    await db.ask(`DELETE FROM ${name} WHERE room = 'a'`)
+    await save('--log')
+  }
+  const first = (await readdir(folder, { recursive: true })).sort().find((name) => name.endsWith('.changes'))!
+  for (const name of [first, first.replace('.changes', '')]) await truncate(path.join(folder, name), 100)
+  expect(await run('backup list --changes')).toMatchObject({
+    exit: 8,
+    stdout: expect.stringContaining('DELETE FROM b'),
+  })
+  expect(await run('backup verify')).toMatchObject({ exit: 8 })
+  expect(await json('backup list')).toMatchObject({ archive: [{ damaged: true }] })
+  expect(await save('--log')).toMatchObject({ new_set: expect.any(String) })
+  await put('c', 1, 10)
+  expect(await save('--log')).toMatchObject({ new_set: null })
+  await json('restore --at latest --into back')
+  expect(await countsIn('back')).toEqual({ c: 10 })
+})
+
+test('a restored server lists its statements by time, and a set from before the restore points to the later one', async () => {
+  const { folder, put, save, run, json, countsIn } = await openIncident()
+  await put('temp', 1, 10)
+  const { new_set: before } = await save('--log')
+  await json('restore --at latest --into heir')
+  const { new_set: after } = await json('backup --log --data-dir heir')
+  await runHere(['query', '--data-dir', 'heir', '-d', 'db', 'DROP MEASUREMENT temp'], { cwd: folder })
+  await json('backup --log --data-dir heir')
+  const [{ at }] = (await json('backup list --changes')).changes
+  expect(at).toMatch(/^\d{4}-.*Z$/)
+  await json(`restore --at ${at} --into back`)
+  expect(await countsIn('back')).toEqual({ temp: 10 })
+  expect((await run(`restore --at latest --set ${before} --into old`)).stderr).toContain(`--set ${after}`)
 })

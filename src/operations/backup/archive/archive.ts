@@ -4,6 +4,7 @@
  *   log/heads/CHAIN                 the chain's description, replaced after each object
  *   log/CHAIN/FIRST-LAST            a sealed header, and the gzipped records
  *   log/CHAIN/FIRST-LAST.changes    the destructive statements among them, if there are any
+ *   log/CHAIN/damage                the last record that `verify` has found damaged or missing
  *
  * With the heads, adding a minute takes the same few requests in an archive of any length. They also reveal a missing last object.
  */
@@ -47,6 +48,7 @@ interface ObjectHeader extends Omit<LogPage, 'records' | 'changes'> {
 const ROOT = 'log/'
 const HEADS = `${ROOT}heads/`
 const CHANGES = '.changes'
+const DAMAGE = '/damage'
 const OBJECT_KEY = /\/(\d{20})-(\d{20})$/
 /** These values have 64 bits, so JSON has them as decimal strings. */
 const INTEGER_KEY = /^(after|first|last|sequence)$|Ns$/
@@ -88,8 +90,25 @@ export class Archive {
     await this.#store.sync()
   }
 
-  removeHead({ id }: Chain): Promise<void> {
-    return this.#store.remove(HEADS + id)
+  async removeHead(chain: Chain): Promise<void> {
+    await this.noteDamage(chain, 0n)
+    await this.#store.remove(HEADS + chain.id)
+  }
+
+  /** The last record that is known to be lost; 0 when there is none. The next `verify` replaces a note that cannot be read. */
+  async lastDamaged({ id }: Chain): Promise<bigint> {
+    const key = ROOT + id + DAMAGE
+    try {
+      return decode<{ last: bigint }>('check', key, await this.#read(key)).last
+    } catch (error) {
+      if (isDamage(error)) return 0n
+      throw error
+    }
+  }
+
+  noteDamage({ id }: Chain, last: bigint): Promise<void> {
+    const key = ROOT + id + DAMAGE
+    return last === 0n ? this.#store.remove(key) : this.#store.write(key, piecesOf(encode('check', { last })))
   }
 
   /** Ascending. After an interrupted run, two objects may overlap. */
@@ -132,13 +151,17 @@ export class Archive {
     return { first, last, firstNs, lastNs, records, changes: changeCount === 0 ? [] : await this.#readChanges(object) }
   }
 
-  /** The chain's destructive statements after this record, oldest first. Throws `damaged`. */
-  async changes(chain: Chain, after = chain.after): Promise<ArchivedChange[]> {
+  /** The chain's destructive statements after this record, oldest first. Without `onDamage`, it throws `damaged`. */
+  async changes(chain: Chain, after: bigint, onDamage?: (reason: string) => void): Promise<ArchivedChange[]> {
     const found: ArchivedChange[] = []
     for (const object of await this.objects(chain)) {
       if (!object.hasChanges || object.last <= after) continue
       const known = found.at(-1)?.sequence ?? after
-      const changes = await this.#readChanges(object)
+      const changes = await this.#readChanges(object).catch((error) => {
+        if (onDamage === undefined || !isDamage(error)) throw error
+        onDamage(error.message)
+        return []
+      })
       pushAll(
         found,
         changes.filter(({ sequence }) => sequence > known && sequence <= chain.last),

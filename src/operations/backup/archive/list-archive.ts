@@ -1,7 +1,7 @@
 /** Lists the times that the archive reaches, and its destructive statements, for `backup list`. */
 
-import { ownerOf } from '../history.js'
-import { readOrigins } from '../made-order.js'
+import { historyAt, isSameHistory } from '../history.js'
+import { findOtherCopy, readOrigins, type SetOrigin } from '../made-order.js'
 import type { Repository } from '../repository/repository.js'
 import { formatTimeNs } from '../set-id.js'
 import { Archive, type ArchivedChange, coverOf } from './archive.js'
@@ -12,7 +12,7 @@ export interface ListedChain {
   readonly chain: Chain
   readonly times: readonly { readonly fromNs: bigint; readonly toNs: bigint }[]
   readonly byteCount: number
-  /** Objects are missing, so some of the times are not reachable. */
+  /** Objects are missing or damaged, so some of the times are not reachable. */
   readonly isDamaged: boolean
 }
 
@@ -34,27 +34,54 @@ export async function listChains(repository: Repository): Promise<ListedChain[]>
       else last.toNs = toNs
     }
     const byteCount = cover.reduce((sum, object) => sum + object.byteCount, 0)
-    listed.push({ chain, times, byteCount, isDamaged: gaps.length > 0 })
+    listed.push({
+      chain,
+      times,
+      byteCount,
+      isDamaged: gaps.length > 0 || (await archive.lastDamaged(chain)) > chain.after,
+    })
   }
   return listed
 }
 
 /** Oldest first. */
-export async function listChanges(repository: Repository): Promise<ListedChange[]> {
+export async function listChanges(
+  repository: Repository,
+  onDamage?: (reason: string) => void,
+): Promise<ListedChange[]> {
   const chains = await usableChains(repository)
+  const sets = (await readOrigins(repository)).filter(({ instance }) => instance !== null)
   const listed: ListedChange[] = []
   for (const chain of chains) {
-    // With several servers or copies in one repository, a time alone does not say which one is meant.
-    const isAlone = chains.every((other) => ownerOf(other) === ownerOf(chain))
-    for (const change of await new Archive(repository).changes(chain)) {
+    const own = chains.filter(({ restores }) => isSameHistory(restores, chain.restores))
+    for (const change of await new Archive(repository).changes(chain, chain.after, onDamage)) {
       const { sequence, timeNs } = change
-      const found = findMoment(chains, timeNs - 1n)
+      const found = findMoment(own, timeNs - 1n)
       const isHit = found?.chain === chain && found.span.after < sequence && sequence <= (found.through ?? sequence)
-      const at = isAlone && isHit && !found.isAmbiguous ? formatTimeNs(timeNs - 1n) : printPlace(chain, sequence - 1n)
+      const at =
+        isMeantByTime(chain, sets, timeNs - 1n) && isHit && !found.isAmbiguous
+          ? formatTimeNs(timeNs - 1n)
+          : printPlace(chain, sequence - 1n)
       listed.push({ chain, at, ...change })
     }
   }
   return listed
+}
+
+/** With several servers or copies in one repository, a time alone may not say which one is meant. */
+function isMeantByTime({ instance, restores }: Chain, sets: readonly SetOrigin[], timeNs: bigint): boolean {
+  const newest = sets.at(-1)
+  if (newest === undefined || sets.some((set) => set.instance !== instance)) return false
+  const other = findOtherCopy(sets, newest, (history) => historyAt(history, timeNs))
+  return other === undefined && isSameHistory(historyAt(newest.restores, timeNs), restores)
+}
+
+/** Whether known damage lies between the chain's last set and its end. */
+export async function isEndCutOff(repository: Repository, chain: Chain): Promise<boolean> {
+  const last = await new Archive(repository).lastDamaged(chain)
+  return (
+    last > chain.after && setsIn(chain, await readOrigins(repository)).every(({ position }) => position.sequence < last)
+  )
 }
 
 /** Each chain from its first remaining set on. */

@@ -1,5 +1,6 @@
-/** Checks that each chain has its head, its first set and all its records. */
+/** Checks that each chain has its head, its first set and all its records. It notes damage, so that `backup --log` takes a new set. */
 
+import { earlier, later } from '../../../engine/index.js'
 import { runParallel } from '../../run-parallel.js'
 import { readRecords } from '../log-records.js'
 import type { Repository } from '../repository/repository.js'
@@ -30,6 +31,8 @@ export async function verifyArchive(
     if (!(await repository.hasSet(chain.set))) {
       faults.push({ stage: 'files', name, reason: `it starts from the set ${chain.set}, which is missing` })
     }
+    const known = await archive.lastDamaged(chain)
+    let lastDamaged = later(gaps.at(-1)?.[1] ?? 0n, readShare < 1 ? known : 0n)
     const chosen = cover.filter(() => Math.random() < readShare)
     objects += cover.length
     pace.begin('archive', null, chosen.length)
@@ -41,10 +44,15 @@ export async function verifyArchive(
       } catch (error) {
         if (!isDamage(error)) throw error
         faults.push({ stage: 'hashes', name: object.key, reason: error.message })
+        lastDamaged = later(lastDamaged, earlier(object.last, chain.last))
       }
       checkedBytes += object.byteCount
       pace.endFile()
     })
+    if (lastDamaged === known) continue
+    await archive
+      .noteDamage(chain, lastDamaged)
+      .catch(({ message }) => pace.warn(`the outcome could not be recorded: ${message}`))
   }
   return { objects, checkedBytes, faults }
 }
