@@ -76,7 +76,7 @@ test('rollups=off, export, backfill and debug diff see the stored points', async
   const verified = JSON.parse(await command('backfill', 'verify', ...ends, '--json'))
   expect(verified).toMatchObject({ points: rawCount + 9 * rowCount, differences: [] })
   await command('debug', 'diff', source.url, copy.url, '--level', 'row')
-  expect(await copy.totals()).toContain(`count=${rawCount} `)
+  expect(await copy.totals()).toBe(TOTALS)
   await command('query', '--host', copy.url, HOURLY)
   expect(await copy.totals()).toBe(TOTALS)
 })
