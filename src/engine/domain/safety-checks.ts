@@ -6,7 +6,7 @@
 
 import { HyperbyteError } from './errors.js'
 
-export type CheckedJob = 'flush' | 'merge' | 'expiry' | 'tiering' | 'repair' | 'file removal' | 'WAL truncation'
+export type CheckedJob = 'flush' | 'merge' | 'expiry' | 'tiering' | 'repair' | 'file removal'
 
 export interface FailedCheck {
   readonly job: CheckedJob
