@@ -34,6 +34,7 @@ import { RollupUnderTest } from '../engine/rollups/open-rollup.js'
 import { MemoryBucket } from '../engine/tier/memory-bucket.js'
 import { DAY_MS, tierOptionsOf } from '../engine/tier/open-tiered.js'
 import { runTurns } from '../engine/views/run-turns.js'
+import { runHere } from '../support/run-here.js'
 import { testPace, withEngine } from './backup/open-test-repository.js'
 import { restoreIntoServer } from './restore/restore-into-server.js'
 
@@ -286,3 +287,23 @@ test("the released record of a switch recognises InfluxDB's points", async () =>
   await saveRecord(dataDir, { ...(await readRecord(dataDir)), place: { path: path.join(folder, 'influxdb') } })
   expect(await checkSwitch(dataDir)).toMatchObject([{ state: 'ok', text: expect.stringContaining('no new points') }])
 })
+
+test.each(['repository', 'rollups-repairs', 'shared-journals'])(
+  'a released repository takes a new set and an archive: %s',
+  async (fixture) => {
+    unpack(`${fixture}.tar.gz`)
+    await restore()
+    const run = async (line: string) => {
+      const { exit, stderr } = await runHere(`${line} --repo repo`.split(' '), { cwd: folder })
+      expect(exit, stderr).toBe(0)
+    }
+    await run('backup --data-dir restored')
+    const opened = await openAt(path.join(folder, 'restored'), { hasHousekeeping: false, randomBytes })
+    await opened.ask('CREATE DATABASE later').finally(() => opened.engine.close())
+    for (const line of ['backup --log --data-dir restored', 'backup verify', 'restore --at latest --into again'])
+      await run(line)
+    expect(
+      await withEngine(path.join(folder, 'again'), async ({ catalog }) => catalog.meta.databases.has('later')),
+    ).toBe(true)
+  },
+)

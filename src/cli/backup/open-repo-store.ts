@@ -29,7 +29,7 @@ export function passphraseOf({ 'passphrase-file': file }: RepoFlagValues): strin
 }
 
 export function readPassphrase(file: string): string {
-  const passphrase = readSecretFile(file)
+  const passphrase = readSecretFile(file).replace(/[\r\n]\s*$/, '')
   if (passphrase.trim() === '') throw emptyError(file)
   if (!/\p{Cc}/u.test(passphrase)) return passphrase
   // Such a passphrase cannot be typed again from a password manager or from paper.

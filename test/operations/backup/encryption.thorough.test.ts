@@ -81,7 +81,7 @@ test('a missing, wrong or empty passphrase is refused, and changes nothing', asy
 test('a new passphrase changes one object, and works from a variable and from a file of PowerShell', async () => {
   const { folder, run, json, command, objects } = await openWithSet()
   const before = await objects()
-  await writeFile(path.join(folder, 'new'), '\uFEFFneu ü\r\n', 'utf16le')
+  await writeFile(path.join(folder, 'new'), '\uFEFFneu ü\r\n\r\n', 'utf16le')
   await json(`backup passphrase ${KEY} --new-passphrase-file new`)
   const changed = [...(await objects())].filter(([key, text]) => before.get(key) !== text)
   expect(changed.map(([key]) => key)).toEqual(['hyperbyte-backup'])
