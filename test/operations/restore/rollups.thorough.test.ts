@@ -100,3 +100,11 @@ test('the rollup of a set catches up with a repair that the restore ends', async
   await restoreIntoServer(target.db, repo)
   expect(await target.row('SELECT sum(sum_v) FROM autogen_1h.cpu')).toBe('sum=21')
 })
+
+test('a merged rollup counts the older raw points of the target', async () => {
+  const repo = await backUp(pointsOfDays(10, 4), `${HOURLY}; ${KEEP_A_WEEK}`)
+  const target = await RollupUnderTest.open(at([0], 'cpu v=100'), '')
+  await restoreIntoServer(target.db, repo, MERGE)
+  await target.settle(KEEP_A_WEEK)
+  expect(await target.totals()).toBe('count=433 sum=1396')
+})

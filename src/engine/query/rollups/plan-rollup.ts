@@ -125,10 +125,10 @@ function checkDurations(
 async function planView(statement: CreateRollup, defined: NewRollup, context: SelectContext): Promise<CreateView> {
   const { database, definition } = defined
   const { name } = definition
-  const { frozenNs, keptRanges } = statement
-  if ((frozenNs ?? 0n) > context.request.nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
+  const { keptRanges } = statement
+  if ((statement.frozenNs ?? 0n) > context.request.nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
   checkFields(defined, context.catalog)
-  if (frozenNs === null) await refuseEarlierStart(defined, context)
+  const frozenNs = await planFrozen(statement, defined, context)
   const { rollup, found } = await adopt(
     statement,
     defined,
@@ -149,6 +149,29 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
       keptRanges: rollup.isTimed ? keptRanges : [...keptRanges, ...found.lacking],
     },
   }
+}
+
+/**
+ * Queries skip the raw points of a frozen bucket, and expiry drops them. So FROZEN BEFORE ends at the first raw point that both policies
+ * keep, unless that point is left to a coarser rollup.
+ */
+async function planFrozen(
+  { frozenNs, intervalNs }: CreateRollup,
+  defined: NewRollup,
+  context: SelectContext,
+): Promise<bigint | null> {
+  const { source, target } = defined
+  const gap = await findEarlyGap(defined, context)
+  if (frozenNs === null) {
+    if (gap === null) return null
+    const end = formatTime(gap.endNs)
+    const problem = `it would have a gap before ${end}, where only ${gap.name} has all data`
+    throw refusal(target.name, `${problem}; add FROZEN BEFORE '${end}' to leave the earlier raw points to that rollup`)
+  }
+  const keptNs = later(keptSince(source, context), keptSince(target, context))
+  const startNs = ceilToInterval(later(keptNs, gap?.endNs ?? keptNs), intervalNs)
+  const rawNs = await firstRawTime(defined, { startNs, endNs: ceilToInterval(frozenNs, intervalNs) }, context)
+  return rawNs === null ? frozenNs : floorToInterval(rawNs, intervalNs)
 }
 
 /**
@@ -186,21 +209,28 @@ async function planNewAdoption(
   return [{ kind: 'advance-view', database: database.name, name, createdNs, step }]
 }
 
-async function endOfFirstRawBucket(
-  { database, source, definition }: NewRollup,
-  startNs: bigint,
+async function endOfFirstRawBucket(defined: NewRollup, startNs: bigint, context: SelectContext): Promise<bigint> {
+  const { intervalNs } = defined.definition.rollup!
+  const endNs = floorToInterval(context.request.nowNs, intervalNs)
+  const rawNs = await firstRawTime(defined, { startNs, endNs }, context)
+  return rawNs === null ? endNs : ceilToInterval(rawNs + 1n, intervalNs)
+}
+
+async function firstRawTime(
+  { database, source }: NewRollup,
+  range: TimeRange,
   context: SelectContext,
-): Promise<bigint> {
-  const { intervalNs } = definition.rollup!
-  let endNs = floorToInterval(context.request.nowNs, intervalNs)
+): Promise<bigint | null> {
+  let { startNs, endNs } = range
   for (const measurement of context.catalog.measurementsOf(database.name, source.name)) {
+    if (startNs >= endNs) break
     const table = { database: database.name, retentionPolicy: source.name, measurement }
     const select = parseStatement(selectAllOf(table, { startNs, endNs })) as SelectStatement
     for await (const { columns } of runSelect({ ...select, dimensions: [], limit: 1 }, context)) {
-      endNs = ceilToInterval((columns[0].column.values[0] as bigint) + 1n, intervalNs)
+      endNs = columns[0].column.values[0] as bigint
     }
   }
-  return endNs
+  return endNs < range.endNs ? endNs : null
 }
 
 /** Compares the buckets that begin in the range, places the seam, and warns. */
@@ -213,7 +243,8 @@ async function adopt(
   const { name } = definition
   const { intervalNs, keptRanges, onConflict } = statement
   const { nowNs } = context.request
-  const late = { onConflict, expiredNs: keptSince(source, context) }
+  const keptNs = keptSince(source, context)
+  const late = { onConflict, expiredNs: later(keptNs, statement.frozenNs ?? keptNs) }
   // A loss that the statement names is no expiry, and does not move the seam.
   const losses = rangeSetOf(keptRanges.map((each) => intersection(each, { ...ALL_TIME, startNs: late.expiredNs })))
   const passed = rangeSetOf([...losses, { ...ALL_TIME, endNs: range.startNs }]).map((each) =>
@@ -298,7 +329,10 @@ async function refuseGap(
  * A query takes a rollup to be complete from its first bucket on. So late history must not move that bucket to before the times that only
  * a coarser rollup has. That one may be dropped at the moment, so this goes by the names of the policies.
  */
-async function refuseEarlierStart(defined: NewRollup, context: SelectContext): Promise<void> {
+async function findEarlyGap(
+  defined: NewRollup,
+  context: SelectContext,
+): Promise<{ name: string; endNs: bigint } | null> {
   const { database, source, target, definition } = defined
   const { catalog } = context
   for (const { name } of database.retentionPolicies) {
@@ -310,17 +344,15 @@ async function refuseEarlierStart(defined: NewRollup, context: SelectContext): P
       const table = { database: database.name, retentionPolicy: target.name, measurement }
       firstNs = (await firstTime(table, { ...ALL_TIME, endNs: firstNs }, context)) ?? firstNs
     }
-    if (firstNs === ALL_TIME.endNs) return
+    if (firstNs === ALL_TIME.endNs) return null
     const keptNs = keptSince(target, context)
     const startNs = ceilToInterval(await endOfFirstRawBucket(defined, keptNs, context), intervalNs)
     const ranges = rangeSetOf([{ startNs, endNs: floorToInterval(firstNs, intervalNs) }])
     const place = { database: database.name, retentionPolicy: source.name }
     const { lacking } = await compareAdopted({ source: place, name, intervalNs, ranges, rules: NO_LATE_RULES }, context)
-    if (lacking.length === 0) continue
-    const end = formatTime(lacking.at(-1)!.endNs)
-    const problem = `it would have a gap before ${end}, where only ${name} has all data`
-    throw refusal(target.name, `${problem}; add FROZEN BEFORE '${end}' to leave the earlier raw points to that rollup`)
+    if (lacking.length > 0) return { name, endNs: lacking.at(-1)!.endNs }
   }
+  return null
 }
 
 function keptSince({ durationNs }: RetentionPolicy, { catalog, request }: SelectContext): bigint {
