@@ -364,3 +364,13 @@ test('a column that the sidecar file lacks does not turn its tags into fields', 
   await place.run('m.csv --tags h')
   expect(await place.points()).toEqual([`m,h=a v=1.5,w=2.5 ${A}`])
 })
+
+test('a sidecar file that has lost its tags stops the import', async () => {
+  const place = await open({
+    'm.csv': `time,h,v\n${A},007,1.5\n${A},7,2.5\n`,
+    '.m.columns.json': SIDECAR.replace('"h":"h"', ''),
+  })
+  expect(await place.run('m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags h') })
+  await place.run('m.csv --tags h')
+  expect(await place.points()).toEqual([`m,h=007 v=1.5 ${A}`, `m,h=7 v=2.5 ${A}`])
+})

@@ -144,13 +144,17 @@ export function mixedFieldsIn({ fields }: ExportedColumns): string[] {
   return names.filter((name, index) => names.indexOf(name) !== index)
 }
 
-/** Throws when the note does not fit, and its tags would become fields although no flag names the roles. */
+/** Throws when the note does not fit, and no flag names the roles. Guessed roles could merge series, and so lose rows. */
 export function explainHeading(heading: Heading, note: ExportedColumns, areRolesNamed: boolean): Heading {
   const roles = rolesIn(note, heading.names)
   if (roles !== null) return { ...heading, roles }
   const tags = heading.names.filter((name, i) => Object.hasOwn(note.tags, name) && heading.roles[i] === null)
-  if (tags.length === 0 || areRolesNamed) return heading
-  throw new TableFault('its columns have changed since the export; name the tags with --tags', {
-    answers: [`--tags ${tags.join()}`],
-  })
+  const unknown = heading.names.filter((name, i) => rolesIn(note, [name]) === null && heading.roles[i] === null)
+  if (tags.length + unknown.length === 0 || areRolesNamed) return heading
+  throw new TableFault(
+    'its columns differ from those that the export has noted; name the tags with --tags, or delete the sidecar file',
+    {
+      answers: [`--tags ${(tags.length > 0 ? tags : unknown).join()}`],
+    },
+  )
 }
