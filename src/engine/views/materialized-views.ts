@@ -286,7 +286,7 @@ export class MaterializedViews {
     const text = printView(state.database(database)!, definition)
     const dispute = definition.rollup?.dispute && printDispute(definition.rollup.dispute, text)
     const ahead = isFloorAhead(state, view)
-      ? `its buckets are frozen before ${formatTime(progress.floorNs)}, which is in the future; correct the clock, or delete the future rows of retention policy ${definition.targetPolicy}`
+      ? `its buckets are frozen before ${formatTime(progress.floorNs)}, which is in the future; correct the clock; if it is right, see "When the clock has jumped" in docs/operate/troubleshooting.md`
       : null
     const error = obstacle ?? progress.failure?.error ?? dispute ?? this.#attemptsOf(view).serverError ?? ahead
     const { lost, deleted } = state.changedBuckets.of(database, definition)

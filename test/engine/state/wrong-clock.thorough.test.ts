@@ -137,6 +137,15 @@ describe('a continuous query', () => {
     },
   )
 
+  test('keeps its results when a small step back follows the correction of a slow clock', async () => {
+    const server = await Server.open(create('time(1h) fill(0)', 'RESAMPLE FOR 2h'))
+    await server.write(day(10), 240, HOUR_NS)
+    await server.say(`${SELECT} WHERE time >= ${day(10)} GROUP BY time(1h); ${WEEK.replace('7d', '3d')}`)
+    for (const errorNs of [0n, 21n * DAY_NS, 0n, -8n * DAY_NS, 2n * HOUR_NS]) await server.setClock(errorNs)
+    await server.reboot(MINUTE_NS)
+    expect(await server.say(`${TOTAL} WHERE time >= ${day(10)} AND time < ${day(0)}`)).toEqual([240, 240])
+  })
+
   test('works at once when the clock of its first start is set back', async () => {
     const server = await Server.open(`${WEEK}; ${create('time(1h)', 'RESAMPLE EVERY 10m')}`, 400n * DAY_NS)
     await server.setClock(0n)
@@ -169,6 +178,18 @@ describe('a continuous query', () => {
     await server.pass(8n * DAY_NS)
     expect(server.gaps).toMatchObject([{ startNs: START_NS + MINUTE_NS, endNs: START_NS + 3n * MINUTE_NS }])
   })
+})
+
+test('a view recomputes a day that a fast clock had ended early', async () => {
+  const server = await Server.open(
+    `${WEEK}; CREATE MATERIALIZED VIEW v ON db INTO forever AS SELECT sum(wh) FROM meter GROUP BY time(1d)`,
+  )
+  await server.write()
+  for (const errorNs of [21n * DAY_NS, 0n, -8n * DAY_NS]) await server.setClock(errorNs)
+  await server.write()
+  await server.setClock(0n)
+  await server.pass(DAY_NS)
+  expect(await server.say('SELECT sum FROM forever.v')).toEqual([2])
 })
 
 describe('a rollup', () => {
@@ -222,7 +243,7 @@ describe('a rollup', () => {
     await server.write(server.wallNs)
     await server.pass(9n * DAY_NS)
     await server.setClock(0n)
-    expect(server.view.error).toMatch('correct the clock, or delete the future rows of retention policy autogen_5m')
+    expect(server.view.error).toMatch('correct the clock; if it is right, see')
     await server.say('DELETE FROM autogen_5m.meter WHERE time > now()')
     await server.pass(MINUTE_NS)
     await server.write()
