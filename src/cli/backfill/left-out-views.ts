@@ -22,6 +22,7 @@ export function withLeftOutViews(summary: OperationSummary, leftOut: readonly Le
 
 export function describeLeftOutView(leftOut: LeftOutView): string[] {
   const { database, view, reason } = leftOut
+  if (leftOut.isIncomplete) return [`${view.title} of ${database} is incomplete: ${reason}`]
   return [
     `left out ${view.title} of ${database}: ${reason}`,
     `  copied results are plain points in ${view.targetPolicy}; do not shorten ${view.sourcePolicy} while nothing aggregates it`,

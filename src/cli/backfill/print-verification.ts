@@ -3,6 +3,7 @@
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { formatTime } from '../../engine/client.js'
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
+import { COPY_AFRESH } from '../../operations/backfill/check-history.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
 import type { SliceDifference, Verification } from '../../operations/backfill/verify-backfill.js'
 import { renderTable } from '../output/render-table.js'
@@ -18,9 +19,16 @@ export interface NextStepFacts {
   readonly connectionFlags: readonly string[]
   /** Names the continuous query that writes a measurement; null = none does. */
   readonly writerOf: (place: Place) => string | null
+  /** Whether a view or a rollup writes into the policy. */
+  readonly isOfView?: (place: Place) => boolean
 }
 
 const SHOWN_MAX = 20
+
+const VIEW_STEPS = [
+  'the target computes views and rollups from its own raw points. If their results still differ after a run, it has extra points,',
+  `      or lacks some that have expired on the source; for an equal copy, ${COPY_AFRESH}`,
+]
 
 const COLUMNS = [
   { name: 'DATABASE', align: 'left' },
@@ -53,7 +61,26 @@ export function printVerification(
     ])
   const more = differences.length > SHOWN_MAX ? `and ${differences.length - SHOWN_MAX} more\n` : ''
   const counted = `${differences.length} ${differences.length === 1 ? 'difference' : 'differences'}: ${read}`
-  return `${renderTable(COLUMNS, rows, { isHeaderShown: true })}${more}${counted}\n${nextSteps(differences, facts).join('\n')}`
+  const steps = [
+    ...nextSteps(
+      differences.filter(({ what }) => what !== 'policy'),
+      facts,
+    ),
+    ...policySteps(differences),
+    ...(differences.some((each) => each.measurement !== '' && facts.isOfView?.(each)) ? VIEW_STEPS : []),
+  ]
+  return `${renderTable(COLUMNS, rows, { isHeaderShown: true })}${more}${counted}\n${steps.join('\n')}`
+}
+
+/** A policy that only the target has stays as it is. */
+function policySteps(differences: readonly SliceDifference[]): string[] {
+  return differences
+    .filter(({ what, source }) => what === 'policy' && source !== 'none')
+    .map(({ database, retentionPolicy, target }) =>
+      target === 'none'
+        ? `the target lacks the policy ${database}.${retentionPolicy}; backfill run creates it`
+        : `the settings of ${database}.${retentionPolicy} differ; backfill run never shortens a policy, because that deletes points`,
+    )
 }
 
 /** Suggests what to do. Only differences in counts show that the source has more values than the target. */
@@ -61,15 +88,13 @@ function nextSteps(
   differences: readonly SliceDifference[],
   { state, connectionFlags, writerOf, isFromFiles, undecided = [] }: NextStepFacts,
 ): string[] {
+  if (differences.length === 0) return []
   const run = ['backfill', 'run', '--state', state, ...connectionFlags]
   if (differences.some(({ what }) => what === 'view')) {
     return [`next: ${resumeCommand(run)} creates the missing views and rollups, or says why it cannot`]
   }
-  // A policy that only the target has stays as it is.
   const isMissing = ({ what, source, target }: SliceDifference): boolean =>
-    (what === 'policy' && source !== 'none') ||
-    what === 'missing' ||
-    (what === 'count' && Number(source) > Number(target))
+    what === 'missing' || (what === 'count' && Number(source) > Number(target))
   const missing = differences.find(isMissing)
   const conflict = undecided.find(
     (each) => each.database === missing?.database && each.measurement === missing.measurement,
@@ -78,14 +103,14 @@ function nextSteps(
     const command = resumeCommand([...run, '--on-type-conflict', 'keep'])
     return [`next: ${command} copies ${conflict.measurement}, which has a field of several types`]
   }
-  if (missing !== undefined && isFromFiles && missing.what !== 'policy') {
+  if (missing !== undefined && isFromFiles) {
     return [
       `next: ${resumeCommand(run)} copies the files that have changed;`,
       `      if points are still missing, add --redo ${quoteForShell(missing.measurement)}, or copy everything again with a new --state`,
     ]
   }
   if (missing !== undefined) return [`next: ${resumeCommand(run)} copies the missing points`]
-  const changed = differences.filter(({ what }) => !['count', 'extra', 'policy'].includes(what))
+  const changed = differences.filter(({ what }) => !['count', 'extra'].includes(what))
   if (changed.length === 0)
     return [
       'only the target has more: points that were written there, or deleted on the source since the copy; with --end TIME only older points are compared',

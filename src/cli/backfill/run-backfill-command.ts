@@ -28,6 +28,7 @@ import { parseRedo } from './parse-redo.js'
 import { planFromFlags, readPlanFile, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
 import { type PaceFlagValues, readingOptions } from './reading-options.js'
 import { refuseMixUp } from './refuse-mix-up.js'
+import { describeRememberedScope } from './remembered-scope.js'
 import { rememberedTarget } from './remembered-target.js'
 import { runLocked, type Surroundings } from './run-locked.js'
 import { summariseRun } from './summarise-run.js'
@@ -80,6 +81,7 @@ async function openAndRun(
 ): Promise<OperationSummary> {
   const [begun] = state.begun()
   if (state.hasPlan) refuseOtherScope(flags, state.readPlan(), state)
+  for (const text of describeRememberedScope(state, flags)) around.reporter.warn(text)
   // A process that was killed has left its files there.
   rmSync(state.scratchFolder, { recursive: true, force: true })
   const saved = (begun?.readPlan() ?? named)?.source

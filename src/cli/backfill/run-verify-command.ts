@@ -2,6 +2,7 @@
 
 import type { TimeRange } from '../../engine/index.js'
 import { type BackfillPlan, conflictsOf, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
+import { viewsOf } from '../../operations/backfill/list-views.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
@@ -15,6 +16,7 @@ import type { ProgressReporter } from '../progress/progress-reporter.js'
 import { describeUncompared } from './describe-conflict.js'
 import { type OpenSourceFlags, type Source, withBackfillSource } from './open-source.js'
 import type { NextStepFacts } from './print-verification.js'
+import { describeRememberedScope } from './remembered-scope.js'
 import { targetToCheck } from './remembered-target.js'
 
 export interface VerifyFlags extends TargetFlagValues, OpenSourceFlags {
@@ -35,7 +37,7 @@ interface Checked {
   readonly choice: TypeChoice
 }
 
-export interface Verified extends Pick<NextStepFacts, 'writerOf' | 'isFromFiles' | 'undecided'> {
+export interface Verified extends Pick<NextStepFacts, 'writerOf' | 'isOfView' | 'isFromFiles' | 'undecided'> {
   readonly verification: Verification
   /** Points of the source's files that could not be compared. */
   readonly damages: readonly SourceDamage[]
@@ -43,6 +45,7 @@ export interface Verified extends Pick<NextStepFacts, 'writerOf' | 'isFromFiles'
 
 export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags, call: VerifyCall): Promise<Verified> {
   const [first] = state.begun()
+  for (const text of describeRememberedScope(state, flags)) call.progress.warn(text)
   const place = targetToCheck(flags, first.readSettings(), (text) => call.progress.warn(text))
   return await withBackfillSource(flags, { ...call, saved: first.readPlan().source, state }, (source) =>
     withTarget(place, async (target) => {
@@ -59,6 +62,12 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
       return {
         verification: checks.reduce(addVerifications),
         writerOf: outputsOf(databases.map(({ plan }) => plan)),
+        isOfView: ({ database, retentionPolicy }) =>
+          databases.some(
+            ({ plan }) =>
+              plan.source.database === database &&
+              viewsOf(plan).some(({ targetPolicy }) => targetPolicy === retentionPolicy),
+          ),
         isFromFiles: source.kind === 'files',
         undecided: databases.flatMap(({ plan, choice }) => (choice === 'fail' ? conflictsOf(plan) : [])),
         damages: source.kind === 'files' ? source.damages : [],

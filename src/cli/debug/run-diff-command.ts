@@ -69,7 +69,7 @@ export async function runDiffCommand(sides: DiffSides, flags: DiffFlags, print: 
   )
   const { differences, files, measurementCount, rowCounts, retryCount } = report
   return {
-    exit: exitOf({ ...report, differences: fix?.remaining ?? differences }),
+    exit: exitOf({ ...report, differences: fix?.remaining ?? differences }, flags),
     document: {
       schema: 'hyperbyte.debug.diff/1',
       a: isPath(sides.a) ? sides.a : withoutLogin(sides.a),
@@ -85,9 +85,15 @@ export async function runDiffCommand(sides: DiffSides, flags: DiffFlags, print: 
   }
 }
 
-function exitOf({ differences, rowCounts, expiredCounts }: DiffReport): ExitName {
+function exitOf({ differences, rowCounts, parts }: DiffReport, { level }: DiffFlags): ExitName {
   if (differences.length > 0) return 'mismatch'
-  return rowCounts.a + rowCounts.b === 0 && expiredCounts.a + expiredCounts.b > 0 ? 'partial' : 'ok'
+  return level !== 'metadata' && rowCounts.a + rowCounts.b === 0 && parts.length === 0 ? 'partial' : 'ok'
+}
+
+function verdictOf(report: DiffReport, flags: DiffFlags): string {
+  const count = report.differences.length
+  if (count > 0) return `✗ ${count} difference${count === 1 ? '' : 's'}`
+  return exitOf(report, flags) === 'ok' ? '✓ no difference' : '! no rows to compare'
 }
 
 interface DiffRun {
@@ -122,7 +128,7 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
   const { differences, files, measurementCount, rowCounts, retryCount } = report
   for (const difference of differences) print(renderDifference(difference))
   for (const each of files ?? []) if (flags.level === 'file' || each.rows_differ) print(renderFiles(each))
-  const word = differences.length === 0 ? '✓ no difference' : `✗ ${differences.length} differences`
+  const word = verdictOf(report, flags)
   print(
     `${word} in ${measurementCount} measurement${measurementCount === 1 ? '' : 's'}, ${rowCounts.a} and ${rowCounts.b} rows`,
   )

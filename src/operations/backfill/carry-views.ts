@@ -18,6 +18,7 @@ import { printStatement } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
 import { carryPolicies, isLonger, toDurationMs } from './carry-metadata.js'
+import { checkExpiredPoints, checkOwnPoints } from './check-history.js'
 import { listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
 import type { StateDirectory } from './state-directory.js'
 
@@ -28,7 +29,11 @@ export interface LeftOutView {
   readonly database: string
   readonly view: View
   readonly reason: string
+  /** The target has the view, but its results lack points. */
+  readonly isIncomplete?: boolean
 }
+
+type Problem = Pick<LeftOutView, 'reason' | 'isIncomplete'>
 
 interface ViewCarrierOptions {
   readonly source: HttpClient
@@ -72,14 +77,17 @@ export class ViewCarrier {
     const missing = await viewsToCreate(target, database, views)
     for (const view of views) {
       // The CREATE of an existing rollup adopts the copied buckets.
-      const reason =
-        (missing.includes(view) ? obstacleOf(view, plan, incomplete) : null) ?? (await this.#create(target, plan, view))
-      if (reason !== null) leftOut.push({ database, view, reason })
+      const [isNew, reason] = [missing.includes(view), obstacleOf(view, plan, incomplete)]
+      const problem =
+        isNew && reason !== null
+          ? { reason }
+          : await this.#create(target, plan, view, { isNew, isWhole: reason === null })
+      if (problem !== null) leftOut.push({ database, view, ...problem })
     }
     this.leftOut = leftOut
     const durations = state.readDurations()
     if (durations.size === 0) return
-    const unaggregated = leftOut.map(({ view }) => view.sourcePolicy)
+    const unaggregated = leftOut.filter(({ isIncomplete }) => !isIncomplete).map(({ view }) => view.sourcePolicy)
     for (const [name, duration] of durations) {
       if (duration === INFINITE || unaggregated.includes(name)) continue
       await runStatement(
@@ -91,22 +99,43 @@ export class ViewCarrier {
     await carryPolicies(target, withInfinite(plan, unaggregated), database, onWarning)
   }
 
-  /** Resolves with the reason of a refusal, or with null. */
-  async #create(target: Target, plan: BackfillPlan, view: View): Promise<string | null> {
+  /** `isWhole`: all of the view's points are copied. */
+  async #create(
+    target: Target,
+    plan: BackfillPlan,
+    view: View,
+    { isNew, isWhole }: Record<'isNew' | 'isWhole', boolean>,
+  ): Promise<Problem | null> {
     const { source, database, onWarning } = this.#options
+    const sides = { source: { server: source, database: plan.source.database }, target: { server: target, database } }
+    const warn = (text: string) => onWarning(`${view.title}: ${text}`)
     try {
       const statement = { ...view.statement, database, ...(await readHistory(source, plan.source.database, view)) }
+      const reason = isNew ? await checkOwnPoints(sides, statement) : null
+      if (reason !== null) return { reason }
+      let lack: string | null = null
+      if (!isNew && isWhole) {
+        lack = await checkExpiredPoints(sides, statement, BigInt(Date.now()) * NS_PER_MS).catch((error) => {
+          if (!isRefused(error)) throw error
+          warn(`its history is not compared: ${error.message}`)
+          return null
+        })
+      }
       if (statement.kind === 'create-rollup') {
         const policy = (await listPolicies(target, database)).find(({ name }) => name === view.targetPolicy)
         statement.durationNs = BigInt(toDurationMs(policy?.duration ?? INFINITE)) * NS_PER_MS
       }
       await runStatement(target, printStatement(statement), {
-        onWarning: (text) => onWarning(`${view.title}: ${text}`),
+        onWarning: (text) => {
+          if (text.includes('ON CONFLICT')) lack = text
+          else warn(text)
+        },
       })
-      return null
+      return lack === null ? null : { reason: lack, isIncomplete: true }
     } catch (error) {
       if (!isRefused(error)) throw error
-      return /found (ROLLUP|MATERIALIZED)/.test(error.message) ? 'the target does not have this feature' : error.message
+      const isUnknown = /found (ROLLUP|MATERIALIZED)/.test(error.message)
+      return { reason: isUnknown ? 'the target does not have this feature' : error.message }
     }
   }
 }

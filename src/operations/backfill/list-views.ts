@@ -56,12 +56,20 @@ function parseView({ name, text }: PlannedView): View {
   }
 }
 
-/** The views for which `others` has none with the same name and results. A rollup's duration belongs to its policy. */
+/** The views for which `others` has none with the same name and results. */
 export function missingViews(views: readonly View[], others: readonly PlannedView[]): View[] {
-  const keyOf = ({ title, statement }: View) =>
-    statement.kind === 'create-rollup' ? title : printStatement({ ...statement, database: '' })
-  const keys = new Set(others.map(parseView).map(keyOf))
-  return views.filter((view) => !keys.has(keyOf(view)))
+  const definitions = definitionsOf(others, '')
+  return views.filter((view) => definitions.get(view.name) !== definitionOf(view, ''))
+}
+
+/** Name → a text that is equal for views with the same results. */
+export function definitionsOf(views: readonly PlannedView[], database: string): Map<string, string> {
+  return new Map(views.map((view) => [view.name, definitionOf(parseView(view), database)]))
+}
+
+/** A rollup's duration belongs to its policy. */
+function definitionOf({ title, statement }: View, database: string): string {
+  return statement.kind === 'create-rollup' ? title : printStatement({ ...statement, database })
 }
 
 /** Where the raw data of a view is missing. Without that, a new view would compute those rows again from the remaining points. */

@@ -1,5 +1,5 @@
 /**
- * Finds the differences between two servers or directories, from the large to the small: databases, policies,
+ * Finds the differences between two servers or directories, from the large to the small: databases, policies, views,
  * measurements, types of fields, days, rows. It looks at a level only where both sides have the one above. It asks both
  * sides in InfluxQL, so a side may be a server, a directory, or an InfluxDB.
  */
@@ -19,6 +19,7 @@ import {
 import type { Target } from '../../client/target.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { ALL_TIME, intersection, type PointColumns, type TimeRange } from '../../engine/client.js'
+import { definitionsOf, listViews } from '../backfill/list-views.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import { type DayDigest, Digest } from '../rows/digest.js'
@@ -54,7 +55,7 @@ export interface DiffOptions {
 }
 
 export interface Difference {
-  readonly level: 'database' | 'policy' | 'measurement' | 'field' | 'bucket' | 'row'
+  readonly level: 'database' | 'policy' | 'view' | 'measurement' | 'field' | 'bucket' | 'row'
   /** `telegraf.autogen.cpu 2026-11-20`. */
   readonly place: string
   /** What each side has at this place; null = nothing. */
@@ -151,6 +152,7 @@ class Diff {
   #doneCount = 0
   #totalCount = 0
   #readCount = 0
+  #hasMeasurement = false
 
   constructor(a: Target, b: Target, options: DiffOptions) {
     const { signal, limiterOf, startNs, endNs, databaseAtB: databaseAs } = options
@@ -163,7 +165,12 @@ class Diff {
 
   async run(): Promise<void> {
     for (const database of await this.#diffNames()) await this.#diffDatabase(database)
-    if (this.#options.level === 'metadata') return
+    const { measurement, level } = this.#options
+    // A database that only one side has may have the measurement.
+    if (measurement !== null && !this.#hasMeasurement && !this.differences.some((each) => each.level === 'database')) {
+      throw new ClientError('missing', `neither side has the measurement ${measurement}`)
+    }
+    if (level === 'metadata') return
     this.#totalCount = this.tables.reduce((sum, { ranges: [a, b] }) => sum + a.length + b.length, 0)
     for (const table of this.tables) {
       await this.#countExpired(table)
@@ -207,9 +214,11 @@ class Diff {
   async #diffDatabase(database: string): Promise<void> {
     const listed = await this.#both((reader) => reader.list(listPolicies, database))
     const policies = this.#common('policy', `${database}.`, printPolicies(listed[0]), printPolicies(listed[1]))
+    await this.#diffViews(database)
     const expired = new ExpiredPoints(listed.flat(), this.#options.nowMs)
     const { measurement: only } = this.#options
     const [measurementsA, measurementsB] = await this.#both((reader) => readMeasurements(reader, database, only))
+    this.#hasMeasurement ||= measurementsA.size + measurementsB.size > 0
     for (const [reader, own, other] of [
       [this.#a, measurementsA, measurementsB],
       [this.#b, measurementsB, measurementsA],
@@ -223,6 +232,16 @@ class Diff {
     }
     for (const measurement of this.#common('measurement', `${database}.`, measurementsA, measurementsB)) {
       for (const policy of policies) await this.#addTable({ database, policy, measurement }, expired)
+    }
+  }
+
+  async #diffViews(database: string): Promise<void> {
+    try {
+      const [a, b] = await this.#both((reader) => reader.list(listViews, database))
+      this.#common('view', `${database}.`, definitionsOf(a, database), definitionsOf(b, database))
+    } catch (error) {
+      if (!(error instanceof ClientError && error.kind === 'denied')) throw error
+      this.#options.progress.warn(`the views of ${database} are not compared: ${error.message}`)
     }
   }
 

@@ -18,9 +18,12 @@ export class ExpiredPoints {
     this.#nowMs = nowMs
   }
 
+  /** The times that at least one side keeps. */
   keptRange({ policy }: DiffTable): TimeRange {
     const durations = this.#policies.filter(({ name }) => name === policy).map(({ duration }) => duration)
-    return this.#nowMs === undefined ? ALL_TIME : keptRange(durations, this.#nowMs)
+    const nowMs = this.#nowMs
+    if (nowMs === undefined) return ALL_TIME
+    return durations.map((each) => keptRange([each], nowMs)).reduce((a, b) => (a.startNs < b.startNs ? a : b))
   }
 
   /** Whether all values of these fields have expired. */

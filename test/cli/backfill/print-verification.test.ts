@@ -37,3 +37,9 @@ test('missing points are copied by the same command', () => {
   expect(print(difference('cpu', 'count', '1', '2'))).not.toContain('next:')
   expect(print(difference('', 'policy', 'none', 'duration 0s'))).not.toContain('next:')
 })
+
+test('a longer policy and extra points are not called missing points', () => {
+  const text = print(difference('', 'policy', 'duration 72h', 'duration 0s'), difference('cpu', 'count'))
+  expect(text).toContain('the settings of d.autogen differ')
+  expect(text).not.toContain('next:')
+})

@@ -6,6 +6,7 @@ import Dump from '../../../src/commands/backfill/dump.js'
 import Load from '../../../src/commands/backfill/load.js'
 import Run from '../../../src/commands/backfill/run.js'
 import Verify from '../../../src/commands/backfill/verify.js'
+import Diff from '../../../src/commands/debug/diff.js'
 import { ViewCarrier } from '../../../src/operations/backfill/carry-views.js'
 import { runInProcess } from '../../commands/run-in-process.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
@@ -92,6 +93,7 @@ test('a copy of a time range names the views', async () => {
     exit: 3,
     document: { left_out_views: [{ name: 'sums' }, { name: 'autogen_1h' }] },
   })
+  expect((await run()).stderr).toContain('remembers --end 2023-11-08T00:30:00Z')
   expect(rawDays()).toBe(0n)
 })
 
@@ -108,7 +110,73 @@ test('a dump names the views', async () => {
 test('--no-views copies only points and policies, also in later runs', async () => {
   const { target, run, verify, rawDays } = await open()
   await run('--no-views')
-  await run()
+  for (const again of [run, verify]) expect((await again()).stderr).toContain('remembers --no-views')
   expect([await target.db.ask('SHOW MATERIALIZED VIEWS'), rawDays()]).toEqual([[], 7n])
   expect(await verify()).toMatchObject({ exit: 0 })
+})
+
+test('older points of the target go into the rollup, and keep a view from being created', async () => {
+  const { target, run, rawDays } = await open()
+  await target.db.ask('CREATE DATABASE db')
+  await target.db.write(`cpu,host=b v=100 ${day(9)}\ncpu,host=a v=1000 ${day(20)}\nown v=5 ${day(30)}`)
+  expect(await run()).toMatchObject({ exit: 3, document: { left_out_views: [{ name: 'sums' }] } })
+  expect(rawDays()).toBe(0n)
+  await target.settle(KEEP_A_WEEK)
+  expect([await target.totals(), await target.row('SELECT sum(v) FROM own')]).toEqual(['count=434 sum=2396', 'sum=5'])
+})
+
+test('an older point of the target inside a copied bucket waits for a choice', async () => {
+  const { source, target, run } = await open()
+  await source.db.ask('DROP MATERIALIZED VIEW sums ON db')
+  await target.db.ask('CREATE DATABASE db')
+  await target.db.write(`cpu,host=a v=100 ${day(9) + 1n}`)
+  expect(await run()).toMatchObject({ exit: 3, stderr: expect.stringContaining('ON CONFLICT ADD') })
+  await target.settle()
+  await target.settle(`${HOURLY} ON CONFLICT ADD`)
+  expect(await target.totals()).toBe('count=433 sum=1396')
+})
+
+test('a late point that has expired on the source is named, and a new copy has it', async () => {
+  const { source, target, run, verify, from, to, state } = await open()
+  await run()
+  await target.settle()
+  expect(await run()).toMatchObject({ exit: 0 })
+  await source.db.write(`cpu,host=a v=100 ${day(5) + 1n}`)
+  await source.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1d')
+  for (const flags of [[], ['--redo', 'cpu']]) {
+    expect(await run(...flags)).toMatchObject({ exit: 3, stderr: expect.stringContaining('lacks points of cpu') })
+    await target.settle()
+  }
+  expect(await verify()).toMatchObject({ exit: 8, stdout: expect.stringContaining('--to-database') })
+  await runInProcess(
+    Run,
+    '--source',
+    from,
+    '--to',
+    to,
+    '-d',
+    'db',
+    '--state',
+    `${state}2`,
+    '--to-database',
+    'copy',
+    '--yes',
+  )
+  expect(await target.row('SELECT sum(v) FROM copy..cpu')).toBe('sum=1396')
+})
+
+test('debug diff reports an empty comparison, a missing view, and rows that one side still keeps', async () => {
+  const { target, run, from, to } = await open()
+  const diff = (...flags: string[]) => runInProcess(Diff, from, to, '-d', 'db', ...flags)
+  await run()
+  expect(await diff()).toMatchObject({ exit: 0 })
+  expect(await diff('--since', '2100-01-01')).toMatchObject({ exit: 3, stdout: expect.stringContaining('no rows') })
+  await expect(diff('-m', 'typo')).rejects.toMatchObject({ kind: 'missing' })
+  await target.db.ask('DROP MATERIALIZED VIEW autogen_1h ON db')
+  expect(await diff()).toMatchObject({ exit: 8, stdout: expect.stringContaining('1 difference in') })
+  await target.db.ask('ALTER RETENTION POLICY autogen ON db DURATION INF')
+  await target.db.write(`cpu v=1 ${day(20)}`)
+  expect((await diff()).document).toMatchObject({
+    differences: [{ level: 'policy' }, { level: 'view' }, { level: 'bucket' }],
+  })
 })
