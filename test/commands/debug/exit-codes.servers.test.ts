@@ -59,7 +59,7 @@ async function start(dataDir: string): Promise<void> {
 
 const online = (...args: string[]) => ['debug', ...args, '-H', url]
 const offline = (...args: string[]) => ['debug', ...args, '--data-dir', stopped]
-const { ok, failed, usage, unreachable, denied, missing, conflict, mismatch, locked } = EXIT_CODES
+const { ok, failed, usage, partial, unreachable, denied, missing, conflict, mismatch, locked } = EXIT_CODES
 
 const CASES: readonly (readonly [name: string, exit: number, schema: string | null, args: () => string[]])[] = [
   ['status', ok.code, 'status/1', () => online('status')],
@@ -129,12 +129,12 @@ const CASES: readonly (readonly [name: string, exit: number, schema: string | nu
   ['verify of a server', ok.code, 'verify/1', () => online('verify')],
   ['verify of a bad file', mismatch.code, 'verify/1', () => ['debug', 'verify', '--data-dir', damaged]],
   ['verify of no part', usage.code, null, () => online('verify', '--sample', '0%')],
-  ['diff', ok.code, 'diff/1', () => ['debug', 'diff', url, url]],
-  ['diff of files', ok.code, 'diff/1', () => ['debug', 'diff', url, url, '--level', 'file']],
+  ['diff without rows', partial.code, 'diff/1', () => ['debug', 'diff', url, url]],
+  ['diff of files', partial.code, 'diff/1', () => ['debug', 'diff', url, url, '--level', 'file']],
   ['diff of other files', mismatch.code, 'diff/1', () => ['debug', 'diff', other, url, '--level', 'file']],
   [
     'diff that is slow',
-    ok.code,
+    partial.code,
     'diff/1',
     () => ['debug', 'diff', url, url, '--rate', '1000000', '--progress', 'json'],
   ],
