@@ -120,6 +120,8 @@ export type Step = { readonly node?: number } & (
   | { readonly kind: 'ask'; readonly questions: readonly Question[] }
 )
 
+export type WrongClock = Omit<ClockJump, 'kind' | 'write'>
+
 /** Restores the last backup, and takes one if there is none. `merge` restores only the range. `at` picks a moment of the archive. */
 export interface Restore extends Range {
   readonly kind: `restore-${(typeof RESTORES)[number]}`

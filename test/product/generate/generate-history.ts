@@ -1,6 +1,6 @@
 /** A seed gives a history: rounds of changes and events, each of which ends with a read. */
 
-import { type History, REPAIRS, RESTORES, type Step, type Write } from '../history.js'
+import { type History, REPAIRS, RESTORES, type Step, type Write, type WrongClock } from '../history.js'
 import type { Action } from '../model/repair.js'
 import type { Every } from '../model/rollup.js'
 import { DAY, HOUR, SECOND } from '../model/times.js'
@@ -116,9 +116,13 @@ function rollUp(dice: Dice, round: number): Step[] {
 }
 
 function jumpClock(dice: Dice): Step {
+  return { kind: 'jump-clock', ...wrongClock(dice), write: write(dice) }
+}
+
+export function wrongClock(dice: Dice): WrongClock {
   const [there, back] = times(2, () => dice.choice(['running', 'running', 'restart', 'kill'] as const))
   const days = dice.choice([-100_000, -200, -0.125, 0.125, 400, 1826])
-  return { kind: 'jump-clock', days, there, back, isEverywhere: dice.chance(0.5), write: write(dice) }
+  return { days, there, back, isEverywhere: dice.chance(0.5) }
 }
 
 function repairs(dice: Dice, action: Action['kind']): Step[] {

@@ -1,7 +1,7 @@
 /** A seed gives a seam history: a finite and an endless rollup, and rounds of changes, between which raw data expires. */
 
 import { Dice } from '../generate/dice.js'
-import { times, upkeep } from '../generate/generate-history.js'
+import { times, upkeep, wrongClock } from '../generate/generate-history.js'
 import { GROUP_COUNT, type History, type Step } from '../history.js'
 import type { Edit, EditAction, Selection } from '../model/edit-ledger.js'
 import { type Every, ROLLUP_INTERVALS } from '../model/rollup.js'
@@ -16,6 +16,7 @@ const ACTIONS = ['delete', 'drop', 'scale', 'scale', 'rename', 'retag', 'move', 
 
 export function generateSeamHistory(seed: number, roundCount: number): History {
   const dice = new Dice(seed)
+  const clockDice = new Dice(seed)
   const { start, groupLengths } = dice.setting
   const length = groupLengths.autogen
   // A bucket of three hours spans several raw shard groups.
@@ -31,6 +32,8 @@ export function generateSeamHistory(seed: number, roundCount: number): History {
     const some = (): Step[] => times(2, () => change(dice, ROLLUP_INTERVALS[coarse], time)).flat()
     steps.push(...some(), { kind: 'seam-expire', time, isKilled: dice.chance(0.15) })
     if (dice.chance(0.5)) steps.push({ kind: 'seam-shorten', time: time + dice.tick * BigInt(dice.below(24)) })
+    if (round === seed % roundCount)
+      steps.push({ kind: 'seam-jump', clock: wrongClock(clockDice), batch: batch(clockDice) })
     if (dice.chance(0.7)) steps.push(...undo(dice))
     steps.push(...some(), read(dice))
   }

@@ -7,6 +7,7 @@ import { NEVER } from '../model/rollup.js'
 import { shardGroupStart } from '../model/times.js'
 import { printDuration } from '../print-statement.js'
 import type { Run } from '../run.js'
+import { withWrongClock } from '../steps/jump-clock.js'
 import { durationSince, shortenPolicy } from '../steps/lose-rows.js'
 import { printSelection } from './print-edit.js'
 import { checkProbe, checkStored, keepingIntegrals, settle } from './read-seam.js'
@@ -41,6 +42,10 @@ export class SeamRun {
         return true
       case 'seam-shorten':
         return await this.#shorten(step.time)
+      case 'seam-jump':
+        if (run.site.clock === undefined) return false
+        await withWrongClock(run, step.clock, () => this.step({ kind: 'seam-write', batch: step.batch }))
+        return true
       case 'seam-late':
         return await this.#importLate(step)
       case 'seam-repair':

@@ -1,5 +1,6 @@
 /** The steps of seam histories, as data. Their model is the ledger, so a history mixes them only with steps that change no row. */
 
+import type { WrongClock } from '../history.js'
 import type { Edit, Selection } from '../model/edit-ledger.js'
 import type { Choice } from '../model/ledger.js'
 import type { Every } from '../model/rollup.js'
@@ -40,6 +41,7 @@ export type SeamStep =
   | { readonly kind: 'seam-delete'; readonly selection: Selection }
   | { readonly kind: 'seam-expire'; readonly time: bigint; readonly isKilled: boolean }
   | { readonly kind: 'seam-shorten'; readonly time: bigint }
+  | { readonly kind: 'seam-jump'; readonly clock: WrongClock; readonly batch: Batch }
   | LateStep
   | { readonly kind: 'seam-repair'; readonly edit: Edit; readonly patience?: number | undefined }
   /** STOP REPAIR, the expiry of the shard group of `time`, and UNDO REPAIR. */
@@ -58,7 +60,20 @@ export interface LateStep {
 }
 
 export const SEAM_STEP_KINDS: readonly SeamStep['kind'][] = (
-  ['rollup', 'write', 'delete', 'expire', 'shorten', 'late', 'repair', 'stop', 'undo', 'write-back', 'read'] as const
+  [
+    'rollup',
+    'write',
+    'delete',
+    'expire',
+    'shorten',
+    'jump',
+    'late',
+    'repair',
+    'stop',
+    'undo',
+    'write-back',
+    'read',
+  ] as const
 ).map((name) => `seam-${name}` as const)
 
 export function isSeamStep(step: { readonly kind: string }): step is SeamStep {
