@@ -54,6 +54,7 @@ export async function checkStored(run: Run, { raw, rollups }: Ledger): Promise<v
 /** Queries the raw policy across the seam. This needs no rollup to be up to date. */
 export async function checkProbe(run: Run, ledger: Ledger, wish: Probe): Promise<void> {
   const probe = { ...wish, ...ledger.rounded(wish) }
+  if (probe.isIntegral && ledger.rollups.some(({ kept }) => endsAtEpoch(selected(kept, probe)))) return
   const length = ledger.interval * BigInt(probe.bucketCount)
   const text = printProbe(probe, length)
   const allowed = answeringRollups(ledger, probe).map((rollup) => answerProbe(rollup, probe, length))
@@ -67,6 +68,11 @@ export async function checkProbe(run: Run, ledger: Ledger, wish: Probe): Promise
     })
     if (!differences.includes(null)) throw new Error(`${text}\n${differences[0]}`)
   }
+}
+
+/** As in InfluxDB, floats then have no integral, and integers have one. The ledger does not know the type. */
+function endsAtEpoch(readings: readonly Reading[]): boolean {
+  return [...groupBy(byTime(readings), ({ host }) => host).values()].some((own) => own.at(-1)!.time === 0n)
 }
 
 /** The model has no integral by time. So this compares the product's answers before and after an expiry. */
