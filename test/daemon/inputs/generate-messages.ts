@@ -35,7 +35,8 @@ function numberText(random: Random): string {
 }
 
 function double(random: Random): number {
-  return (random.fraction() - 0.5) * 10 ** (random.below(50) - 20)
+  // `10 ** n` rounds differently in different versions of Node.
+  return (random.fraction() - 0.5) * Number(`1e${random.below(50) - 20}`)
 }
 
 function few<T>(random: Random, most: number, make: (i: number) => T): T[] {
