@@ -32,7 +32,7 @@ beforeAll(async () => {
   writeFileSync(at(blob), bytes)
   await runHere(backup('newer'))
   const root = at('newer/hyperbyte-backup')
-  writeFileSync(root, readFileSync(root, 'utf8').replace(' 1 ', ' 2 '))
+  writeFileSync(root, readFileSync(root, 'utf8').replace(' 1 ', ' 3 '))
   await runHere(backup('locked'))
   const lock = { mode: 'prune', host: hostname(), pid: process.pid, processStart: null, since: 'now' }
   writeFileSync(at('locked/locks/by-this-test'), JSON.stringify(lock))

@@ -91,7 +91,7 @@ test('a restore names the moment that it reached when that is earlier than asked
   await database.engine.flush()
   await backup()
   await backup()
-  const warning = /earlier moment, 2023-11-14T22:14:20.* up to 2023-11-14T22:15:00.*data\.flush-age-max/
+  const warning = /earlier moment, 2023-11-14T22:14:20.* up to 2023-11-14T22:15:00.*--log saves it/
   expect(await restoreAt('22:15:00')).toMatchObject(warned(warning))
   expect(await restoreAt('22:16:00')).toMatchObject(SILENT)
   expect(await restoreAt('23:00:00')).toMatchObject(warned('earlier moment, 2023-11-14T22:16:20'))
@@ -103,7 +103,7 @@ test('a restore counts the rows of the WAL, and warns of a database that it remo
   await database.ask('CREATE DATABASE later')
   await backup()
   const { stdout, document } = await runInProcess(Restore, '--repo', at('repo'), '--into', at('copy'))
-  expect(stdout).toContain(': 900 rows in 0 files, 0 B, and 1 record of the WAL')
+  expect(stdout).toContain(': 900 rows in 0 files, 0 B, and 2 records of the WAL')
   expect(document).toMatchObject({ rows: '900', rows_exact: true })
   const older = await quietly(Restore, '--set', '20231114T221420Z', '--into', at('copy'), '--if-exists', 'replace')
   expect(older).toMatchObject(warned('removed the database later'))

@@ -111,8 +111,8 @@ test("a cluster's deletes are in its WAL, so a restore does not bring their poin
   const atMs = Date.now() + 2
   await expect.poll(() => Date.now()).toBeGreaterThan(atMs)
   await ask('DELETE FROM temp')
-  const { stdout } = await runHere(['debug', 'wal', '--type', 'delete', '--wide', ...host])
+  const { stdout } = await runHere(['debug', 'wal', '--type', 'delete', '--json', ...host])
   await json('backup', ...host)
-  expect(stdout.match(/ delete .* db /g)).toHaveLength(3)
+  expect(JSON.parse(stdout).listed).toMatchObject(Array(3).fill({ database: 'db', time: expect.any(String) }))
   expect(await (await restore(`${atMs}ms`)).ask('SELECT v FROM /./')).toEqual(['temp | time=1 v=1'])
 })

@@ -253,7 +253,9 @@ needs('influxd').describe('serve --from-influxdb', () => {
     await writeAndDelete(server, 0)
     await old.start()
     const urls = { old: old.process.url, new: server.url }
-    const [changes, apply, diff] = recipe('Keep InfluxDB current', urls)
+    const [save, changes, apply, diff] = recipe('Keep InfluxDB current', urls)
+    const [, positionFile] = save.splice(save.indexOf('>'))
+    writeFileSync(join(cwd, positionFile), (await runHere(save)).stdout)
     const pipe = [changes, apply].map((args) => spawnBin(args, { cwd }))
     const ends = pipe.map(outcomeOf)
     try {
