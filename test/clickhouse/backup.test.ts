@@ -195,7 +195,9 @@ test('encryption and the archive of the WAL are refused by name', async () => {
   await writeFile(passphrase, 'secret')
   const refusal = { exit: 2, stderr: expect.stringContaining('cannot have sets of ClickHouse') }
   expect(await run('backup', '--host', url, '--passphrase-file', passphrase)).toMatchObject(refusal)
-  expect((await run('backup', '--host', url, '--passphrase-file', passphrase, '--log')).stderr).toContain('ClickHouse')
+  expect((await run('backup', '--host', url, '--passphrase-file', passphrase, '--log')).stderr).toContain(
+    'storage = clickhouse',
+  )
   await backUp()
   expect(await run('backup', 'copy', '--to', other, '--to-passphrase-file', passphrase)).toMatchObject(refusal)
 })

@@ -212,7 +212,8 @@ test.for(BINS_WITH_VIEWS)(
       await expectEverywhere(cluster, 'SELECT v FROM years.old', frozen)
     }
     await expectChangesThroughAll(cluster, 'upgraded')
-    await switchLayout(cluster, NODES)
+    // From 0.5.0 on, a new directory is shared already.
+    if (BINS_WITH_VIEWS.indexOf(bin) < 2) await switchLayout(cluster, NODES)
     const count = await writers.stop()
     for (const node of NODES) await cluster.waitForCount(node, count)
     await expectEverywhere(cluster, 'SELECT v FROM years.m', [['1970-01-01T00:00:00Z', count]])

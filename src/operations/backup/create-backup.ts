@@ -27,6 +27,7 @@ import { readBackBlobs } from './read-back-blobs.js'
 import type { BackupType, Manifest, ManifestFile, ManifestLog, Selection } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
+import { isEncrypting, readRoot } from './repository/repository-root.js'
 import { type Compression, type StoredSegments, storeSegments } from './repository/segments.js'
 import { NO_RENAMES, toManifestFile, toRegistrySelection } from './selection.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs, setIdOf, setTimeMs } from './set-id.js'
@@ -98,6 +99,8 @@ export async function createBackup(options: CreateOptions): Promise<CreateOutcom
   const { store, waitLockMs, pace, isDryRun } = options
   store.stopOn?.(pace.signal)
   if (isDryRun) return await new Creation(options, null, async () => undefined).run()
+  // A server with ClickHouse has no checkpoint. It must not leave an encrypted repository behind that it cannot use.
+  if (isEncrypting(store) && (await readRoot(store)) === null) await (await options.openCheckpoint(null)).release()
   const repository = await Repository.openOrCreate(store, pace.signal)
   return await withLock(store, { mode: 'write', waitMs: waitLockMs, signal: pace.signal }, (confirm) =>
     new Creation(options, repository, confirm).run(),
