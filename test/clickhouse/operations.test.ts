@@ -158,6 +158,19 @@ test('views, rollups, repairs and the change feed are refused by name', async ()
   expect([changes.status, await changes.text()]).toEqual([400, expect.stringContaining('storage = clickhouse')])
 })
 
+test('a backfill names the rollup that ClickHouse cannot have, and keeps the raw points', async () => {
+  await ask(parquet, 'CREATE DATABASE demo WITH DURATION 7d; CREATE ROLLUP ON demo EVERY 1h DURATION INF')
+  await write(parquet, 'db=demo', 'power w=1')
+  const state = ['--to', server.url, '--state', at('rollup')]
+  const copied = await runHere(['backfill', 'run', '--source', parquet.url, '-d', 'demo', ...state])
+  expect(copied).toMatchObject({ exit: 3, stderr: expect.stringContaining('rollup autogen_1h of demo: rollups need') })
+  expect(await ask(server, 'SHOW RETENTION POLICIES ON demo')).toContain('autogen,0s')
+  expect(await runHere(['backfill', 'verify', ...state])).toMatchObject({
+    exit: 8,
+    stdout: expect.stringContaining('rollup autogen_1h'),
+  })
+})
+
 test('the documented privileges suffice for backup and restore, and doctor names missing ones', async () => {
   await ok('backup', 'create', '--host', server.url, '--repo', at('tables'))
   const copy = { ...environment, HYPERBYTE_CLICKHOUSE_DATABASE: 'hyperbyte_copy' }
@@ -196,17 +209,4 @@ test('health, status, top and metrics name a shard that is away, until it is bac
   expect(await runHere(['backup', 'create', '--host', server.url, '--repo', at('tables')])).toMatchObject({ exit: 4 })
   await clickhouse.startShard(2, STRICT)
   await expect.poll(() => statusOf('/ready')).toBe(200)
-})
-
-test('a backfill names the rollup that ClickHouse cannot have, and keeps the raw points', async () => {
-  await ask(parquet, 'CREATE DATABASE demo WITH DURATION 7d; CREATE ROLLUP ON demo EVERY 1h DURATION INF')
-  await write(parquet, 'db=demo', 'power w=1')
-  const state = ['--to', server.url, '--state', at('rollup')]
-  const copied = await runHere(['backfill', 'run', '--source', parquet.url, '-d', 'demo', ...state])
-  expect(copied).toMatchObject({ exit: 3, stderr: expect.stringContaining('rollup autogen_1h of demo: rollups need') })
-  expect(await ask(server, 'SHOW RETENTION POLICIES ON demo')).toContain('autogen,0s')
-  expect(await runHere(['backfill', 'verify', ...state])).toMatchObject({
-    exit: 8,
-    stdout: expect.stringContaining('rollup autogen_1h'),
-  })
 })
