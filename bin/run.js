@@ -1,6 +1,10 @@
 #!/usr/bin/env node
 // A CommonJS file on purpose: Node reads an ES module entry through libuv's thread pool, and the size of the pool is
 // fixed at its first use. Here nothing has touched it yet.
+const isServing = process.argv[2] === 'serve'
+// An interrupted check has not passed.
+require('./early-signals.js').handleEarlySignals(isServing && !process.argv.includes('--check'))
+
 const [major, minor, patch] = process.versions.node.split('.').map(Number)
 if (major < 20 || (major === 20 && (minor < 18 || (minor === 18 && patch < 1)))) {
   process.stderr.write(`hyperbyte: needs Node.js 20.18.1 or newer, this is ${process.version} (${process.execPath})\n`)
@@ -15,7 +19,6 @@ if (!require('node:fs').existsSync(path.join(root, 'bundle'))) {
 }
 
 const fault = require('./platform-fault.js').platformFault(process)
-const isServing = process.argv[2] === 'serve'
 if (fault !== null) {
   // Commands that only talk to a server may work.
   process.stderr.write(`${isServing ? 'hyperbyte serve' : 'warning'}: ${fault}\n`)

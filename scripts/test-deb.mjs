@@ -19,6 +19,7 @@ try {
   const target = ['--out', path.join(root, 'srv')]
   for (const revision of ['1', '2']) run(process.execPath, 'scripts/package-deb.mjs', ...target, '--revision', revision)
   copyFileSync(path.join(ROOT, 'test/packaging/debian-package.sh'), path.join(root, 'srv/test.sh'))
+  copyFileSync(path.join(ROOT, 'test/packaging/assertions.sh'), path.join(root, 'srv/assertions.sh'))
   const container = ['--quiet', '--register=no', '--keep-unit', '--private-network', '--directory', root]
   run(
     'systemd-nspawn',

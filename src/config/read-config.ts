@@ -2,7 +2,7 @@
  * Calls `loadConfig` with the files, the environment and the memory of this machine.
  */
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import {
   ConfigError,
@@ -64,7 +64,8 @@ export function readProfileNames(configFile: string | null): readonly string[] {
 function readConfigFiles(configFile: string | null, { isUnreadableSkipped = false } = {}): ConfigFile[] {
   const files: ConfigFile[] = []
   if (configFile !== null) files.push({ path: configFile, text: readNamedFile(configFile) })
-  const local = configFile === null ? [resolve('hyperbyte.toml')] : []
+  // After `sudo -u`, the user often cannot enter the working directory. Such a directory has no configuration.
+  const local = configFile === null && existsSync('hyperbyte.toml') ? [resolve('hyperbyte.toml')] : []
   for (const path of [...local, ...sharedPlaces(process.env)]) {
     const text = readIfExists(path, isUnreadableSkipped)
     if (text !== null) files.push({ path, text })

@@ -26,6 +26,10 @@ export function limitByGroups({ memoryBytes, cpuCount }: Machine, read: ReadText
     // The kernel throttles a process above this one.
     ...foldersOf('').map((folder) => Number(read(`${folder}/memory.high`))),
     ...foldersOf('memory').map((folder) => Number(read(`${folder}/memory.limit_in_bytes`))),
+    // This one includes the groups above a container, which it cannot see.
+    ...foldersOf('memory').map((folder) =>
+      Number(/^hierarchical_memory_limit (\d+)$/m.exec(read(`${folder}/memory.stat`))?.[1]),
+    ),
   ]
   const quotas = [
     ...foldersOf('').map((folder) => read(`${folder}/cpu.max`).split(' ')),

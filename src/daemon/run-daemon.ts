@@ -31,6 +31,7 @@ import { toHttpSettings } from './http-options.js'
 import type { RunningInput } from './inputs/start-input.js'
 import { type ListenerServices, makeListenerServices } from './listener-services.js'
 import { NodeRefusalLog } from './node-refusal-log.js'
+import { notifyStarted } from './notify-systemd.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import { paceCompiler } from './pace-compiler.js'
 import { limitYoungGeneration, paceGarbage } from './pace-garbage.js'
@@ -265,6 +266,7 @@ async function serveClients(
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
+    notifyStarted(`listening on ${url}`, log)
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
     const [store] = measureSections(services.engine, STORE_SECTIONS)
     const render = demo?.renderBanner ?? renderBanner

@@ -40,6 +40,14 @@ test('control groups of version 1 have a folder for each controller', () => {
   expect(machine).toEqual({ memoryBytes: 3 * GIB, cpuCount: 4 })
 })
 
+test('in version 1, the limit of a parent group counts although the container cannot see that group', () => {
+  const files = {
+    'memory/memory.limit_in_bytes': '9223372036854771712',
+    'memory/memory.stat': `cache 0\nhierarchical_memory_limit ${GIB}\nhierarchical_memsw_limit ${2 * GIB}`,
+  }
+  expect(machineWith('4:memory:/ecs/task/container\n', files).memoryBytes).toBe(GIB)
+})
+
 test('the soft limit of version 1 is no limit, although Node reports it as one', () => {
   const files = { 'memory/memory.soft_limit_in_bytes': GIB / 8, 'memory/memory.limit_in_bytes': 8 * GIB }
   expect(machineWith('4:memory:/\n', files).memoryBytes).toBe(8 * GIB)

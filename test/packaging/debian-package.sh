@@ -7,12 +7,7 @@ export DEBIAN_FRONTEND=noninteractive HOME=/root PAGER=cat
 cd /srv
 systemctl start basic.target dbus
 
-step() { echo "== $*"; }
-is() { [ "$1" = "$2" ] || { echo "expected '$2', got '$1'"; return 1; }; }
-has() { [[ $1 == *"$2"* ]] || { echo "expected '$2' in '$1'"; return 1; }; }
-apt_get() { apt-get -qq -y -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold "$@"; }
-unit() { systemctl show --value -p "$2" "$1"; }
-status_of() { curl -s -o /dev/null -w '%{http_code}' "$@"; }
+. /srv/assertions.sh
 wait_for_server() { hyperbyte ping --ready --wait 2m --quiet; }
 count() { hyperbyte query -d "${1:-db}" --format csv -e 'SELECT count(v) FROM m' | tail -1 | sed 's/.*,//'; }
 list_system() { find /etc /usr /var/lib /var/backups -iname '*hyperbyte*' -prune -print | sort | xargs; }
@@ -55,8 +50,7 @@ is "$(count)" 2
 
 step 'a wrong configuration does not restart it in a loop'
 echo 'bogus = 1' >> /etc/hyperbyte/hyperbyte.toml
-systemctl restart hyperbyte
-until [ "$(unit hyperbyte SubState)" != running ]; do sleep 0.2; done
+is "$(systemctl restart hyperbyte 2> /dev/null || echo $?)" 1
 is "$(unit hyperbyte SubState) $(unit hyperbyte ExecMainStatus)" 'failed 2'
 
 step 'the first admin comes from a file, and a token logs in'

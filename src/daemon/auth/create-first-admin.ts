@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConfigValues } from '../../config/option-table.js'
 import { quoteName, quoteText } from '../../engine/client.js'
 import { type Engine, type EngineLog, HyperbyteError, hasAdmin } from '../../engine/index.js'
+import { notifyStarted } from '../notify-systemd.js'
 import type { StopSignals } from '../stop-signals.js'
 import { createSystemClock } from '../system-clock.js'
 import { authorizerOf } from './query-authorizer.js'
@@ -38,6 +39,8 @@ export async function createFirstAdmin(
       const { code, message: reason } = error
       if (code !== 'unavailable') throw explain(error, user)
       if (reason !== lastReason) log.warn('waiting for the cluster, to create the first admin', { reason })
+      // A script may start the other nodes only after this one.
+      if (lastReason === '') notifyStarted('waiting for the cluster', log)
       lastReason = reason
       await sleep(RETRY_MS)
     }
