@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import { Flags } from '@oclif/core'
-import { configFlags, readServerConfig } from '../cli/flags/config-flags.js'
+import { configFlags, readStartConfig } from '../cli/flags/config-flags.js'
 import { isColorWanted } from '../cli/output/color.js'
 import { RootCommand } from '../cli/root-command.js'
 
@@ -58,7 +58,10 @@ EXIT CODES
       summary:
         'With --from-influxdb: the .iql files that the first start runs if InfluxDB has no files. Default: /docker-entrypoint-initdb.d.',
     }),
-    check: Flags.boolean({ summary: 'Check the configuration and exit.' }),
+    check: Flags.boolean({
+      summary:
+        "Check the configuration and exit. After a switch, also compare InfluxDB's files with their state at the copy.",
+    }),
   }
 
   async run() {
@@ -79,8 +82,9 @@ EXIT CODES
       await runDemo(Object.fromEntries(Object.entries(flags).filter(([name]) => isTyped(name))), options)
       return undefined
     }
-    const loadConfig = () => readServerConfig(flags)
-    let config = await loadConfig()
+    const loadConfig = () => readStartConfig(flags)
+    const faults: string[] = []
+    let config = await readStartConfig(flags, influxDir ? faults : undefined)
     if (flags.adopt && (config.values['storage.engine'] !== 'clickhouse' || config.values['cluster.join'].length > 0)) {
       this.error('--adopt needs --storage clickhouse, and no cluster.join', { exit: 2 })
     }
@@ -90,7 +94,7 @@ EXIT CODES
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
     if (influxDir) {
       const { switchFromInfluxdb } = await import('../cli/switch/switch-from-influxdb.js')
-      const call = { influxDir, initDir: flags['init-dir'], accepted: flags.accept, isCheck: flags.check }
+      const call = { influxDir, initDir: flags['init-dir'], accepted: flags.accept, isCheck: flags.check, faults }
       config = { ...config, warnings: [...config.warnings, ...(await switchFromInfluxdb(config, call))] }
     } else if (!flags.dev) {
       await refuseForeignDirectory(resolve(config.values['data.dir'])).catch(async (error) => {
@@ -99,20 +103,27 @@ EXIT CODES
         throw error
       })
     }
+    const { isSwitched } = await import('../operations/switch/switch-record.js')
+    const hasSwitch = influxDir || (!flags.dev && isSwitched(config.values['data.dir']))
+    const watch = hasSwitch ? await import('../cli/switch/watch-switch.js') : null
     if (flags.check) {
+      const troubles = (await watch?.checkOnce(config, influxDir)) ?? []
+      config = { ...config, warnings: [...config.warnings, ...troubles.map(({ text, hint }) => `${text}; ${hint}`)] }
       for (const warning of config.warnings) this.trouble(`warning: ${warning}`)
       const { describeInputsOff } = await import('../config/inputs/load-inputs.js')
-      const inputsOff = describeInputsOff(config.inputs)
-      this.log(inputsOff === null ? 'configuration ok' : `the server would start, but ${inputsOff}`)
+      const trouble = describeInputsOff(config.inputs) ?? troubles.at(0)?.text ?? null
+      this.log(trouble === null ? 'configuration ok' : `the server would start, but ${trouble}`)
       return { schema: 'hyperbyte.serve.check/1', warnings: config.warnings }
     }
     const { runDaemon } = await import('../daemon/run-daemon.js')
     const { loadDaemonParts } = await import('../daemon/daemon-parts.js')
+    const stopped = new AbortController()
+    const switchTroubles = await watch?.watchSwitch(config, influxDir, stopped.signal)
     await runDaemon(
       config,
-      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, ...options },
+      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, switchTroubles, ...options },
       await loadDaemonParts(),
-    )
+    ).finally(() => stopped.abort())
     return undefined
   }
 }

@@ -7,6 +7,7 @@
 
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { withoutCredentials } from '../client/address-login.js'
+import { fitCache, fitValue, MEMORY_PARTS } from './fit-tuning.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, type InfluxFolders, influxName, isInfluxFile, presentNameOf } from './influx-file.js'
 import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
@@ -44,6 +45,8 @@ export interface ConfigSources {
   readonly readSecretFile: (path: string) => string
   /** InfluxDB's variables apply, and its settings for directories name the source of the copy. */
   readonly isFromInfluxdb?: boolean
+  /** Receives the faults instead of an error, for a caller that has further checks. A faulty option then has its default. */
+  readonly faults?: string[] | undefined
 }
 
 export type Origin =
@@ -58,6 +61,8 @@ export interface LoadedConfig {
   /** The repeated sections, enabled or not. */
   readonly inputs: readonly Input[]
   readonly warnings: readonly string[]
+  /** The listeners of the inputs that `http.insecure` covers after a switch. */
+  readonly openInputs?: readonly string[]
   /** Present with `isFromInfluxdb`. */
   readonly influxFolders?: InfluxFolders
 }
@@ -78,6 +83,8 @@ interface Candidate {
   readonly origin: Origin
   /** Flag, variable, or file and key, for messages. */
   readonly where: string
+  /** It comes from InfluxDB's file or variables. */
+  readonly isInherited?: boolean
 }
 
 interface Findings {
@@ -98,7 +105,10 @@ function noFindings(): Findings {
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const ofSource = sources.isFromInfluxdb ? { influxFolders: {} } : {}
   const findings = { ...noFindings(), ...ofSource }
-  const loaded = resolveOptions(sources, CONFIG_KEYS, findings) as Pick<LoadedConfig, 'values' | 'origins'>
+  const { inherited, ...resolved } = resolveOptions(sources, CONFIG_KEYS, findings)
+  const loaded = resolved as Pick<LoadedConfig, 'values' | 'origins'>
+  const isLimitSet = loaded.origins['memory.limit'].kind !== 'default'
+  findings.warnings.push(...fitCache(loaded.values, inherited, sources.machine, isLimitSet))
   checkForeignVariables(sources.environment, loaded.values, findings)
   for (const keys of findings.influxKeys) {
     const { faults, warnings } = judgeInfluxKeys(keys, loaded.values)
@@ -106,7 +116,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     findings.warnings.push(...warnings)
   }
   checkTogether(loaded.values, loaded.origins, findings)
-  if (findings.faults.length > 0) throw new ConfigError(findings.faults)
+  if (sources.faults !== undefined) sources.faults.push(...findings.faults)
+  else if (findings.faults.length > 0) throw new ConfigError(findings.faults)
   const inputs = loadInputs(findings.inputSections, sources)
   return { ...loaded, ...ofSource, inputs, warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)] }
 }
@@ -119,9 +130,9 @@ export interface LoadedConnection {
 /** Loads only the options of commands that talk to a server. Faults in other sections do not stop such a command. */
 export function loadConnection(sources: ConfigSources): LoadedConnection {
   const findings = noFindings()
-  const loaded = resolveOptions(sources, CONNECTION_KEYS, findings)
+  const { values, origins } = resolveOptions(sources, CONNECTION_KEYS, findings)
   if (findings.faults.length > 0) throw new ConfigError(findings.faults)
-  return loaded as LoadedConnection
+  return { values, origins } as LoadedConnection
 }
 
 /** Reports faults only in the sections of `keys`. */
@@ -135,6 +146,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
   let { machine } = sources
   const values: Record<string, unknown> = {}
   const origins: Record<string, Origin> = {}
+  const inherited = new Set<ConfigKey>()
   for (const key of keys) {
     const row = optionRow(key)
     values[key] = row.default(machine)
@@ -146,16 +158,23 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
       const parsed = row.parser.parse(candidate.raw)
       if (parsed.kind === 'fault') {
         const shown = row.isSecret ? '' : ` ${JSON.stringify(withoutCredentials(String(candidate.raw)))}`
-        findings.faults.push(`${candidate.where}${shown} is ${describeFault(parsed)}`)
-        continue
-      }
-      values[key] = parsed.value
+        const fault = `${candidate.where}${shown} is ${describeFault(parsed)}`
+        const fitted = candidate.isInherited ? fitValue(key, candidate.raw, machine) : undefined
+        if (fitted === undefined) {
+          findings.faults.push(fault)
+          continue
+        }
+        findings.warnings.push(`${fault}; it counts as ${row.parser.print(fitted)}`)
+        values[key] = fitted
+      } else values[key] = parsed.value
+      if (candidate.isInherited) inherited.add(key)
+      else inherited.delete(key)
       origins[key] = candidate.origin
     }
     // `memory.limit` is the first row, because the defaults of other options are shares of it.
     if (key === 'memory.limit') machine = { ...machine, memoryLimitBytes: values[key] as number }
   }
-  return { values, origins }
+  return { values, origins, inherited }
 }
 
 type Layer = ReadonlyMap<ConfigKey, Candidate>
@@ -216,7 +235,7 @@ function readInfluxVariables(environment: ConfigSources['environment'], { influx
   const layer = new Map<ConfigKey, Candidate>()
   if (influxFolders === undefined) return layer
   const set = (key: ConfigKey, raw: RawValue, name: string) =>
-    layer.set(key, { raw, origin: { kind: 'environment', name }, where: name })
+    layer.set(key, { raw, origin: { kind: 'environment', name }, where: name, isInherited: true })
   for (const key of INFLUX_FOLDER_KEYS) influxFolders[key] = environment[influxName(key)] || undefined
   for (const key of CONFIG_KEYS) {
     const raw = environment[influxName(key)]
@@ -362,7 +381,7 @@ function readTable(
         .map(([name]) => `${kind}.${name}`),
     )
     const kept = entries.map((each) => Object.fromEntries(each.filter((entry) => !isHarmless(entry))))
-    inputSections.push({ kind, tables: kept, origin })
+    inputSections.push({ kind, tables: kept, origin, isInflux })
   }
   const written = new Map(flattenTable(rest))
   for (const [name, raw] of written) {
@@ -377,7 +396,7 @@ function readTable(
       influxFolders[folderKey] ??= String(raw)
     } else if (isConfigKey(key)) {
       const single = Array.isArray(raw) && optionRow(key).parser.isList ? raw.join(',') : raw
-      if (isRawValue(single)) layer.set(key, { raw: single, origin, where })
+      if (isRawValue(single)) layer.set(key, { raw: single, origin, where, isInherited: isInflux })
       else faults.push(`${where} is not a single value`)
     } else if (isIgnoredKey(key)) {
       ignored.set(key, raw)
@@ -406,14 +425,6 @@ function* flattenTable(table: Record<string, unknown>, prefix = ''): Generator<[
     else yield [`${prefix}${name}`, raw]
   }
 }
-
-/** The sizes that are parts of `memory.limit`. */
-export const MEMORY_PARTS = [
-  'duckdb.memory-limit',
-  'data.cache-max-memory-size',
-  'data.column-cache-size',
-  'http.max-bodies-in-flight-size',
-] as const satisfies readonly ConfigKey[]
 
 /** Checks rules between options. */
 function checkTogether(

@@ -10,8 +10,8 @@ export type RawValue = string | number | bigint | boolean
 
 export type ParsedValue<T> =
   | { readonly kind: 'value'; readonly value: T }
-  /** `excess`: how the value breaks the bounds; null when its form is wrong. */
-  | { readonly kind: 'fault'; readonly expected: string; readonly excess: string | null }
+  /** `excess`: how the value breaks the bounds; null when its form is wrong. `nearest`: the bound to use instead. */
+  | { readonly kind: 'fault'; readonly expected: string; readonly excess: string | null; readonly nearest?: number }
 
 export interface OptionParser<T> {
   /** Form and bounds of a value, for messages and `config init`. */
@@ -45,8 +45,16 @@ function fault<T>(expected: string): ParsedValue<T> {
 
 /** Checks the bounds of a number whose form is right. */
 function bounded(number: number, { min, max }: Bounds, expected: string, print: (n: number) => string) {
-  if (number < min) return { kind: 'fault', expected, excess: `too small: at least ${print(min)}` } as const
-  if (number > max) return { kind: 'fault', expected, excess: `too large: at most ${print(max)}` } as const
+  // 0 means no limit or the default, so the minimum is no substitute for it.
+  if (number < min)
+    return {
+      kind: 'fault',
+      expected,
+      excess: `too small: at least ${print(min)}`,
+      ...(number > 0 && { nearest: min }),
+    } as const
+  if (number > max)
+    return { kind: 'fault', expected, excess: `too large: at most ${print(max)}`, nearest: max } as const
   return value(number)
 }
 

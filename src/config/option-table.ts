@@ -736,6 +736,18 @@ export const OPTIONS = {
     scope: 'start',
     text: 'When the last complete backup is older than this, `debug status`, `debug health` and `top` call it overdue. 0: they only show its age.',
   }),
+  'status.accept-influxdb-changes': option<'none' | 'points' | 'all'>({
+    parser: choice(['none', 'points', 'all']),
+    default: 'none',
+    scope: 'start',
+    text: "After a switch, the changes in InfluxDB's files that `debug status` accepts. all: those of users and passwords too.",
+  }),
+  'status.accept-temporary-dir': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: "With `--from-influxdb`, accept a data directory that may not last as long as InfluxDB's mounts.",
+  }),
 
   'debug.fault-injection-enabled': option<boolean>({
     parser: boolean,

@@ -1,6 +1,6 @@
 /**
  * Reads the certificate and the private key of a listener, and checks that clients can use them. A fault names the file and says
- * what to do with it.
+ * what to do with it. An expired certificate is usable, because clients that skip verification still connect.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
@@ -22,27 +22,24 @@ const PEM_NEEDED = 'the server reads files in PEM format'
 const NO_KEY_NAMED = 'name the file with the private key here'
 
 /** Null when the server speaks plain HTTP. Throws `ConfigError`. */
-export function readCertificate(values: ConfigValues, nowMs: number): ServerCertificate | null {
-  return values['http.https-enabled']
-    ? readPair('http.https-certificate', 'http.https-private-key', values, nowMs)
-    : null
+export function readCertificate(values: ConfigValues): ServerCertificate | null {
+  return values['http.https-enabled'] ? readPair('http.https-certificate', 'http.https-private-key', values) : null
 }
 
 /** Null when the PostgreSQL listener is off, or has no TLS. Throws `ConfigError`. */
-export function readPostgresCertificate(values: ConfigValues, nowMs: number): ServerCertificate | null {
+export function readPostgresCertificate(values: ConfigValues): ServerCertificate | null {
   if (values['postgres.bind-address'] === null) return null
-  if (values['postgres.certificate'] === '') return readCertificate(values, nowMs)
-  return readPair('postgres.certificate', 'postgres.private-key', values, nowMs)
+  if (values['postgres.certificate'] === '') return readCertificate(values)
+  return readPair('postgres.certificate', 'postgres.private-key', values)
 }
 
 function readPair(
   certOption: 'http.https-certificate' | 'postgres.certificate',
   keyOption: 'http.https-private-key' | 'postgres.private-key',
   values: ConfigValues,
-  nowMs: number,
 ): ServerCertificate {
   const path = values[certOption]
-  return readCertificateFile(certOption, path, values, nowMs, [keyOption, values[keyOption] || path])
+  return readCertificateFile(certOption, path, values, [keyOption, values[keyOption] || path])
 }
 
 /** The key is in the same file, unless the last argument names another one. Throws `ConfigError`. */
@@ -50,7 +47,6 @@ export function readCertificateFile(
   certOption: string,
   path: string,
   values: ConfigValues,
-  nowMs: number,
   [keyOption, keyPath] = [certOption, path],
 ): ServerCertificate {
   const cert = readPem(certOption, path, 'CERTIFICATE', PEM_NEEDED)
@@ -58,9 +54,6 @@ export function readCertificateFile(
   const key = readPem(keyOption, keyPath, 'PRIVATE KEY', keyPath === path ? noKey : PEM_NEEDED)
   const first = parse(certOption, path, () => new X509Certificate(cert))
   const endsAtMs = Date.parse(first.validTo)
-  if (endsAtMs <= nowMs) {
-    throw fault(certOption, `the certificate in ${path} expired on ${dayOf(endsAtMs)}; renew it`)
-  }
   if (!first.checkPrivateKey(parseKey(keyOption, keyPath, key))) {
     const place = keyPath === path ? 'the same file' : path
     const text = `the key in ${keyPath} does not belong to the first certificate in ${place}`
@@ -80,9 +73,14 @@ export function warningOfEnd({ path, endsAtMs }: ServerCertificate, nowMs: numbe
 
 /** Adds a warning for a certificate that ends soon. Throws `ConfigError` when the server could not use it. */
 export function checkCertificate(config: LoadedConfig, nowMs: number): LoadedConfig {
-  const certificates = [readCertificate, readPostgresCertificate].flatMap((read) => read(config.values, nowMs) ?? [])
+  const certificates = [readCertificate, readPostgresCertificate].flatMap((read) => read(config.values) ?? [])
   const warnings = new Set(certificates.flatMap((certificate) => warningOfEnd(certificate, nowMs) ?? []))
   return warnings.size === 0 ? config : { ...config, warnings: [...config.warnings, ...warnings] }
+}
+
+/** For a check or a renewal. A start only warns. */
+export function refuseExpired(certificate: ServerCertificate | null, nowMs: number): void {
+  if (certificate !== null && certificate.endsAtMs <= nowMs) throw new ConfigError([warningOfEnd(certificate, nowMs)!])
 }
 
 function readPem(option: string, path: string, kind: string, hint: string): string {
@@ -118,8 +116,4 @@ function parse<T>(option: string, path: string, run: () => T): T {
 
 function fault(option: string, text: string): ConfigError {
   return new ConfigError([`${option}: ${text}`])
-}
-
-function dayOf(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 10)
 }

@@ -24,13 +24,21 @@ export interface ReadConfigOptions {
   readonly profile: string | null
   /** See `ConfigSources`. */
   readonly isFromInfluxdb?: boolean
+  readonly faults?: string[] | undefined
 }
 
-export function readConfig({ flags, configFile, profile, isFromInfluxdb = false }: ReadConfigOptions): LoadedConfig {
+export function readConfig({
+  flags,
+  configFile,
+  profile,
+  isFromInfluxdb = false,
+  faults,
+}: ReadConfigOptions): LoadedConfig {
   const machine = thisMachine()
   const config = loadConfig({
     flags,
     isFromInfluxdb,
+    faults,
     environment: process.env,
     files: readConfigFiles(configFile),
     profile,

@@ -37,6 +37,15 @@ export function renderConfig(config: LoadedConfig, { isOriginShown, areSecretsSh
   })
 }
 
+/** Prints only the options that are set, with their secrets. `replaced` has other values by key, such as `collectd.0.typesdb`. */
+export function renderChosen(config: LoadedConfig, replaced: ReadonlyMap<string, string>): string {
+  const chosen = loadedEntries(config).filter(({ key, origin }) => origin !== 'default' || replaced.has(key))
+  return renderSections(
+    chosen,
+    ({ key, row, value }) => `${nameInSection(key)} = ${row.parser.print(replaced.get(key) ?? value)}`,
+  )
+}
+
 /** Prints every option with its explanation and its default. */
 export function renderDefaults(machine: Machine): string {
   return renderSections(

@@ -1,7 +1,12 @@
 /** Gives a listener its new certificate on SIGHUP, and logs each day that the present one ends soon. */
 
 import type { ConfigValues } from '../config/option-table.js'
-import { type readCertificate, type ServerCertificate, warningOfEnd } from '../config/read-certificate.js'
+import {
+  type readCertificate,
+  refuseExpired,
+  type ServerCertificate,
+  warningOfEnd,
+} from '../config/read-certificate.js'
 import type { EngineLog } from '../engine/index.js'
 
 const DAY_MS = 86_400_000
@@ -27,8 +32,9 @@ export class CertificateRenewal {
 
   /** Throws `ConfigError` when the new certificate cannot be used; the server then keeps the old one. */
   readonly reload = (values: ConfigValues): void => {
-    const certificate = this.#read(values, Date.now())
+    const certificate = this.#read(values)
     if (certificate === null) return
+    if (this.#certificate.endsAtMs > Date.now()) refuseExpired(certificate, Date.now())
     this.#setCertificate(certificate)
     this.#certificate = certificate
     this.#log.info('certificate read', { file: certificate.path, ends: new Date(certificate.endsAtMs).toISOString() })

@@ -14,7 +14,7 @@ export function toPostgresSettings(values: ConfigValues, http: HttpSettings): Po
     bindPort: address.port,
     sessionCountMax: values['postgres.max-connections'],
     dialect: values['postgres.dialect'],
-    certificate: readPostgresCertificate(values, Date.now()),
+    certificate: readPostgresCertificate(values),
     isAuthEnabled: http.isAuthEnabled,
     limits: http.limits,
     loginTimeoutMs: http.headersTimeoutMs,

@@ -74,6 +74,7 @@ export interface DaemonOptions {
   readonly demo?: Demo
   /** An empty data directory takes its metadata from ClickHouse. */
   readonly isAdopting?: boolean
+  readonly switchTroubles?: HttpSettings['switchTroubles']
   readonly isTerminal: boolean
   readonly isColored: boolean
   /** Reads the configuration again, for SIGHUP. */
@@ -97,6 +98,7 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const reloads: Reloads = new Set([(next) => log.setLevel(next['logging.level'])])
   const configurationText = renderConfig({ ...config, values }, { isOriginShown: true, areSecretsShown: false })
   for (const warning of config.warnings) log.warn(warning)
+  for (const { text, hint } of options.switchTroubles?.() ?? []) log.warn(`${text}; ${hint}`)
   if (config.values['postgres.bind-address'] !== null && config.origins['postgres.dialect'].kind === 'default') {
     log.warn(
       'postgres.dialect is not set, so PostgreSQL clients get the dialect of DuckDB, where 7 / 2 is 3.5 and the time zone is UTC; set it to "postgresql", or to "duckdb" to keep that',
@@ -107,7 +109,11 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
     const isBannerShown = format === 'pretty' || options.demo !== undefined
     // The demo's writes must not bring back a database that the user has dropped.
     const isDatabaseCreatedOnWrite = options.isDev && options.demo === undefined
-    const http = { ...toHttpSettings({ ...config, values }, isDatabaseCreatedOnWrite), configurationText }
+    const http = {
+      ...toHttpSettings({ ...config, values }, isDatabaseCreatedOnWrite),
+      configurationText,
+      switchTroubles: options.switchTroubles,
+    }
     const context = { log, activity, signals, reloads, http, inputs: config.inputs, isBannerShown }
     await serve(values, options, parts, context)
   } finally {
@@ -231,7 +237,7 @@ async function serveClients(
   parts: DaemonParts,
   { log, activity, signals, reloads, http, inputs, isBannerShown }: ServeContext,
 ): Promise<void> {
-  const certificate = readCertificate(values, Date.now())
+  const certificate = readCertificate(values)
   const postgresSettings = toPostgresSettings(values, http)
   const accessLog = openAccessLog(values, log)
   if (accessLog !== null) reloads.add(accessLog.reopen)

@@ -32,7 +32,7 @@ function configOf(cert: string, key = '', files: Record<string, string> = {}, mo
   })
 }
 
-const read = (...args: Parameters<typeof configOf>) => readCertificate(configOf(...args).values, Date.now())
+const read = (...args: Parameters<typeof configOf>) => readCertificate(configOf(...args).values)
 
 test('the key is in a file of its own, or in that of the certificate, before or after it', () => {
   const { cert, key } = good
@@ -45,7 +45,6 @@ test('the key is in a file of its own, or in that of the certificate, before or 
 
 test('a fault names the option and the file, and says what to do', () => {
   const { cert, key } = good
-  const ended = makeCertificate({ endsAtMs: Date.UTC(2026, 1, 3) })
   const secret = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
     privateKeyEncoding: { type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' },
@@ -67,7 +66,6 @@ test('a fault names the option and the file, and says what to do', () => {
     faultOf('der.pem', '', { 'der.pem': '0\x82\x03' }),
     faultOf('good.pem', 'other.key', { 'other.key': makeCertificate().key }),
     faultOf('both.pem', '', { 'both.pem': cert + makeCertificate().key }),
-    faultOf('ended.pem', '', { 'ended.pem': ended.cert + ended.key }),
     faultOf('good.pem', 'secret.key', { 'secret.key': secret }),
     faultOf('cut.pem', '', { 'cut.pem': cert.replace(/.{64}\n/, '') + key }),
   ]).toMatchInlineSnapshot(`
@@ -78,7 +76,6 @@ test('a fault names the option and the file, and says what to do', () => {
       "certificate: der.pem has no line "-----BEGIN CERTIFICATE-----"; the server reads files in PEM format",
       "private-key: the key in other.key does not belong to the first certificate in good.pem; use the matching key",
       "private-key: the key in both.pem does not belong to the first certificate in the same file; use the matching key",
-      "certificate: the certificate in ended.pem expired on 2026-02-03; renew it",
       "private-key: the key in secret.key has a passphrase; create a file without one: openssl pkey -in secret.key -out NEW-FILE",
       "certificate: cut.pem is damaged or not usable: error:068000A8:asn1 encoding routines::wrong tag",
     ]
@@ -88,7 +85,7 @@ test('a fault names the option and the file, and says what to do', () => {
 needs('another user than root').test('a file that may not be read says so', () => {
   const config = configOf('closed.pem', '', { 'closed.pem': good.cert + good.key })
   chmodSync(join(directory, 'closed.pem'), 0)
-  expect(() => readCertificate(config.values, Date.now())).toThrow(/may not read .*closed.pem/)
+  expect(() => readCertificate(config.values)).toThrow(/may not read .*closed.pem/)
 })
 
 test('a certificate that ends within two weeks is a warning', () => {
@@ -100,5 +97,5 @@ test('a certificate that ends within two weeks is a warning', () => {
 
 test('without https-enabled the files are not looked at, whatever a file of InfluxDB names', () => {
   const { values } = configOf('none.pem')
-  expect(readCertificate({ ...values, 'http.https-enabled': false }, Date.now())).toBeNull()
+  expect(readCertificate({ ...values, 'http.https-enabled': false })).toBeNull()
 })

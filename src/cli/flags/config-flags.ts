@@ -40,28 +40,58 @@ export const configFlags = {
 
 type ConfigFlagValues = { readonly [name: string]: unknown; readonly config?: string; readonly profile?: string }
 
-export async function readConfigFromFlags(flags: ConfigFlagValues): Promise<LoadedConfig> {
+export async function readConfigFromFlags(flags: ConfigFlagValues, faults?: string[]): Promise<LoadedConfig> {
   const { readConfig } = await import('../../config/read-config.js')
-  return readConfig({
+  const { inputsNeedingConsent } = await import('../../config/inputs/load-inputs.js')
+  const config = readConfig({
+    faults,
     flags: givenOptions(flags),
     configFile: namedFile(flags),
     isFromInfluxdb: Boolean(flags['from-influxdb']),
     profile: flags.profile ?? null,
   })
+  if (inputsNeedingConsent(config).length === 0) return config
+  const { applyConsent } = await import('../../operations/switch/apply-consent.js')
+  return await applyConsent(config)
 }
 
-/** Reads the configuration as `serve` does, and also checks the first admin, the files that it names, and InfluxDB's environment variables. */
+/** Throws one error with all faults. Unlike a start, it also refuses an expired certificate. */
 export async function readServerConfig(flags: ConfigFlagValues): Promise<LoadedConfig> {
+  const { readCertificate, readPostgresCertificate, refuseExpired } = await import('../../config/read-certificate.js')
+  const config = await readStartConfig(flags)
+  for (const read of [readCertificate, readPostgresCertificate]) refuseExpired(read(config.values), Date.now())
+  return config
+}
+
+/**
+ * Reads the configuration for `serve`, and also checks the first admin, the files that it names, and InfluxDB's environment variables.
+ * With `collected`, it adds the faults to that list instead of throwing them.
+ */
+export async function readStartConfig(flags: ConfigFlagValues, collected?: string[]): Promise<LoadedConfig> {
+  const { ConfigError } = await import('../../config/load-config.js')
   const { checkFirstAdmin } = await import('../../config/check-first-admin.js')
   const { checkInfluxEnvironment } = await import('../../config/influx-environment.js')
   const { checkCertificate } = await import('../../config/read-certificate.js')
   const { readSubscriberCa } = await import('../../config/read-subscriber-ca.js')
   const { checkInputFiles } = await import('../../config/inputs/read-input-files.js')
-  const config = checkInputFiles(await readConfigFromFlags(flags))
-  checkFirstAdmin(config)
-  readSubscriberCa(config.values)
+  const faults = collected ?? []
+  const attempt = <T>(check: () => T): T | null => {
+    try {
+      return check()
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+      faults.push(...error.faults)
+      return null
+    }
+  }
+  let config = checkInputFiles(await readConfigFromFlags(flags, collected))
+  attempt(() => checkFirstAdmin(config))
+  attempt(() => readSubscriberCa(config.values))
   const isFileNamed = namedFile(flags) !== null
-  return checkCertificate(checkInfluxEnvironment(config, { environment: process.env, isFileNamed }), Date.now())
+  config = attempt(() => checkInfluxEnvironment(config, { environment: process.env, isFileNamed })) ?? config
+  config = attempt(() => checkCertificate(config, Date.now())) ?? config
+  if (collected === undefined && faults.length > 0) throw new ConfigError(faults)
+  return config
 }
 
 export function givenOptions(flags: ConfigFlagValues): Map<ConfigKey, string> {

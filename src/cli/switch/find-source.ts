@@ -6,6 +6,7 @@ import { findInfluxFiles } from '../../operations/influx-files/find-influx-files
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { layoutOf } from '../../operations/influx-files/recognise-influx-files.js'
 import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
+import { walkSource } from '../../operations/influx-files/walk-source.js'
 import { liesIn } from '../backfill/open-source.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -29,11 +30,8 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
   }
   const place = placeOf(influxDir, folders)
   const layout = layoutOf(place.path)
-  const parts = [
-    layout?.kind === 'directory' ? layout.data : join(influxDir, 'data'),
-    folders['data.wal-dir'] ?? join(influxDir, 'wal'),
-    folders['meta.dir'] ?? join(influxDir, 'meta'),
-  ]
+  const parts = partsOf(influxDir, folders)
+  if (layout?.kind === 'directory') parts[0] = layout.data
   if (liesIn(influxDir, dataDir) || parts.some((part) => liesIn(dataDir, part))) {
     throw new OperationError(`the data directory ${dataDir} overlaps InfluxDB's files, which are never written`, {
       exit: 'usage',
@@ -41,11 +39,26 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
     })
   }
   if (layout !== null && layout.kind !== 'backup') return { place, files: await findInfluxFiles(place) }
-  if ([influxDir, ...parts].every((folder) => isEmpty(folder, dataDir))) return { place, files: null }
+  // A volume may hold backups and scripts. In any other directory, such files suggest a wrong path, and so do shards in a subfolder.
+  const isNew = liesIn(dataDir, influxDir) ? !hasShardsBelow(influxDir) : isEmpty(influxDir, dataDir)
+  if (isNew && parts.every((folder) => isEmpty(folder, dataDir))) return { place, files: null }
   throw new OperationError(`${place.path} is neither empty nor a data directory of InfluxDB`, {
     exit: 'missing',
     hint: HINT,
   })
+}
+
+/** InfluxDB's folders for data, WAL and metadata. */
+export function partsOf(influxDir: string, folders: InfluxFolders): string[] {
+  return [
+    resolve(folders['data.dir'] ?? join(influxDir, 'data')),
+    resolve(folders['data.wal-dir'] ?? join(influxDir, 'wal')),
+    resolve(folders['meta.dir'] ?? join(influxDir, 'meta')),
+  ]
+}
+
+function hasShardsBelow(folder: string): boolean {
+  return [...walkSource(folder)].some(({ kind }) => kind === 'tsm' || kind === 'wal')
 }
 
 function placeOf(influxDir: string, folders: InfluxFolders): InfluxPlace {

@@ -1,4 +1,4 @@
-/** Says what a copy of `serve --from-influxdb` would lack, and how to go on. */
+/** Says what a copy of `serve --from-influxdb` would lack, and how to go on. A loss is something that influxd would have served. */
 
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
 import { NO_META } from '../../operations/influx-files/join-meta.js'
@@ -20,9 +20,18 @@ export const MISSING_PARTS: ReadonlyMap<string, string> = new Map([
 ])
 
 export function lossesOf(files: InfluxFiles, damages: readonly SourceDamage[] = files.damages): string[] {
-  return [...files.warnings.flatMap((text) => MISSING_PARTS.get(text) ?? []), ...describeDamages(damages)].map(
-    explainFlags,
-  )
+  const missing = files.warnings.flatMap((text) => MISSING_PARTS.get(text) ?? [])
+  return [...missing, ...describeDamages(damages.filter(({ isLeftBehind }) => !isLeftBehind))].map(explainFlags)
+}
+
+/** Names old backups and other files with points that influxd does not serve. */
+export function notesOf({ damages }: InfluxFiles): string[] {
+  return describeDamages(damages.filter(({ isLeftBehind }) => isLeftBehind)).map(explainFlags)
+}
+
+/** The copy has all databases and policies of InfluxDB, so a continuous query that misses one fails there too. */
+export function isOfDeadQuery(refusal: string): boolean {
+  return /^continuous query .* is not carried over: (database|retention policy) not found/.test(refusal)
 }
 
 /** The messages of a backfill name flags that `serve` does not have. */

@@ -10,20 +10,21 @@ import { resolve } from 'node:path'
 import { listUsers } from '../../client/list-schema.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { faultsOfInherited } from '../../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../../config/load-config.js'
 import type { ConfigValues } from '../../config/option-table.js'
 import { DirectoryTarget } from '../../daemon/directory-target.js'
 import { toEngineOptions } from '../../daemon/engine-options.js'
 import { refuseForeignDirectory } from '../../daemon/foreign-directory.js'
 import { quoteName } from '../../engine/client.js'
-import { isDataDirectory, makePrivateDirectory, missingRegistry, unfinishedSwitch } from '../../engine/index.js'
+import { makePrivateDirectory, unfinishedSwitch } from '../../engine/index.js'
 import { checkPort } from '../../operations/doctor/check-surroundings.js'
-import { checkSwitch } from '../../operations/doctor/check-switch.js'
-import { fingerprintOf, type ShardStates } from '../../operations/switch/source-state.js'
+import { fingerprintOf, type ShardStates, userStates } from '../../operations/switch/source-state.js'
 import {
-  backfillFolderOf,
+  isFirstStart,
   isSwitched,
   markUnfinished,
+  progressFolderOf,
   readFingerprint,
   readRecord,
   saveFingerprint,
@@ -38,8 +39,10 @@ import { runInterruptible } from '../run-interruptible.js'
 import { copyAndVerify } from './copy-and-verify.js'
 import { findSource, type SwitchSource } from './find-source.js'
 import { planSetup, runSetup } from './first-setup.js'
-import { lossesOf, refuseLosses } from './losses.js'
+import { lossesOf, notesOf, refuseLosses } from './losses.js'
+import { Obstacles } from './obstacles.js'
 import { refuseSmallDisk } from './refuse-small-disk.js'
+import { findTemporaryDirectory } from './watch-switch.js'
 
 export interface SwitchCall {
   readonly influxDir: string
@@ -48,51 +51,60 @@ export interface SwitchCall {
   readonly accepted: 'losses' | 'existing-data' | undefined
   /** Makes the checks that precede the copy, and writes nothing. */
   readonly isCheck: boolean
+  /** The faults of the configuration. A first start lists them with its other obstacles. */
+  readonly faults: readonly string[]
 }
 
 type Fill = (target: Target, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
 
 /** Resolves with warnings for the log when the directory may be served. */
-export async function switchFromInfluxdb(
-  { values, influxFolders = {} }: LoadedConfig,
-  call: SwitchCall,
-): Promise<string[]> {
+export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall): Promise<string[]> {
+  const { values, inputs, influxFolders = {} } = config
   const dataDir = resolve(values['data.dir'])
-  const isBegun = unfinishedSwitch(dataDir) !== null
-  if (!isBegun) await refuseForeignDirectory(dataDir)
   const find = () => findSource({ influxDir: resolve(call.influxDir), dataDir }, influxFolders)
-  // After the switch, InfluxDB's files may be gone or unreadable.
-  if (isSwitched(dataDir)) return await checkLaterStart(dataDir, await find().catch(() => null), call)
-  const source = await find()
-  if (!isBegun && (isDataDirectory(dataDir) || (await missingRegistry(dataDir)) !== null)) {
-    return await keepExisting(dataDir, source, call)
+  if (!(await isFirstStart(dataDir))) {
+    new Obstacles(call.faults).refuse()
+    await refuseForeignDirectory(dataDir)
+    if (!isSwitched(dataDir)) return await keepExisting(dataDir, await find(), call)
+    // After the switch, InfluxDB's files may be gone or unreadable.
+    return await checkLaterStart(dataDir, await find().catch(() => null), call)
   }
-  refuseSharedStorage(values)
-  const fill = await planFill(dataDir, source, values, call)
-  if (call.isCheck) return []
-  if (source.files !== null) await refuseTakenPort(values)
-  await fillDirectory(dataDir, source, values, fill).catch((error) => {
-    throw withFreeSpace(error, [dataDir])
-  })
-  return []
+  const temporary = findTemporaryDirectory(config, call.influxDir).map(({ text, hint }) => `${text}; ${hint}`)
+  const obstacles = new Obstacles([...call.faults, ...faultsOfInherited(inputs), ...temporary])
+  if (unfinishedSwitch(dataDir) === null) await obstacles.attempt(() => refuseForeignDirectory(dataDir))
+  const source = await obstacles.attempt(find)
+  await obstacles.attempt(() => refuseSharedStorage(values))
+  const files = source?.files
+  if (files && call.accepted !== 'losses') await obstacles.attempt(() => refuseLosses(lossesOf(files), 'partial'))
+  if (files) await obstacles.attempt(() => refuseSmallDisk(dataDir, files))
+  const fill = source && (await obstacles.attempt(() => planFill(dataDir, source, values, call)))
+  obstacles.refuse()
+  if (!call.isCheck) {
+    if (files) await refuseTakenPort(values)
+    await fillDirectory(dataDir, source!, config, fill!).catch((error) => {
+      throw withFreeSpace(error, [dataDir])
+    })
+  }
+  return files ? notesOf(files) : []
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
 async function checkLaterStart(dataDir: string, source: SwitchSource | null, call: SwitchCall): Promise<string[]> {
   // `checkSwitch` reports a record that cannot be read.
   const record = await readRecord(dataDir).catch(() => null)
-  if (source?.files && record?.hadNoFiles) return await keepExisting(dataDir, source, call)
-  const findings = await checkSwitch(dataDir, call.isCheck ? undefined : (changed) => saveRecord(dataDir, changed))
-  const warnings = findings.filter(({ state }) => state !== 'ok').map(({ text, hint }) => `${text}; ${hint}`)
-  if (source?.files && record?.shards && record.place.path !== source.place.path) {
-    warnings.push(
-      `nothing is copied from ${source.place.path}, because ${dataDir} is a copy of ${record.place.path}; if these are other files, name a new directory with --data-dir`,
-    )
-  }
-  return warnings
+  if (source?.files && record?.hadNoFiles) return await keepExisting(dataDir, source, call, record.openInputs)
+  if (!source?.files || !record?.shards || record.place.path === source.place.path) return []
+  return [
+    `nothing is copied from ${source.place.path}, because ${dataDir} is a copy of ${record.place.path}; if these are other files, name a new directory with --data-dir`,
+  ]
 }
 
-async function keepExisting(dataDir: string, { place, files }: SwitchSource, call: SwitchCall): Promise<string[]> {
+async function keepExisting(
+  dataDir: string,
+  { place, files }: SwitchSource,
+  call: SwitchCall,
+  openInputs: readonly string[] = [],
+): Promise<string[]> {
   if (files === null) return []
   if (call.accepted !== 'existing-data') {
     throw new OperationError(
@@ -103,7 +115,7 @@ async function keepExisting(dataDir: string, { place, files }: SwitchSource, cal
       },
     )
   }
-  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null })
+  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs })
   return [`nothing is copied from ${place.path}, because ${dataDir} already has a database`]
 }
 
@@ -132,7 +144,6 @@ async function refuseTakenPort(values: ConfigValues): Promise<void> {
   })
 }
 
-/** Makes all checks that need no database. */
 async function planFill(
   dataDir: string,
   { place, files }: SwitchSource,
@@ -156,11 +167,9 @@ async function planFill(
     }
   }
   const areLossesAccepted = call.accepted === 'losses'
-  if (!areLossesAccepted) refuseLosses(lossesOf(files), 'partial')
-  refuseSmallDisk(dataDir, files)
   return async (target, reporter, signal) => {
     const [earlier, present] = [await readFingerprint(dataDir), fingerprintOf(files)]
-    const stateDir = backfillFolderOf(dataDir)
+    const stateDir = progressFolderOf(dataDir)
     // A backfill only adds, so resuming would keep deleted points and old passwords.
     if (earlier !== present) {
       if (earlier !== null)
@@ -180,7 +189,7 @@ async function planFill(
 async function fillDirectory(
   dataDir: string,
   { place, files }: SwitchSource,
-  values: ConfigValues,
+  { values, openInputs = [] }: LoadedConfig,
   fill: Fill,
 ): Promise<void> {
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
@@ -194,7 +203,14 @@ async function fillDirectory(
     await runInterruptible(resume, async (signal) => {
       const shards = await fill(target, reporter, signal)
       await target.flush()
-      await saveRecord(dataDir, { place, shards, hadNoFiles: files === null })
+      await saveRecord(dataDir, {
+        place,
+        shards,
+        hadNoFiles: files === null,
+        users: userStates(files?.users ?? []),
+        openInputs,
+        finishedAtMs: Date.now(),
+      })
       signal.throwIfAborted()
     })
   } finally {

@@ -269,6 +269,14 @@ export interface DebugShardGroup {
   readonly rows: number
 }
 
+/** A trouble after a switch from InfluxDB. The server is healthy with a `notice`. */
+export interface SwitchTrouble {
+  readonly code: string
+  readonly severity: 'notice' | 'warning' | 'critical'
+  readonly text: string
+  readonly hint: string
+}
+
 /** The facts that decide whether a server is healthy. Each section whose feature is on adds its key; `readSections` reads them. */
 export interface VerdictFacts {
   readonly data_dir: string
@@ -297,6 +305,8 @@ export interface VerdictFacts {
   readonly failed_inputs?: readonly { readonly input: string; readonly address: string; readonly reason: string }[]
   /** Each is a `RefusalSample`. */
   readonly refusals?: readonly unknown[]
+  /** Absent if there are none. */
+  readonly switch_troubles?: readonly SwitchTrouble[]
 }
 
 export interface DebugServer extends VerdictFacts {

@@ -33,6 +33,9 @@ export function judgeServer(
     const node = scope === 'database' ? 0 : (cluster?.node ?? 0)
     return (notices?.(state, time) ?? []).map(({ code, text, hint }) => ({ code, node, text, hint }))
   })
+  const ofSwitch = (server.switch_troubles ?? []).flatMap(({ code, severity, text, hint }) =>
+    severity === 'notice' ? [{ code, node: cluster?.node ?? 0, text, hint }] : [],
+  )
   const others = cluster?.views.filter(({ node }) => node !== cluster.node) ?? []
   const refusals = [
     ...(server.refusals ?? []).map(readRefusalSample),
@@ -50,6 +53,6 @@ export function judgeServer(
         ...words,
       })),
     ],
-    notices: [...refusalNotices(refusals), ...ofSections],
+    notices: [...refusalNotices(refusals), ...ofSections, ...ofSwitch],
   }
 }

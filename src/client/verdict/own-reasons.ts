@@ -22,6 +22,9 @@ export function ownReasons(server: VerdictFacts, time: string, expected: StatusE
     ...sectionReasons(server, 'store'),
     ...engineReasons(server),
     ...sectionReasons(server, 'node'),
+    ...(server.switch_troubles ?? []).flatMap(({ severity, ...words }) =>
+      severity === 'notice' ? [] : [{ severity, ...words }],
+    ),
     ...certificateReasons(server, time),
     ...backupReasons(server, expected),
   ]
@@ -60,7 +63,7 @@ function engineReasons(server: VerdictFacts): Trouble[] {
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
   for (const { input, address, reason } of server.failed_inputs ?? []) {
-    const hint = 'correct that, and restart the server'
+    const hint = 'correct that, or set enabled = false for the input, and restart the server'
     add('input_off', 'warning', `the input ${input} on ${address} stays off: ${reason}`, hint)
   }
   const ofDisk = diskTroubles({

@@ -1,18 +1,22 @@
 /** Writes a configuration file to start from. */
 
-import { writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { fileFailure } from '../../cli/failure/file-failure.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
+import { readStartConfig } from '../../cli/flags/config-flags.js'
 
 export default class ConfigInit extends BaseCommand {
   static override summary = 'Write a configuration file to start from'
   static override description =
     `The file has every option with its explanation and its default, commented out with "#". It sets only postgres.dialect.
 
+With --inherit it has the settings of \`serve --from-influxdb\` instead. Certificates and other files in InfluxDB's folders are copied
+into the folder "inherited" beside it, so that the server needs no file of InfluxDB.
+
 EXIT CODES
-  0 written   7 the file exists`
+  0 written   2 the inherited configuration is invalid   7 the file exists`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> /etc/hyperbyte/hyperbyte.toml --force',
@@ -23,10 +27,35 @@ EXIT CODES
   }
   static override flags = {
     force: Flags.boolean({ summary: 'Replace a file that exists.' }),
+    inherit: Flags.string({
+      helpValue: 'FILE',
+      dependsOn: ['data-dir'],
+      summary: "Write the effective settings of this influxdb.conf, of the environment and of the server's own files.",
+    }),
+    'data-dir': Flags.string({
+      helpValue: 'DIR',
+      dependsOn: ['inherit'],
+      summary: 'The data directory of the switch.',
+    }),
   }
 
   async run() {
     const { flags, args } = await this.parse(ConfigInit)
+    if (flags.inherit !== undefined) {
+      if (args.file === '-') this.error('--inherit copies files, so it needs a file name instead of "-"', { exit: 2 })
+      if (!flags.force && existsSync(args.file)) {
+        throw new OperationError(`${args.file} exists`, { exit: 'conflict', hint: 'add --force to replace it' })
+      }
+      const config = await readStartConfig({
+        config: flags.inherit,
+        'data-dir': flags['data-dir'],
+        'from-influxdb': true,
+      })
+      const { writeHandOver } = await import('../../cli/switch/write-hand-over.js')
+      for (const note of await writeHandOver(config, args.file)) this.trouble(note)
+      this.log(`wrote ${args.file}`)
+      return { schema: 'hyperbyte.config.init/1', path: args.file }
+    }
     const [{ renderTemplate }, { thisMachine }] = await Promise.all([
       import('../../config/render-config.js'),
       import('../../config/this-machine.js'),

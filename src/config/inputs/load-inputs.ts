@@ -2,13 +2,14 @@
  * Makes the inputs from repeated sections and variables. Sections are not merged: the first file or profile that has sections of a
  * kind defines all of them. Variables then change single options, or add sections. `HYPERBYTE_UDP_0_KEY` wins over `INFLUXDB_UDP_0_KEY`.
  *
- * A fault in a section never stops the server. The input stays off, and a warning says why.
+ * A fault in a section stops only the first start of a switch. Otherwise the input stays off, and a warning says why.
  */
 
 import { isIgnoredKey } from '../ignored-keys.js'
-import type { ConfigSources, Origin } from '../load-config.js'
+import type { ConfigSources, LoadedConfig, Origin } from '../load-config.js'
 import { describeFault, isLoopback, isRawValue, printListenAddress } from '../option-parsers.js'
 import type { Machine, OptionRow } from '../option-table.js'
+import { isOn } from '../protective-settings.js'
 import { unknownName } from '../suggest-name.js'
 import { INPUT_KINDS, type InputKind, type InputValues, inputRows, inputVariable } from './input-options.js'
 
@@ -18,6 +19,8 @@ export interface InputOf<Kind extends InputKind> {
   readonly index: number
   readonly values: InputValues<Kind>
   readonly origins: Readonly<Record<string, Origin>>
+  /** InfluxDB's file or variables ask for this input. */
+  readonly isInherited: boolean
   /** With a fault, the input stays off. */
   readonly faults: readonly string[]
 }
@@ -31,6 +34,7 @@ export interface InputSections {
   readonly kind: InputKind
   readonly tables: readonly Table[]
   readonly origin: Extract<Origin, { kind: 'file' }>
+  readonly isInflux: boolean
 }
 
 type Environment = ConfigSources['environment']
@@ -86,6 +90,7 @@ function loadInput(
     .map((name) => unknownName(name, names))
   const values: Record<string, unknown> = {}
   const origins: Record<string, Origin> = {}
+  let isInherited = false
   for (const [name, row] of rows) {
     const variable = findVariable(
       [index, null].map((each) => inputVariable(kind, each, name)),
@@ -93,6 +98,7 @@ function loadInput(
       environment,
     )
     const raw = variable?.raw ?? table[name]
+    if (name === 'enabled' && isOn(raw)) isInherited = variable?.name.startsWith('INFLUXDB_') ?? sections!.isInflux
     const single = row.parser.isList && Array.isArray(raw) ? raw.join('\n') : raw
     values[name] = row.default(machine)
     origins[name] = { kind: 'default' }
@@ -103,7 +109,7 @@ function loadInput(
       origins[name] = variable === null ? sections!.origin : { kind: 'environment', name: variable.name }
     } else faults.push(`${variable?.name ?? name} is ${parsed === null ? 'not a single value' : describeFault(parsed)}`)
   }
-  const input = { kind, index, values, origins, faults } as unknown as Input
+  const input = { kind, index, values, origins, isInherited, faults } as unknown as Input
   return isExposed(input) ? { ...input, faults: [...faults, describeExposure(input)] } : input
 }
 
@@ -138,6 +144,46 @@ function describeExposure({ kind, index, origins }: Input): string {
   const line = origins['enabled'].kind === 'file' ? 'add the line `insecure = true` to its section' : `set ${variable}`
   const other = kind === 'collectd' ? 'set security-level' : 'bind it to 127.0.0.1'
   return `other machines could write to it without a login; ${line} if the network is protected, or ${other}`
+}
+
+/** Identifies the port of an input in the record of a switch: `udp :8089`. */
+export function listenerOf({ kind, values }: Input): string {
+  return `${kind} ${printListenAddress(values['bind-address'])}`
+}
+
+/** The inputs that `http.insecure` covers if the switch has the consent. */
+export function inputsNeedingConsent({ values, inputs }: LoadedConfig): Input[] {
+  if (values['http.auth-enabled'] || !values['http.insecure']) return []
+  return inputs.filter((input) => input.isInherited && isExposed(input) && input.origins['insecure'].kind === 'default')
+}
+
+export function withConsent(config: LoadedConfig, allowed: readonly Input[]): LoadedConfig {
+  const allow = (input: Input) =>
+    ({
+      ...input,
+      values: { ...input.values, insecure: true },
+      origins: { ...input.origins, insecure: config.origins['http.insecure'] },
+      faults: input.faults.filter((fault) => fault !== describeExposure(input)),
+    }) as Input
+  const inputs = config.inputs.map((input) => (allowed.includes(input) ? allow(input) : input))
+  return { ...withInputs(config, inputs), openInputs: allowed.map(listenerOf) }
+}
+
+/** Replaces the inputs and their warnings. */
+export function withInputs(config: LoadedConfig, inputs: readonly Input[]): LoadedConfig {
+  const outdated = config.inputs.flatMap(warningsOfInput)
+  const others = config.warnings.filter((warning) => !outdated.includes(warning))
+  return { ...config, inputs, warnings: [...others, ...inputs.flatMap(warningsOfInput)] }
+}
+
+/** A line for each input of InfluxDB that would stay off. */
+export function faultsOfInherited(inputs: readonly Input[]): string[] {
+  return inputs
+    .filter(({ isInherited }) => isInherited)
+    .flatMap((input) => {
+      const off = `HYPERBYTE_${inputVariable(input.kind, input.index, 'enabled')}=false`
+      return warningsOfInput(input).map((text) => `${text}. To do without it, set ${off}`)
+    })
 }
 
 /** None for an input without faults. */

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError, type LoadedConfig } from '../load-config.js'
 import type { ConfigValues } from '../option-table.js'
-import { readCertificateFile, type ServerCertificate } from '../read-certificate.js'
-import { type Input, warningsOfInput } from './load-inputs.js'
+import { readCertificateFile, type ServerCertificate, warningOfEnd } from '../read-certificate.js'
+import { type Input, withInputs } from './load-inputs.js'
 
 /** For each type, the names of its values. */
 export type CollectdTypes = ReadonlyMap<string, readonly string[]>
@@ -15,29 +15,30 @@ export function checkInputFiles(config: LoadedConfig): LoadedConfig {
   const warnings = [...config.warnings]
   const inputs = config.inputs.map((input) => {
     try {
-      if (input.values.enabled && input.faults.length === 0) readFiles(input, config.values)
+      if (!input.values.enabled) return input
+      const certificate = readInputCertificate(input, config.values)
+      const warning = certificate && warningOfEnd(certificate, Date.now())
+      if (warning) warnings.push(warning)
+      readCollectdFiles(input)
       return input
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
-      const faulty = { ...input, faults: error.faults }
-      warnings.push(...warningsOfInput(faulty))
-      return faulty
+      return { ...input, faults: [...input.faults, ...error.faults] }
     }
   })
-  return { ...config, inputs, warnings }
+  return withInputs({ ...config, warnings }, inputs)
 }
 
-function readFiles(input: Input, values: ConfigValues): void {
-  readInputCertificate(input, values, Date.now())
+function readCollectdFiles(input: Input): void {
   if (input.kind !== 'collectd') return
   readTypes(input.values.typesdb)
   if (input.values['security-level'] !== 'none') readPasswords(input.values['auth-file'])
 }
 
 /** Null for an input without TLS. Throws `ConfigError`. */
-export function readInputCertificate(input: Input, values: ConfigValues, nowMs: number): ServerCertificate | null {
+export function readInputCertificate(input: Input, values: ConfigValues): ServerCertificate | null {
   if (input.kind !== 'opentsdb' || !input.values['tls-enabled']) return null
-  return readCertificateFile('certificate', input.values.certificate, values, nowMs)
+  return readCertificateFile('certificate', input.values.certificate, values)
 }
 
 /** A line is `TYPE NAME:KIND:MIN:MAX, …`. Other lines are skipped, because a directory has other files too. Throws `ConfigError`. */

@@ -10,6 +10,7 @@ import type {
   RaftEntryDocument,
   RepairOutcome,
 } from '../../client/documents/cluster-documents.js'
+import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
 import type { ServiceSettings } from '../listener-services.js'
@@ -59,6 +60,8 @@ export interface HttpSettings extends ServiceSettings {
   readonly configurationText?: string
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
+  /** Absent unless the server has replaced an InfluxDB. */
+  readonly switchTroubles?: (() => readonly SwitchTrouble[]) | undefined
   /** When the last backup of everything is older than this, or there is none, a backup is overdue; null = never. */
   readonly backupAgeMsMax: number | null
   /** 0 = any free port. */

@@ -153,6 +153,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
       engine,
       requests: metrics,
       inputs: services.inputs.all,
+      switchTroubles: settings.switchTroubles,
       activity,
       clients,
       version: PROGRAM_VERSION,

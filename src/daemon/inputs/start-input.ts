@@ -43,8 +43,8 @@ export async function startInput(
   }
   const batcher = new Batcher(services, own, counters)
   try {
-    const readCertificate = (values: ConfigValues, nowMs: number) => readInputCertificate(input, values, nowMs)
-    const certificate = readCertificate(values, Date.now())
+    const readCertificate = (values: ConfigValues) => readInputCertificate(input, values)
+    const certificate = readCertificate(values)
     const listener = await listen(input, values, { services, batcher, counters, certificate })
     counters.isListening = true
     services.log.info('input listens', { input: kind, address: counters.address, database: own.database })

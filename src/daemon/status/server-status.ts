@@ -5,7 +5,7 @@ import type { ClusterDocument } from '../../client/documents/cluster-documents.j
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import type { HistogramSample, ServerSample } from '../../client/documents/server-sample.js'
 import { judgeServer } from '../../client/verdict/judge-server.js'
-import type { ClusterControl } from '../http/http-settings.js'
+import type { ClusterControl, HttpSettings } from '../http/http-settings.js'
 import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
@@ -17,6 +17,7 @@ const WATCH_INTERVAL_MS = 60_000
 
 export interface StatusSources extends SampleSources {
   readonly inputs: RunningFacts['inputs']
+  readonly switchTroubles?: HttpSettings['switchTroubles']
   readonly nowMs: () => number
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
@@ -76,6 +77,7 @@ export class ServerStatus {
       backupAgeMsMax,
       requestCounts: requests.counts,
       inputs: this.#sources.inputs,
+      switchTroubles: this.#sources.switchTroubles?.() ?? [],
       clients,
       cluster,
       refusal: this.#sources.cluster?.refusalOf('writes') ?? null,

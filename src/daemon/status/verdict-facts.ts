@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
-import type { VerdictFacts } from '../../client/documents/debug-documents.js'
+import type { SwitchTrouble, VerdictFacts } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, statesOf } from '../../client/sections/sections.js'
 import type { BackupNote, Engine } from '../../engine/index.js'
@@ -19,6 +19,7 @@ export interface RunningFacts {
   readonly backupAgeMsMax: number | null
   readonly requestCounts: RequestCounts
   readonly inputs: readonly InputCounters[]
+  readonly switchTroubles: readonly SwitchTrouble[]
   readonly clients: ClientRecords
   /** Null on a single node, and while a node joins. */
   readonly cluster: ClusterDocument | null
@@ -57,6 +58,7 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
     failed_inputs: (running?.inputs ?? []).flatMap(({ name, address, fault }) =>
       fault === null ? [] : [{ input: name, address, reason: fault }],
     ),
+    ...(running?.switchTroubles.length ? { switch_troubles: running.switchTroubles } : {}),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     ...toSnakeNames(statesOf(measureSections(engine))),
   }

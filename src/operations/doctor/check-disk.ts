@@ -102,6 +102,8 @@ export interface Mount {
   readonly type: string
   /** `8:1`. */
   readonly device: string
+  /** The folder of the file system that is mounted. */
+  readonly root: string
 }
 
 /** The mount that holds `place`; `mountinfo` is the text of /proc/self/mountinfo. */
@@ -115,7 +117,7 @@ export function findMount(mountinfo: string, place: string): Mount | null {
     const isAbove = mounted === '/' || place === mounted || place.startsWith(`${mounted}/`)
     // Of several mounts on one place, the last one is visible.
     if (isAbove && mounted.length >= (found?.place.length ?? 0)) {
-      found = { place: mounted, type: after.split(' ')[0], device: fields[2] }
+      found = { place: mounted, type: after.split(' ')[0], device: fields[2], root: fields[3] }
     }
   }
   return found

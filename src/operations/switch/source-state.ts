@@ -27,6 +27,13 @@ export function fingerprintOf({ databases, users }: InfluxFiles): string {
   return hashOf([databases, users])
 }
 
+/** A hash of each user's password and rights, by name. */
+export function userStates(users: InfluxFiles['users']): Record<string, string> {
+  return Object.fromEntries(
+    users.map(({ name, passwordHash, isAdmin, privileges }) => [name, hashOf([passwordHash, isAdmin, privileges])]),
+  )
+}
+
 export async function readShardStates(
   files: InfluxFiles,
   readers: ShardReaders,
@@ -43,11 +50,15 @@ export async function readShardStates(
 }
 
 /** Names a shard with other points, or returns null. It reads only shards with changed files, the smallest first. */
-export async function findWrittenShard(files: InfluxFiles, states: ShardStates): Promise<string | null> {
+export async function findWrittenShard(
+  files: InfluxFiles,
+  states: ShardStates,
+  signal: AbortSignal,
+): Promise<string | null> {
   const changed = namedShards(files).filter(([name, { layers }]) => !isDeepStrictEqual(layers, states[name]?.layers))
   const added = changed.find(([name]) => states[name] === undefined)
   if (added !== undefined) return added[0]
-  const [readers, { signal }] = [new ShardReaders(1), new AbortController()]
+  const readers = new ShardReaders(1)
   for (const [name, shard] of changed.sort(([, a], [, b]) => a.byteCount - b.byteCount)) {
     if ((await hashPoints(shard, readers, signal)) !== states[name].hash) return name
   }

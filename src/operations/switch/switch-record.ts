@@ -1,7 +1,7 @@
 /**
  * The files of `serve --from-influxdb` in a data directory:
  *
- *   from-influxdb.unfinished/   the state of a backfill, and in `source` the fingerprint of the files that it reads
+ *   from-influxdb.unfinished/   the `progress` of the copy, and in `source` the fingerprint of the files that it reads
  *   from-influxdb.json          the record of the finished switch
  *
  * The folder is created before the database, and the record is written after the verification. In between, no other command
@@ -9,10 +9,18 @@
  */
 
 import { existsSync } from 'node:fs'
-import { readFile, rm } from 'node:fs/promises'
+import { readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '../../engine/client.js'
-import { makeDirectory, SWITCH_RECORD, SWITCH_STAGE, syncPath } from '../../engine/index.js'
+import {
+  isDataDirectory,
+  makeDirectory,
+  missingRegistry,
+  SWITCH_RECORD,
+  SWITCH_STAGE,
+  syncPath,
+  unfinishedSwitch,
+} from '../../engine/index.js'
 import type { InfluxPlace } from '../influx-files/influx-files.js'
 import type { ShardStates } from './source-state.js'
 
@@ -22,14 +30,31 @@ export interface SwitchRecord {
   readonly shards: ShardStates | null
   /** The first start has found an empty volume. */
   readonly hadNoFiles?: boolean
+  /** A hash of each user's password and rights, by name. 0.5.0 wrote neither this nor the next keys. */
+  readonly users?: Readonly<Record<string, string>>
+  /** See `applyConsent`. */
+  readonly openInputs?: readonly string[]
+  readonly finishedAtMs?: number
 }
 
 export function isSwitched(dataDir: string): boolean {
   return existsSync(join(dataDir, SWITCH_RECORD))
 }
 
-export async function readRecord(dataDir: string): Promise<SwitchRecord> {
-  return JSON.parse(await readFile(join(dataDir, SWITCH_RECORD), 'utf8')) as SwitchRecord
+/** The directory is new, or has an unfinished copy. */
+export async function isFirstStart(dataDir: string): Promise<boolean> {
+  if (unfinishedSwitch(dataDir) !== null) return true
+  return !isSwitched(dataDir) && !isDataDirectory(dataDir) && (await missingRegistry(dataDir)) === null
+}
+
+/** 0.5.0 kept its progress in this folder, and its `http.insecure` covered no input. */
+export function isBegunWithoutConsent(dataDir: string): boolean {
+  return existsSync(join(dataDir, SWITCH_STAGE, 'backfill'))
+}
+
+export async function readRecord(dataDir: string): Promise<SwitchRecord & { readonly finishedAtMs: number }> {
+  const path = join(dataDir, SWITCH_RECORD)
+  return { finishedAtMs: (await stat(path)).mtimeMs, ...JSON.parse(await readFile(path, 'utf8')) }
 }
 
 export async function saveRecord(dataDir: string, record: SwitchRecord): Promise<void> {
@@ -42,8 +67,8 @@ export async function markUnfinished(dataDir: string): Promise<void> {
   await syncPath(dataDir)
 }
 
-export function backfillFolderOf(dataDir: string): string {
-  return join(dataDir, SWITCH_STAGE, 'backfill')
+export function progressFolderOf(dataDir: string): string {
+  return join(dataDir, SWITCH_STAGE, 'progress')
 }
 
 /** Null if no copy has begun. */

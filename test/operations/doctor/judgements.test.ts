@@ -17,7 +17,7 @@ const MOUNTINFO = `
 test('the mount of a place is the longest one above it, and of two the later', () => {
   expect(findMount(MOUNTINFO, '/var/lib')).toMatchObject({ place: '/', type: 'ext4' })
   expect(findMount(MOUNTINFO, '/var/lib/hyper byte/data')).toMatchObject({ type: 'nfs4' })
-  expect(findMount(MOUNTINFO, '/data/x')).toEqual({ place: '/data', type: 'xfs', device: '8:17' })
+  expect(findMount(MOUNTINFO, '/data/x')).toMatchObject({ place: '/data', type: 'xfs', device: '8:17' })
   expect(findMount(MOUNTINFO, '/database')).toMatchObject({ place: '/' })
 })
 

@@ -13,16 +13,22 @@ const INFLUXD = '127.0.0.1:8087'
 export default {
   needs: ['curl', 'influxd'],
   async setUp(box) {
-    await box.file('/etc/default/hyperbyte', '')
+    await box.file('/etc/default/hyperbyte', 'HYPERBYTE_CONFIG=/etc/hyperbyte/hyperbyte.toml\n')
+    await box.file('/etc/hyperbyte/hyperbyte.toml', '')
     await serveInfluxSample(box, '127.0.0.1:8086')
     // Step 1 of the switch. influxd must still accept the file on the way back.
     await box.run('echo "insecure = true" >> /etc/influxdb/influxdb.conf')
   },
   steps: [
     CHOWN_TO_SELF,
-    { at: '--check', before: (box) => box.stop('./trial'), after: (box) => box.stop('influxd -config') },
+    {
+      at: '--check --from-influxdb',
+      before: (box) => box.stop('./trial'),
+      after: (box) => box.stop('influxd -config'),
+    },
     { at: '--from-influxdb', nth: 2, after: (_, output) => expect(output).toContain('the copy is finished') },
-    { at: 'chown', before: (box) => box.stop('serve') },
+    { at: 'config init', before: (box) => box.stop('serve') },
+    { at: 'chgrp', rewrite: (command) => command.replace(' hyperbyte ', ' $(id -g) ') },
     { at: 'count(usage)', before: startService, after: (box) => box.write('telegraf', 'mem used=1 1735736400') },
     { at: 'influxd -config', until: INFLUXD_READY },
     {

@@ -1,0 +1,76 @@
+/**
+ * Finds the troubles of a finished switch, for the log and for `debug status`. None of them stops a start. A comparison with
+ * InfluxDB's files may have to read whole shards, so it goes on while the server runs.
+ */
+
+import { resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import type { LoadedConfig } from '../../config/load-config.js'
+import { checkLifetime } from '../../operations/switch/check-lifetime.js'
+import { findSourceChanges } from '../../operations/switch/find-source-changes.js'
+import { partsOf } from './find-source.js'
+
+const START_DELAY_MS_MAX = 3000
+const INTERVAL_MS = 600_000
+const COMPARING: SwitchTrouble = {
+  code: 'influxdb_unchecked',
+  severity: 'warning',
+  text: "InfluxDB's files have changed since the switch, and the server is still comparing their points",
+  hint: 'run hyperbyte debug status later',
+}
+
+export function findTemporaryDirectory(
+  { values, influxFolders = {} }: LoadedConfig,
+  influxDir: string | undefined,
+): SwitchTrouble[] {
+  if (!influxDir || values['status.accept-temporary-dir']) return []
+  const parts = partsOf(influxDir, influxFolders)
+  const trouble = checkLifetime({ influxDir: resolve(influxDir), parts, dataDir: resolve(values['data.dir']) })
+  return trouble === null ? [] : [trouble]
+}
+
+/** For `serve --check`. It also lists the accepted changes, because operators run it before they delete InfluxDB's files. */
+export async function checkOnce(config: LoadedConfig, influxDir: string | undefined) {
+  return [
+    ...directoryTroubles(config, influxDir),
+    ...((await findSourceChanges(resolve(config.values['data.dir']))) ?? []),
+  ]
+}
+
+/** Resolves with a function that returns the present troubles. The signal ends the comparisons. */
+export async function watchSwitch(
+  config: LoadedConfig,
+  influxDir: string | undefined,
+  signal: AbortSignal,
+): Promise<() => SwitchTrouble[]> {
+  const { 'data.dir': dataDir, 'status.accept-influxdb-changes': accepted } = config.values
+  const ofDirectory = directoryTroubles(config, influxDir)
+  if (accepted === 'all') return () => ofDirectory
+  let ofSource = [COMPARING]
+  const compare = async (): Promise<void> => {
+    if (signal.aborted) return
+    const changes = await findSourceChanges(resolve(dataDir), {
+      isSaved: true,
+      arePointsCompared: accepted === 'none',
+      signal,
+    })
+    ofSource = (changes ?? []).map((change) => ({
+      severity: change.code === 'influxdb_unchecked' ? 'notice' : 'warning',
+      ...change,
+    }))
+    setTimeout(compare, INTERVAL_MS).unref()
+  }
+  await Promise.race([compare(), sleep(START_DELAY_MS_MAX, null, { ref: false })])
+  return () => [...ofDirectory, ...ofSource]
+}
+
+/** A new mount would hide the data that the directory has by now. */
+function directoryTroubles(config: LoadedConfig, influxDir: string | undefined): SwitchTrouble[] {
+  const save = `docker cp -a CONTAINER:${quoteForShell(resolve(config.values['data.dir']))} ./hyperbyte`
+  return findTemporaryDirectory(config, influxDir).map((trouble) => ({
+    ...trouble,
+    hint: `stop the container without removing it, and run ${save}. Then ${trouble.hint}`,
+  }))
+}
