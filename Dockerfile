@@ -23,6 +23,8 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
   && rm -rf /var/lib/apt/lists/* \
   && for name in hyperbyte influx influxd; do ln -s /opt/hyperbyte/bin/influxdb-image.js /usr/local/bin/$name; done
 COPY deploy/influxdb/hyperbyte.toml /etc/hyperbyte/
+# These are not links, because a script that a user mounts over a link would replace its target.
+COPY deploy/influxdb/entrypoint.sh deploy/influxdb/init-influxdb.sh /
 ENV NODE_ENV=production \
   HYPERBYTE_FROM_INFLUXDB=/var/lib/influxdb \
   HYPERBYTE_DATA_DIR=/var/lib/influxdb/hyperbyte

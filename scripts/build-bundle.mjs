@@ -17,6 +17,7 @@ const { resolve } = createRequire(import.meta.url)
 /** Files that are loaded by their names: by bin/run.js, by oclif, as worker threads, and by the fault suite. */
 const ENTRIES = {
   'start-program': 'src/cli/start-program.ts',
+  'start-image': 'src/cli/image/start-image.ts',
   'program-help': 'src/cli/help/program-help.ts',
   'command-not-found': 'src/cli/failure/command-not-found.ts',
   'help-command': 'node_modules/@oclif/plugin-help/lib/commands/help.js',

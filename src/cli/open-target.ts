@@ -93,7 +93,11 @@ async function openDirectory(dataDir: string, { isCreated, engine }: OpenDirecto
 async function engineOptionsFor(dataDir: string): Promise<EngineOptions> {
   const { readConfig } = await import('../config/read-config.js')
   const { toEngineOptions } = await import('../daemon/engine-options.js')
-  const flags = new Map([['data.dir', resolve(dataDir)] as const])
+  // A command does not listen, so an open address is no fault.
+  const flags = new Map([
+    ['data.dir', resolve(dataDir)],
+    ['http.insecure', 'true'],
+  ] as const)
   const { values } = readConfig({ flags, configFile: null, profile: process.env['HYPERBYTE_PROFILE'] ?? null })
   const { tier, layout, ...options } = toEngineOptions(values, STDERR_LOG)
   // A command reads cold files, and moves none by itself: the directory may not be the one that the configuration means.

@@ -34,7 +34,7 @@ const RENAMED_SWITCHES: ReadonlyMap<string, string> = new Map([
 ])
 
 /** The boolean values that Go's flag package accepts. */
-const SWITCH_VALUES: ReadonlyMap<string, boolean> = new Map([
+export const SWITCH_VALUES: ReadonlyMap<string, boolean> = new Map([
   ...['1', 't', 'T', 'true', 'TRUE', 'True'].map((text) => [text, true] as const),
   ...['0', 'f', 'F', 'false', 'FALSE', 'False'].map((text) => [text, false] as const),
 ])

@@ -11,7 +11,13 @@ import { askHidden } from '../cli/read-new-password.js'
 import { repairFlags } from '../cli/repair/repair-console.js'
 import { importForShell } from '../cli/shell/import-for-shell.js'
 import { CONSISTENCIES, FORMATS, PRECISIONS } from '../cli/shell/meta-command.js'
-import { type OpenShell, runShellOnTerminal, runShellScript, shellVersion } from '../cli/shell/open-shell.js'
+import {
+  type OpenShell,
+  requireServer,
+  runShellOnTerminal,
+  runShellScript,
+  shellVersion,
+} from '../cli/shell/open-shell.js'
 import { SHELL_DEFAULTS } from '../cli/shell/shell-settings.js'
 import { splitScript } from '../cli/shell/split-input.js'
 
@@ -81,13 +87,15 @@ EXIT CODES
       hidden: true,
       summary: 'Accepted for scripts written for the influx shell; has no effect.',
     }),
+    'as-influx': Flags.boolean({ hidden: true, summary: 'Behave as the program influx where the two differ.' }),
     version: Flags.boolean({ hidden: true, summary: 'Print the version and exit.' }),
   }
 
   async run() {
     const { flags, metadata } = await this.parse(Shell)
     if (flags.version) {
-      this.log(shellVersion(this.config.version))
+      const { INFLUXDB_VERSION } = await import('../daemon/http/versions.js')
+      this.log(flags['as-influx'] ? `InfluxDB shell version: ${INFLUXDB_VERSION}` : shellVersion(this.config.version))
       return
     }
     const password = flags.password === '' ? await askHidden('password: ') : flags.password
@@ -120,8 +128,11 @@ EXIT CODES
       process.exitCode = await withTarget(connection, (target) => runShellOnTerminal(target, shell))
       return
     }
-    const inputs = splitScript(flags.execute ?? (await readWholeFile('-')), shell.settings.language)
-    await withTarget(connection, (target) => runShellScript(target, shell, inputs))
+    const inputs = splitScript(flags.execute ?? (await readWholeFile('-')), shell.settings.language, flags['as-influx'])
+    await withTarget(connection, async (target) => {
+      if (flags['as-influx']) await requireServer(target)
+      await runShellScript(target, shell, inputs)
+    })
   }
 }
 

@@ -163,6 +163,12 @@ export const OPTIONS = {
     scope: 'reload',
     text: 'PEM file with the private key. Empty: the key is in the certificate file.',
   }),
+  'http.owner-socket-enabled': option<boolean>({
+    parser: boolean,
+    default: false,
+    scope: 'start',
+    text: "Also serve the HTTP API on `owner.sock` in the data directory, without a login. Only root and the server's user can connect.",
+  }),
   'http.unix-socket-enabled': option<boolean>({
     parser: boolean,
     default: false,

@@ -27,6 +27,7 @@ export function toHttpSettings(
           group: values['http.unix-socket-group'],
         }
       : null,
+    hasOwnerSocket: values['http.owner-socket-enabled'],
     rates: {
       writes: values['rate-limit.writes-per-second'],
       points: values['rate-limit.points-per-second'],

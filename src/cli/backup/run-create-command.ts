@@ -170,7 +170,12 @@ async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: 
  * The set is complete by now. When the database cannot store the note (an older server, a full disk), only warn. The earlier
  * notes show a repository that has lost its sets, such as the mount point of a disk that is not mounted.
  */
-async function leaveNote(source: BackupSource, { manifest, isFirstSet }: CreateOutcome, repo: string, pace: BytePace) {
+export async function leaveNote(
+  source: BackupSource,
+  { manifest, isFirstSet }: CreateOutcome,
+  repo: string,
+  pace: BytePace,
+) {
   const { id, time, type, verified, selection, missing, added } = manifest
   const note = {
     id,

@@ -10,7 +10,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, type EngineOptions, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
+import { type Checkpoint, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
@@ -26,7 +26,7 @@ import {
 } from '../../operations/restore/restore-directory.js'
 import { type RestoreRowsOutcome, restoreRows } from '../../operations/restore/restore-rows.js'
 import { OperationError } from '../failure/operation-error.js'
-import { type OpenDirectoryOptions, type TargetFlagValues, withDirectory, withTarget } from '../open-target.js'
+import { type TargetFlagValues, withDirectory, withTarget } from '../open-target.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
 import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
@@ -120,8 +120,7 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
           jobCount: flags.jobs,
           waitLockMs: flags['wait-lock'],
           pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
-          withEngine: (dataDir, run, options) =>
-            withDirectory(dataDir, ({ engine }) => run(engine), passingThrough(options)),
+          withEngine: withStagedEngine,
         }
         return await restoreFiles(flags, parts, program).catch((error) => {
           if (!(error instanceof ForeignSetError)) throw error
@@ -137,9 +136,11 @@ export async function runRestoreCommand(flags: RestoreFlags, program: string): P
 }
 
 /** Housekeeping is off, so that retention and merges leave the restored data as it was backed up. */
-function passingThrough(options: Partial<EngineOptions> | undefined): OpenDirectoryOptions {
-  return { isCreated: false, engine: { hasHousekeeping: false, ...options } }
-}
+export const withStagedEngine: RestoreParts['withEngine'] = (dataDir, run, options) =>
+  withDirectory(dataDir, ({ engine }) => run(engine), {
+    isCreated: false,
+    engine: { hasHousekeeping: false, ...options },
+  })
 
 async function restoreFiles(flags: RestoreFlags, parts: RestoreParts, program: string): Promise<Restored> {
   if (flags.clickhouse !== undefined) {
@@ -220,7 +221,7 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
   return { ...outcome, place: into, rowOutcome: null, tierUrl: flags.tier }
 }
 
-function checkpointsOf(target: Target): () => Promise<Checkpoint> {
+export function checkpointsOf(target: Target): () => Promise<Checkpoint> {
   if (target.kind === 'directory') {
     const { engine } = target as DirectoryTarget
     return () => engine.requireFiles().checkpoint()

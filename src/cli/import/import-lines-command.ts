@@ -34,6 +34,7 @@ export interface ImportLinesCall {
   /** The command that continues after a stop. */
   readonly resume: string | null
   readonly areStatementsRun: boolean
+  readonly areFailedStatementsSkipped?: boolean | undefined
   /** Null: the file names its databases. */
   readonly databaseOverride: string | null
 }
@@ -62,6 +63,7 @@ export async function runImportLines(flags: ImportLinesFlags, call: ImportLinesC
     jobCount: flags.jobs,
     limiter: flags.rate === undefined ? null : new RateLimiter(flags.rate),
     areStatementsRun: call.areStatementsRun,
+    areFailedStatementsSkipped: call.areFailedStatementsSkipped,
     databaseOverride: call.databaseOverride,
     rejected,
     checkErrors: (lineCount: number) => limit(lineCount, rejected.count),

@@ -5,6 +5,7 @@ import { runImportLines } from '../import/import-lines-command.js'
 import type { TargetFlagValues } from '../open-target.js'
 
 export interface ShellImportFlags extends TargetFlagValues {
+  readonly 'as-influx'?: boolean
   readonly path?: string
   /** Most points per second; 0 = no limit. */
   readonly pps: number
@@ -35,6 +36,7 @@ export async function importForShell(flags: ShellImportFlags): Promise<ShellImpo
       statePath: null,
       resume: null,
       areStatementsRun: true,
+      areFailedStatementsSkipped: flags['as-influx'],
       databaseOverride: null,
     },
   )

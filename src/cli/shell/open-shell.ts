@@ -1,5 +1,6 @@
 /** Runs a session of the shell on the terminal of this process, or with the inputs of a script. */
 
+import { ClientError } from '../../client/client-error.js'
 import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
@@ -45,6 +46,17 @@ export async function runShellOnTerminal(target: Target, shell: OpenShell): Prom
     monotonicMs,
   })
   return await closingTarget(target, session, () => interactive.run(session))
+}
+
+/** Scripts wait for the server with `influx -execute exit`, which exits with code 1 until then. */
+export async function requireServer(target: Target): Promise<void> {
+  if (!(target instanceof HttpClient)) return
+  await target.ping().catch((cause) => {
+    if (!(cause instanceof ClientError)) throw cause
+    if (cause.kind === 'denied') return
+    const hint = 'check that the server runs, and the flags -host, -port and -ssl'
+    throw new OperationError(cause.message, { exit: 'failed', hint: cause.hint ?? hint, cause })
+  })
 }
 
 /** Stops at the first failure and throws it. */

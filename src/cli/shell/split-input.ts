@@ -21,11 +21,16 @@ export function joinLines(lines: readonly string[]): string {
 const COMMANDS =
   /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*language\s+(sql|influxql)\b/i
 
+const STATEMENT = /^\s*(alter|create|delete|drop|explain|grant|kill|repair|revoke|select|set|show|undo)(\s|$)/i
+/** These contain the first word of another statement. */
+const UNFINISHED = /\b(begin|explain|analyze|as)\s*$|\\$|^\s*(explain\s+)?repair\b/i
+
 /**
  * Splits a script into inputs. A command of the shell has a line of its own. A statement may have several lines; it ends
- * with `;`, and in InfluxQL also before the next command.
+ * with `;`, and in InfluxQL also before the next command. With `isByLine`, it also ends before a line that begins a statement.
+ * `influx` ends it at every line, but that would run a DELETE without the WHERE on its next line.
  */
-export function splitScript(text: string, firstLanguage: Language = 'influxql'): string[] {
+export function splitScript(text: string, firstLanguage: Language = 'influxql', isByLine = false): string[] {
   let language = firstLanguage
   const parts: string[] = []
   let open: string[] = []
@@ -45,6 +50,7 @@ export function splitScript(text: string, firstLanguage: Language = 'influxql'):
       if (command.kind === 'language') language = command.language
       continue
     }
+    if (isByLine && !isWithin && !before.isEmpty && STATEMENT.test(line) && !UNFINISHED.test(open.join('\n'))) flush()
     open.push(line)
     const { isClosed, isEnded } = scan(open.join('\n'), language)
     if (isClosed && isEnded) flush()

@@ -84,9 +84,12 @@ function stepsOfVariables(environment: NodeJS.ProcessEnv, isAuthEnabled: boolean
   const steps: Step[] = []
   const add = (origin: string, text: string) =>
     steps.push({ origin, command: { kind: 'query', text, isVertical: false } })
-  // InfluxDB's image does not quote the name, so compose files have quotes around one like "my-db".
-  const database = environment['INFLUXDB_DB']?.replace(/^"(.*)"$/, '$1')
-  if (database) add('INFLUXDB_DB', `CREATE DATABASE ${quoteName(database)}`)
+  // InfluxDB's image pastes the value into the statement, so it may have quotes, as in "my-db", and a WITH clause.
+  const [, quoted, plain, clause = ''] = /^(?:"(.*?)"|(.*?))(\s+WITH\s.*)?$/is.exec(
+    environment['INFLUXDB_DB']?.trim() ?? '',
+  )!
+  const database = quoted ?? plain
+  if (database) add('INFLUXDB_DB', `CREATE DATABASE ${quoteName(database)}${clause}`)
   for (const { variable, passwordVariable, privilege } of USERS) {
     const user = environment[variable]
     if (!user) continue

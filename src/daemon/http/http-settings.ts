@@ -70,6 +70,8 @@ export interface HttpSettings extends ServiceSettings {
   readonly certificate: ServerCertificate | null
   /** Null unless it is enabled. It always speaks plain HTTP. */
   readonly unixSocket: UnixSocketSettings | null
+  /** See owner-socket.ts. */
+  readonly hasOwnerSocket: boolean
   /** Behind these, rate limits apply to the address in `X-Forwarded-For`. */
   readonly trustedProxies: readonly string[]
   /** Null unless it is enabled. */
@@ -110,6 +112,7 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   bindPort: 8086,
   certificate: null,
   unixSocket: null,
+  hasOwnerSocket: false,
   trustedProxies: [],
   rates: { writes: 0, points: 0, queries: 0 },
   accessLog: null,

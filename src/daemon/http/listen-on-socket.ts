@@ -15,7 +15,7 @@ export interface UnixSocketSettings {
 }
 
 /** The limit of macOS; Linux allows 107. Node would cut a longer path without an error. */
-const PATH_BYTES_MAX = 103
+export const PATH_BYTES_MAX = 103
 
 /** Rejects with the reason, and then the server does not listen. Closing the server removes the socket. */
 export async function listenOnSocket(server: Server, { path, mode, group }: UnixSocketSettings): Promise<void> {

@@ -9,8 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import { Ending, type EngineLog } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
+import { ownerSocketOf } from '../auth/owner-socket.js'
 import type { Refusal } from '../clients/refusal.js'
 import { type MergeJob, MergeJobs } from '../debug/merge-jobs.js'
+import { RateLimits } from '../limits/rate-limits.js'
 import { TrustedProxies } from '../limits/trusted-proxies.js'
 import type { ListenerServices } from '../listener-services.js'
 import { MetricsPage } from '../metrics/metrics-page.js'
@@ -23,7 +25,7 @@ import { ClientProfiles } from './client-profiles.js'
 import { serveConnections } from './connection/serve-connections.js'
 import { clientOf, createListener, replaceCertificate } from './create-listener.js'
 import { handleRequest, isWriteRequest } from './handle-request.js'
-import type { HttpSettings } from './http-settings.js'
+import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http-settings.js'
 import { listenOnSocket } from './listen-on-socket.js'
 import { BodyBuffers } from './read-body.js'
 import { recordConnection } from './record-client.js'
@@ -63,7 +65,11 @@ export async function startHttpServer(services: ListenerServices, settings: Http
   const isClosing = () => closing !== null
   const server = makeServer(context, settings.certificate, isClosing)
   await listen(server, settings)
-  const servers = [server, ...(await openUnixSocket(context, isClosing))]
+  const servers = [
+    server,
+    ...(await openUnixSocket(context, isClosing)),
+    ...(await openOwnerSocket(context, isClosing)),
+  ]
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
   const unreport = engine.observe.reports.add({
@@ -128,6 +134,24 @@ async function openUnixSocket(context: ServerContext, isClosing: () => boolean):
   }
   log.info('opened the Unix socket', { path })
   return [server]
+}
+
+/** The limits for clients do not apply, because they would stop a restore. Some file systems cannot hold a socket. */
+async function openOwnerSocket(context: ServerContext, isClosing: () => boolean): Promise<Server[]> {
+  if (!context.settings.hasOwnerSocket) return []
+  const { rates, limits, bodyBytesMax } = DEFAULT_HTTP_SETTINGS
+  const settings = { ...context.settings, isAuthEnabled: false, limits, bodyBytesMax }
+  const rateLimits = new RateLimits(rates, () => performance.now())
+  const server = makeServer({ ...context, settings, rateLimits }, null, isClosing)
+  try {
+    // Until the mode is set, the server's umask keeps out all users who cannot write to the directory.
+    await listenOnSocket(server, { path: ownerSocketOf(settings.dataDir), mode: 0o600, group: '' })
+    return [server]
+  } catch (error) {
+    const reason = (error as Error).message
+    context.log.error('the owner socket stays off, so influxd backup fails; use hyperbyte backup', { reason })
+    return []
+  }
 }
 
 function createContext(services: ListenerServices, settings: HttpSettings): ServerContext {

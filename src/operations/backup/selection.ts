@@ -76,7 +76,7 @@ export function toRegistrySelection(selection: Selection | null, renames: Rename
     policyName: (database, name) => (isPolicyIn(selection, database, name) ? (renames.retentionPolicy ?? name) : null),
     isFileIn: (file) => isFileIn(selection, toManifestFile(file)),
     isTimeIn: (startNs, endNs) => isSpanIn(selection, startNs, endNs),
-    hasUsers: selection === null && renames.database === null,
+    hasUsers: (selection === null || selection.hasUsers === true) && renames.database === null,
   }
 }
 

@@ -50,15 +50,19 @@ import { TargetDatabases } from './target-databases.js'
 export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into' | 'ifExists'> {
   readonly target: Target
   readonly ifExists: IfExists
+  /** If the target has these databases, they get the set's policies as new ones do. */
+  readonly emptyDatabases?: readonly string[]
   /** A directory with room for the whole set; the restore makes a folder of its own there. */
   readonly stageIn: string
+  /** The caller removes `stageIn`, so the restore cannot be resumed. */
+  readonly isStageRemoved?: boolean
   readonly openCheckpoint: () => Promise<TargetState>
-  /** Copies databases that the restore is about to replace; resolves with the place of the copy. */
-  readonly safeguard: (databases: readonly string[]) => Promise<string>
+  /** Copies databases that the restore is about to replace; resolves with the place of the copy. Only `replace` needs this and the next two. */
+  readonly safeguard?: (databases: readonly string[]) => Promise<string>
   /** The command that restores that copy. */
-  readonly undoCommand: (place: string) => string
+  readonly undoCommand?: (place: string) => string
   /** Lets that copy expire, after everything went well. */
-  readonly releaseSafeguard: (place: string) => Promise<void>
+  readonly releaseSafeguard?: (place: string) => Promise<void>
   /** Share of the written slices that the restore reads back and compares by value, 0 to 1. */
   readonly readShare: number
   readonly now: () => bigint
@@ -154,12 +158,13 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
   } catch (error) {
     const begun = await readBegun(stage)
     if (begun === null) await rm(stage, { recursive: true, force: true })
+    else if (options.isStageRemoved) options.pace.warn('the restore is unfinished, so its databases may lack points')
     else options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
     const { copy = null, replaced = [] } = begun ?? {}
     if (copy !== null) {
       options.pace.warn(
         `the restore has dropped ${replaced.join(', ')} in ${options.target.name}, and has not finished the replacement. ` +
-          `To get the old data back, remove ${stage} and run: ${options.undoCommand(copy)}`,
+          `To get the old data back, remove ${stage} and run: ${options.undoCommand!(copy)}`,
       )
     }
     throw error
@@ -250,7 +255,8 @@ class RowRestore {
       rollups = [],
     } = await this.#makeRoom(databases, done.size > 0, plan)
     const returned = lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
-    for (const database of databases) await this.#target.create(database)
+    for (const database of databases)
+      await this.#target.create(database, this.#options.emptyDatabases?.includes(database.name))
     await this.#target.grant([...grants, ...returned])
     if (this.#options.ifExists === 'merge')
       await this.#findRollups(databases.map(({ name }) => this.#engine.catalog.database(name)!))
@@ -271,7 +277,7 @@ class RowRestore {
         `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
       )
     }
-    if (copy !== null) await this.#options.releaseSafeguard(copy)
+    if (copy !== null) await this.#options.releaseSafeguard!(copy)
     return {
       databases: databases.map(({ name }) => name),
       replaced: replaced.length > 0,
@@ -360,7 +366,7 @@ class RowRestore {
     if (begun !== null) return begun
     const existing = await this.#target.existing(databases.map(({ name }) => name))
     if (ifExists === 'fail') await refuseExisting(existing, this.#options)
-    const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard(existing) : null
+    const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard!(existing) : null
     const replaced = copy === null ? [] : existing
     const rollups: RollupName[] = []
     for (const rollup of plan?.rollups ?? []) {

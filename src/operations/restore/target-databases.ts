@@ -117,9 +117,12 @@ export class TargetDatabases {
 
   /**
    * Creates the database and its retention policies where the target lacks them. In a database that existed before,
-   * existing policies keep their durations; the default policy of one just created gets those of the set.
+   * existing policies keep their durations unless `isEmpty`; the default policy of one just created gets those of the set.
    */
-  async create({ name: database, retentionPolicies, defaultRetentionPolicy }: Database): Promise<void> {
+  async create(
+    { name: database, retentionPolicies, defaultRetentionPolicy }: Database,
+    isEmpty = false,
+  ): Promise<void> {
     const target = this.#target
     const isNew = await ensureDatabase(target, database)
     for (const { name, durationNs, shardGroupDurationNs, replication } of retentionPolicies) {
@@ -127,7 +130,7 @@ export class TargetDatabases {
       const policy = { name, duration, shardDuration, replication, isDefault: false }
       await ensurePolicy(target, database, policy)
       const end = name === defaultRetentionPolicy ? ' DEFAULT' : ''
-      if (isNew) await runStatement(target, `ALTER ${printPolicy(database, policy)}${end}`)
+      if (isNew || isEmpty) await runStatement(target, `ALTER ${printPolicy(database, policy)}${end}`)
     }
     for (const { name } of isNew ? await listPolicies(target, database) : []) {
       if (retentionPolicies.some((policy) => policy.name === name)) continue

@@ -29,6 +29,7 @@ export interface ImportLineFilesOptions {
   readonly jobCount: number
   readonly limiter: RateLimiter | null
   readonly areStatementsRun: boolean
+  readonly areFailedStatementsSkipped?: boolean | undefined
   readonly databaseOverride: string | null
   readonly rejected: RejectedLines
   /** Called after each body; throws to end the import. */

@@ -13,7 +13,7 @@ import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { RejectedLines } from '../rejected-lines.js'
-import { retryBusy } from '../retry.js'
+import { isRefused, retryBusy } from '../retry.js'
 import { type ExportContext, type ExportPart, ExportSections } from './export-sections.js'
 import { areAllTimed, countLines, LineCutter, withoutCarriageReturns } from './line-cutter.js'
 import { makePlace } from './make-place.js'
@@ -33,6 +33,8 @@ export interface ImportLinesOptions {
   readonly limiter: RateLimiter | null
   /** Run the statements of DDL sections, and create the databases and policies that directives name. */
   readonly areStatementsRun: boolean
+  /** As in `influx -import`, a failed statement is only reported. */
+  readonly areFailedStatementsSkipped?: boolean | undefined
   /** All points go to this database, whatever directives say; null = directives decide. */
   readonly databaseOverride: string | null
   readonly rejected: RejectedLines
@@ -130,7 +132,14 @@ async function storeParts(
     if (part.kind === 'statement') {
       // When the user names another database, the one that the file creates is not needed.
       if (target === null || !areStatementsRun || databaseOverride !== null) continue
-      await runStatement(target, part.text).catch(ignoreConflict)
+      await runStatement(target, part.text)
+        .catch(ignoreConflict)
+        .catch((error) => {
+          const isWrong =
+            isRefused(error) && !(error instanceof ClientError && ['denied', 'unreachable'].includes(error.kind))
+          if (!isWrong || !options.areFailedStatementsSkipped) throw error
+          warn(`a statement has failed: ${error.message}`)
+        })
       continue
     }
     const database = databaseOverride ?? part.database

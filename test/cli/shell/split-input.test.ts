@@ -41,3 +41,14 @@ describe('a script', () => {
     expect(splitScript('\n  \n')).toEqual([])
   })
 })
+
+test('for influx, a line that begins a statement ends the previous one, and no other line does', () => {
+  const statements = [
+    'DELETE FROM m\nWHERE time < 5',
+    'CREATE CONTINUOUS QUERY q ON a BEGIN\nSELECT max(v) INTO n FROM m GROUP BY time(1h)\nEND',
+    'SELECT * FROM (\nSELECT v FROM m)',
+    'EXPLAIN\nSELECT v FROM m',
+    'REPAIR m\nSET v = 1',
+  ]
+  expect(splitScript(statements.join('\n'), 'influxql', true)).toEqual(statements)
+})

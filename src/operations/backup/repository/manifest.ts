@@ -35,6 +35,8 @@ export interface MissingFile {
 
 /** Which part of the data a set holds; a member that is null leaves nothing out. */
 export interface Selection {
+  /** A selection leaves the users out, unless this is true. */
+  readonly hasUsers?: boolean
   readonly databases: readonly string[] | null
   readonly excluded: readonly string[]
   readonly retentionPolicies: readonly string[] | null

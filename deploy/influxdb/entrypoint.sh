@@ -1,0 +1,2 @@
+#!/bin/sh
+exec node /opt/hyperbyte/bin/influxdb-image.js "$@"

@@ -1,0 +1,110 @@
+/**
+ * Chooses the backups of a folder that `influxd restore` reads. A database comes from its newest full backup, and from the
+ * partial ones after that. InfluxDB's own backups are converted, if they have a database that ours do not cover.
+ */
+
+import { mkdir, readdir, rm, symlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { COPIES_DATABASE } from '../../engine/index.js'
+import type { BytePace } from '../../operations/backup/byte-pace.js'
+import { type FlatBackup, readFlatBackups } from '../../operations/backup/flat-backups.js'
+import { Repository } from '../../operations/backup/repository/repository.js'
+import { isPolicyIn } from '../../operations/backup/selection.js'
+import { DirectoryStore } from '../../operations/backup/store/directory-store.js'
+import { type Backup, findBackups } from '../../operations/influx-files/backup/find-backups.js'
+import { INTERNAL } from '../../operations/influx-files/join-meta.js'
+import { LEGACY_META } from '../../operations/influx-files/recognise-influx-files.js'
+import { runBackfillCommand } from '../backfill/run-backfill-command.js'
+import { withBackupSource } from '../backup/open-backup-source.js'
+import { OperationError } from '../failure/operation-error.js'
+import { CONNECTION, type Scope } from './backup-call.js'
+import { takeOnlySet } from './run-backup.js'
+
+export interface ChosenBackup extends FlatBackup {
+  /** The databases to take from it. */
+  readonly databases: readonly string[]
+}
+
+export interface RestoreJob extends Scope {
+  readonly scratch: string
+  readonly pace: BytePace
+}
+
+/** Oldest first. Throws `missing` rather than return none. */
+export async function chooseBackups(job: RestoreJob): Promise<ChosenBackup[]> {
+  const { folder, database, policy, pace } = job
+  const foreign = findBackups(folder, [folder])
+  const chosen: ChosenBackup[] = []
+  const isNeeded = (name: string, rp = policy) =>
+    name === (database ?? name) && !chosen.some((later) => isCovering(later, name, rp))
+  for await (const backup of readFlatBackups(job, (text) => pace.warn(text))) {
+    const { selection, databases: all } = backup.manifest
+    const rp = selection?.retentionPolicies?.[0] ?? policy
+    const databases = all.filter((name) => name !== COPIES_DATABASE && rp === (policy ?? rp) && isNeeded(name, rp))
+    // A database that a backup of the whole server lacks was dropped. It comes back only by its name.
+    const isWhole = database === undefined && selection === null
+    if (databases.length === 0 && !isWhole) continue
+    refuseNewer(foreign, backup)
+    chosen.unshift({ databases, ...backup })
+    if (isWhole || (database !== undefined && !isNeeded(database))) return chosen
+  }
+  const saved = new Set(foreign.flatMap(({ archives }) => archives ?? []).map((archive) => archive.database))
+  const listed = foreign.at(-1)?.meta?.databases.map(({ name }) => name) ?? [...saved]
+  const needed = listed.filter((name) => name !== INTERNAL && saved.has(name) && isNeeded(name))
+  if (chosen.length > 0) return needed.length === 0 ? chosen : [await convert(foreign, needed, job), ...chosen]
+  if (foreign.length > 0) return [await convert(foreign, database ? [database] : [], job)]
+  const name = [database, policy].filter(Boolean).join('.')
+  throw new OperationError(`${folder} has no backup${name && ` of ${name}`}`, {
+    exit: 'missing',
+    hint: 'name a directory that influxd backup has written; hyperbyte restore reads those of hyperbyte backup',
+  })
+}
+
+/** Whether the backup has all points of the policy, or without one, of the database. */
+function isCovering({ databases, manifest: { selection } }: ChosenBackup, database: string, policy = ''): boolean {
+  return databases.includes(database) && isPolicyIn(selection, database, policy) && !selection?.start && !selection?.end
+}
+
+function refuseNewer(foreign: readonly Backup[], own: FlatBackup): void {
+  const newer = foreign.find(({ stamp }) => !LEGACY_META.test(stamp) && stamp > own.stamp)
+  if (newer === undefined) return
+  throw new OperationError(`InfluxDB has made ${newer.path} after HyperbyteDB's backup ${own.stamp}`, {
+    exit: 'conflict',
+    hint: 'move the files of the backup that you mean into a directory of their own',
+  })
+}
+
+/** Makes a set of InfluxDB's backups. Without `databases`, it has all. */
+async function convert(
+  foreign: readonly Backup[],
+  databases: readonly string[],
+  job: RestoreJob,
+): Promise<ChosenBackup> {
+  const { folder, scratch, policy, pace } = job
+  const [source, dataDir, state, repo] = ['influxdb', 'data', 'state', 'set'].map((name) => join(scratch, name))
+  // A backfill would also read the backups in subfolders, which influxd ignores.
+  await mkdir(source)
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    if (/^\d{8}T\d{6}Z\.(?!hyperbyte)|\.\d{2,}$/.test(entry.name) && !entry.isDirectory()) {
+      await symlink(join(folder, entry.name), join(source, entry.name))
+    }
+  }
+  const { stamp } = foreign.at(-1)!
+  const target = { 'data-dir': dataDir, ...CONNECTION }
+  const { lines, exitCode } = await runBackfillCommand({
+    ...{ source, state, databases, rp: policy ? [policy] : [], users: true, 'on-type-conflict': 'keep', ...target },
+    // influxd lays legacy backups over each other.
+    'source-backup': LEGACY_META.test(stamp) ? `${foreign[0].stamp}..${stamp}` : stamp,
+    ...{ 'source-jobs': 2, 'slice-points': Infinity, 'max-source-load': '0', progress: 'auto', quiet: false },
+    ...{ 'source-timeout': 0, 'source-insecure': false },
+    ...{ 'same-target': false, yes: false, gzip: false, follow: false, overlap: 0, interval: 0 },
+  })
+  if (exitCode !== 0) {
+    for (const line of lines) pace.warn(line)
+    process.exitCode = exitCode
+  }
+  const store = new DirectoryStore(repo)
+  const { manifest } = await withBackupSource(target, (copy) => takeOnlySet(copy, { store, selection: null, pace }))
+  await rm(dataDir, { recursive: true })
+  return { stamp, manifest, repository: await Repository.open(store), databases: manifest.databases }
+}

@@ -1,0 +1,67 @@
+/** `influxd backup`: adds a backup of the running server to a folder. */
+
+import { PROGRAM_VERSION } from '../../daemon/http/versions.js'
+import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
+import { writeFlatBackup } from '../../operations/backup/flat-backups.js'
+import { toSelection } from '../../operations/backup/selection.js'
+import { type BackupSource, withBackupSource } from '../backup/open-backup-source.js'
+import { describeCreated } from '../backup/print-created.js'
+import { leaveNote } from '../backup/run-create-command.js'
+import { standBack } from '../backup/stand-back.js'
+import { exitCode } from '../failure/exit-codes.js'
+import { parseTimeFlag } from '../flags/parse-time-flag.js'
+import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
+import { parseGoFlags, usageError } from './parse-go-flags.js'
+
+const FLAGS = { ...SHARED_FLAGS, start: 'text', end: 'text', since: 'text', 'skip-errors': 'switch' } as const
+
+export async function runBackup(words: readonly string[]): Promise<void> {
+  const { flags, args } = parseGoFlags(words, FLAGS)
+  const { folder, database, policy } = toScope(flags, args)
+  if (flags.since && (flags.start || flags.end)) throw usageError('-since does not work with -start or -end')
+  // influxd's -since also saves late points with older timestamps. Only a full backup is sure to have them.
+  if (flags.since) await parseTimeFlag(flags.since)
+  const part = toSelection({
+    databases: database ? [database] : [],
+    excluded: [],
+    retentionPolicies: policy ? [policy] : [],
+    startNs: flags.start ? await parseTimeFlag(flags.start) : null,
+    endNs: flags.end ? (await parseTimeFlag(flags.end)) + 1n : null,
+  })
+  const selection = part && { hasUsers: true, ...part }
+  // These are the modes of influxd's files.
+  const mode = flags.portable ? 0o600 : 0o644 & ~process.umask()
+  const server = await findServer(flags.host)
+  standBack()
+  const created = await withPace((pace) =>
+    withBackupSource(server, async (source) => {
+      const outcome = await writeFlatBackup(folder, mode, (store) => takeOnlySet(source, { store, selection, pace }))
+      // Scripts empty the folder on purpose, so that gets no warning.
+      await leaveNote(source, { ...outcome, isFirstSet: false }, folder, pace)
+      return outcome
+    }),
+  )
+  process.stdout.write(`${describeCreated({ created, pruned: null }, { 'dry-run': false, repo: folder })}\n`)
+  if (created.manifest.missing === undefined) process.stdout.write(`backup complete: ${folder}\n`)
+  else process.exitCode = exitCode('partial')
+}
+
+/** No archive will continue the set, so the server keeps no WAL for its repository. */
+export function takeOnlySet(
+  source: BackupSource,
+  options: Pick<CreateOptions, 'store' | 'selection' | 'pace'>,
+): Promise<CreateOutcome> {
+  return createBackup({
+    openCheckpoint: () => source.openCheckpoint(),
+    type: 'full',
+    fullEveryMs: 0,
+    jobCount: 4,
+    verify: 'new',
+    compression: 'auto',
+    labels: {},
+    waitLockMs: 0,
+    isDryRun: false,
+    program: PROGRAM_VERSION,
+    ...options,
+  })
+}

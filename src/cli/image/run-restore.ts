@@ -1,0 +1,170 @@
+/**
+ * `influxd restore`. With `-portable` or `-online`, it adds databases to the running server. Otherwise it writes to the data
+ * directory, and `-metadir` also restores the users. It never drops anything.
+ */
+
+import { existsSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { listDatabases, listMeasurements } from '../../client/list-schema.js'
+import type { Target } from '../../client/target.js'
+import { maskFor } from '../../client/text/mask-controls.js'
+import { type Database, isDataDirectory } from '../../engine/index.js'
+import { readMetadata } from '../../operations/restore/log-pieces.js'
+import { restoreRows } from '../../operations/restore/restore-rows.js'
+import { restoreUsers } from '../../operations/restore/restore-users.js'
+import { describeLosses, isPartial } from '../backup/print-restored.js'
+import { checkpointsOf, withStagedEngine } from '../backup/run-restore-command.js'
+import { exitCode } from '../failure/exit-codes.js'
+import { OperationError } from '../failure/operation-error.js'
+import { withDirectory, withTarget } from '../open-target.js'
+import { formatCounted } from '../progress/format-quantity.js'
+import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
+import { type ChosenBackup, chooseBackups, type RestoreJob } from './choose-backups.js'
+import { type GoFlags, parseGoFlags, usageError } from './parse-go-flags.js'
+import { influxFoldersOf, readImageConfig } from './print-influx-config.js'
+import { findVolume, makeDataDirectory } from './volume.js'
+
+const FLAGS = {
+  ...SHARED_FLAGS,
+  online: 'switch',
+  newdb: 'text',
+  newrp: 'text',
+  metadir: 'text',
+  datadir: 'text',
+} as const
+
+type Job = RestoreJob & GoFlags<Omit<typeof FLAGS, 'database'>>
+
+export async function runRestore(words: readonly string[]): Promise<void> {
+  const { flags, args } = parseGoFlags(words, FLAGS)
+  const scope = toScope(flags, args)
+  const isOnline = Boolean(flags.portable || flags.online)
+  if (isOnline === Boolean(flags.metadir || flags.datadir)) {
+    throw usageError('give either -portable or -online for a running server, or -metadir or -datadir for a stopped one')
+  }
+  for (const name of ['newdb', 'rp', 'retention', 'datadir'] as const) {
+    if (flags[name] && !scope.database) throw usageError(`-${name} needs -db`)
+  }
+  if (flags.newrp && !scope.policy) throw usageError('-newrp needs -rp')
+  if (!existsSync(scope.folder)) throw new OperationError(`${scope.folder} does not exist`, { exit: 'missing' })
+  const scratch = await mkdtemp(join(tmpdir(), 'hyperbyte-restore-'))
+  try {
+    await withPace((pace) => (isOnline ? restoreOnline : restoreOffline)({ scratch, pace, ...flags, ...scope }))
+  } finally {
+    await rm(scratch, { recursive: true, force: true })
+  }
+}
+
+async function restoreOnline(job: Job): Promise<void> {
+  // A node that is behind could take a database with points for empty.
+  await withTarget({ 'read-consistency': 'quorum', ...(await findServer(job.host)) }, async (target) => {
+    const backups = await chooseBackups(job)
+    const filled = await findFilled(target, backups, job)
+    if (filled.length > 0) {
+      throw new OperationError(`nothing is restored, because the server already has points in ${filled.join(', ')}`, {
+        exit: 'conflict',
+        hint: 'drop the database first, or restore it under another name with -db NAME -newdb OTHER',
+      })
+    }
+    for (const backup of backups) await writeBackup(target, backup, job)
+  })
+}
+
+async function restoreOffline(job: Job): Promise<void> {
+  const { dataDir } = findVolume()
+  const { meta, data } = influxFoldersOf(await readImageConfig())
+  for (const [name, own] of [
+    ['metadir', meta],
+    ['datadir', data],
+  ] as const) {
+    if (resolve(job[name] ?? own) === resolve(own)) continue
+    throw usageError(
+      `-${name} ${job[name]} is not the server's directory ${own}`,
+      'for another volume, set HYPERBYTE_FROM_INFLUXDB to it, and HYPERBYTE_DATA_DIR to the folder hyperbyte in it',
+    )
+  }
+  if (!isDataDirectory(dataDir) && existsSync(join(meta, 'meta.db'))) {
+    const hint = 'start the server once, or restore into an empty volume'
+    throw new OperationError("the volume has InfluxDB's files, which are not copied yet", { exit: 'conflict', hint })
+  }
+  if (await findServer().catch(() => null)) {
+    const hint = 'stop it, or use -online in their place'
+    throw new OperationError('-metadir and -datadir do not work while the server runs', { exit: 'locked', hint })
+  }
+  const backups = await chooseBackups(job)
+  makeDataDirectory()
+  await withDirectory(
+    dataDir,
+    async (target) => {
+      const filled = await findFilled(target, backups, job)
+      const { repository, manifest } = backups.at(-1)!
+      const saved = await readMetadata(repository, manifest)
+      if (job.datadir && filled.length > 0) {
+        refuseShorterPolicy(target.engine.catalog.database(filled[0])!, saved.databases.get(job.database!)!, job)
+        job.pace.warn(`the backup is merged with the points that ${filled[0]} has`)
+      }
+      for (const backup of backups) {
+        const databases = backup.databases.filter((name) => job.datadir || !filled.includes(job.newdb ?? name))
+        await writeBackup(target, { ...backup, databases }, job)
+      }
+      if (job.metadir) await restoreUsers(target.engine, saved)
+    },
+    { isCreated: true },
+  )
+}
+
+function refuseShorterPolicy(present: Database, saved: Database, { policy, newrp }: Job): void {
+  for (const { name, durationNs } of saved.retentionPolicies) {
+    const own = present.retentionPolicies.find((each) => each.name === (newrp ?? name))
+    if (name !== (policy ?? name) || !own?.durationNs || (durationNs > 0n && durationNs <= own.durationNs)) continue
+    throw new OperationError(`the policy ${own.name} of ${present.name} is shorter than in the backup`, {
+      exit: 'conflict',
+      hint: 'lengthen it, drop the database, or restore it under another name with -newdb',
+    })
+  }
+}
+
+/** An empty database is no obstacle: `INFLUXDB_DB` and the inputs create theirs on an erased volume. */
+async function findFilled(
+  target: Target,
+  backups: readonly Pick<ChosenBackup, 'databases'>[],
+  { newdb }: Job,
+): Promise<string[]> {
+  const names = new Set(backups.flatMap(({ databases }) => databases.map((name) => newdb ?? name)))
+  const filled: string[] = []
+  for (const name of await listDatabases(target)) {
+    if (names.has(name) && (await listMeasurements(target, name)).length > 0) filled.push(name)
+  }
+  return filled
+}
+
+async function writeBackup(
+  target: Target,
+  { stamp, repository, manifest, databases }: ChosenBackup,
+  job: Job,
+): Promise<void> {
+  if (databases.length === 0) return
+  const { policy, pace } = job
+  // The set has whole files, so its times are applied again.
+  const { start = null, end = null } = manifest.selection ?? {}
+  const filled = await findFilled(target, [{ databases }], job)
+  const outcome = await restoreRows({
+    emptyDatabases: databases.map((name) => job.newdb ?? name).filter((name) => !filled.includes(name)),
+    ...{ target, pace, store: repository.store, choice: { kind: 'id', id: manifest.id }, ifExists: 'merge' },
+    selection: { databases, excluded: [], retentionPolicies: policy ? [policy] : null, start, end },
+    renames: { database: job.newdb ?? null, retentionPolicy: job.newrp ?? null },
+    ...{ stageIn: job.scratch, isStageRemoved: true, isResumed: false, isDryRun: false },
+    ...{ isSkippingDamaged: false, isVerified: true, readShare: 0, jobCount: 4, waitLockMs: 0 },
+    now: () => BigInt(Date.now()) * 1_000_000n,
+    withEngine: withStagedEngine,
+    openCheckpoint: checkpointsOf(target),
+  })
+  const restored = { place: target.name, rowOutcome: outcome, ...outcome }
+  for (const loss of describeLosses(restored)) pace.warn(loss)
+  // Any backup of a policy with a duration soon has expired points. influxd succeeds, and then deletes them.
+  if (isPartial({ ...restored, rowOutcome: { ...outcome, expiredRows: 0 } })) process.exitCode = exitCode('partial')
+  const line = `restored ${formatCounted(outcome.writtenRows, 'row')} of ${stamp} into ${outcome.databases.join(', ')}\n`
+  process.stdout.write(maskFor(process.stdout, line))
+}

@@ -1,0 +1,83 @@
+/**
+ * The command line of the image influxdb:1.8: `influxd`, `influx`, its two scripts, and any other program. The server runs in
+ * this process, which gets the signals. Nothing is awaited before it starts, because `bin/run.js` sizes the thread pool.
+ */
+
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { OperationError } from '../failure/operation-error.js'
+import { findProgram, runProgram } from './run-program.js'
+import { becomeOwner } from './volume.js'
+
+type Call =
+  | { readonly kind: 'hyperbyte' | 'server'; readonly args: readonly string[] }
+  | { readonly kind: 'tool' | 'program'; readonly name: string; readonly args: readonly string[] }
+
+const PROGRAMS = ['influxd', 'influx', 'hyperbyte']
+const CONFIG = '/etc/influxdb/influxdb.conf'
+
+/** `root` is the folder of package.json. */
+export async function startImage(root: string, runHyperbyte: (args: readonly string[]) => void): Promise<void> {
+  const call = translate(root, basename(process.argv[1]), process.argv.slice(2))
+  if (existsSync(CONFIG)) process.env['INFLUXDB_CONFIG_PATH'] ||= CONFIG
+  try {
+    if (call.kind === 'program') return await runProgram(call.name, call.args)
+    if (call.kind === 'tool') return await (await import('./run-tool.js')).runTool(call.name, call.args)
+    const args = call.kind === 'server' ? ['serve', ...applyPidFile(call.args)] : call.args
+    if (args[0] === 'serve') process.env['HYPERBYTE_HTTP_OWNER_SOCKET_ENABLED'] ||= 'true'
+    if (args[0] === 'serve' || args[0] === 'doctor') becomeOwner()
+    runHyperbyte(args)
+  } catch (error) {
+    const { describeFailure } = await import('../failure/describe-failure.js')
+    const { talk } = await import('../talk/talk.js')
+    const { isExpected, message, hint, exit } = describeFailure(error)
+    if (!isExpected) throw error
+    talk.trouble(`${'name' in call ? call.name : 'run'}: ${message}${hint === null ? '' : `\n  hint: ${hint}`}`)
+    process.exitCode = exit
+  }
+}
+
+function translate(root: string, program: string, words: readonly string[]): Call {
+  if (program === 'hyperbyte') return { kind: 'hyperbyte', args: words }
+  if (program === 'influx') return { kind: 'hyperbyte', args: ['shell', '--as-influx', ...words] }
+  const [first = 'run', ...rest] = words
+  if (PROGRAMS.includes(basename(first))) return translate(root, basename(first), rest)
+  if (first === '-h' || first === '-help') return { kind: 'tool', name: 'help', args: rest }
+  if (first === 'run' || first.startsWith('-')) {
+    const flags = first === 'run' ? rest : words
+    return { kind: 'server', args: flags.map((word) => word.replace(/^-(config|pidfile)\b/, '--$1')) }
+  }
+  if (program === 'influxd') return { kind: 'tool', name: first, args: rest }
+  // A file comes before the built-in meaning of the two scripts, because users mount their own versions.
+  const file = findProgram(first)
+  if (file !== null && !isCommand(root, first)) return { kind: 'program', name: file, args: rest }
+  if (first === '/entrypoint.sh') return translate(root, program, rest)
+  if (first === '/init-influxdb.sh') return { kind: 'tool', name: 'init', args: rest }
+  return { kind: 'hyperbyte', args: words }
+}
+
+/** Commands such as `top` and `write` win over the system's programs of these names. */
+function isCommand(root: string, word: string): boolean {
+  const { commands } = JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8')) as { commands: object }
+  return Object.keys(commands).some((id) => id.split(':')[0] === word)
+}
+
+/** Returns the other flags. */
+function applyPidFile(args: readonly string[]): readonly string[] {
+  const words = args.flatMap((word) => /^(--pidfile)=(.*)$/s.exec(word)?.slice(1) ?? word)
+  const index = words.indexOf('--pidfile')
+  if (index === -1) return args
+  const [, file] = words.splice(index, 2)
+  if (file === undefined) throw new OperationError('-pidfile needs a file', { exit: 'usage' })
+  if (file === '') return words
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, String(process.pid))
+  process.once('exit', () => {
+    try {
+      rmSync(file)
+    } catch {
+      // The owner of the volume may not remove a file that root has written.
+    }
+  })
+  return words
+}

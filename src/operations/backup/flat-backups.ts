@@ -1,0 +1,96 @@
+/**
+ * The backups of `influxd backup`: each is a repository with one set, whose objects are plain files in a shared folder. Backups
+ * share no file, because scripts remove old ones by their age.
+ *
+ *   STAMP.hyperbyte.KEY        an object, with `_` for each `/` of its key
+ *   STAMP.hyperbyte.partial/   the repository, until all its files have moved
+ */
+
+import { existsSync } from 'node:fs'
+import { chmod, mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { syncPath } from '../../engine/index.js'
+import { BackupError } from './backup-error.js'
+import type { Manifest } from './repository/manifest.js'
+import { Repository } from './repository/repository.js'
+import { ROOT_KEY } from './repository/repository-root.js'
+import { DirectoryStore } from './store/directory-store.js'
+
+export interface FlatBackup {
+  readonly stamp: string
+  readonly repository: Repository
+  readonly manifest: Manifest
+}
+
+const FILE = /^(\d{8}T\d{6}Z)\.hyperbyte\.((?:\w+_)?[^._][^_]*)$/
+const PARTIAL = 'partial'
+
+/** `fill` makes the set. After a failure, no file of this backup remains. */
+export async function writeFlatBackup<T>(
+  folder: string,
+  mode: number,
+  fill: (store: DirectoryStore) => Promise<T>,
+): Promise<T> {
+  await mkdir(folder, { recursive: true, mode: 0o700 })
+  const prefix = await reservePrefix(folder)
+  const store = new DirectoryStore(prefix + PARTIAL)
+  const moved: string[] = []
+  try {
+    const outcome = await fill(store)
+    for await (const { key } of store.list('')) {
+      const file = prefix + key.replaceAll('/', '_')
+      await chmod(store.fileOf(key), mode)
+      await rename(store.fileOf(key), file)
+      moved.push(file)
+    }
+    await syncPath(folder)
+    return outcome
+  } catch (error) {
+    for (const file of moved) await rm(file, { force: true })
+    throw error
+  } finally {
+    await rm(store.location, { recursive: true, force: true })
+    await syncPath(folder)
+  }
+}
+
+/** Waits for a second that no other backup in the folder has. */
+async function reservePrefix(folder: string): Promise<string> {
+  for (;;) {
+    const prefix = join(folder, `${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.hyperbyte.`)
+    const isFree = !existsSync(prefix + ROOT_KEY)
+    if (isFree && (await mkdir(prefix + PARTIAL, { recursive: true, mode: 0o700 })) !== undefined) return prefix
+    await sleep(100)
+  }
+}
+
+/** Yields the backups, newest first. Each becomes a repository of links in `scratch`, so the folder may be read-only. */
+export async function* readFlatBackups(
+  { folder, scratch }: { readonly folder: string; readonly scratch: string },
+  warn: (text: string) => void,
+): AsyncGenerator<FlatBackup> {
+  const files = (await readdir(folder)).map((name) => FILE.exec(name)).filter((match) => match !== null)
+  for (const stamp of [...new Set(files.map((match) => match[1]))].sort().reverse()) {
+    const own = files.filter((match) => match[1] === stamp)
+    const pattern = join(folder, `${stamp}.hyperbyte.*`)
+    if (own.some(([, , key]) => key === PARTIAL)) {
+      warn(`the backup ${pattern} is unfinished, and is not used`)
+      continue
+    }
+    const store = new DirectoryStore(join(scratch, stamp))
+    for (const [name, , key] of own) {
+      const link = store.fileOf(key.replaceAll('_', '/'))
+      await mkdir(dirname(link), { recursive: true })
+      await symlink(join(folder, name), link)
+    }
+    const repository = await Repository.openIfThere(store)
+    const [set] = (await repository?.completeSets()) ?? []
+    if (repository === null || set === undefined) {
+      throw new BackupError('damaged', `some files of the backup ${pattern} are missing`, {
+        hint: 'put them back, or move the rest away to restore the other backups',
+      })
+    }
+    yield { stamp, repository, manifest: await repository.manifest(set.id) }
+  }
+}
