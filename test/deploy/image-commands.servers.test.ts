@@ -90,6 +90,20 @@ test('a backup works with HTTPS, and after a kill has left the socket behind', a
   expect(await succeed('influxd backup b')).toContain('backup complete')
 })
 
+test('after an offline restore to an erased volume, http.insecure still covers the inputs', async () => {
+  const { succeed, serve, giveVolumeAway } = openImage({
+    HYPERBYTE_HTTP_INSECURE: 'true',
+    INFLUXDB_UDP_ENABLED: 'true',
+    INFLUXDB_UDP_BIND_ADDRESS: ':0',
+  })
+  giveVolumeAway()
+  const server = await serve()
+  await succeed('influxd backup b')
+  await server.stop()
+  await succeed('rm -r $VOLUME/*; influxd restore -metadir $VOLUME/meta b')
+  expect(await succeed('influxd --check')).toBe('configuration ok\n')
+})
+
 needs('influxd').test("restore reads influxd's portable and legacy backups, also beside ours", async () => {
   const { cwd, succeed, serve } = openImage(AUTH)
   const old = new OldServer(join(cwd, 'old'))

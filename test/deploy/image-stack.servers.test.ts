@@ -40,7 +40,7 @@ needs('influxd').test(
 
     const refusal = await run('entry influxd --check')
     expect(refusal.exit, refusal.stderr).toBe(2)
-    for (const [, name, value] of refusal.stderr.matchAll(/^\s*(HYPERBYTE_\w+)=(\S+)$/gm)) env[name] = value
+    for (const [, name, value] of refusal.stderr.matchAll(/(HYPERBYTE_\w+)=(true)/g)) env[name] = value
 
     const sender = createSocket('udp4')
     onTestFinished(() => void sender.close())

@@ -10,14 +10,17 @@ import { join, resolve } from 'node:path'
 import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { inputsNeedingConsent, listenerOf } from '../../config/inputs/load-inputs.js'
 import { type Database, isDataDirectory } from '../../engine/index.js'
 import { readMetadata } from '../../operations/restore/log-pieces.js'
 import { restoreRows } from '../../operations/restore/restore-rows.js'
 import { restoreUsers } from '../../operations/restore/restore-users.js'
+import { saveRecord } from '../../operations/switch/switch-record.js'
 import { describeLosses, isPartial } from '../backup/print-restored.js'
 import { checkpointsOf, withStagedEngine } from '../backup/run-restore-command.js'
 import { exitCode } from '../failure/exit-codes.js'
 import { OperationError } from '../failure/operation-error.js'
+import { readStartConfig } from '../flags/config-flags.js'
 import { withDirectory, withTarget } from '../open-target.js'
 import { formatCounted } from '../progress/format-quantity.js'
 import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
@@ -85,7 +88,8 @@ async function restoreOffline(job: Job): Promise<void> {
       'for another volume, set HYPERBYTE_FROM_INFLUXDB to it, and HYPERBYTE_DATA_DIR to the folder hyperbyte in it',
     )
   }
-  if (!isDataDirectory(dataDir) && existsSync(join(meta, 'meta.db'))) {
+  const isNew = !isDataDirectory(dataDir)
+  if (isNew && existsSync(join(meta, 'meta.db'))) {
     const hint = 'start the server once, or restore into an empty volume'
     throw new OperationError("the volume has InfluxDB's files, which are not copied yet", { exit: 'conflict', hint })
   }
@@ -98,6 +102,7 @@ async function restoreOffline(job: Job): Promise<void> {
   await withDirectory(
     dataDir,
     async (target) => {
+      if (isNew) await recordFirstStart()
       const filled = await findFilled(target, backups, job)
       const { repository, manifest } = backups.at(-1)!
       const saved = await readMetadata(repository, manifest)
@@ -113,6 +118,14 @@ async function restoreOffline(job: Job): Promise<void> {
     },
     { isCreated: true },
   )
+}
+
+/** The next start will find a database, so it would not open the inputs that a first start opens. */
+async function recordFirstStart(): Promise<void> {
+  const { volume, dataDir } = findVolume()
+  const config = await readStartConfig({ 'from-influxdb': volume }, [])
+  const openInputs = inputsNeedingConsent(config).map(listenerOf)
+  await saveRecord(dataDir, { place: { path: volume }, shards: {}, hadNoFiles: true, openInputs })
 }
 
 function refuseShorterPolicy(present: Database, saved: Database, { policy, newrp }: Job): void {
