@@ -47,6 +47,15 @@ export interface Stage {
   readonly seamNs?: bigint
 }
 
+export interface LaterDelete extends RemovedRows {
+  /** It selects moved points by their new place alone. Its range has their times before the repair. */
+  readonly isOfMoved?: true
+}
+
+export function coversDelete(rows: LaterDelete, other: LaterDelete): boolean {
+  return rows.isOfMoved === other.isOfMoved && covers(rows, other)
+}
+
 /**
  * `old` has the rows that a slice deletes or overwrites, and `met` the values that were at a target. `kept` and `moved` are the result.
  * `was` and `became` are the buckets of a rollup without and with the repair, for raw points that have expired since.
@@ -75,7 +84,7 @@ export interface Repair extends RepairDefinition {
   /** The keys are the names of rollups. */
   readonly saved?: ReadonlyMap<string, SavedBuckets>
   /** What clients have deleted from its rows since, each with a policy. An undo leaves these rows out. */
-  readonly deleted?: readonly RemovedRows[] | 'too-many'
+  readonly deleted?: readonly LaterDelete[] | 'too-many'
   readonly isUndone?: true
   /** A restore may have left out some of its journals or points, or the entries of later repairs. */
   readonly isPartlyRestored?: true
@@ -177,7 +186,7 @@ export type RepairStep =
   /** Also gives up a lock without a copy. */
   | { readonly kind: 'fail'; readonly failure: RepairFailure | null }
   | { readonly kind: 'note-drop'; readonly rows: RemovedRows }
-  | { readonly kind: 'note-delete'; readonly rows: readonly RemovedRows[] }
+  | { readonly kind: 'note-delete'; readonly rows: readonly LaterDelete[] }
   | { readonly kind: 'drop' }
   | { readonly kind: 'stop' }
   | { readonly kind: 'add-journal'; readonly name: string; readonly durations: ShardDurations }
@@ -254,7 +263,7 @@ export function withStep(repair: Repair, step: RepairStep): Repair {
     case 'note-delete': {
       const { deleted = [] } = repair
       if (deleted === 'too-many') return repair
-      const all = [...deleted.filter((known) => !step.rows.some((rows) => covers(rows, known))), ...step.rows]
+      const all = [...deleted.filter((known) => !step.rows.some((rows) => coversDelete(rows, known))), ...step.rows]
       return { ...repair, deleted: all.length > LATER_DELETES_MAX ? 'too-many' : all }
     }
     case 'drop':

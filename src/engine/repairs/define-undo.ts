@@ -12,6 +12,7 @@ import { keptSince } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
 import { listJournals, type StateReader } from './journals.js'
+import { findDeletedMoves } from './later-deletes.js'
 import { settledRollups } from './plan-stages.js'
 import { findChanges } from './read-changes.js'
 import { listUndoUnits, planUndo } from './undo-slice.js'
@@ -62,6 +63,11 @@ export async function previewUndo(reader: StateReader, undone: Repair): Promise<
       undone,
       `more than ${LATER_DELETES_MAX} deletes have reached its points since; write its copy back`,
     )
+  const deletedIn = await findDeletedMoves(reader, undone)
+  if (deletedIn !== null) {
+    const problem = `points that it has moved were deleted from ${quoteIdent(deletedIn)} since, and would come back`
+    throw undoRefusal(undone, `${problem}; move the others back with another repair, or write its copy back`)
+  }
   const stages = undoStages(state, undone)
   const gone = undone.stages.find(
     ({ policy }) => stages.every((stage) => stage.policy !== policy) && state.policy(undone.database, policy),

@@ -3,9 +3,11 @@
  * undo skips these rows of the journals. The copy itself stays whole.
  *
  * A delete counts for a moved point only if it covers both the old place and the new one. Otherwise, dropping the empty old name
- * after a rename would make the undo lose the points.
+ * after a rename would make the undo lose the points. The journals do not link the two places, so a delete of the new place alone
+ * prevents the undo.
  */
 
+import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import { intersection, intersects, isInside, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
 import { finish } from '../domain/work/steps.js'
@@ -13,39 +15,74 @@ import { parseExpr } from '../influxql/parse-query.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import { OVERLAPS_LEVEL } from '../metadata/meta-state.js'
-import { covers, type RemovedRows } from '../metadata/removed-rows.js'
-import { COPIES_DATABASE, isUndoable, type Repair } from '../metadata/repair.js'
+import type { RemovedRows } from '../metadata/removed-rows.js'
+import { COPIES_DATABASE, coversDelete, isUndoable, type LaterDelete, type Repair } from '../metadata/repair.js'
 import { findRepair, repairsOf } from '../metadata/repair-changes.js'
 import type { Metadata } from '../state/engine-metadata.js'
-import { type Journal, listJournals } from './journals.js'
-import type { StoredRows } from './read-pieces.js'
+import { type Journal, listJournals, type StateReader } from './journals.js'
+import { findRows, type StoredRows, wholeSource } from './read-pieces.js'
 import type { RepairParts } from './repair-parts.js'
 import { RepairPlan, targetsOf } from './repair-plan.js'
 import { allRows, except, rowsWhere } from './row-masks.js'
 
 /** Call it after a client's delete or drop. */
-export async function recordDelete({ state, rows: { writer } }: RepairParts, deleted: RemovedRows): Promise<void> {
+export async function recordDelete(parts: RepairParts, deleted: RemovedRows): Promise<void> {
+  const { state } = parts
   if (!state.hasLevel(OVERLAPS_LEVEL)) return
   const repairs = repairsOf(state.meta).filter((each) => each.database === deleted.database && isUndoable(each))
+  for (const repair of repairs) {
+    const plan = new RepairPlan(repair)
+    const before = rangeSetOf([shiftRange(deleted.range, -plan.shiftNs)])
+    for (const range of tellsPlacesApart(deleted, plan) ? before : subtractRanges(before, [deleted.range]))
+      await noteDelete(parts, repair, { ...deleted, range, isOfMoved: true })
+  }
   let { range } = deleted
   // Newest first, because a later repair may have moved the points of an earlier one out of the delete's reach.
   for (const repair of repairs.reverse()) {
-    const hit = journalsHit(state, repair, { ...deleted, range })
-    if (hit.length === 0) continue
+    if (journalsHit(state, repair, { ...deleted, range }).length === 0) continue
     const plan = new RepairPlan(repair)
     if (tellsPlacesApart(deleted, plan)) return
     range = intersection(range, shiftRange(range, -plan.shiftNs))
-    const times = intersection(range, hit.flatMap(({ journal }) => storedTimes(journal)).reduce(rangeAround))
-    const rows = [...new Set(hit.map(({ policy }) => policy))]
-      .map((retentionPolicy) => ({ ...deleted, retentionPolicy, range: times, isDrop: false }))
-      .filter((each) => repair.deleted !== 'too-many' && !repair.deleted?.some((known) => covers(known, each)))
-    if (rows.length === 0 || times.startNs >= times.endNs) continue
-    await writer
-      .applyMeta({ kind: 'advance-repair', id: repair.id, step: { kind: 'note-delete', rows } })
-      .catch((error) => {
-        if (findRepair(state.meta, repair.id) !== undefined) throw error
-      })
+    await noteDelete(parts, repair, { ...deleted, range })
   }
+}
+
+async function noteDelete(
+  { state, rows: { writer } }: RepairParts,
+  repair: Repair,
+  deleted: LaterDelete,
+): Promise<void> {
+  const hit = journalsHit(state, repair, deleted)
+  if (hit.length === 0 || repair.deleted === 'too-many') return
+  const range = intersection(deleted.range, hit.flatMap(({ journal }) => storedTimes(journal)).reduce(rangeAround))
+  const rows = [...new Set(hit.map(({ policy }) => policy))]
+    .map((retentionPolicy) => ({ ...deleted, retentionPolicy, range, isDrop: false }))
+    .filter((each) => !deletesOf(repair).some((known) => coversDelete(known, each)))
+  if (rows.length === 0 || range.startNs >= range.endNs) return
+  await writer
+    .applyMeta({ kind: 'advance-repair', id: repair.id, step: { kind: 'note-delete', rows } })
+    .catch((error) => {
+      if (findRepair(state.meta, repair.id) !== undefined) throw error
+    })
+}
+
+/** Returns a measurement in which a client has deleted moved points by their new place alone; null = none. */
+export async function findDeletedMoves(reader: StateReader, repair: Repair): Promise<string | null> {
+  const { state, catalog, pace } = reader
+  for (const deleted of deletesOf(repair).filter(({ isOfMoved }) => isOfMoved)) {
+    const { condition, range } = deleted
+    const { seriesIndex } = state.runtime(COPIES_DATABASE)
+    for (const { journal } of journalsHit(state, repair, deleted)) {
+      const { table } = journal
+      const series =
+        condition === null ? undefined : await pace.run(seriesMeant(seriesIndex, table.measurement, condition))
+      for (const group of storedTimes(journal).filter((times) => intersects(times, range))) {
+        const found = await findRows(reader, [wholeSource(catalog, table, group, series)], intersection(group, range))
+        if (found !== null) return table.measurement
+      }
+    }
+  }
+  return null
 }
 
 /** Returns a function that takes the deleted values out of rows of a journal of this policy. The rows have their shifted times. */
@@ -56,10 +93,8 @@ export function* compileDeletes(
 ): Steps<(rows: StoredRows) => StoredRows> {
   const { seriesIndex } = state.runtime(COPIES_DATABASE)
   const deletes: { readonly range: TimeRange; readonly series: ReadonlySet<number> | null }[] = []
-  for (const { retentionPolicy, measurement, range, condition } of repair.deleted === 'too-many'
-    ? []
-    : (repair.deleted ?? [])) {
-    if (retentionPolicy !== policy || !['', table.measurement].includes(measurement)) continue
+  for (const { retentionPolicy, measurement, range, condition, isOfMoved } of deletesOf(repair)) {
+    if (isOfMoved || retentionPolicy !== policy || !['', table.measurement].includes(measurement)) continue
     const series = condition === null ? null : new Set(yield* seriesMeant(seriesIndex, table.measurement, condition))
     deletes.push({ range, series })
   }
@@ -70,8 +105,16 @@ export function* compileDeletes(
   }
 }
 
+function deletesOf({ deleted = [] }: Repair): readonly LaterDelete[] {
+  return deleted === 'too-many' ? [] : deleted
+}
+
 /** The journals that may have some of the rows. */
-function journalsHit(state: Metadata, repair: Repair, { retentionPolicy, measurement, range, condition }: RemovedRows) {
+function journalsHit(
+  state: Metadata,
+  repair: Repair,
+  { retentionPolicy, measurement, range, condition, isOfMoved }: LaterDelete,
+) {
   const policies = new Set([...repair.tables.map((table) => table.retentionPolicy), ...(repair.saved?.keys() ?? [])])
   const hasSeries = (name: string): boolean =>
     condition === null || finish(seriesMeant(state.runtime(COPIES_DATABASE).seriesIndex, name, condition)).length > 0
@@ -82,6 +125,7 @@ function journalsHit(state: Metadata, repair: Repair, { retentionPolicy, measure
         .filter(([name]) => ['', name].includes(measurement) && hasSeries(name))
         .flatMap(([, journals]) => journals.map((journal) => ({ policy, journal }))),
     )
+    .filter(({ journal }) => !isOfMoved || journal.role === 'moved')
     .filter(({ journal }) => storedTimes(journal).some((times) => intersects(times, range)))
 }
 

@@ -109,6 +109,7 @@ test.each([
   ["SET h = 'c' WHERE h = 'a'", 'DELETE FROM m WHERE time < 2', [A2]],
   ["SET h = 'c' WHERE h = 'a'", "DROP SERIES WHERE h = 'a'", [A1, A2, B1]],
   ['MOVE TO k', "DROP SERIES WHERE h = 'a'", [B1]],
+  ['MOVE TO k', 'DELETE FROM k WHERE time > 5', [A1, A2, B1]],
   ['MOVE TO k', 'DROP MEASUREMENT m', [A1, A2, B1]],
   ['SET time = time + 10ns', 'DELETE FROM m WHERE time < 12', [A2]],
 ])('after REPAIR m %s and %s, an undo brings back only what was not deleted', async (action, statement, lines) => {
@@ -127,4 +128,16 @@ test('dropping the old name of a renamed series limits no earlier undo, and a mo
     'repair | id=4 points=2 conflicts=0',
   ])
   expect(await linesOf(db)).toEqual([A1, A2])
+})
+
+test.each([
+  ["SET h = 'c' WHERE h = 'a'", "DROP SERIES WHERE h = 'c'"],
+  ['RENAME h TO g', "DELETE WHERE g = 'a' AND time = 1"],
+  ['MOVE TO k', 'DROP MEASUREMENT k'],
+  ['SET time = time + 2w', 'DELETE FROM m WHERE time > 10'],
+])('after REPAIR m %s and %s, an undo is refused', async (action, statement) => {
+  const held = await openRepairs([A1, A2, B1].join('\n'))
+  await held.db.ask(`REPAIR m ${action}; ${statement}`)
+  held.db = await held.db.reopen()
+  await expect(held.db.ask('UNDO REPAIR 1')).rejects.toThrow('would come back')
 })
