@@ -73,7 +73,7 @@ test('times are those of the file, in whatever zone the machine is', async () =>
   put('zones.csv', 'time,v\n2026-01-01T00:00:00Z,1\n2026-01-01T01:00:00+01:00,2\n2026-01-01T00:00:01Z,3\n')
   put('naive.csv', 'time,v\n2026-01-01T00:00:00,1\n')
   for (const name of ['zones.csv', 'naive.csv']) {
-    const args = ['import', name, '-H', server.url, '-d', 'iot']
+    const args = ['import', name, '-H', server.url, '-d', 'iot', '--duplicates', 'last']
     const { exit, stderr } = await runBin(args, { cwd: folder, environment: { TZ: 'Asia/Kathmandu' } })
     expect(exit, stderr).toBe(0)
   }
@@ -135,12 +135,13 @@ test('whole numbers go into a float that is there, and a column into the tag tha
 
 test('a dry run shows what becomes of columns, and the first points', async () => {
   put('dry.csv', 'time,host,v\n2026-01-01T00:00:00Z,a,1.5\n2026-01-01T00:00:00Z,b,2\n')
-  const { exit, stderr } = await run(['import', 'dry.csv', '--dry-run'])
+  const refused = await run(['import', 'dry.csv', '--dry-run'])
+  expect(refused.exit).toBe(2)
+  expect(refused.stderr).toMatch(/1 of 2 rows have the series and time of another row.*--tags host/s)
+  const { exit, stderr } = await run(['import', 'dry.csv', '--dry-run', '--duplicates', 'last'])
   expect(exit).toBe(0)
   expect(stderr).toMatch(/^v +DOUBLE +field v float$/m)
   expect(stderr).toContain('dry host="a",v=1.5 1767225600000000000')
-  expect(stderr).toContain('1 of 2 rows have the same series and time as another row')
-  expect(stderr).toContain('--tags host')
   const { stdout } = await run(['import', 'dry.csv', '--dry-run', '--tags', 'host', '--json'])
   expect(JSON.parse(stdout).points).toEqual([
     'dry,host=a v=1.5 1767225600000000000',

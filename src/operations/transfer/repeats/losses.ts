@@ -1,6 +1,6 @@
 /**
- * Counts the rows that replace a value of another row, and finds the flags that would keep them apart. When they are
- * many, the columns do not mean what the import took them for: a second column has the time of day, or names the device.
+ * Counts the rows that replace a value of another row, and finds the flags that would keep them apart. Often
+ * the columns do not mean what the import took them for: a second column has the time of day, or names the device.
  */
 
 import { quoteForShell } from '../../../client/text/quote-for-shell.js'
@@ -11,10 +11,6 @@ import type { PointTable } from '../table/point-table.js'
 import { repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
 import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
-
-/** A few events of one second are no reason to stop; the import warns of them. */
-const LOST_SHARE = 0.1
-const LOST_MIN = 2
 
 /** A column with more different texts than this, and than half of the rows, would make a series of nearly every row. */
 const TAG_VALUES_FEW = 10
@@ -78,14 +74,14 @@ export class Losses {
     if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
   }
 
-  /** Returns a warning; null when no row replaces another. Throws `TableFault` when many rows would be lost. */
+  /** Returns a warning; null when no row replaces another. Throws `TableFault` when a value would be lost. */
   judge(rowCount: number, fieldNames: readonly string[]): string | null {
     if (this.#first === null) return null
     const table = this.#tables[this.#first.file]
     const place = `the first at ${new Date(Number(this.#first.ns / 1_000_000n)).toISOString()} in ${table.path}`
     const ways = this.#ways(table, rowCount, fieldNames)
     const advice = [...this.#causes(table), ...ways.map(([flag, effect]) => `${flag} ${effect}`)].join('; ')
-    if (this.#lostCount >= Math.max(LOST_MIN, rowCount * LOST_SHARE)) {
+    if (this.#lostCount > 0) {
       throw new TableFault(
         `${this.#lostCount} of ${rowCount} rows have the series and time of another row and other values, so only the last would stay (${place}). ${advice}; ${LAST} accepts the loss`,
         { answers: ways.length === 0 && this.#repeatedHourCount > 0 ? [] : [...ways.map(([flag]) => flag), LAST] },
