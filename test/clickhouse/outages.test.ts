@@ -56,14 +56,16 @@ async function refusalOf(environment: Record<string, string>, directory = newDir
   return stderr.replace(/\s+/g, ' ')
 }
 
-test('while a shard is away, writes and queries get 503, and metadata works; then all is back without help', async () => {
+test('while a shard is away, writes and queries get 503, and users cannot change; then all is back without help', async () => {
   const { node, database } = await serveWithPoints()
   await clickhouse.killShard(2)
   expect(await node.count()).not.toContain('"values"')
   await expect.poll(() => node.count()).toMatch(/^503 .*ClickHouse at http.*ECONNREFUSED/)
   expect(await node.write('m,h=new v=1 2')).toMatch(/^503 .*ClickHouse at http/)
   expect(await node.ask('DELETE FROM m')).toContain('ClickHouse at http')
-  expect(await node.ask("CREATE USER u WITH PASSWORD 'p'; SHOW USERS")).toContain('["u",false]')
+  expect(await node.ask("CREATE USER u WITH PASSWORD 'p'")).toContain('ClickHouse at http')
+  expect(await node.ask('SHOW USERS')).not.toContain('["u",false]')
+  expect(await node.ask('CREATE DATABASE u; SHOW DATABASES')).toContain('["u"]')
   expect(await refusalOf(database.environment)).toContain(`ClickHouse at ${clickhouse.urls[1]}`)
   await clickhouse.startShard(2)
   await expect.poll(() => node.write('m,h=new v=1 2')).toBe('204')

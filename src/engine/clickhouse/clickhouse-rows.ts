@@ -34,6 +34,15 @@ const TICK_MS = 1000
 /** With older names, a query looks first. */
 const STALE_MS = 2000
 
+const USER_COMMANDS: readonly MetaCommand['kind'][] = [
+  'create-user',
+  'drop-user',
+  'set-password',
+  'set-admin',
+  'grant',
+  'revoke',
+]
+
 const REFUSALS: StoreRefusals = {
   files: ROWS_IN_CLICKHOUSE,
   rollups: 'rollups need storage = parquet; with ClickHouse, use a continuous query',
@@ -227,11 +236,17 @@ export class ClickHouseRows implements RowStore, SharedNames {
     return Buffer.from(this.#state.options.randomBytes(16)).toString('hex')
   }
 
-  /** Users and policies change while ClickHouse is away. Only the first database must wait, because it makes the tables ours. */
+  /**
+   * Policies change while ClickHouse is away. The first database must wait, because it makes the tables ours. So must a change of users,
+   * because an adoption would bring back a revoked privilege or an old password.
+   */
   async #applyMeta(command: MetaCommand): Promise<void> {
     if (this.#meta.fault !== null) throw new HyperbyteError('unavailable', this.#meta.fault)
     if (command.kind === 'create-database' && this.#meta.revision < 0) await this.#meta.save()
+    const isOfUsers = USER_COMMANDS.includes(command.kind)
+    if (isOfUsers) this.checkReadable()
     await this.#changes.propose(this.#withPolicyId(command))
+    if (isOfUsers) return await this.#meta.save()
     if (this.#fault !== null) return
     // The next tick repeats what fails here.
     await Promise.allSettled([this.#meta.save(), this.#mirror.isBehind && this.#follow()])
