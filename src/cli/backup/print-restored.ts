@@ -26,7 +26,9 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
     restored
   const log = logRecords === 0 ? '' : `, and ${formatCounted(logRecords, 'record')} of the WAL`
   const bound = restored.isRowCountExact ? '' : 'at most '
-  const size = `${bound}${formatCounted(rows, 'row')} in ${formatCounted(files, 'file')}, ${formatBytes(bytes)}${log}`
+  // The set's count includes rows that the restore did not select, so the count of written rows replaces it.
+  const count = rowOutcome === null || isDryRun ? `${bound}${formatCounted(rows, 'row')} in ` : ''
+  const size = `${count}${formatCounted(files, 'file')}, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
   const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
   if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))
@@ -78,7 +80,7 @@ function describePlan(restored: Restored, size: string): string {
 
 function describeRows(rows: RestoreRowsOutcome): string[] {
   const { databases, writtenRows, skippedSlices, expiredRows, keptBuckets, leftOut } = rows
-  const lines = [`  wrote ${formatCount(writtenRows)} rows into ${databases.join(', ')}`]
+  const lines = [`  wrote ${formatCounted(writtenRows, 'row')} into ${databases.join(', ')}`]
   if (skippedSlices > 0) lines.push('  continued an interrupted restore')
   if (expiredRows > 0) lines.push(`  left out ${formatCount(expiredRows)} rows that are older than their policy keeps`)
   if (keptBuckets > 0) {

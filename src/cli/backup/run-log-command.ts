@@ -20,17 +20,17 @@ export interface Archived extends Extension {
 }
 
 const REFUSED_FLAGS = [
-  [Object.keys(selectionFlags), 'the archive has all changes of a server; select a part when you restore'],
-  [Object.keys(keepFlags), 'it removes nothing; give that flag to the nightly backup, or to backup prune'],
-  [['metrics-file'], "the server's /metrics has the age of the archive"],
-  [['dry-run'], 'it only adds records; hyperbyte backup list shows where the archive ends'],
+  [Object.keys(selectionFlags), 'the archive has all changes of a server', 'select a part when you restore'],
+  [Object.keys(keepFlags), 'it removes nothing', 'give that flag to the nightly backup, or to backup prune'],
+  [['metrics-file'], 'that file describes a set', "the server's /metrics has the age of the archive"],
+  [['dry-run'], 'it only adds records', 'hyperbyte backup list shows where the archive ends'],
 ] as const
 
 export async function runLogCommand(flags: CreateFlags, program: string): Promise<Archived> {
-  for (const [names, reason] of REFUSED_FLAGS) {
+  for (const [names, reason, hint] of REFUSED_FLAGS) {
     const given = names.find((name) => (Reflect.get(flags, name) ?? false) !== false)
     if (given !== undefined)
-      throw new OperationError(`--log cannot be used with --${given}: ${reason}`, { exit: 'usage' })
+      throw new OperationError(`--log cannot be used with --${given}: ${reason}`, { exit: 'usage', hint })
   }
   return await withBackupJob(flags, async (job) => {
     if (flags.wal === undefined) return await withBackupSource(flags, (source) => archiveServer(source, job, program))

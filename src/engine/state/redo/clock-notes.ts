@@ -1,10 +1,10 @@
 /** Finds the notes that let a restore turn a time into a position of the WAL, whatever the wall clock has done. */
 
+import { TOLERANCE_NS } from '../clock/clock-note.js'
 import type { RedoNote } from './redo-note.js'
 
 /** A step back repeats times, so a small one counts. A step ahead keeps their order. */
 const BACK_NS_MIN = 100_000_000n
-const AHEAD_MS_MIN = 600_000
 /** A stamp has the node's number in its last digits. */
 const STAMP_LEAD_NS_MAX = 1_000_000n
 const NO_NOTES: readonly RedoNote[] = []
@@ -16,10 +16,10 @@ export class ClockNotes {
   /** Returns the notes that must precede a record with this stamp. */
   before(stampNs: bigint, wallNs: bigint, monotonicMs: number): readonly RedoNote[] {
     const fromNs = this.#lastWallNs ?? wallNs
-    const aheadMs = Number(wallNs - fromNs) / 1e6 - (monotonicMs - this.#lastMonotonicMs)
+    const aheadNs = Number(wallNs - fromNs) - (monotonicMs - this.#lastMonotonicMs) * 1e6
     this.#lastWallNs = wallNs
     this.#lastMonotonicMs = monotonicMs
-    const isJump = wallNs < fromNs - BACK_NS_MIN || aheadMs > AHEAD_MS_MIN
+    const isJump = wallNs < fromNs - BACK_NS_MIN || aheadNs > TOLERANCE_NS
     const notes: readonly RedoNote[] = isJump ? [{ kind: 'jump', fromNs }] : NO_NOTES
     return stampNs > wallNs + STAMP_LEAD_NS_MAX ? [...notes, { kind: 'time' }] : notes
   }
