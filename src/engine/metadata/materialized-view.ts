@@ -132,7 +132,12 @@ export interface CreateView {
   /** The names of the views against which the new one was checked. */
   readonly others: readonly string[]
   /** FROZEN BEFORE and KEEP ROWS of the statement. The engine replaces it by `start`. */
-  readonly asked?: { readonly frozenNs: bigint | null; readonly keptRanges: readonly TimeRange[] }
+  readonly asked?: {
+    readonly frozenNs: bigint | null
+    readonly keptRanges: readonly TimeRange[]
+    /** Of a rollup: the buckets that have more than their raw points, although the statement does not name them. */
+    readonly lacking?: readonly TimeRange[]
+  }
   /** `lost`: buckets that may lack raw data. Absent below `KEPT_ROWS_LEVEL`. */
   readonly start?: {
     readonly floorNs: bigint

@@ -166,7 +166,9 @@ export class RowDeletions {
     const measurements = measurement === '' ? runtime.fieldTypes.measurementsIn(retentionPolicy, range) : [measurement]
     for (const name of measurements) {
       changes.push(
-        this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range, 'deleted'),
+        this.#state.changedBuckets.noteRange({ database, retentionPolicy, measurement: name }, range, 'deleted', {
+          isShardGroup: record.shardGroupId !== 0,
+        }),
       )
     }
     const retyped = new Set(record.shardGroupId === 0 ? [] : measurements)

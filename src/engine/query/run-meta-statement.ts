@@ -18,7 +18,7 @@ import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
 import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
-import { planCreateView, planDropView } from './ddl/plan-view-change.js'
+import { planCreateView, planDropView, type ViewPlanContext } from './ddl/plan-view-change.js'
 import type { SeriesFrame } from './result.js'
 import { type DeletionContext, deleteRows, dropMeasurement } from './run-deletion.js'
 import type { RunningQueries } from './running-queries.js'
@@ -44,7 +44,7 @@ export type MetaStatement = Exclude<
   { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | `${string}-repair` | 'create-rollup' }
 >
 
-export interface MetaStatementContext extends DeletionContext {
+export interface MetaStatementContext extends DeletionContext, Pick<ViewPlanContext, 'frozenPoints'> {
   readonly queries: RunningQueries
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }

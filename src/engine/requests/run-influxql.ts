@@ -284,6 +284,10 @@ function framesOf(
         warn,
         ...stage,
         catalog,
+        ...(statement.kind === 'create-view' &&
+          !request.isStoredOnly && {
+            frozenPoints: selectContext({ ...request, isStoredOnly: true, limits: NO_LIMITS }, stage, progress, []),
+          }),
       }
       return runMetaStatement(statement, context)
     }

@@ -18,7 +18,7 @@ import { printStatement } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
 import { carryPolicies, isLonger, toDurationMs } from './carry-metadata.js'
-import { checkExpiredPoints, checkOwnPoints } from './check-history.js'
+import { askOf, checkExpiredPoints, checkOwnPoints } from './check-history.js'
 import { listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
 import type { StateDirectory } from './state-directory.js'
 
@@ -107,7 +107,7 @@ export class ViewCarrier {
     { isNew, isWhole }: Record<'isNew' | 'isWhole', boolean>,
   ): Promise<Problem | null> {
     const { source, database, onWarning } = this.#options
-    const sides = { source: { server: source, database: plan.source.database }, target: { server: target, database } }
+    const sides = { source: askOf(source, plan.source.database), target: askOf(target, database) }
     const warn = (text: string) => onWarning(`${view.title}: ${text}`)
     try {
       const statement = { ...view.statement, database, ...(await readHistory(source, plan.source.database, view)) }
@@ -115,7 +115,8 @@ export class ViewCarrier {
       if (reason !== null) return { reason }
       let lack: string | null = null
       if (!isNew && isWhole) {
-        lack = await checkExpiredPoints(sides, statement, BigInt(Date.now()) * NS_PER_MS).catch((error) => {
+        const own = await readHistory(target, database, view)
+        lack = await checkExpiredPoints(sides, { ...view, statement }, keptSince(plan, view), own).catch((error) => {
           if (!isRefused(error)) throw error
           warn(`its history is not compared: ${error.message}`)
           return null
@@ -168,4 +169,10 @@ function obstacleOf(
 
 function keepsNames({ statement }: View): boolean {
   return statement.kind === 'create-rollup' || statement.keepsNames
+}
+
+/** The target may have refused older results. */
+function keptSince({ policies }: BackfillPlan, { targetPolicy }: View): bigint {
+  const durationMs = toDurationMs(policies.find(({ name }) => name === targetPolicy)!.duration)
+  return durationMs === 0 ? ALL_TIME.startNs : BigInt(Date.now() - durationMs) * NS_PER_MS
 }

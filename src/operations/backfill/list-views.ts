@@ -73,9 +73,11 @@ function definitionOf({ title, statement }: View, database: string): string {
 }
 
 /** Where the raw data of a view is missing. Without that, a new view would compute those rows again from the remaining points. */
-export async function readHistory(source: HttpClient, database: string, { name }: View) {
-  const frozen = (await showViews(source, database)).find((row) => row['name'] === name)?.['frozen_before']
-  const { materialized_views: states = [] } = Object(await source.getJson('/api/v1/debug/server'))
+export async function readHistory(server: Target, database: string, { name }: View) {
+  const frozen = (await showViews(server, database)).find((row) => row['name'] === name)?.['frozen_before']
+  const { materialized_views: states = [] } = Object(
+    server instanceof HttpClient && (await server.getJson('/api/v1/debug/server')),
+  )
   const state = viewSection.read(states).find((each) => each.database === database && each.name === name)
   return {
     frozenNs: frozen ? parseTime(frozen) : null,

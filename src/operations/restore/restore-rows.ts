@@ -494,7 +494,11 @@ class RowRestore {
     const views = this.#engine.views
       .list()
       .map((view) => (isWhole ? this.#withExpiry(view, partlyExpired) : { ...view, keptRanges }))
-    for (const database of databases) leftOut.push(...(await this.#target.define(database, views)))
+    for (const database of databases) {
+      const source =
+        this.#options.ifExists === 'merge' ? (text: string) => this.#staged.count(database.name, text) : undefined
+      leftOut.push(...(await this.#target.define(database, views, source)))
+    }
     for (const { database, name, error } of views.filter(({ heldGroupCount }) => heldGroupCount > 0)) {
       const cause = error === null ? '' : ` (${error})`
       leftOut.push(`expired points that view ${name} of ${database} has not computed${cause}; --into restores them`)

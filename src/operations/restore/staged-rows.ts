@@ -3,6 +3,7 @@
  * group, where every field has one type.
  */
 
+import type { AnswerSeries } from '../../client/query-answer.js'
 import {
   assert,
   type Column,
@@ -226,7 +227,23 @@ export class StagedRows {
     })
   }
 
-  async *#frames({ database, retentionPolicy, measurement }: Slice, text: string): AsyncGenerator<SeriesFrame> {
+  /** Runs a SELECT of counts, and returns the series as a server does. */
+  async count(database: string, text: string): Promise<AnswerSeries[]> {
+    const series: AnswerSeries[] = []
+    const place = { database, retentionPolicy: '', measurement: '' }
+    for await (const { name, tags, columns, rowCount } of this.#frames(place, text)) {
+      const values = Array.from({ length: rowCount }, (_, row) =>
+        columns.map(({ column }) => (isValid(column.validity, row) ? (column.values[row] as bigint) : null)),
+      )
+      series.push({ name, tags: Object.fromEntries(tags ?? []), columns: columns.map((each) => each.name), values })
+    }
+    return series
+  }
+
+  async *#frames(
+    { database, retentionPolicy, measurement }: Pick<Slice, 'database' | 'retentionPolicy' | 'measurement'>,
+    text: string,
+  ): AsyncGenerator<SeriesFrame> {
     const { now, signal } = this.#options
     const events = this.#engine.query({
       text,
@@ -243,7 +260,7 @@ export class StagedRows {
     for await (const event of events) {
       signal.throwIfAborted()
       if (event.kind === 'frame') yield event.frame
-      else if (event.error !== null) throw new BackupError('damaged', `${measurement}: ${event.error}`)
+      else if (event.error !== null) throw new BackupError('damaged', `${measurement || database}: ${event.error}`)
     }
   }
 }

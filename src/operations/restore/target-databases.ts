@@ -6,7 +6,15 @@ import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../engine/client.js'
-import { type Database, printView, type Subscription, type TableName, type ViewStatus } from '../../engine/index.js'
+import {
+  type Database,
+  parseQuery,
+  printView,
+  type Subscription,
+  type TableName,
+  type ViewStatus,
+} from '../../engine/index.js'
+import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
 import { isRefused } from '../retry.js'
 import { type Grant, printGrant } from './plan-grants.js'
 
@@ -140,9 +148,9 @@ export class TargetDatabases {
 
   /**
    * Creates the continuous queries, views and subscriptions that the target lacks. Resolves with those it refused, and why.
-   * `states` says where the raw data of the views is missing.
+   * `states` says where the raw data of the views is missing. `source` reads the set, if the target may have points of its own.
    */
-  async define(database: Database, states: readonly ViewStatus[]): Promise<string[]> {
+  async define(database: Database, states: readonly ViewStatus[], source?: Ask): Promise<string[]> {
     const { name, continuousQueries = [], views = [], subscriptions = [] } = database
     const stateOf = (view: string) => states.find((state) => state.database === name && state.name === view)
     // Created first, a view with KEEP NAMES could take the rows of another view for its own. A view that fails may have lost such a conflict.
@@ -166,7 +174,7 @@ export class TargetDatabases {
     ]
     const refused: string[] = []
     for (const { what, text } of definitions) {
-      const reason = await this.#refusalOf(text)
+      const reason = (source && (await this.#checkNewView(text, source))) ?? (await this.#refusalOf(text))
       if (reason !== null) refused.push(`${what} of ${name}: ${reason}`)
     }
     return refused
@@ -186,6 +194,19 @@ export class TargetDatabases {
     if (names.length === 0) return []
     const known = new Set(await listUsers(this.#target))
     return names.filter((name) => !known.has(name))
+  }
+
+  async #checkNewView(text: string, source: Ask): Promise<string | null> {
+    const [statement] = text.startsWith('CREATE MATERIALIZED VIEW') ? parseQuery(text, null) : []
+    if (statement?.kind !== 'create-view') return null
+    const { database, name } = statement
+    try {
+      if ((await this.#rowsOf('SHOW MATERIALIZED VIEWS', database)).some((row) => row['name'] === name)) return null
+      return await checkOwnPoints({ source, target: askOf(this.#target, database) }, statement)
+    } catch (error) {
+      if (!isRefused(error)) throw error
+      return error.message
+    }
   }
 
   async #describeContent(database: string): Promise<string> {

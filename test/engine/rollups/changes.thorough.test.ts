@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { formatTime } from '../../../src/engine/index.js'
 import { queryRequestOf } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
 import { runTurn, runTurns } from '../views/run-turns.js'
@@ -222,4 +223,15 @@ test('an integer that becomes a float inside a shard group of the rollup does no
   expect(rollup.db.engine.views.list()).toMatchObject([{ error: null }])
   expect(rollup.db.engine.repairs.list()).toEqual([])
   expect([await rollup.totals(), ...(await rollup.db.ask(FIRST_RAW))]).toEqual(['count=2 sum=2.5'])
+})
+
+test.each([
+  [`DELETE FROM autogen_1h.cpu WHERE time = ${day(2)}; ${HOURLY}`, 'count=215 sum=647'],
+  [`${HOURLY} FROZEN BEFORE '${formatTime(day(2, 1))}'`, 'count=216 sum=648'],
+])('after a delete while it was dropped, a rollup needs %s', async (choice, totals) => {
+  const rollup = await RollupUnderTest.open(pointsOfDays(3, 0))
+  await rollup.db.ask(`${DROP}; DELETE FROM autogen.cpu WHERE time = ${day(2)}`)
+  await expect(rollup.db.ask(HOURLY)).rejects.toThrow('deleted while it was dropped')
+  await rollup.settle(choice)
+  expect(await rollup.totals()).toBe(totals)
 })

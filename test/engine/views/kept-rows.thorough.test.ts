@@ -104,6 +104,16 @@ describe('a new view that finds rows of others', () => {
     expect(view.status.frozenNs).toBe(day(4))
   })
 
+  test('refuses to freeze raw points without a result, which KEEP ROWS computes', async () => {
+    const view = await ViewUnderTest.open(pointsOn([5, 4, 2]), '')
+    await view.db.write(`cpu,host=a v=7 ${day(5)}`, 'db', 'years')
+    const [from, to] = [day(9), day(3)].map(formatTime)
+    await expect(view.db.ask(`${SUMS} FROZEN BEFORE '${to}'`)).rejects.toThrow(
+      `skip points of cpu at ${formatTime(day(4))}`,
+    )
+    expect(await view.after(`${SUMS} KEEP ROWS FROM '${from}' TO '${to}'`)).toBe('7 3 3')
+  })
+
   test('with FROZEN BEFORE, follows points that arrive between that time and the oldest raw data', async () => {
     const view = await ViewUnderTest.open(pointsOn([2]), '')
     await view.db.write(`cpu,host=a v=7 ${day(50)}\ncpu,host=a v=8 ${day(30)}`, 'db', 'years')

@@ -180,3 +180,29 @@ test('debug diff reports an empty comparison, a missing view, and rows that one 
     differences: [{ level: 'policy' }, { level: 'view' }, { level: 'bucket' }],
   })
 })
+
+test.each([
+  ['no point', ''],
+  ['a point of another series', `cpu,host=b v=1 ${day(5)}`],
+  ['a point in the same bucket', `cpu,host=a v=1 ${day(5) + 2n}`],
+])('a view and a rollup report an expired late point when the target adds %s', async (_, line) => {
+  const { source, target, run } = await open()
+  await run()
+  await target.db.write(line)
+  await target.settle()
+  await source.db.write(`cpu,host=a v=100 ${day(5) + 1n}`)
+  await source.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1d')
+  expect(await run()).toMatchObject({
+    exit: 3,
+    document: { left_out_views: [{ name: 'sums' }, { name: 'autogen_1h' }] },
+  })
+})
+
+test('an expiry on the source alone is no difference', async () => {
+  const { source, target, run } = await open()
+  await source.settle(`${VIEW.replace('sums', 'means').replace('sum(v)', 'mean(*)')}, * KEEP NAMES`)
+  await run()
+  await target.settle()
+  await source.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1d')
+  expect(await run()).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('not compared') })
+})

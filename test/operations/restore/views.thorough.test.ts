@@ -75,7 +75,12 @@ test('a restore into a server creates the view, also under another name', async 
   expect(target.engine.views.list()).toMatchObject([{ database: 'copy', name: 'sums' }])
 })
 
-async function restoreInto(server: ViewUnderTest, from: TestRepository, options: Partial<RestoreRowsOptions> = {}) {
+async function restoreInto(
+  server: ViewUnderTest,
+  from: TestRepository,
+  options: Partial<RestoreRowsOptions> = {},
+  expected: unknown[] = [],
+) {
   const { server: listener } = await openServerFor(server.db.engine)
   const client = await openTestClient(listener.url)
   const { leftOut } = await restoreRows({
@@ -85,7 +90,7 @@ async function restoreInto(server: ViewUnderTest, from: TestRepository, options:
     ...{ safeguard: async () => 'nowhere', releaseSafeguard: async () => {}, undoCommand: String },
     ...options,
   }).finally(() => client.close().then(() => listener.close()))
-  expect(leftOut).toEqual([])
+  expect(leftOut).toEqual(expected)
 }
 
 async function openHistory(days: readonly number[]) {
@@ -101,10 +106,10 @@ test('a restore into an empty server keeps the frozen and the kept rows', async 
   const { own, view } = await openHistory(lastDays(100))
   await view.keepDays(30)
   await view.keepDays(36_500)
-  await view.db.write(`other v=1 ${day(200)}`)
   const { frozenNs } = view.status
   await view.db.ask(`${DROP}; DELETE FROM autogen.cpu WHERE time = ${day(3)}`)
   const rows = await view.after(`${SUMS} FROZEN BEFORE '${formatTime(frozenNs!)}'`)
+  await view.db.write(`other v=1 ${day(200)}`)
   expect(rows).toBe(Array(100).fill(3).join(' '))
   await own.create()
   const target = await ViewUnderTest.open('m v=1 0', '')
@@ -189,4 +194,16 @@ test('a restored view over a regular expression does not take the older rows of 
     { name: 'yearly', frozenNs: null },
     { name: 'daily', frozenNs: null },
   ])
+})
+
+test.each([
+  ['frozen', 50, [expect.stringContaining('its own points of cpu')]],
+  ['kept', 3, [expect.stringContaining('its own points of cpu')]],
+  ['computed', 2, []],
+])('a merge creates a view only if it aggregates a point of the target in a %s bucket', async (_, daysAgo, leftOut) => {
+  const { own, view } = await openHistory([50, 3, 2])
+  await view.keepDays(30)
+  await view.after(`${DROP}; DELETE FROM autogen.cpu WHERE time = ${day(3)}; ${SUMS}`)
+  await own.create()
+  await restoreInto(await ViewUnderTest.open(`cpu,host=a v=9 ${day(daysAgo) + 1n}`, ''), own, {}, leftOut)
 })

@@ -13,8 +13,10 @@ import type { Pace } from '../pace.js'
 import { ColumnKinds, tableColumns } from '../plan/column-kinds.js'
 import { columnNames } from '../plan/column-names.js'
 import { expandWildcards } from '../plan/expand-wildcards.js'
+import type { SelectContext } from '../select-context.js'
 import { checkViewNeighbours, checkViewPolicies, checkViewSelect } from '../views/check-view.js'
 import { checkDistinctNames, keptName, withKeptNames } from '../views/keep-names.js'
+import { refuseSkippedPoints } from '../views/refuse-skipped-points.js'
 import { printView, type ViewQuery, viewQueryOf } from '../views/view-query.js'
 
 type CreateView = Extract<Statement, { kind: 'create-view' }>
@@ -24,6 +26,8 @@ export interface ViewPlanContext {
   readonly catalog: Catalog
   readonly nowNs: bigint
   readonly pace: Pace
+  /** Reads the points before FROZEN BEFORE. Absent for a copy, which compares them with its source instead. */
+  readonly frozenPoints?: SelectContext
 }
 
 /** Creating the same view again is no error. */
@@ -45,7 +49,9 @@ export async function planCreateView(statement: CreateView, context: ViewPlanCon
     if ((frozenNs ?? 0n) > context.nowNs) refuse('FROZEN BEFORE is in the future')
     const asked = frozenNs === null && keptRanges.length === 0 ? {} : { asked: { frozenNs, keptRanges } }
     const names = others.map(({ name }) => name)
-    return { kind: 'create-view', database: database.name, definition, others: names, ...asked }
+    const command = { kind: 'create-view', database: database.name, definition, others: names, ...asked } as const
+    if (context.frozenPoints) await refuseSkippedPoints(command, context.frozenPoints)
+    return command
   } catch (cause) {
     if (!(cause instanceof HyperbyteError) || cause.code !== 'invalid') throw cause
     const text = `cannot create materialized view ${statement.name}: ${cause.message}`

@@ -147,6 +147,10 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
     asked: {
       frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(found.goneNs, found.wholeUpToNs)),
       keptRanges: rollup.isTimed ? keptRanges : [...keptRanges, ...found.lacking],
+      lacking: subtractRanges(
+        found.lacking,
+        rangeSetOf([{ ...ALL_TIME, endNs: statement.frozenNs ?? ALL_TIME.startNs }]),
+      ),
     },
   }
 }

@@ -63,7 +63,8 @@ export class ChangedBuckets {
     const stored = (await registry.changedBuckets()) as readonly StoredChanges[]
     this.#isAnyStored = stored.length > 0
     for (const { database, name, createdNs, buckets, deleted, lost = NO_BUCKETS, floorNs, dropped } of stored) {
-      if (dropped !== undefined) this.droppedViews.add({ database, name, createdNs, lost, ...dropped })
+      if (dropped !== undefined)
+        this.droppedViews.add({ database, name, createdNs, lost, deleted: deleted ?? NO_BUCKETS, ...dropped })
       if (dropped !== undefined) continue
       const changes = this.of(database, { name, createdNs })
       changes.changed.addAll(buckets)
@@ -129,7 +130,7 @@ export class ChangedBuckets {
    * Notes that rows of a source or of a view have gone. Call it while their field types exist, and record the returned changes together
    * with that. `retentionPolicy` '' = all policies.
    */
-  noteRange(table: TableName, range: TimeRange, cause: RemovalCause): MetaChange[] {
+  noteRange(table: TableName, range: TimeRange, cause: RemovalCause, { isShardGroup = false } = {}): MetaChange[] {
     const { database, retentionPolicy, measurement } = table
     const views = this.#viewsOf(database)
     for (const { definition } of views) {
@@ -147,7 +148,10 @@ export class ChangedBuckets {
       this.of(database, definition).add(source, buckets, isSource && cause !== 'replaced' ? cause : null)
     }
     const storedIn = (policy: string) => this.#storedIn({ ...table, retentionPolicy: policy }, range)
-    const isNoted = cause !== 'replaced' && this.droppedViews.noteRemoval(table, storedIn)
+    // A delete of all policies and times takes the rows too. A dropped shard group counts as expired.
+    const isTotal = retentionPolicy === '' && range.startNs <= ALL_TIME.startNs && range.endNs >= ALL_TIME.endNs
+    const isDelete = cause === 'deleted' && !isShardGroup && !isTotal
+    const isNoted = cause !== 'replaced' && this.droppedViews.noteRemoval(table, storedIn, isDelete)
     return views.length > 0 || isNoted ? this.toStore() : []
   }
 
@@ -187,7 +191,7 @@ export class ChangedBuckets {
     const range = { startNs: ALL_TIME.startNs, endNs: later(view.progress.floorNs, changes.floorNs) }
     const expired = bucketListOf([{ measurement: EACH_MEASUREMENT, range }])
     const lost = [changes.lost.list, keptByMeasurement(view.progress.kept ?? NO_BUCKETS)].reduce(addBuckets, expired)
-    this.droppedViews.add({ database, name, createdNs, sourcePolicy, targetPolicy, lost })
+    this.droppedViews.add({ database, name, createdNs, sourcePolicy, targetPolicy, lost, deleted: NO_BUCKETS })
     return this.toStore()
   }
 

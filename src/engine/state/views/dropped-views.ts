@@ -17,6 +17,8 @@ export interface DroppedView extends Policies, Pick<ViewDefinition, 'name' | 'cr
   readonly database: string
   /** Times of missing raw data. */
   readonly lost: BucketList
+  /** Times in which a statement has deleted raw points since the drop, and may have left their rows. */
+  readonly deleted: BucketList
 }
 
 export class DroppedViews {
@@ -28,22 +30,41 @@ export class DroppedViews {
   }
 
   /** Returns whether any dropped view has read this policy. `retentionPolicy` '' = all policies. */
-  noteRemoval({ database, retentionPolicy, measurement }: TableName, rangesIn: (policy: string) => RangeSet): boolean {
+  noteRemoval(
+    { database, retentionPolicy, measurement }: TableName,
+    rangesIn: (policy: string) => RangeSet,
+    isDelete: boolean,
+  ): boolean {
     const isMeant = (view: DroppedView) =>
       view.database === database && ['', view.sourcePolicy].includes(retentionPolicy)
     this.#views = this.#views.map((view) => {
       if (!isMeant(view)) return view
       const removed = bucketListOf(rangesIn(view.sourcePolicy).map((range) => ({ measurement, range })))
-      return { ...view, lost: addBuckets(view.lost, removed) }
+      return {
+        ...view,
+        lost: addBuckets(view.lost, removed),
+        deleted: isDelete ? addBuckets(view.deleted, removed) : view.deleted,
+      }
     })
     return this.#views.some(isMeant)
   }
 
-  lostIn(database: string, { sourcePolicy, targetPolicy }: Policies, measurement: string): TimeRange[] {
-    return this.#views
-      .filter((view) => view.database === database)
-      .filter((view) => view.sourcePolicy === sourcePolicy && view.targetPolicy === targetPolicy)
-      .flatMap(({ lost }) => [EACH_MEASUREMENT, measurement].flatMap((name) => lost.get(name) ?? []))
+  lostIn(database: string, policies: Policies, measurement: string): TimeRange[] {
+    return this.#between(database, policies).flatMap(({ lost }) =>
+      [EACH_MEASUREMENT, measurement].flatMap((name) => lost.get(name) ?? []),
+    )
+  }
+
+  deletedIn(database: string, policies: Policies, measurement: string): TimeRange[] {
+    return this.#between(database, policies).flatMap(({ deleted }) =>
+      [EACH_MEASUREMENT, measurement].flatMap((name) => deleted.get(name) ?? []),
+    )
+  }
+
+  #between(database: string, { sourcePolicy, targetPolicy }: Policies): DroppedView[] {
+    return this.#views.filter(
+      (view) => view.database === database && view.sourcePolicy === sourcePolicy && view.targetPolicy === targetPolicy,
+    )
   }
 
   /** Forgets the entries that have ended, and returns the others. */
