@@ -140,7 +140,7 @@ export class ColumnKinds implements TypedNames {
     const ref = this.resolve(name, cast)
     if (ref !== null || cast === null || cast === 'field' || cast === 'time' || cast === 'duration') return ref
     if (!this.#sources.some(({ isAnswer }) => isAnswer)) return null
-    if (this.isOfSubquery(name) && cast !== 'tag') return this.resolve(name, null)
+    if (this.isOfSubquery(name)) return this.resolve(name, null)
     return { kind: 'field', name, type: cast === 'tag' ? 'string' : cast }
   }
 

@@ -197,9 +197,13 @@ function scanRangeOf(plan: Pick<SelectPlan, 'range' | 'window' | 'calls' | 'isDe
  */
 function sumsSubquery({ calls, subqueries }: Pick<SelectPlan, 'calls' | 'subqueries'>): boolean {
   return (
-    subqueries.length > 0 &&
+    subqueries.some(looksBack) &&
     calls.some(({ transforms }) => transforms.some(({ function: name }) => name === 'cumulative_sum'))
   )
+}
+
+function looksBack({ calls, subqueries }: SelectPlan): boolean {
+  return calls.some(({ lookBack }) => lookBack > 0) || subqueries.some(looksBack)
 }
 
 /** As in InfluxDB, `::field` has no effect on a name that no source has. The name then counts as a missing tag. */
