@@ -47,3 +47,18 @@ test.each([
 ])('%o is refused', (environment, text) => {
   expect(() => load(environment)).toThrow(text)
 })
+
+test.each([
+  ['DATA_CACHE_MAX_MEMORY_SIZE', '0', 'data.cache-max-memory-size', 170 * 2 ** 20],
+  ['DATA_CACHE_MAX_MEMORY_SIZE', '1m', 'data.cache-max-memory-size', 16 * 2 ** 20],
+  ['DATA_CACHE_MAX_MEMORY_SIZE', '1g', 'data.cache-max-memory-size', 170 * 2 ** 20],
+  ['DATA_CACHE_SNAPSHOT_MEMORY_SIZE', '512m', 'data.cache-snapshot-memory-size', 85 * 2 ** 20],
+  ['LOGGING_FORMAT', 'logfmt', 'logging.format', 'auto'],
+  ['LOGGING_LEVEL', 'WARN', 'logging.level', 'warn'],
+])("InfluxDB's %s=%s is brought into range with a warning, and our own is refused", (name, raw, key, value) => {
+  const limit = { HYPERBYTE_MEMORY_LIMIT: '1g' }
+  const fitted = { values: { [key]: value }, warnings: [expect.any(String)] }
+  expect(load({ [`INFLUXDB_${name}`]: raw, ...limit })).toMatchObject(fitted)
+  expect(load(limit, `${key} = "${raw}"`)).toMatchObject(fitted)
+  expect(() => load({ [`HYPERBYTE_${name}`]: raw, ...limit })).toThrow('configuration')
+})

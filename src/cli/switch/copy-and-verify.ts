@@ -8,17 +8,18 @@ import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
 import { carryPolicies, carryTheRest, carryUsers } from '../../operations/backfill/carry-metadata.js'
-import { copyShards } from '../../operations/backfill/files/copy-shards.js'
 import { FileSource } from '../../operations/backfill/files/file-source.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
-import { type SliceDifference, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
+import type { SliceDifference } from '../../operations/backfill/verify-backfill.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { listSome } from '../../operations/influx-files/join-meta.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
-import { fingerprintOf, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
+import { checkQueries } from '../../operations/switch/check-queries.js'
+import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
+import { StepJournal } from '../../operations/switch/step-journal.js'
+import { copyDatabase, type SwitchWork, verifyDatabase } from '../../operations/switch/switch-phases.js'
 import { planFromFlags } from '../backfill/plan-from-flags.js'
-import { readingOptions } from '../backfill/reading-options.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
 import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
@@ -34,7 +35,7 @@ export interface CopyCall {
   readonly signal: AbortSignal
 }
 
-const FULL_SPEED = { 'source-jobs': 2, 'slice-points': Infinity, 'max-source-load': '0' }
+const JOB_COUNT = 2
 /** A copy of hours should not notice only at its end that influxd still writes. */
 const WATCH_INTERVAL_MS = 30_000
 
@@ -46,7 +47,7 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   const choices = { isExpiredKept: false, ...place }
   const source = await FileSource.open({
     choices,
-    jobCount: FULL_SPEED['source-jobs'],
+    jobCount: JOB_COUNT,
     surveyFolder,
     scratch,
     progress,
@@ -56,9 +57,17 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   try {
     source.noteAllDamages()
     const plans = await planAll(source, call)
-    const refusals = [...(await copyPoints(source, plans, call)), ...(await copyMetadata(source, plans, call))]
-    const { pointCount, differences } = await verifyAll(source, plans, call)
-    const states = await readShardStates(files, source.readers, { progress, signal })
+    const byteCount = namedShards(files).reduce((sum, [, shard]) => sum + shard.byteCount, 0)
+    const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
+    const work = { source, target: call.target, journal, progress, signal }
+    const refusals = [...(await copyPoints(work, plans, call)), ...(await copyMetadata(source, plans, call))]
+    const { pointCount, differences } = await verifyAll(work, plans, call)
+    const states = await readShardStates(files, journal, {
+      readers: source.readers,
+      folder: surveyFolder,
+      scratch,
+      signal,
+    })
     await refuseChanged(call)
     const explained = [...lossesOf(files, source.damages), ...refusals]
     const losses = differences.length === 0 ? explained : [...explained, `differences: ${listSome(differences, '; ')}`]
@@ -86,24 +95,21 @@ async function planAll(source: FileSource, { reporter }: CopyCall): Promise<Back
 
 /** Resolves with a line for each reason of rejected points. */
 async function copyPoints(
-  source: FileSource,
+  work: SwitchWork,
   plans: readonly BackfillPlan[],
-  { target, stateDir, reporter, signal }: CopyCall,
+  { target, reporter }: CopyCall,
 ): Promise<string[]> {
   const rejected = new RejectedLines(null)
-  const reading = readingOptions(source, FULL_SPEED, { reporter, rejected, signal, startedMs: performance.now() })
-  const options = { ...reading, source, target, rejected, isCompressed: false, isRestore: true }
   for (const plan of plans) {
     const { database } = plan.source
-    const settings = { targetDatabase: database, choice: 'keep' } as const
-    const state = new StateDirectory(stateDir).partOf(database)
     reporter.note(`copying ${database}`)
-    state.save(plan, { hosts: null, dataDir: target.name, ...settings })
     await carryPolicies(target, plan, database, (text) => reporter.warn(text))
-    const journal = state.openJournal()
-    const { expiredRowCount } = await copyShards({ plan, journal, ...options, ...settings }).finally(() =>
-      journal.close(),
-    )
+    let expiredRowCount = 0
+    for (const leftOut of await copyDatabase(plan, work)) {
+      work.source.noteDamages(leftOut.damages)
+      for (const { reason, count } of leftOut.rejections) rejected.addCount(reason, count)
+      expiredRowCount += leftOut.expiredRowCount
+    }
     if (expiredRowCount > 0) reporter.warn(`${database}: left out ${formatCount(expiredRowCount)} expired points`)
   }
   return rejected.reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
@@ -125,21 +131,23 @@ async function copyMetadata(
   // A server without a database has users too.
   const users = files.users.map(({ name, isAdmin }) => ({ name, isAdmin, privilege: null }))
   await carryUsers(target, { users }, { database: '', ...options })
-  for (const plan of plans) await carryTheRest(target, plan, { database: plan.source.database, ...options })
+  // `lossesOf` and `notesOf` name these.
+  const faults = checkQueries(files.databases)
+  for (const plan of plans) {
+    const { database } = plan.source
+    const leftOut = faults.filter((fault) => fault.database === database).map(({ name }) => name)
+    const continuousQueries = plan.continuousQueries.filter(({ name }) => !leftOut.includes(name))
+    await carryTheRest(target, { ...plan, continuousQueries }, { database, ...options })
+  }
   return refusals
 }
 
-async function verifyAll(
-  source: FileSource,
-  plans: readonly BackfillPlan[],
-  { target, reporter: progress, signal }: CopyCall,
-) {
-  const options = { source, target, choice: 'keep', sample: 1, progress, signal } as const
+async function verifyAll(work: SwitchWork, plans: readonly BackfillPlan[], { reporter }: CopyCall) {
   const differences: string[] = []
   let pointCount = 0
   for (const plan of plans) {
-    progress.note(`verifying ${plan.source.database}`)
-    const verified = await verifyBackfill({ plan, targetDatabase: plan.source.database, ...options })
+    reporter.note(`verifying ${plan.source.database}`)
+    const verified = await verifyDatabase(plan, work)
     pointCount += verified.pointCount
     for (const found of verified.differences) {
       // A database without a default policy gets an empty `autogen` here.

@@ -4,6 +4,7 @@ import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
 import { NO_META } from '../../operations/influx-files/join-meta.js'
 import { NO_WAL } from '../../operations/influx-files/list-directory.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { checkQueries, type QueryFault } from '../../operations/switch/check-queries.js'
 import { describeDamages } from '../backfill/describe-damages.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -21,17 +22,25 @@ export const MISSING_PARTS: ReadonlyMap<string, string> = new Map([
 
 export function lossesOf(files: InfluxFiles, damages: readonly SourceDamage[] = files.damages): string[] {
   const missing = files.warnings.flatMap((text) => MISSING_PARTS.get(text) ?? [])
-  return [...missing, ...describeDamages(damages.filter(({ isLeftBehind }) => !isLeftBehind))].map(explainFlags)
+  const queries = checkQueries(files.databases).filter(({ isDead }) => !isDead)
+  return [
+    ...missing,
+    ...queries.map(describeQuery),
+    ...describeDamages(damages.filter(({ isLeftBehind }) => !isLeftBehind)),
+  ].map(explainFlags)
 }
 
-/** Names old backups and other files with points that influxd does not serve. */
-export function notesOf({ damages }: InfluxFiles): string[] {
-  return describeDamages(damages.filter(({ isLeftBehind }) => isLeftBehind)).map(explainFlags)
+/** Names the things that influxd does not serve either, such as old backups. */
+export function notesOf({ damages, databases }: InfluxFiles): string[] {
+  const queries = checkQueries(databases).filter(({ isDead }) => isDead)
+  return [
+    ...describeDamages(damages.filter(({ isLeftBehind }) => isLeftBehind)).map(explainFlags),
+    ...queries.map((query) => `${describeQuery(query)}; it fails in InfluxDB too`),
+  ]
 }
 
-/** The copy has all databases and policies of InfluxDB, so a continuous query that misses one fails there too. */
-export function isOfDeadQuery(refusal: string): boolean {
-  return /^continuous query .* is not carried over: (database|retention policy) not found/.test(refusal)
+function describeQuery({ database, name, reason }: QueryFault): string {
+  return `continuous query ${name} of ${database} is not carried over: ${reason}`
 }
 
 /** The messages of a backfill name flags that `serve` does not have. */

@@ -55,6 +55,9 @@ export interface SwitchCall {
   readonly faults: readonly string[]
 }
 
+const ONLY_LOCAL =
+  'unlike influxd, the server listens only on 127.0.0.1 by default; for other machines, add `bind-address = ":8086"` to [http]'
+
 type Fill = (target: Target, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
 
 /** Resolves with warnings for the log when the directory may be served. */
@@ -85,7 +88,8 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
       throw withFreeSpace(error, [dataDir])
     })
   }
-  return files ? notesOf(files) : []
+  if (!files) return []
+  return config.origins['http.bind-address'].kind === 'default' ? [ONLY_LOCAL, ...notesOf(files)] : notesOf(files)
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */

@@ -11,7 +11,7 @@ import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { compareDigests, type Difference, digestOf, type FieldDigest } from '../rows/digest.js'
 import { countValues, readRows } from '../rows/read-rows.js'
-import { clipRanges, keptRange, subtractRanges } from '../rows/time-ranges.js'
+import { clipRanges, joinOverlapping, keptRange, subtractRanges } from '../rows/time-ranges.js'
 import type { Slice } from '../rows/work-list.js'
 import { upsert } from '../upsert.js'
 import {
@@ -87,6 +87,45 @@ export async function verifyBackfill(options: VerifyOptions): Promise<Verificati
     progress.update({ phase: 'verify', done: ++done, total: slices.length, unit: 'slices', details })
   }
   return { sliceCount: slices.length, readSliceCount, pointCount, differences: [...ofMetadata, ...found.flat()] }
+}
+
+/** For a caller that compares every value, in time windows of its own choice. `differences` are those of the policies and views. */
+export async function prepareVerification(options: VerifyOptions) {
+  const { plan } = options
+  const there = await planOfTarget(options)
+  const policies = new Map<string, Map<string, Compared[]>>()
+  for (const compared of slicesOf(plan, there, Date.now())) {
+    const { retentionPolicy, startNs, endNs } = compared.slice
+    upsert(
+      upsert(policies, retentionPolicy, () => new Map()),
+      `${startNs} ${endNs}`,
+      () => [],
+    ).push(compared)
+  }
+  const spans = [...policies].flatMap(([retentionPolicy, byTime]) => {
+    const groups = [...byTime.values()]
+    const compare = (window: TimeRange, signal: AbortSignal) => compareWindow(groups, window, { ...options, signal })
+    return joinOverlapping(groups.map(([{ slice }]) => slice)).map((range) => ({ retentionPolicy, range, compare }))
+  })
+  return { spans, differences: [...comparePolicies(plan, there), ...compareViews(plan, there)] }
+}
+
+/** The slices of a group have the same time range. */
+async function compareWindow(groups: readonly Compared[][], window: TimeRange, options: VerifyOptions) {
+  const differences: SliceDifference[] = []
+  let pointCount = 0
+  for (const group of groups) {
+    const [range] = clipRanges([group[0].slice], window)
+    if (range === undefined) continue
+    const place = { database: options.plan.source.database, startNs: `${range.startNs}`, endNs: `${range.endNs}` }
+    for (const compared of group) {
+      const slice = { ...compared.slice, startNs: range.startNs, endNs: range.endNs }
+      const outcome = await compareRows({ ...compared, slice }, options)
+      pointCount += outcome.pointCount
+      for (const difference of outcome.differences) differences.push({ ...slice, ...place, ...difference })
+    }
+  }
+  return { pointCount, differences }
 }
 
 function byRange(a: Slice, b: Slice): number {

@@ -5,16 +5,20 @@
 
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { ALL_TIME } from '../../engine/index.js'
+import { ALL_TIME, type TimeRange } from '../../engine/index.js'
 import { ShardReaders } from '../backfill/files/shard-readers.js'
+import { type SurveyOptions, surveyOf } from '../backfill/files/shard-surveys.js'
 import type { InfluxFiles, InfluxShard } from '../influx-files/influx-files.js'
-import type { ProgressSink } from '../progress.js'
+import type { ShardSurvey } from '../influx-files/shard.js'
 import { Digest } from '../rows/digest.js'
-import { runParallel } from '../run-parallel.js'
 import { upsert } from '../upsert.js'
+import type { StepJournal, Task } from './step-journal.js'
 
 /** The files of each shard and the hash of its points, by `DATABASE/POLICY/ID`. */
 export type ShardStates = Record<string, { readonly layers: readonly string[]; readonly hash: string }>
+
+/** The hashes of separate time ranges add up. */
+type FieldHash = readonly [field: string, low: number, high: number]
 
 export function namedShards({ databases }: InfluxFiles): (readonly [name: string, shard: InfluxShard])[] {
   return databases.flatMap(({ name, policies }) =>
@@ -34,19 +38,33 @@ export function userStates(users: InfluxFiles['users']): Record<string, string> 
   )
 }
 
+/** `surveying`: where the plan has kept its surveys. */
 export async function readShardStates(
   files: InfluxFiles,
-  readers: ShardReaders,
-  { progress, signal }: { readonly progress: ProgressSink; readonly signal: AbortSignal },
+  journal: StepJournal,
+  surveying: Omit<SurveyOptions, 'owner'>,
 ): Promise<ShardStates> {
+  const { readers } = surveying
   const shards = namedShards(files)
-  const states: ShardStates = {}
-  let done = 0
-  await runParallel(shards, readers.jobCount, async ([name, shard]) => {
-    states[name] = { layers: shard.layers, hash: await hashPoints(shard, readers, signal) }
-    progress.update({ phase: 'checksum', done: ++done, total: shards.length, unit: 'shards', details: [] })
-  })
-  return states
+  const tasks: Task<FieldHash[]>[] = []
+  for (const [name, shard] of shards) {
+    const survey = await surveyOf(shard, { owner: name.slice(0, name.lastIndexOf('/')), ...surveying })
+    tasks.push({
+      name,
+      range: ALL_TIME,
+      filled: filledRangeOf(survey),
+      byteCount: shard.byteCount,
+      run: (window, signal) => hashFields(shard, readers, signal, { survey, window }),
+    })
+  }
+  const hashes = await journal.run({ phase: 'checksum', jobCount: readers.jobCount }, tasks)
+  return Object.fromEntries(
+    shards.map(([name, { layers }]) => [name, { layers, hash: joinHashes(hashes.get(name)!.flat()) }]),
+  )
+}
+
+export function filledRangeOf({ times }: ShardSurvey): TimeRange {
+  return times === null ? ALL_TIME : { startNs: BigInt(times.firstNs), endNs: BigInt(times.lastNs) + 1n }
 }
 
 /** Names a shard with other points, or returns null. It reads only shards with changed files, the smallest first. */
@@ -60,7 +78,7 @@ export async function findWrittenShard(
   if (added !== undefined) return added[0]
   const readers = new ShardReaders(1)
   for (const [name, shard] of changed.sort(([, a], [, b]) => a.byteCount - b.byteCount)) {
-    if ((await hashPoints(shard, readers, signal)) !== states[name].hash) return name
+    if (joinHashes(await hashFields(shard, readers, signal)) !== states[name].hash) return name
   }
   return null
 }
@@ -71,21 +89,36 @@ export function withPresentFiles(states: ShardStates, files: InfluxFiles): Shard
   return { ...states, ...Object.fromEntries(present) }
 }
 
-async function hashPoints(shard: InfluxShard, readers: ShardReaders, signal: AbortSignal): Promise<string> {
+async function hashFields(
+  shard: InfluxShard,
+  readers: ShardReaders,
+  signal: AbortSignal,
+  part?: { readonly survey: ShardSurvey; readonly window: TimeRange },
+): Promise<FieldHash[]> {
   const { files, close } = await shard.open({ copied: [], scratch: '', signal })
   try {
-    const measurements = new Set((await readers.survey(files, signal)).measurements.map(({ name }) => name))
+    const { survey, window } = part ?? { survey: await readers.survey(files, signal), window: ALL_TIME }
+    const measurements = new Set(survey.measurements.map(({ name }) => name))
     const digests = new Map<string, Digest>()
-    for await (const { columns } of readers.read(files, { measurements, window: ALL_TIME }, signal)) {
+    for await (const { columns } of readers.read(files, { measurements, window }, signal)) {
       for (const part of columns) upsert(digests, part.measurement, () => new Digest()).add(part)
     }
-    const lines = [...digests].flatMap(([name, digest]) =>
-      Array.from(digest.fields(), ([field, { low, high }]) => `${name} ${field} ${low} ${high}`),
+    return [...digests].flatMap(([name, digest]) =>
+      Array.from(digest.fields(), ([field, { low, high }]) => [`${name} ${field}`, low, high] as const),
     )
-    return hashOf(lines.sort())
   } finally {
     close()
   }
+}
+
+function joinHashes(hashes: readonly FieldHash[]): string {
+  const sums = new Map<string, Int32Array>()
+  for (const [field, low, high] of hashes) {
+    const sum = upsert(sums, field, () => new Int32Array(2))
+    sum[0] += low
+    sum[1] += high
+  }
+  return hashOf(Array.from(sums, ([field, [low, high]]) => `${field} ${low} ${high}`).sort())
 }
 
 function hashOf(document: unknown): string {

@@ -1,5 +1,6 @@
 /** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/start/migrating.md. */
 
+import { randomBytes } from 'node:crypto'
 import {
   cpSync,
   existsSync,
@@ -206,6 +207,68 @@ needs('influxd').describe('serve --from-influxdb', () => {
     await stopServed(await serve({ HYPERBYTE_ACCEPT: 'existing-data' }))
     expect(await check()).toMatchObject({ exit: 0, stderr: '' })
     for (const part of PARTS) rmSync(join(old.folder, part), { recursive: true })
+    expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+  })
+
+  test('things that influxd does not serve get a note, and a continuous query that it runs fails the check', async () => {
+    const { old, serve, check } = openVolume()
+    const create = (name: string, clauses: string) =>
+      `CREATE CONTINUOUS QUERY ${name} ON telegraf BEGIN SELECT mean(v) ${clauses} GROUP BY time(1h) END`
+    await old.start()
+    await run(old.process, `CREATE DATABASE gone; ${create('dead', 'INTO gone..m FROM cpu')}; DROP DATABASE gone`)
+    await run(old.process, `CREATE DATABASE _internal; ${create('own', 'INTO m FROM _internal..cpu')}`)
+    expect(await check()).toMatchObject(failure(3, 'no database _internal'))
+    await run(old.process, `DROP CONTINUOUS QUERY own ON telegraf; ${create('alive', 'INTO m FROM cpu')}`)
+    await old.stop()
+    cpSync(join(root, 'backup'), join(old.folder, 'backup'), { recursive: true })
+    for (const part of PARTS) cpSync(join(old.folder, part), join(old.folder, `${part}.old`), { recursive: true })
+    const notes = /left behind.*backup.*data\.old.*query dead .* fails in InfluxDB too/s
+    expect(await check()).toMatchObject({ exit: 0, stderr: expect.stringMatching(notes) })
+    const server = await serve()
+    expect(server.log()).toMatch(notes)
+    expect(JSON.stringify(await query(server, 'SHOW CONTINUOUS QUERIES', 'telegraf'))).toContain('alive')
+  })
+
+  test('a volume with only a backup and a script starts empty', async () => {
+    const { old, serve } = openVolume()
+    for (const part of PARTS) rmSync(join(old.folder, part), { recursive: true })
+    cpSync(join(root, 'backup'), join(old.folder, 'backup'), { recursive: true })
+    writeFileSync(join(old.folder, 'schema.sql'), '')
+    expect((await serve()).log()).toContain('starts without its data')
+  })
+
+  test('passwords and points that InfluxDB gets after the copy fail the status until they are accepted', async () => {
+    const { old, dataDir } = openVolume()
+    const reasons = async (accepted: string, ...flags: string[]) => {
+      const environment = { HYPERBYTE_STATUS_ACCEPT_INFLUXDB_CHANGES: accepted }
+      const server = await serveBin(['--data-dir', dataDir, ...flags], { environment })
+      const { stdout } = await runHere(['debug', 'status', '--json', '--host', server.url])
+      await stopServed(server)
+      return JSON.stringify(JSON.parse(stdout).reasons).match(/influxdb_\w+/g) ?? []
+    }
+    expect(await reasons('none', '--from-influxdb', old.folder)).toEqual([])
+    await old.start()
+    await run(old.process, "SET PASSWORD FOR ada = 'new'")
+    await write(old.process, 'cpu v=9 9')
+    await old.stop()
+    expect(await reasons('none')).toEqual(['influxdb_points', 'influxdb_users'])
+    expect(await reasons('points')).toEqual(['influxdb_users'])
+    expect(await reasons('all')).toEqual([])
+  })
+
+  test('a large shard that is resumed in steps gets all its points, and the checksum of the whole', async () => {
+    const { cwd, old, serve, check, pauseAt } = openVolume()
+    await old.start()
+    const line = (_: unknown, i: number) => `big,k=${i % 3} s="${randomBytes(1000).toString('base64')}" ${i * 2}`
+    await write(old.process, Array.from({ length: 3000 }, line).join('\n'))
+    await old.stop()
+    const { child, ended } = await pauseAt('copying')
+    child.kill('SIGKILL')
+    await ended
+    const server = await serve()
+    await old.start()
+    expect(await runHere(['debug', 'diff', old.process.url, server.url])).toMatchObject({ exit: 0 })
+    await old.backup(join(cwd, 'backup'), '-portable')
     expect(await check()).toMatchObject({ exit: 0, stderr: '' })
   })
 

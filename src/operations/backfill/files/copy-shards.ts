@@ -120,7 +120,7 @@ function planWork({ source, plan, journal }: ShardsOptions): Work[] {
   })
 }
 
-function policiesOf({ policies, measurements }: BackfillPlan): Map<string, PolicyFacts> {
+export function policiesOf({ policies, measurements }: BackfillPlan): Map<string, PolicyFacts> {
   return new Map(
     policies.map(({ name, duration }) => {
       const own = measurements.filter(({ retentionPolicy }) => retentionPolicy === name)
