@@ -2,7 +2,7 @@
  * Lets every start of a switch make progress, however soon a liveness probe ends it. A task, such as the copy of a shard, covers a time
  * range. A step does a part of that range, and the journal has a JSON line with its result.
  *
- * Each step reads its shard's index again. So the first start does each task in one step, and only later starts divide large tasks.
+ * Each step reads its shard's index again. So the first start takes large steps, and only a resumed start takes small ones.
  * If such a start finishes no step, the next one divides its first steps further.
  */
 
@@ -16,8 +16,8 @@ import { upsert } from '../upsert.js'
 
 /** 16 MiB of TSM files have 2 to 20 million values, which take seconds. */
 const STEP_BYTES_MAX = 16 * 2 ** 20
-const STEP_BYTES_MIN = 2 ** 20
-const STEPS_PER_PHASE_MIN = 8
+/** The first start divides only the shards that have more than this share of all bytes. */
+const FIRST_STEP_SHARE = 1 / 16
 const STALL_COUNT_MAX = 4
 const COMMIT_INTERVAL_MS_MAX = 20_000
 /** After a stop signal, a small step gets this long to finish. Docker kills after 10 s, and Kubernetes after 30 s. */
@@ -74,8 +74,7 @@ export class StepJournal {
     this.#path = join(folder, 'steps.jsonl')
     this.#options = options
     const isResumed = existsSync(this.#path)
-    const share = Math.ceil(options.byteCount / STEPS_PER_PHASE_MIN)
-    this.#stepBytes = isResumed ? Math.min(STEP_BYTES_MAX, Math.max(STEP_BYTES_MIN, share)) : Infinity
+    this.#stepBytes = Math.max(STEP_BYTES_MAX, isResumed ? 0 : options.byteCount * FIRST_STEP_SHARE)
     for (const line of isResumed ? readFileSync(this.#path, 'utf8').split('\n').flatMap(parseLine) : []) {
       if (line === 'resumed') this.#stallCount++
       else this.#remember(line)

@@ -262,9 +262,12 @@ needs('influxd').describe('serve --from-influxdb', () => {
     const line = (_: unknown, i: number) => `big,k=${i % 3} s="${randomBytes(1000).toString('base64')}" ${i * 2}`
     await write(old.process, Array.from({ length: 3000 }, line).join('\n'))
     await old.stop()
-    const { child, ended } = await pauseAt('copying')
-    child.kill('SIGKILL')
-    await ended
+    // After a resumed start without progress, even a shard of this size is divided.
+    for (let count = 0; count < 2; count++) {
+      const { child, ended } = await pauseAt('copying')
+      child.kill('SIGKILL')
+      await ended
+    }
     const server = await serve()
     await old.start()
     expect(await runHere(['debug', 'diff', old.process.url, server.url])).toMatchObject({ exit: 0 })
