@@ -57,7 +57,6 @@ needs('influxd').test(
     await runStack('influx -execute exit', 2, [1, 2])
     for (const [archive, expected] of Object.entries({ 'nightly.tar': [1, 2, 3], 'old.tar': [1, 3] })) {
       await succeed(`rm -r $VOLUME/*; tar -xf ${archive} -C $VOLUME`)
-      giveVolumeAway()
       await runStack('influxd restore -portable $VOLUME/backup', 3, expected)
     }
   },

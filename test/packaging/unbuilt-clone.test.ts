@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,8 +8,7 @@ import { expect, test } from 'vitest'
 test('a clone that is not built says what to run', () => {
   const clone = realpathSync(mkdtempSync(path.join(tmpdir(), 'hyperbyte-')))
   try {
-    mkdirSync(path.join(clone, 'bin'))
-    copyFileSync(new URL('../../bin/run.js', import.meta.url), path.join(clone, 'bin', 'run.js'))
+    cpSync(new URL('../../bin', import.meta.url), path.join(clone, 'bin'), { recursive: true })
     const { status, stderr } = spawnSync(process.execPath, [path.join(clone, 'bin', 'run.js'), '--version'], {
       encoding: 'utf8',
     })

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import type { InfluxFolders } from '../../config/influx-file.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
-import { layoutOf } from '../../operations/influx-files/recognise-influx-files.js'
+import { layoutOf, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
 import { walkSource } from '../../operations/influx-files/walk-source.js'
 import { liesIn } from '../backfill/open-source.js'
@@ -29,7 +29,9 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
     throw new OperationError(`--from-influxdb ${influxDir} is not a directory`, { exit: 'missing', hint: HINT })
   }
   const place = placeOf(influxDir, folders)
-  const layout = layoutOf(place.path)
+  // A volume may hold backups that only root can read. If InfluxDB's own folders are unreadable, `isEmpty` throws below.
+  const isOther = liesIn(dataDir, influxDir) && recogniseInfluxFiles(place.path) === null
+  const layout = isOther ? null : layoutOf(place.path)
   const parts = partsOf(influxDir, folders)
   if (layout?.kind === 'directory') parts[0] = layout.data
   if (liesIn(influxDir, dataDir) || parts.some((part) => liesIn(dataDir, part))) {
@@ -41,7 +43,7 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
   if (layout !== null && layout.kind !== 'backup') return { place, files: await findInfluxFiles(place) }
   // A volume may hold backups and scripts. In any other directory, such files suggest a wrong path, and so do shards in a subfolder.
   const isNew = liesIn(dataDir, influxDir) ? !hasShardsBelow(influxDir) : isEmpty(influxDir, dataDir)
-  if (isNew && parts.every((folder) => isEmpty(folder, dataDir))) return { place, files: null }
+  if (parts.every((folder) => isEmpty(folder, dataDir)) && isNew) return { place, files: null }
   throw new OperationError(`${place.path} is neither empty nor a data directory of InfluxDB`, {
     exit: 'missing',
     hint: HINT,

@@ -1,0 +1,136 @@
+# Both images and the Compose files under Docker.
+
+IMAGE=hyperbyte:$VERSION
+
+show_logs() { for id in $(docker ps -aq); do docker logs --tail 20 "$id"; done; }
+compose() { docker-compose --progress quiet "$@"; }
+
+load_images() {
+  step 'Docker loads the images'
+  systemctl start docker
+  for file in $MADE/images/*.tar; do docker load --quiet --input "$file"; done
+  cp $MADE/compose/env/bin/docker-compose /usr/local/bin
+  use_influxdb
+}
+
+stop_during_start() {
+  for image in "$IMAGE" hyperbyte:influxdb; do
+    step "$image stops right after its start, without being killed"
+    docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$image"
+    docker stop -t 45 early
+    has ' 0 143 ' " $(docker wait early) "
+    docker rm early
+  done
+}
+
+# Enters a new folder with InfluxDB's files and a Compose file. The arguments are its mounts.
+new_stack() {
+  cd "$(mktemp -d /srv/stack-XXXX)"
+  cp -a /var/lib/influxdb volume
+  printf '%s\n' INFLUXDB_HTTP_AUTH_ENABLED=true > settings
+  cat > compose.yaml <<EOF
+services:
+  influxdb:
+    image: hyperbyte:influxdb
+    container_name: influxdb
+    ports: ["8086:8086", "8089:8089/udp"]
+    env_file: settings
+    healthcheck: { test: [CMD, influx, -execute, exit], interval: 20s, timeout: 5m, start_period: 10m }
+    volumes:
+EOF
+  printf '      - %s\n' "$@" >> compose.yaml
+}
+
+refusal() {
+  compose up -d
+  [ "$(docker wait influxdb)" != 0 ] && docker logs influxdb 2>&1
+}
+
+replace_influxdb() {
+  local SERVER=http://ada:secret@127.0.0.1:8086
+  step 'a stack with authentication and UDP stops once, and prints the lines to add'
+  new_stack ./volume:/var/lib/influxdb
+  printf '%s\n' INFLUXDB_UDP_ENABLED=true INFLUXDB_UDP_DATABASE=db INFLUXDB_ADMIN_USER=ada INFLUXDB_ADMIN_PASSWORD=secret >> settings
+  refusal | tee /dev/stderr | grep -oE 'HYPERBYTE_\w+_INSECURE=true' >> settings
+
+  step 'then its health check, its login, UDP and its backup work'
+  compose up -d --wait
+  is "$(status_of 'http://127.0.0.1:8086/query?q=SHOW+USERS')" 401
+  echo 'm v=1 3' > /dev/udp/127.0.0.1/8089
+  eventually has_count 3
+  docker exec influxdb influxd backup -portable /var/lib/influxdb/backup
+
+  step 'the backup restores into an erased volume'
+  compose down
+  rm -r volume/{data,meta,wal,hyperbyte}
+  compose up -d
+  wait_for /ping
+  docker exec influxdb influxd restore -portable /var/lib/influxdb/backup
+  has_count 3
+  compose down
+}
+
+wrap_entry() {
+  step "a script of the user can call the scripts of InfluxDB's image"
+  docker run -d --name wrapped -p 8086:8086 -e HYPERBYTE_HTTP_INSECURE=true -e INFLUXDB_DB=db hyperbyte:influxdb \
+    sh -c '/init-influxdb.sh && exec /entrypoint.sh influxd'
+  wait_for /ping
+  write 'm v=1'
+  docker stop -t 45 wrapped
+  is "$(docker wait wrapped)" 0
+  docker rm wrapped
+}
+
+separate_mounts() {
+  local SERVER=http://ada:secret@127.0.0.1:8086
+  step 'with separate mounts, the first start asks for one more'
+  new_stack ./volume/data:/var/lib/influxdb/data ./volume/wal:/var/lib/influxdb/wal ./volume/meta:/var/lib/influxdb/meta
+  has "$(refusal | tee /dev/stderr)" :/var/lib/influxdb/hyperbyte
+
+  step 'with that mount, a new container has the new points'
+  echo '      - ./volume/hyperbyte:/var/lib/influxdb/hyperbyte' >> compose.yaml
+  compose up -d
+  wait_for /ping
+  write 'm v=1 3'
+  compose down
+  compose up -d
+  wait_for /ping
+  has_count 3
+  compose down
+}
+
+compose_cluster() {
+  step 'the three nodes of deploy/compose.yaml become healthy, and replicate'
+  cd /project/deploy
+  export HYPERBYTE_{CLUSTER_SECRET,CLICKHOUSE_SECRET,CLICKHOUSE_PASSWORD}="$(openssl rand -hex 32)"
+  # Under emulation, three checks every 15 seconds would take the whole processor.
+  { echo services:; printf '  %s: { healthcheck: { interval: 1m, timeout: 5m, start_period: 10m } }\n' n1 n2 n3; } > /srv/slow.yaml
+  compose -f compose.yaml -f /srv/slow.yaml up -d --no-build --wait
+  eventually ask 'CREATE DATABASE db'
+  eventually write 'm v=1 1'
+  SERVER=http://127.0.0.1:8088 eventually has_count 1
+  compose down
+
+  step 'Compose accepts the file for ClickHouse'
+  compose -f clickhouse/compose.yaml config --quiet
+}
+
+limit_memory() {
+  step 'under a limit of 512 MiB, the server takes the load fleet'
+  . $MADE/fleet/facts
+  local id
+  id=$(docker run -d --network host --memory 512m --memory-swap 512m -e HYPERBYTE_HTTP_INSECURE=true "$IMAGE")
+  local group=/sys/fs/cgroup/system.slice/docker-$id.scope client=(curl --no-progress-meter --fail --fail-early --retry 20 --parallel --parallel-max 4)
+  is "$(< "$group/memory.max")" $((512 << 20))
+  wait_for /ping
+  ask 'CREATE DATABASE db'
+  "${client[@]}" -X POST -H Expect: -T "$MADE/fleet/[00000-$LAST_FILE].lp" "$SERVER/write?db=db"
+
+  step 'it answers the panels, and is not killed'
+  "${client[@]}" --config $MADE/fleet/panels
+  is "$(grep -L '"values"' /tmp/panel-*.json; grep -ho '"error".*' /tmp/panel-*.json || true)" ''
+  has_count "$CPU_ROWS" cpu usage_idle
+  is "$(grep -w oom_kill "$group/memory.events")" 'oom_kill 0'
+  for pid in $(< "$group/cgroup.procs"); do grep VmHWM "/proc/$pid/status"; done
+  docker rm -f "$id"
+}

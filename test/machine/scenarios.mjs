@@ -1,0 +1,62 @@
+// The host's side of each scenario: its inputs, its boots, and the order of the functions in its shell file.
+import { buildRelease } from '../../scripts/build-release.mjs'
+import { make } from './artifacts.mjs'
+
+const LAST_RELEASE = 'e2bd38fc'
+const POWER_CUTS = 5
+
+export const SCENARIOS = {
+  async package(guest) {
+    make('package')
+    make('released', buildRelease(LAST_RELEASE))
+    guest.boot()
+    await guest.run('upgrade; reload_during_start; restore_from_home')
+    await guest.reboot()
+    await guest.run('serve_after_boot')
+    const acknowledged = () => guest.read('acknowledged').split('\n').length
+    for (let cut = 1; cut <= POWER_CUTS; cut++) {
+      const wanted = acknowledged() + 40 * cut
+      await guest.run(`start_writer ${cut}`)
+      await guest.waitUntil(() => acknowledged() > wanted)
+      await guest.cutPower()
+      guest.boot()
+      await guest.run('audit_writes')
+    }
+  },
+
+  async switch(guest) {
+    make('package')
+    guest.boot()
+    await guest.run('switch_and_purge')
+    await guest.reboot()
+    await guest.run('serve_without_influxdb')
+  },
+
+  async images(guest) {
+    makeImages()
+    make('compose')
+    make('fleet')
+    guest.boot()
+    await guest.run('load_images; stop_during_start; replace_influxdb; wrap_entry; separate_mounts')
+    await guest.run('compose_cluster; limit_memory')
+  },
+
+  async build(guest) {
+    make('base')
+    make('npm_cache')
+    guest.boot()
+    await guest.run('build_images')
+  },
+
+  async kubernetes(guest) {
+    makeImages()
+    make('pause')
+    make('kubernetes')
+    guest.boot()
+    for (const call of ['start_kubernetes', 'form_cluster', 'replace_pod', 'roll_update']) await guest.run(call)
+  },
+}
+
+function makeImages() {
+  for (const name of ['base', 'npm_cache', 'images']) make(name)
+}
