@@ -28,7 +28,8 @@ async function runScenario(name, { keep }) {
   try {
     await SCENARIOS[name](guest)
   } catch (error) {
-    if (keep) console.error(`the guest runs until Ctrl-C, and runs each script NAME.sh that you move into ${guest.jobs}`)
+    if (keep)
+      console.error(`the guest runs until Ctrl-C, and runs each script NAME.sh that you move into ${guest.jobs}`)
     else await guest.remove()
     throw error
   }

@@ -29,7 +29,7 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %> --dev',
     '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte --bind 127.0.0.1:8086',
     '<%= config.bin %> <%= command.id %> --config /etc/hyperbyte/hyperbyte.toml --check',
-    '<%= config.bin %> <%= command.id %> --from-influxdb /var/lib/influxdb --data-dir /var/lib/hyperbyte',
+    '<%= config.bin %> <%= command.id %> --from-influxdb /var/lib/influxdb --data-dir /var/lib/hyperbyte --config /etc/influxdb/influxdb.conf',
   ]
   static override flags = {
     ...configFlags,

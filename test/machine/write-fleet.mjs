@@ -27,5 +27,7 @@ writeFileSync('facts', `LAST_FILE=${fileCount - 1} CPU_ROWS=${cpuRowCount}\n`)
 const random = new SeededRandom(1)
 const queries = Array.from({ length: PANEL_ROUNDS }, () => load.panels.map((panel) => panel.query(random))).flat()
 // The files may be used days later.
-const urls = queries.map((text) => `${SERVER}/query?db=db&q=${encodeURIComponent(text.replaceAll('now()', `${endS}s`))}`)
+const urls = queries.map(
+  (text) => `${SERVER}/query?db=db&q=${encodeURIComponent(text.replaceAll('now()', `${endS}s`))}`,
+)
 writeFileSync('panels', urls.map((url, i) => `url = "${url}"\noutput = "/tmp/panel-${i}.json"\n`).join(''))

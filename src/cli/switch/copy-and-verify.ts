@@ -1,6 +1,6 @@
 /**
  * The backfill of `serve --from-influxdb`: copies all databases and users with their types as they are, and compares every
- * value. It fails if the copy lacks anything but expired points and subscriptions, or if the source changes meanwhile.
+ * value. It fails if the copy lacks anything but expired points, or if the source changes meanwhile.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -15,6 +15,7 @@ import { findInfluxFiles } from '../../operations/influx-files/find-influx-files
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { listSome } from '../../operations/influx-files/join-meta.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
+import { carrySubscriptions } from '../../operations/switch/carry-subscriptions.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
 import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
 import { StepJournal } from '../../operations/switch/step-journal.js'
@@ -88,8 +89,6 @@ async function planAll(source: FileSource, { reporter }: CopyCall): Promise<Back
   for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
     if (!MISSING_PARTS.has(text)) reporter.warn(explainFlags(text))
   }
-  const names = plans.flatMap(({ subscriptions }) => subscriptions)
-  if (names.length > 0) reporter.warn(`subscriptions are not copied; repeat CREATE SUBSCRIPTION for ${listSome(names)}`)
   return plans
 }
 
@@ -139,6 +138,7 @@ async function copyMetadata(
     const continuousQueries = plan.continuousQueries.filter(({ name }) => !leftOut.includes(name))
     await carryTheRest(target, { ...plan, continuousQueries }, { database, ...options })
   }
+  await carrySubscriptions(target, files.databases, options.onWarning)
   return refusals
 }
 

@@ -55,9 +55,6 @@ export interface SwitchCall {
   readonly faults: readonly string[]
 }
 
-const ONLY_LOCAL =
-  'unlike influxd, the server listens only on 127.0.0.1 by default; for other machines, add `bind-address = ":8086"` to [http]'
-
 type Fill = (target: Target, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
 
 /** Resolves with warnings for the log when the directory may be served. */
@@ -80,6 +77,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   const files = source?.files
   if (files && call.accepted !== 'losses') await obstacles.attempt(() => refuseLosses(lossesOf(files), 'partial'))
   if (files) await obstacles.attempt(() => refuseSmallDisk(dataDir, files))
+  if (files) await obstacles.attempt(() => refuseDefaultAddress(config))
   const fill = source && (await obstacles.attempt(() => planFill(dataDir, source, values, call)))
   obstacles.refuse()
   if (!call.isCheck) {
@@ -88,8 +86,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
       throw withFreeSpace(error, [dataDir])
     })
   }
-  if (!files) return []
-  return config.origins['http.bind-address'].kind === 'default' ? [ONLY_LOCAL, ...notesOf(files)] : notesOf(files)
+  return files ? notesOf(files) : []
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
@@ -121,6 +118,19 @@ async function keepExisting(
   }
   if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs })
   return [`nothing is copied from ${place.path}, because ${dataDir} already has a database`]
+}
+
+/** Collectors on other machines would lose their server, behind a local health check that passes. */
+function refuseDefaultAddress({ origins, values }: LoadedConfig): void {
+  if (origins['http.bind-address'].kind !== 'default') return
+  const consent = values['http.auth-enabled'] || values['http.insecure'] ? '' : ' and `insecure = true`'
+  throw new OperationError(
+    'no address is set: influxd then listens for all machines, but this server only for its own',
+    {
+      exit: 'usage',
+      hint: `for all machines, add \`bind-address = ":8086"\`${consent} to [http]; for this one only, add --bind 127.0.0.1:8086`,
+    },
+  )
 }
 
 function refuseSharedStorage(values: ConfigValues): void {

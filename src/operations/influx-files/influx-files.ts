@@ -52,7 +52,7 @@ export interface InfluxPolicy {
   /** `FUTURE LIMIT` and `PAST LIMIT` of InfluxDB 1.12; absent or 0 = none. */
   readonly futureLimitNs?: bigint
   readonly pastLimitNs?: bigint
-  readonly subscriptions: readonly string[]
+  readonly subscriptions: readonly InfluxSubscription[]
   /** Those that have files, by time. */
   readonly shards: readonly InfluxShard[]
 }
@@ -92,4 +92,11 @@ export interface OpenShard {
   readonly damages: readonly SourceDamage[]
   /** Closes the files, and removes what was unpacked. */
   close(): void
+}
+
+interface InfluxSubscription {
+  readonly name: string
+  /** The mode is ALL, and not ANY. */
+  readonly isForAll: boolean
+  readonly destinations: readonly string[]
 }

@@ -90,7 +90,11 @@ function policyOf(policy: Message): MetaPolicy {
     futureLimitNs: policy.integer(7, 0n),
     pastLimitNs: policy.integer(8, 0n),
     droppedIds: all.filter((group) => group.integer(4) !== 0n).flatMap(shardIdsOf),
-    subscriptions: policy.messages(6).map((subscription) => subscription.string(1)),
+    subscriptions: policy.messages(6).map((subscription) => ({
+      name: subscription.string(1),
+      isForAll: subscription.strings(2)[0] !== 'ANY',
+      destinations: subscription.strings(3),
+    })),
     shards: groups.flatMap((group) => {
       const range = rangeOf(group.integer(2), group.integer(3))
       return group.messages(5).map((shard) => ({ id: Number(shard.integer(1)), range }))
@@ -148,6 +152,10 @@ class Message {
 
   string(field: number): string {
     return required(this.#spans.get(field)?.at(-1)).toString()
+  }
+
+  strings(field: number): string[] {
+    return (this.#spans.get(field) ?? []).map(String)
   }
 
   message(field: number): Message {

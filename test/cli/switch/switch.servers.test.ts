@@ -1,6 +1,8 @@
 /** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/start/migrating.md. */
 
 import { randomBytes } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
@@ -59,7 +61,7 @@ function openVolume() {
     cwd,
     old,
     dataDir,
-    check: (...more: string[]) => runHere(['serve', '--check', ...flags, ...more]),
+    check: (...more: string[]) => runHere(['serve', '--check', ...ANY_PORT, ...flags, ...more]),
     async serve(environment = {}) {
       const server = await serveBin(flags, { environment })
       onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
@@ -124,6 +126,28 @@ needs('influxd').describe('serve --from-influxdb', () => {
     }
   })
   afterAll(() => rmSync(root, { recursive: true }))
+
+  test('the first start asks for an address, and a subscriber gets the new points only', async () => {
+    const { old, dataDir, serve } = openVolume()
+    const subscriber = createSocket('udp4').bind(0, '127.0.0.1')
+    onTestFinished(() => void subscriber.close())
+    await once(subscriber, 'listening')
+    const first = once(subscriber, 'message')
+    await old.start()
+    await run(
+      old.process,
+      `CREATE SUBSCRIPTION "a b" ON telegraf.autogen DESTINATIONS ANY 'udp://127.0.0.1:${subscriber.address().port}'`,
+    )
+    const listed = await query(old.process, 'SHOW SUBSCRIPTIONS', 'telegraf')
+    await old.stop()
+    expect(await runHere(['serve', '--check', '--from-influxdb', old.folder, '--data-dir', dataDir])).toMatchObject(
+      failure(2, '`bind-address = ":8086"` and `insecure = true`'),
+    )
+    const server = await serve()
+    expect(await query(server, 'SHOW SUBSCRIPTIONS', 'telegraf')).toEqual(listed)
+    await write(server, 'cpu v=5 5000')
+    expect(String((await first)[0]).trim()).toBe('cpu v=5 5000')
+  })
 
   test("after kills the data is equal, the old passwords work, and InfluxDB's files are unchanged", async () => {
     const { old, serve, pauseAt } = openVolume()

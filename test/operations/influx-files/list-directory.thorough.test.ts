@@ -41,7 +41,7 @@ test('a directory gives its policies, queries, users and shards, with exact time
     name: 'rp',
     durationNs: 2n ** 60n + 1n,
     shardDurationNs: WEEK_NS,
-    subscriptions: ['kapacitor'],
+    subscriptions: [{ name: 'kapacitor', isForAll: true, destinations: [] }],
     shards,
   }
   const continuousQueries = [{ name: 'cq', text: 'CREATE' }]

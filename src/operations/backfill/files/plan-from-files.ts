@@ -94,7 +94,7 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
       privilege: privileges.get(database.name) ?? null,
       passwordDigest: createHash('sha256').update(passwordHash).digest('hex').slice(0, 16),
     })),
-    subscriptions: surveyed.policies.flatMap(({ subscriptions }) => subscriptions),
+    subscriptions: surveyed.policies.flatMap(({ subscriptions }) => subscriptions.map(({ name }) => name)),
     warnings: [
       ...files.warnings,
       ...surveyed.policies.flatMap((policy) => expiryWarnings(policy, surveyed)),
