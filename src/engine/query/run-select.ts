@@ -20,6 +20,7 @@ import { readAcrossSeam } from './rollups/read-across-seam.js'
 import { tableIn } from './rollups/rollup.js'
 import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
+import { groupsByLookBack } from './select/by-look-back.js'
 import { shardPieces } from './select/cut-shards.js'
 import type { GroupCalls } from './select/group-calls.js'
 import { collectedPieces, type GroupPiece, tablePieces } from './select/group-pieces.js'
@@ -141,6 +142,13 @@ function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext
 async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
   // SOFFSET without SLIMIT leaves no group.
   if (plan.seriesOffset > 0 && plan.seriesLimit === 0) return
+  if (plan.calls.length === 0) return yield* runRawSelect(plan, sourcePieces(plan, context), context)
+  const reduce = (part: SelectPlan) => reducedGroups(part, sourcePieces(part, context), context)
+  yield* aggregateFrames(plan, groupsByLookBack(plan, reduce, context.pace), context.pace)
+}
+
+/** The rows of a plan's tables and subqueries. */
+async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGenerator<GroupPiece> {
   const scans = await planScans(plan, plan.tables.flat(), context)
   // SLIMIT also counts the groups of a subquery that no function reads.
   const subqueries = plan.subqueries.filter((inner) => plan.seriesLimit > 0 || isComputed(inner, plan))
@@ -152,9 +160,7 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
         subqueryPieces(plan, inner, runSubquery(inner, context)),
     ),
   ]
-  const rows = collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)
-  if (plan.calls.length === 0) yield* runRawSelect(plan, rows, context)
-  else yield* aggregateFrames(plan, reducedGroups(plan, rows, context), context.pace)
+  yield* collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)
 }
 
 function runSubquery(inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {

@@ -36,10 +36,14 @@ export function viewsOf(plan: SelectPlan, rows: Rows, open: OpenBuckets): PieceV
   }
 }
 
-function rowsSeen(plan: SelectPlan, rows: Rows, lookBack: number): Rows {
+/** Whether a call sees all rows that the plan reads. */
+export function seesAll(plan: SelectPlan, lookBack: number): boolean {
   const range = lookingBack(plan, lookBack)
-  const isAll = range.startNs <= plan.scanRange.startNs && range.endNs >= plan.scanRange.endNs
-  return isAll ? rows : rowsInRange(rows, range, plan.isDescending)
+  return range.startNs <= plan.scanRange.startNs && range.endNs >= plan.scanRange.endNs
+}
+
+function rowsSeen(plan: SelectPlan, rows: Rows, lookBack: number): Rows {
+  return seesAll(plan, lookBack) ? rows : rowsInRange(rows, lookingBack(plan, lookBack), plan.isDescending)
 }
 
 function bucketsOf({ window, range, isDescending }: SelectPlan, rows: Rows, open: TimeRange | undefined): RowBuckets {

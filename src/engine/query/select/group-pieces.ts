@@ -74,9 +74,7 @@ export async function* collectedPieces(
         if (pace.isPauseDue) await pace.pause()
       }
     }
-    const direction = plan.isDescending ? -1 : 1
-    const ordered = await pace.run(sortListInSteps([...groups.values()], (a, b) => direction * compareGroups(a, b)))
-    for (const { name, values, rows } of cutGroups(ordered, plan)) {
+    for (const { name, values, rows } of await pace.run(answerGroups([...groups.values()], plan))) {
       let waiting: Rows | null = null
       for await (const merged of pace.pieces(merge(rows))) {
         if (waiting !== null) yield { name, values, rows: waiting, isLast: false }
@@ -97,7 +95,15 @@ export function byteCountOf({ rowCount, columns }: Rows): number {
   return (rowCount + GROUP_ROWS) * (columns.length + 1) * 8
 }
 
-function compareGroups(a: CollectedGroup, b: CollectedGroup): number {
+type Group = Pick<GroupPiece, 'name' | 'values'>
+
+/** The groups that the answer has, in its order. */
+export function* answerGroups<T extends Group>(groups: T[], plan: SelectPlan): Steps<readonly T[]> {
+  const direction = plan.isDescending ? -1 : 1
+  return cutGroups(yield* sortListInSteps(groups, (a, b) => direction * compareGroups(a, b)), plan)
+}
+
+function compareGroups(a: Group, b: Group): number {
   return compareBytewise(a.name, b.name) || compareValues(a.values, b.values)
 }
 
@@ -105,14 +111,14 @@ function compareGroups(a: CollectedGroup, b: CollectedGroup): number {
  * Applies SLIMIT and SOFFSET to the groups of each measurement. Without subqueries, the plan of each table's scan has
  * applied them already.
  */
-function cutGroups(groups: readonly CollectedGroup[], plan: SelectPlan): readonly CollectedGroup[] {
+function cutGroups<T extends Group>(groups: readonly T[], plan: SelectPlan): readonly T[] {
   const { subqueries, dimensions, seriesLimit, seriesOffset } = plan
   if (subqueries.length === 0 || (seriesLimit === 0 && seriesOffset === 0)) return groups
   const keys = [...dimensions].sort(compareBytewise)
   const labelled = groups.map((group) => ({ group, order: limitOrder(keys, group.values) }))
   labelled.sort((a, b) => compareBytewise(a.order, b.order))
   const counts = new Map<string, number>()
-  const chosen = new Set<CollectedGroup>()
+  const chosen = new Set<T>()
   for (const { group } of labelled) {
     const position = counts.get(group.name) ?? 0
     counts.set(group.name, position + 1)
