@@ -29,7 +29,7 @@ export interface LeftOutView {
   readonly database: string
   readonly view: View
   readonly reason: string
-  /** The target has the view, but its results lack points. */
+  /** The target has the view, but its results lack points or could not be compared. */
   readonly isIncomplete?: boolean
 }
 
@@ -108,7 +108,6 @@ export class ViewCarrier {
   ): Promise<Problem | null> {
     const { source, database, onWarning } = this.#options
     const sides = { source: askOf(source, plan.source.database), target: askOf(target, database) }
-    const warn = (text: string) => onWarning(`${view.title}: ${text}`)
     try {
       const statement = { ...view.statement, database, ...(await readHistory(source, plan.source.database, view)) }
       const reason = isNew ? await checkOwnPoints(sides, statement) : null
@@ -118,8 +117,7 @@ export class ViewCarrier {
         const own = await readHistory(target, database, view)
         lack = await checkExpiredPoints(sides, { ...view, statement }, keptSince(plan, view), own).catch((error) => {
           if (!isRefused(error)) throw error
-          warn(`its history is not compared: ${error.message}`)
-          return null
+          return `its history could not be compared, so it may lack points: ${error.message}; remove the cause, and repeat the run`
         })
       }
       if (statement.kind === 'create-rollup') {
@@ -129,7 +127,7 @@ export class ViewCarrier {
       await runStatement(target, printStatement(statement), {
         onWarning: (text) => {
           if (text.includes('ON CONFLICT')) lack = text
-          else warn(text)
+          else onWarning(`${view.title}: ${text}`)
         },
       })
       return lack === null ? null : { reason: lack, isIncomplete: true }

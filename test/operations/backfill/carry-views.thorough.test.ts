@@ -7,6 +7,7 @@ import Load from '../../../src/commands/backfill/load.js'
 import Run from '../../../src/commands/backfill/run.js'
 import Verify from '../../../src/commands/backfill/verify.js'
 import Diff from '../../../src/commands/debug/diff.js'
+import { HyperbyteError } from '../../../src/engine/index.js'
 import { ViewCarrier } from '../../../src/operations/backfill/carry-views.js'
 import { runInProcess } from '../../commands/run-in-process.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
@@ -205,4 +206,17 @@ test('an expiry on the source alone is no difference', async () => {
   await target.settle()
   await source.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1d')
   expect(await run()).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('not compared') })
+})
+
+test('a comparison of history that the target refuses ends with code 3', async () => {
+  const { target, run } = await open()
+  await run()
+  await target.settle()
+  const { engine } = target.db
+  const query = engine.query.bind(engine)
+  vi.spyOn(engine, 'query').mockImplementation((request) => {
+    if (request.text.includes('mean(*)')) throw new HyperbyteError('invalid', 'too many buckets')
+    return query(request)
+  })
+  expect(await run()).toMatchObject({ exit: 3, stderr: expect.stringContaining('could not be compared') })
 })
