@@ -12,7 +12,7 @@ import { ALL_TIME } from '../domain/time-range.js'
 import { linePrinter } from '../line-protocol/print-lines.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { allRowsOf } from '../metadata/row-removals.js'
-import { removalNoteOf } from '../state/feed/removal-note.js'
+import { type RemovalNote, removalNoteOf } from '../state/feed/removal-note.js'
 import { listedKeys } from '../wal/series-keys.js'
 import { decodeRecord, readRecordHead, type WalRecord } from '../wal/wal-record.js'
 import type { Change } from './change-header.js'
@@ -23,6 +23,8 @@ export interface ChangeFilter {
   readonly database: string
   readonly retentionPolicy: string
   readonly measurement: string
+  /** Adds the deletes of rows that have expired here. */
+  readonly hasConditions?: boolean
 }
 
 interface Filter extends ChangeFilter {
@@ -108,6 +110,7 @@ type RemovalRecord = Exclude<WalRecord, { kind: 'points' }>
 
 function* printRemoval(record: RemovalRecord, keys: readonly Uint8Array[], request: PrintRequest): Generator<Piece> {
   const removed = removedBy(record)
+  if (removed?.isExpired && !request.filter.hasConditions) return
   const rows = removed && narrow(removed, request.filter)
   if (rows === null) return
   const count = record.kind === 'delete' && record.series !== null ? keys.length : 1
@@ -118,7 +121,7 @@ function* printRemoval(record: RemovalRecord, keys: readonly Uint8Array[], reque
 }
 
 /** Null for the record that removes a shard group: expiry is no change, and DROP SHARD also logs a note. */
-function removedBy(record: RemovalRecord): RemovedRows | null {
+function removedBy(record: RemovalRecord): RemovalNote | null {
   if (record.kind === 'drop') return { ...allRowsOf(record.database), ...record }
   if (record.shardGroupId !== 0) return null
   return removalNoteOf(record) ?? { condition: null, isDrop: false, ...record }

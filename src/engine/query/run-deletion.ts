@@ -19,7 +19,7 @@ export interface DeletionContext extends ShowContext {
 export async function deleteRows(statement: DeletionStatement, context: DeletionContext): Promise<void> {
   const { catalog, database, writer } = context
   await context.pace.run(prepareDeletion(statement, context))
-  const { deletions, fault } = planDeletion(statement, context)
+  const { deletions, fault } = planDeletion(statement, context, writer.deleteExpired !== undefined)
   const parts = reachOf(statement, catalog.database(database)).map((reach) => {
     const removal = removalIn(reach, planRemoval(statement, context))
     return {
@@ -39,10 +39,14 @@ export async function deleteRows(statement: DeletionStatement, context: Deletion
   for (const { removal, own, rollups } of parts) {
     const loss = describeLoss(rollups, own, context)
     await writer.deleteRows(own, unlessFaulty(removal))
+    if (fault === null) await writer.deleteExpired?.(removal)
     if (loss !== null) context.warn?.(loss)
     for (const rollup of rollups) {
       const buckets = own.flatMap((rows) => rowsInRollup(rollup, rows))
-      for (const everywhere of rowsInRollup(rollup, removal)) await writer.deleteRows(buckets, () => everywhere)
+      for (const everywhere of rowsInRollup(rollup, removal)) {
+        await writer.deleteRows(buckets, () => everywhere)
+        await writer.deleteExpired?.(everywhere)
+      }
     }
   }
   if (fault !== null) throw fault

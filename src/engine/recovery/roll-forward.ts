@@ -41,7 +41,8 @@ export async function rollForward(
       state.clock.hear(timeNs)
       const own =
         record.kind === 'delete' ? await withOwnGroup(parts, record, announced) : narrowed(record, measurements)
-      announced = removalNoteOf(record)
+      const removal = removalNoteOf(record)
+      announced = removal?.isExpired ? null : removal
       const stored = await applyRecord(parts, own, { sequence: lastSequence, timeNs })
       if (own.kind === 'points' && stored !== null) {
         state.changedBuckets.noteViewRows(own.database, own.retentionPolicy, own.measurements)

@@ -37,6 +37,7 @@ export function guardWriter({ state, rows: { writer } }: RepairParts, jobs: Repa
       await noteDrop({ ...allRowsOf(database), retentionPolicy, measurement })
       await writer.dropMeasurement(database, measurement, retentionPolicy)
     },
+    deleteExpired: writer.deleteExpired,
     deleteRows: async (deletions, everywhere) => {
       if (state.meta.repairs?.list.length)
         refuseCopies(deletions[0]?.database ?? (state.options.agreement ? everywhere().database : ''))

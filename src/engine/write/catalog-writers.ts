@@ -12,13 +12,14 @@ import { planShardNumbers } from '../metadata/shard-numbers.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import { type RowDeletions, removalBy, removalOf, rowsOfGroup } from '../mutations/row-deletions.js'
 import type { Metadata } from '../state/engine-metadata.js'
+import type { FeedHistory } from '../state/feed/feed-history.js'
 import type { RowStore } from '../state/row-store.js'
 import type { DiskRecovery } from '../upkeep/full-disk/disk-recovery.js'
 
 type Writer = RowStore['writer']
 
 export interface WriterParts {
-  readonly state: Metadata
+  readonly state: Metadata & { readonly feed: FeedHistory }
   readonly changes: MetadataChanges
   readonly deletions: RowDeletions
   readonly disk: DiskRecovery
@@ -39,6 +40,7 @@ export function singleNodeWriter({ state, changes, deletions, disk }: WriterPart
     deleteRows: async (each) => {
       for (const deletion of each) await disk.change(() => deletions.run(deletion), removalOf(deletion, 0))
     },
+    deleteExpired: state.options.changeFeed ? (rows) => state.feed.logExpiredPart(rows) : undefined,
     dropShard: (id) => {
       const group = ownGroupOf(state, Number(id))
       const rows = group && {

@@ -27,7 +27,7 @@ async function showViews(target: Target, database: string): Promise<AnswerRow[]>
   // The statement would stand in InfluxDB's log, where a replay reports it.
   if (target instanceof HttpClient && !(await target.ping()).isHyperbyte) return []
   try {
-    return rowsOf(await runStatement(target, 'SHOW MATERIALIZED VIEWS'), database)
+    return rowsOf(await runStatement(target, 'SHOW MATERIALIZED VIEWS', { database }), database)
   } catch (error) {
     if (isRefused(error) && error.message.includes('found MATERIALIZED')) return []
     throw error
@@ -39,7 +39,7 @@ export function viewsOf({ views = [], policies }: Pick<BackfillPlan, 'views' | '
   return views.map(parseView).filter(({ sourcePolicy }) => policies.some(({ name }) => name === sourcePolicy))
 }
 
-function parseView({ name, text }: PlannedView): View {
+export function parseView({ name, text }: PlannedView): View {
   const [statement] = parseQuery(text, null)
   if (statement.kind === 'create-rollup') {
     return { name, title: `rollup ${name}`, statement, sourcePolicy: statement.retentionPolicy, targetPolicy: name }

@@ -14,6 +14,7 @@ import { decodeSeriesKey, type FieldColumn, type PointChange, type PointColumns 
 import { outlast } from '../retry.js'
 import { applyRemoval } from './apply-removal.js'
 import type { Section } from './split-changes.js'
+import { ViewGuard } from './view-guard.js'
 
 interface Place {
   readonly database: string
@@ -57,11 +58,13 @@ class PointWriter {
   readonly #options: ApplyOptions
   /** The order between policies does not matter. */
   readonly #pending = new Map<string, { readonly place: Place; readonly lines: string[] }>()
+  readonly #views: ViewGuard
   #characterCount = 0
   readonly totals: WriteTotals = { lineCount: 0, rejectedCount: 0, batchCount: 0 }
 
   constructor(options: ApplyOptions) {
     this.#options = options
+    this.#views = new ViewGuard(options.target, options.warn)
   }
 
   get isFull(): boolean {
@@ -81,6 +84,7 @@ class PointWriter {
   async flush(): Promise<void> {
     const { target, isCompressed } = this.#options
     for (const { place, lines } of this.#pending.values()) {
+      await this.#views.check(place.database, place.retentionPolicy, lines)
       const call = { precision: 'ns', isCompressed, ...place }
       await this.#write(place, lines, (some) => target.write({ body: Buffer.from(`${some.join('\n')}\n`), ...call }))
     }
@@ -91,6 +95,7 @@ class PointWriter {
   async writePoint(point: PointChange): Promise<void> {
     const { target } = this.#options
     const { database, retentionPolicy, series, timeNs } = point
+    await this.#views.check(database, retentionPolicy, [series])
     const title = `# the point of ${JSON.stringify(series)} at ${timeNs}`
     await this.#write(point, [title], async () => {
       const call = { database, retentionPolicy, columns: [columnsOf(point)], isCompressed: false }

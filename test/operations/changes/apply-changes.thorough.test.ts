@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runStatement } from '../../../src/client/run-statement.js'
 import { type FieldColumn, parseHeader } from '../../../src/engine/index.js'
 import { BY_SQL, TEST_NOW_NS } from '../../engine/open-test-engine.js'
 import { TestMembers } from '../../engine/test-members.js'
@@ -179,4 +180,33 @@ test('plain line protocol, unknown keys and a second statement in a condition ar
     .apply(['# position=x db=db delete where=false);DROP%20DATABASE%20db;DELETE%20WHERE%20(false\n'])
     .catch(() => {})
   expect(await valuesOf(copy.target.engine)).toHaveLength(1)
+})
+
+test.each([
+  ["DELETE FROM cpu WHERE host = 'old'", ['mem', 'cpu,host=new']],
+  ["DELETE FROM cpu WHERE host = 'new'", ['mem', 'cpu,host=old']],
+  ['DROP SERIES FROM /^m/', ['cpu,host=old', 'cpu,host=new']],
+])('%s deletes exactly its series from a copy that has older ones', async (statement, kept) => {
+  const [{ now: source }, { now: expected }, copy] = [await openSource(), await openSource(), await openCopy()]
+  const lineOf = (key: string) => `${key} v=1 ${key.endsWith('new') ? TEST_NOW_NS : 1}\n`
+  await copy.apply([`# position=a db=db rp=autogen\n${lineOf('mem')}${lineOf('cpu,host=old')}# position=oldest\n`])
+  await source.write(lineOf('cpu,host=new'))
+  await source.ask(statement)
+  await copy.follow(source.engine, { hasConditions: true })
+  await expected.write(kept.map(lineOf).join(''))
+  expect(await valuesOf(copy.target.engine)).toEqual(await valuesOf(expected.engine))
+  expect((await readFeed(source.engine, 'oldest')).lines.join()).not.toContain('where=')
+})
+
+test('points that a view of the copy also writes are refused, and the position stays', async () => {
+  const copy = await openCopy()
+  const send = (name: string) => copy.apply([`# position=a db=db rp=long\n${name} sum=1 1\n# position=${name}\n`])
+  await send('first')
+  await runStatement(
+    copy.target,
+    'CREATE MATERIALIZED VIEW sums ON db INTO long AS SELECT sum(v) FROM autogen.cpu GROUP BY time(1d)',
+  )
+  await send('other')
+  await expect(send('sums')).rejects.toThrow("both the feed and the target's view sums write long.sums")
+  expect(copy.position).toBe('other')
 })

@@ -41,11 +41,21 @@ export function* prepareDeletion(statement: DeletionStatement, context: Deletion
   for (const name of names) yield* index.testTags(name, condition, fieldsInDatabase(catalog, database, name))
 }
 
-/** Throws `database-not-found` and `invalid` with InfluxDB's texts. Then nothing may be deleted. */
-export function planDeletion(statement: DeletionStatement, context: DeletionContext): DeletionPlan {
+/**
+ * Throws `database-not-found` and `invalid` with InfluxDB's texts. Then nothing may be deleted. With `hasFeed`, the plan lists the series of
+ * a condition even if all match, because a copy may have others.
+ */
+export function planDeletion(statement: DeletionStatement, context: DeletionContext, hasFeed = false): DeletionPlan {
   const request = requestOf(statement, context)
   const plan = planEverywhere(request) ?? planByShard(request)
-  return { ...plan, deletions: plan.deletions.filter(({ range }) => range.startNs < range.endNs) }
+  const deletions = plan.deletions.filter(({ range }) => range.startNs < range.endNs)
+  if (!hasFeed || request.condition === null) return { ...plan, deletions }
+  const index = context.catalog.seriesIndex(context.database)
+  const listed = deletions.map((rows) => ({
+    ...rows,
+    series: rows.series ?? index.ordinalsOf(rows.measurement).slice(),
+  }))
+  return { ...plan, deletions: listed }
 }
 
 /** What the statement deletes on all nodes of a cluster: each has other series, perhaps also measurements, at the moment. */

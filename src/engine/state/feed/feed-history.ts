@@ -15,7 +15,7 @@ import type { Wal } from '../../wal/wal.js'
 import type { Metadata } from '../engine-metadata.js'
 import type { FileCommits } from '../file-commits.js'
 import type { Position, Run } from './position.js'
-import { encodeRemovalNote } from './removal-note.js'
+import { encodeRemovalNote, type RemovalNote } from './removal-note.js'
 
 const RUN_ID_BYTES = 8
 const RUN_COUNT_MAX = 1000
@@ -138,13 +138,27 @@ export class FeedHistory {
   }
 
   /** Logs a removal that no other record shows as that of a statement. Appends at once. A cluster also does it for `debug wal`. */
-  async logRemoval(rows: RemovedRows): Promise<void> {
+  async logRemoval(rows: RemovalNote): Promise<void> {
     const { agreement, clickhouse } = this.#state.options
     if (this.#note === null && (agreement === undefined || clickhouse !== undefined)) return
     await this.#state.wal.append(encodeRemovalNote(rows)).catch((error) => {
       if (!isNoSpace(error)) throw error
       this.interrupt(UNLOGGED_REMOVAL)
     })
+  }
+
+  /**
+   * Logs the part of a finished delete that lies before each policy's oldest shard group. Over its whole range, the condition would also
+   * remove points from a copy that were written during the delete, and that this node keeps.
+   */
+  async logExpiredPart(rows: RemovedRows): Promise<void> {
+    for (const { name } of this.#state.database(rows.database)?.retentionPolicies ?? []) {
+      if (rows.retentionPolicy !== '' && rows.retentionPolicy !== name) continue
+      const groups = this.#state.shardGroups.ofPolicy(rows.database, name)
+      const endNs = groups.reduce((end, { startNs }) => (startNs < end ? startNs : end), rows.range.endNs)
+      if (endNs <= rows.range.startNs) continue
+      await this.logRemoval({ ...rows, retentionPolicy: name, range: { ...rows.range, endNs }, isExpired: true })
+    }
   }
 
   #facts(): Omit<FeedNote, 'runs'> {

@@ -19,15 +19,20 @@ const NOTE = {
   series: null,
 } as const
 
-export function encodeRemovalNote(rows: RemovedRows): Uint8Array {
-  const { database, retentionPolicy, measurement, range, condition, isDrop } = rows
-  const text = printJson({ database, retentionPolicy, measurement, range, condition, isDrop })
+export interface RemovalNote extends RemovedRows {
+  /** Only a copy can still have these rows. */
+  readonly isExpired?: boolean
+}
+
+export function encodeRemovalNote(rows: RemovalNote): Uint8Array {
+  const { database, retentionPolicy, measurement, range, condition, isDrop, isExpired } = rows
+  const text = printJson({ database, retentionPolicy, measurement, range, condition, isDrop, isExpired })
   return encodeRecord({ measurement: text, ...NOTE }, NO_SERIES)
 }
 
 /** Null for any other record. */
-export function removalNoteOf(record: WalRecord): RemovedRows | null {
+export function removalNoteOf(record: WalRecord): RemovalNote | null {
   return record.kind === 'delete' && record.database === '' && !isNote(record)
-    ? (parseJson(record.measurement) as RemovedRows)
+    ? (parseJson(record.measurement) as RemovalNote)
     : null
 }

@@ -1,0 +1,63 @@
+/** Refuses points that a view of the copy also writes. Over fewer raw points, that view would replace right results by partial ones. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { Target } from '../../client/target.js'
+import { quoteName } from '../../engine/client.js'
+import { compileRegex, decodeSeriesKey } from '../../engine/index.js'
+import { listViews, parseView, type View } from '../backfill/list-views.js'
+import { outlast } from '../retry.js'
+
+/** A view may be created while the copy follows. */
+const REFRESH_MS = 10_000
+const MEASUREMENT = /^(?:\\.|[^, ])*/s
+
+export class ViewGuard {
+  readonly #target: Target
+  readonly #warn: (text: string) => void
+  readonly #known = new Map<string, { readonly views: readonly View[]; readonly untilMs: number }>()
+
+  constructor(target: Target, warn: (text: string) => void) {
+    this.#target = target
+    this.#warn = warn
+  }
+
+  /** Each of `lines` begins with a series key. */
+  async check(database: string, policy: string, lines: readonly string[]): Promise<void> {
+    const views = (await this.#viewsOf(database)).filter(({ targetPolicy }) => targetPolicy === policy)
+    if (views.length === 0) return
+    for (const key of new Set(lines.map((line) => MEASUREMENT.exec(line)![0]))) {
+      const { measurement } = decodeSeriesKey(Buffer.from(key))
+      const view = views.find((each) => writes(each, measurement))
+      if (view === undefined) continue
+      throw new ClientError('conflict', `both the feed and the target's ${view.title} write ${policy}.${measurement}`, {
+        hint: `run DROP MATERIALIZED VIEW ${quoteName(view.name)} ON ${quoteName(database)} on the target, or follow only the raw points with hyperbyte changes --rp`,
+      })
+    }
+  }
+
+  async #viewsOf(database: string): Promise<readonly View[]> {
+    const known = this.#known.get(database)
+    if (known !== undefined && performance.now() < known.untilMs) return known.views
+    try {
+      const views = (await outlast(() => listViews(this.#target, database), this.#warn)).map(parseView)
+      this.#known.set(database, { views, untilMs: performance.now() + REFRESH_MS })
+      return views
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.kind !== 'denied') throw error
+      this.#warn(
+        `cannot check whether the target's views write the same points as the feed: that needs READ on ${database}`,
+      )
+      this.#known.set(database, { views: [], untilMs: Infinity })
+      return []
+    }
+  }
+}
+
+function writes({ name, statement }: View, measurement: string): boolean {
+  if (statement.kind === 'create-rollup') return true
+  return statement.source.sources.some((from) => {
+    if (from.kind !== 'measurement') return false
+    if (from.regex !== null) return compileRegex(from.regex).test(measurement)
+    return measurement === (statement.keepsNames ? from.name : name)
+  })
+}
