@@ -11,6 +11,8 @@ COPY src src
 RUN npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim AS program
+# The kernel drops a signal for process 1 until that has a handler. With an init, a stop also works while Node.js itself starts.
+RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/
 COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
 COPY --from=build /opt/hyperbyte/bundle /opt/hyperbyte/bundle
@@ -30,7 +32,7 @@ ENV NODE_ENV=production \
   HYPERBYTE_DATA_DIR=/var/lib/influxdb/hyperbyte
 VOLUME /var/lib/influxdb
 EXPOSE 8086
-ENTRYPOINT ["node", "/opt/hyperbyte/bin/influxdb-image.js"]
+ENTRYPOINT ["tini", "-s", "--", "node", "/opt/hyperbyte/bin/influxdb-image.js"]
 CMD ["influxd"]
 
 # The last stage is the default image.
@@ -45,5 +47,5 @@ ENV NODE_ENV=production \
 USER 10001:0
 VOLUME /var/lib/hyperbyte
 EXPOSE 8086 9086
-ENTRYPOINT ["node", "/opt/hyperbyte/bin/run.js"]
+ENTRYPOINT ["tini", "-s", "--", "node", "/opt/hyperbyte/bin/run.js"]
 CMD ["serve"]

@@ -10,10 +10,10 @@ build_images() {
   cp -r /project/{.dockerignore,Dockerfile,*.json,bin,deploy,docs,scripts,src} /srv/clone
 
   step 'both images build'
-  docker build --quiet -t hyperbyte /srv/clone
+  docker build --quiet -t "$IMAGE" /srv/clone
   docker build --quiet -t hyperbyte:influxdb --target influxdb /srv/clone
 
-  for image in hyperbyte hyperbyte:influxdb; do
+  for image in "$IMAGE" hyperbyte:influxdb; do
     step "$image serves"
     docker run -d --name built -p 8086:8086 -e HYPERBYTE_HTTP_INSECURE=true $image
     wait_for /ping

@@ -1,7 +1,5 @@
 # Both images and the Compose files under Docker.
 
-IMAGE=hyperbyte:$VERSION
-
 show_logs() { for id in $(docker ps -aq); do docker logs --tail 20 "$id"; done; }
 compose() { docker-compose --progress quiet "$@"; }
 
@@ -11,16 +9,6 @@ load_images() {
   for file in $MADE/images/*.tar; do docker load --quiet --input "$file"; done
   cp $MADE/compose/env/bin/docker-compose /usr/local/bin
   use_influxdb
-}
-
-stop_during_start() {
-  for image in "$IMAGE" hyperbyte:influxdb; do
-    step "$image stops right after its start, without being killed"
-    docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$image"
-    docker stop -t 45 early
-    has ' 0 143 ' " $(docker wait early) "
-    docker rm early
-  done
 }
 
 # Enters a new folder with InfluxDB's files and a Compose file. The arguments are its mounts.

@@ -37,7 +37,7 @@ export const SCENARIOS = {
     make('compose')
     make('fleet')
     guest.boot()
-    await guest.run('load_images; stop_during_start; replace_influxdb; wrap_entry; separate_mounts')
+    await guest.run('load_images; replace_influxdb; wrap_entry; separate_mounts')
     await guest.run('compose_cluster; limit_memory')
   },
 
@@ -45,7 +45,7 @@ export const SCENARIOS = {
     make('base')
     make('npm_cache')
     guest.boot()
-    await guest.run('build_images')
+    await guest.run('build_images; stop_during_start')
   },
 
   async kubernetes(guest) {

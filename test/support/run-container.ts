@@ -64,6 +64,7 @@ export function runContainer(container: Container, portsOf: ReadonlyMap<string, 
 export function imageFacts(target?: string): {
   readonly environment: Readonly<Record<string, string>>
   readonly user: number
+  /** Without the init. */
   readonly command: readonly string[]
 } {
   const stage = DOCKERFILE.split(/^FROM /m).findLast(
@@ -74,7 +75,7 @@ export function imageFacts(target?: string): {
   return {
     environment: Object.fromEntries(pairs),
     user: Number(/^\d+/.exec(line('USER'))),
-    command: [...JSON.parse(line('ENTRYPOINT')), ...JSON.parse(line('CMD'))],
+    command: [...JSON.parse(line('ENTRYPOINT').replace(/"tini".*"--",/, '')), ...JSON.parse(line('CMD'))],
   }
 }
 
