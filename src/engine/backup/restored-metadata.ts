@@ -3,7 +3,7 @@
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { EMPTY_META_STATE, type MetaState } from '../metadata/meta-state.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import type { RegistryEntry } from '../registry/registry.js'
+import type { RegistryEntry } from '../registry/registry-entry.js'
 
 /** Null for any other entry. */
 export function metadataOf({ key, value }: RegistryEntry): MetaState | null {

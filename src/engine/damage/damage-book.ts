@@ -4,7 +4,8 @@
  * registry keeps it through restarts.
  */
 
-import type { MetaChange, Registry } from '../registry/registry.js'
+import type { MetaChange } from '../registry/meta-change.js'
+import type { Registry } from '../registry/registry.js'
 import { type Damage, type FoundDamage, fileKey, isFileDamage, lossKey } from './damage.js'
 
 /** So many accepted losses of WAL records are remembered. Without them, a WAL that still has the gap would report it again. */

@@ -20,7 +20,7 @@ import { type FileOrigin, METADATA_KEY, shortHash } from '../parquet/column-meta
 import { isDataFile } from '../parquet/file-path.js'
 import { sha256OfFile } from '../parquet/sha256-of-file.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
-import type { RemovedFile } from '../registry/registry.js'
+import type { RemovedFile } from '../registry/registry-entry.js'
 import { readRecordHead } from '../wal/wal-record.js'
 
 export interface KnownContent {

@@ -2,7 +2,7 @@
 
 import type { TableName } from '../domain/table-name.js'
 import { parseJson, printJson } from './json-with-bigint.js'
-import type { RegistryEntry } from './registry.js'
+import type { RegistryEntry } from './registry-entry.js'
 
 /** The default for a policy that keeps its data forever. */
 const SHARD_GROUP_DURATION_NS = 7n * 86_400_000_000_000n

@@ -9,7 +9,7 @@
 
 import { crc32 } from 'node:zlib'
 import { HyperbyteError } from '../domain/errors.js'
-import type { RegistryEntry } from './registry.js'
+import type { RegistryEntry } from './registry-entry.js'
 
 const MAGIC = Buffer.from('HBREG\x01', 'latin1')
 const HEAD_BYTES = 8

@@ -7,7 +7,7 @@ import { bytesText } from '../domain/collections/bytes-text.js'
 import { groupsOfRun } from '../domain/type-run.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson, printJson } from './json-with-bigint.js'
-import type { RegistryEntry } from './registry.js'
+import type { RegistryEntry } from './registry-entry.js'
 import { printTypes, TypesParser, typesKey } from './types-entry.js'
 
 export interface RegistrySelection {

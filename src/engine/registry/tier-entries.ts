@@ -4,7 +4,7 @@ import { bytesText } from '../domain/collections/bytes-text.js'
 import { type Feature, FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
 import type { FileEntry } from './file-entry.js'
 import { printJson } from './json-with-bigint.js'
-import { fileEntryOf, type RegistryEntry } from './registry.js'
+import { fileEntryOf, type RegistryEntry } from './registry-entry.js'
 
 type Entries = AsyncIterable<RegistryEntry>
 

@@ -6,7 +6,9 @@
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import type { Holds } from '../metadata/series/series-holds.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { MetaChange, Registry, RemovedFile } from '../registry/registry.js'
+import type { MetaChange } from '../registry/meta-change.js'
+import type { Registry } from '../registry/registry.js'
+import type { RemovedFile } from '../registry/registry-entry.js'
 import type { FileChange, FileRemoval } from '../storage/write/file-change.js'
 import type { Wal } from '../wal/wal.js'
 

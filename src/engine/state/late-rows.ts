@@ -6,7 +6,7 @@ import type { FieldTypeEntry } from '../metadata/field-types.js'
 import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
 import type { RowRemoval } from '../metadata/row-removals.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
-import type { MetaChange } from '../registry/registry.js'
+import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from './database-runtime.js'
 import { takeTypeChanges } from './stored-facts.js'
 

@@ -4,7 +4,7 @@
  */
 
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
-import type { MetaChange } from '../registry/registry.js'
+import type { MetaChange } from '../registry/meta-change.js'
 import { typesKey } from '../registry/types-entry.js'
 import type { DatabaseRuntime } from './database-runtime.js'
 

@@ -6,7 +6,8 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { Registry, TierNote } from '../registry/registry.js'
+import type { TierNote } from '../registry/meta-change.js'
+import type { Registry } from '../registry/registry.js'
 import { ownerOf, tokenKeyOf } from './bucket-keys.js'
 import type { ObjectRequests } from './object-requests.js'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { FileEntry } from '../../../src/engine/registry/file-entry.js'
-import type { MetaChange } from '../../../src/engine/registry/registry.js'
+import type { MetaChange } from '../../../src/engine/registry/meta-change.js'
 import { EngineState, type EngineStores } from '../../../src/engine/state/engine-state.js'
 import { testEngineOptions } from '../open-test-engine.js'
 

@@ -8,7 +8,7 @@
 
 import type { Statement } from '../../influxql/ast.js'
 import { isNoSpace } from '../../leveldb/open-leveldb.js'
-import type { MetaChange } from '../../registry/registry.js'
+import type { MetaChange } from '../../registry/meta-change.js'
 import type { FeedState } from '../feed/feed-history.js'
 import { type BackupHold, HOLD_NS, REMEMBERED_NS, withHold } from './backup-holds.js'
 import { ClockNotes } from './clock-notes.js'

@@ -13,7 +13,7 @@ import { hasViews, type MaterializedView, type ViewDefinition } from '../../meta
 import { KEPT_ROWS_LEVEL, type MetaCommand } from '../../metadata/meta-state.js'
 import type { ShardGroup } from '../../metadata/shard-groups.js'
 import { viewQueryOf } from '../../query/views/view-query.js'
-import type { MetaChange } from '../../registry/registry.js'
+import type { MetaChange } from '../../registry/meta-change.js'
 import type { Metadata } from '../engine-metadata.js'
 import type { FileCommits } from '../file-commits.js'
 import { wholeBuckets } from './bucket-cuts.js'

@@ -4,7 +4,7 @@
  */
 
 import type { FileEntry } from '../../registry/file-entry.js'
-import type { MetaChange } from '../../registry/registry.js'
+import type { MetaChange } from '../../registry/meta-change.js'
 import type { TombstoneChange } from '../../registry/tombstone-entry.js'
 import type { RemovedFiles } from '../tables.js'
 

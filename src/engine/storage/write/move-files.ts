@@ -1,5 +1,5 @@
 import type { FileEntry } from '../../registry/file-entry.js'
-import type { MetaChange } from '../../registry/registry.js'
+import type { MetaChange } from '../../registry/meta-change.js'
 import type { StorageParts } from '../storage-parts.js'
 import { placeCopy } from './copy-bucket.js'
 import type { FileChange } from './file-change.js'
