@@ -36,8 +36,8 @@ const TABLE_FLAGS = {
   'header-line': 'line protocol has no header',
   encoding: 'line protocol is UTF-8 or UTF-16; convert other files with iconv',
   sheet: 'line protocol has no sheets',
-  'dedup-column': 'of several lines of one point, the last one is kept',
-  duplicates: 'of several lines of one point, the last one is kept',
+  'dedup-column': 'several lines of one point are merged, and the last value of each field is kept',
+  duplicates: 'several lines of one point are merged, and the last value of each field is kept',
   'skip-existing': 'a line with a timestamp may be imported twice, and is still one point',
   missing: 'a line omits the fields that have no value',
   rows: 'every line is a point',
@@ -154,7 +154,7 @@ EXIT CODES
     duplicates: Flags.option({ options: ['keep', 'last'] as const })({
       helpGroup: TABLE,
       summary:
-        'For rows of the same series and time: keep all, a nanosecond apart, or only the last [default: the last, but stop when a tenth would be lost].',
+        'For rows of the same series and time: keep all, a nanosecond apart, or the last value of each field [default: stop if a value would be lost].',
     }),
     'skip-existing': Flags.string({
       helpGroup: TABLE,

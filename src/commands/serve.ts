@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path'
 import { Flags } from '@oclif/core'
+import { OperationError } from '../cli/failure/operation-error.js'
 import { configFlags, readStartConfig } from '../cli/flags/config-flags.js'
 import { isColorWanted } from '../cli/output/color.js'
 import { RootCommand } from '../cli/root-command.js'
@@ -22,7 +23,7 @@ SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP re
 
 EXIT CODES
   0 stopped cleanly   1 failed   2 wrong flag or configuration   3 points of InfluxDB would stay behind   6 no such directory of InfluxDB
-  7 the data directory has other data or an unfinished copy, or influxd still writes   8 the copy differs
+  7 the data directory has other data or an unfinished copy or restore, or influxd still writes   8 the copy differs
   9 another process holds the data directory   11 disk full   130 the copy was stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --demo',
@@ -62,6 +63,15 @@ EXIT CODES
       summary:
         "Check the configuration and exit. After a switch, also compare InfluxDB's files with their state at the copy.",
     }),
+    'check-influxdb': Flags.boolean({
+      exclusive: ['check', 'dev', 'demo'],
+      summary: "After a switch: check whether you can delete InfluxDB's files, and exit with code 0 only then.",
+    }),
+    settle: Flags.string({
+      dependsOn: ['check-influxdb'],
+      helpValue: 'ID',
+      summary: 'Declare that you have copied or given up the changes that --check-influxdb has listed with this ID.',
+    }),
   }
 
   async run() {
@@ -90,6 +100,14 @@ EXIT CODES
     }
     if (flags.clickhouse !== undefined && config.values['storage.engine'] !== 'clickhouse') {
       this.error('--clickhouse needs --storage clickhouse', { exit: 2 })
+    }
+    const { findUnfinishedRestores } = await import('../operations/restore/unfinished-restores.js')
+    const [restore] = flags.dev ? [] : findUnfinishedRestores(config.values['data.dir'], 'offline')
+    if (restore) throw new OperationError(restore.text, { exit: 'conflict', hint: restore.hint })
+    if (flags['check-influxdb']) {
+      const { checkRemoval } = await import('../cli/switch/check-removal.js')
+      this.log(await checkRemoval(config, { influxDir, settle: flags.settle }))
+      return { schema: 'hyperbyte.serve.check/1', warnings: [] }
     }
     const { refuseForeignDirectory } = await import('../daemon/foreign-directory.js')
     if (influxDir) {

@@ -77,6 +77,44 @@ test('backups in one folder restore online and offline, without a password, unde
   expect(await last.ask('SELECT v FROM b..m')).toEqual([9, 9])
 })
 
+test('a killed restore is reported, and the same command finishes it', async () => {
+  const { cwd, run, succeed, fail, serve, giveVolumeAway } = openImage()
+  giveVolumeAway()
+  const first = await serve()
+  await first.ask(
+    'CREATE DATABASE a; CREATE CONTINUOUS QUERY c ON a BEGIN SELECT max(v) INTO n FROM m GROUP BY time(1h) END',
+  )
+  await first.write('a', 'm v=1 1')
+  await succeed('influxd backup b')
+  await first.write('a', 'm v=2 1000000000000000000')
+  expect(await succeed('influxd backup -db a -start 2000-01-01T00:00:00Z b')).toContain('only for the times from 2000')
+  // The restore prints a line after the first of the two backups.
+  writeFileSync(join(cwd, 'kill.cjs'), "process.stdout.write = () => process.kill(process.pid, 'SIGKILL')")
+  const kill = (command: string) => run(`TMPDIR=$PWD NODE_OPTIONS='-r ./kill.cjs' ${command}`)
+
+  const online = 'influxd restore -portable -db a -newdb copy b'
+  await kill(online)
+  expect(await first.ask('SELECT v FROM copy..m')).toEqual([1, 1])
+  expect((await run('entry debug status --check')).stdout).toContain('restore of copy is unfinished')
+  const { exit, stderr } = await run(online)
+  expect(exit, stderr).toBe(0)
+  expect(stderr).toContain('left out the continuous query c')
+  expect(stderr).not.toContain('error')
+  expect(await first.ask('SELECT v FROM copy..m')).toEqual([1, 1, 1e18, 2])
+  await fail(online, 7, 'already has points')
+  await first.stop()
+
+  const offline = 'influxd restore -metadir $VOLUME/meta b'
+  await fail(offline, 0, 'skipped the database a')
+  await succeed('rm -r $VOLUME/*')
+  await kill(offline)
+  await expect(serve()).rejects.toThrow('restore of a is unfinished')
+  await succeed(offline)
+  const { ask } = await serve()
+  expect(await ask('SELECT v FROM a..m')).toEqual([1, 1, 1e18, 2])
+  expect(await ask('SHOW CONTINUOUS QUERIES')).toContain('c')
+})
+
 test('a backup works with HTTPS, and after a kill has left the socket behind', async () => {
   const { cwd, succeed, fail, serve } = openImage({
     ...{ INFLUXDB_HTTP_HTTPS_ENABLED: 'true', INFLUXDB_HTTP_HTTPS_CERTIFICATE: 'both.pem' },

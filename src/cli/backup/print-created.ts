@@ -1,6 +1,7 @@
 /** Prints the result of `backup create`: as text, and as the document of `--json`. */
 
 import { contentOf } from '../../operations/backup/set-content.js'
+import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { formatBytes } from '../progress/format-quantity.js'
 import { contentDocument } from './backup-documents.js'
 import type { Created, CreateFlags } from './run-create-command.js'
@@ -12,8 +13,11 @@ export function describeCreated({ created, pruned }: Created, flags: PrintFlags)
   const { type, parent, id } = manifest
   const { base, describeCreation } = contentOf(manifest)
   const parentText = parent === null ? '' : `  ${base === null ? 'parent' : 'base'} ${parent}`
+  const { start, end } = manifest.selection ?? {}
+  const times =
+    (start ? ` from ${formatTimeNs(BigInt(start))}` : '') + (end ? ` before ${formatTimeNs(BigInt(end))}` : '')
   const lines = [
-    `backup ${flags['dry-run'] ? '(dry run)' : id}  ${type}${parentText}`,
+    `backup ${flags['dry-run'] ? '(dry run)' : id}  ${type}${times && ` only for the times${times}`}${parentText}`,
     ...describeCreation(created, flags['dry-run']),
   ]
   for (const { path, reason } of manifest.missing ?? []) lines.push(`lacks ${path}, which ${reason}`)

@@ -76,11 +76,11 @@ async function isThisMachine(name: string): Promise<boolean> {
   return found.some(({ address }) => address.startsWith('127.') || own.includes(address))
 }
 
-export async function withPace<T>(run: (pace: BytePace) => Promise<T>): Promise<T> {
+export async function withPace<T>(run: (pace: BytePace) => Promise<T>, resume: string | null = null): Promise<T> {
   const progress = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
   try {
     return await runInterruptible(
-      () => null,
+      () => resume,
       (signal) => run(new BytePace({ bytesPerSecond: null, progress, signal })),
     )
   } finally {

@@ -14,6 +14,7 @@ import { DirectoryStore } from '../../operations/backup/store/directory-store.js
 import { type Backup, findBackups } from '../../operations/influx-files/backup/find-backups.js'
 import { INTERNAL } from '../../operations/influx-files/join-meta.js'
 import { LEGACY_META } from '../../operations/influx-files/recognise-influx-files.js'
+import type { RestoreNote } from '../../operations/restore/unfinished-restores.js'
 import { runBackfillCommand } from '../backfill/run-backfill-command.js'
 import { withBackupSource } from '../backup/open-backup-source.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -28,6 +29,8 @@ export interface ChosenBackup extends FlatBackup {
 export interface RestoreJob extends Scope {
   readonly scratch: string
   readonly pace: BytePace
+  /** Of an interrupted run of the same restore. */
+  readonly earlier: RestoreNote | null
 }
 
 /** Oldest first. Throws `missing` rather than return none. */
@@ -38,6 +41,8 @@ export async function chooseBackups(job: RestoreJob): Promise<ChosenBackup[]> {
   const isNeeded = (name: string, rp = policy) =>
     name === (database ?? name) && !chosen.some((later) => isCovering(later, name, rp))
   for await (const backup of readFlatBackups(job, (text) => pace.warn(text))) {
+    // A later backup may be one of the half-restored databases.
+    if (job.earlier && (backup.stamp > job.earlier.stamp || LEGACY_META.test(job.earlier.stamp))) continue
     const { selection, databases: all } = backup.manifest
     const rp = selection?.retentionPolicies?.[0] ?? policy
     const databases = all.filter((name) => name !== COPIES_DATABASE && rp === (policy ?? rp) && isNeeded(name, rp))

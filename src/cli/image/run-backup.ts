@@ -4,6 +4,7 @@ import { PROGRAM_VERSION } from '../../daemon/http/versions.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
 import { writeFlatBackup } from '../../operations/backup/flat-backups.js'
 import { toSelection } from '../../operations/backup/selection.js'
+import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'
 import { type BackupSource, withBackupSource } from '../backup/open-backup-source.js'
 import { describeCreated } from '../backup/print-created.js'
 import { leaveNote } from '../backup/run-create-command.js'
@@ -12,6 +13,7 @@ import { exitCode } from '../failure/exit-codes.js'
 import { parseTimeFlag } from '../flags/parse-time-flag.js'
 import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
 import { parseGoFlags, usageError } from './parse-go-flags.js'
+import { findVolume } from './volume.js'
 
 const FLAGS = { ...SHARED_FLAGS, start: 'text', end: 'text', since: 'text', 'skip-errors': 'switch' } as const
 
@@ -35,6 +37,7 @@ export async function runBackup(words: readonly string[]): Promise<void> {
   standBack()
   const created = await withPace((pace) =>
     withBackupSource(server, async (source) => {
+      for (const { text, hint } of findUnfinishedRestores(findVolume().dataDir, 'online')) pace.warn(`${text}; ${hint}`)
       const outcome = await writeFlatBackup(folder, mode, (store) => takeOnlySet(source, { store, selection, pace }))
       // Scripts empty the folder on purpose, so that gets no warning.
       await leaveNote(source, { ...outcome, isFirstSet: false }, folder, pace)

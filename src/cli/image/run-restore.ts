@@ -10,11 +10,14 @@ import { join, resolve } from 'node:path'
 import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { inputsNeedingConsent, listenerOf } from '../../config/inputs/load-inputs.js'
-import { type Database, isDataDirectory } from '../../engine/index.js'
+import { replaceFile } from '../../engine/client.js'
+import { type Database, isDataDirectory, syncPath } from '../../engine/index.js'
 import { readMetadata } from '../../operations/restore/log-pieces.js'
 import { restoreRows } from '../../operations/restore/restore-rows.js'
 import { restoreUsers } from '../../operations/restore/restore-users.js'
+import { notePathOf, type RestoreNote, readNote } from '../../operations/restore/unfinished-restores.js'
 import { saveRecord } from '../../operations/switch/switch-record.js'
 import { describeLosses, isPartial } from '../backup/print-restored.js'
 import { checkpointsOf, withStagedEngine } from '../backup/run-restore-command.js'
@@ -38,7 +41,8 @@ const FLAGS = {
   datadir: 'text',
 } as const
 
-type Job = RestoreJob & GoFlags<Omit<typeof FLAGS, 'database'>>
+type Job = RestoreJob &
+  GoFlags<Omit<typeof FLAGS, 'database'>> & { readonly notePath: string; readonly command: string }
 
 export async function runRestore(words: readonly string[]): Promise<void> {
   const { flags, args } = parseGoFlags(words, FLAGS)
@@ -52,9 +56,16 @@ export async function runRestore(words: readonly string[]): Promise<void> {
   }
   if (flags.newrp && !scope.policy) throw usageError('-newrp needs -rp')
   if (!existsSync(scope.folder)) throw new OperationError(`${scope.folder} does not exist`, { exit: 'missing' })
+  const { dataDir } = findVolume()
+  const request = [scope, flags.newdb, flags.newrp, Boolean(flags.metadir)]
+  const notePath = notePathOf(dataDir, isOnline ? 'online' : 'offline', request)
+  const command = ['influxd', 'restore', ...words.slice(0, -1), scope.folder].map(quoteForShell).join(' ')
+  const call = { notePath, command, earlier: readNote(notePath), ...flags, ...scope }
   const scratch = await mkdtemp(join(tmpdir(), 'hyperbyte-restore-'))
   try {
-    await withPace((pace) => (isOnline ? restoreOnline : restoreOffline)({ scratch, pace, ...flags, ...scope }))
+    await withPace((pace) => (isOnline ? restoreOnline : restoreOffline)({ scratch, pace, ...call }), command)
+    await rm(notePath, { force: true })
+    await syncPath(dataDir)
   } finally {
     await rm(scratch, { recursive: true, force: true })
   }
@@ -64,14 +75,14 @@ async function restoreOnline(job: Job): Promise<void> {
   // A node that is behind could take a database with points for empty.
   await withTarget({ 'read-consistency': 'quorum', ...(await findServer(job.host)) }, async (target) => {
     const backups = await chooseBackups(job)
-    const filled = await findFilled(target, backups, job)
+    const filled = await findOccupied(target, backups, job)
     if (filled.length > 0) {
       throw new OperationError(`nothing is restored, because the server already has points in ${filled.join(', ')}`, {
         exit: 'conflict',
         hint: 'drop the database first, or restore it under another name with -db NAME -newdb OTHER',
       })
     }
-    for (const backup of backups) await writeBackup(target, backup, job)
+    await writeBackups(target, backups, job)
   })
 }
 
@@ -103,17 +114,22 @@ async function restoreOffline(job: Job): Promise<void> {
     dataDir,
     async (target) => {
       if (isNew) await recordFirstStart()
-      const filled = await findFilled(target, backups, job)
+      const filled = await findOccupied(target, backups, job)
       const { repository, manifest } = backups.at(-1)!
       const saved = await readMetadata(repository, manifest)
       if (job.datadir && filled.length > 0) {
         refuseShorterPolicy(target.engine.catalog.database(filled[0])!, saved.databases.get(job.database!)!, job)
         job.pace.warn(`the backup is merged with the points that ${filled[0]} has`)
       }
-      for (const backup of backups) {
-        const databases = backup.databases.filter((name) => job.datadir || !filled.includes(job.newdb ?? name))
-        await writeBackup(target, { ...backup, databases }, job)
+      const skipped = job.datadir ? [] : filled
+      for (const name of skipped) {
+        job.pace.warn(
+          `skipped the database ${name}, because it has points; -datadir with -db merges the backup with them`,
+        )
       }
+      const isWanted = (name: string) => !skipped.includes(job.newdb ?? name)
+      const wanted = backups.map((backup) => ({ ...backup, databases: backup.databases.filter(isWanted) }))
+      await writeBackups(target, wanted, job)
       if (job.metadir) await restoreUsers(target.engine, saved)
     },
     { isCreated: true },
@@ -139,6 +155,11 @@ function refuseShorterPolicy(present: Database, saved: Database, { policy, newrp
   }
 }
 
+/** The databases with points, except those that an interrupted run has begun. */
+async function findOccupied(target: Target, backups: readonly ChosenBackup[], job: Job): Promise<string[]> {
+  return (await findFilled(target, backups, job)).filter((name) => !job.earlier?.databases.includes(name))
+}
+
 /** An empty database is no obstacle: `INFLUXDB_DB` and the inputs create theirs on an erased volume. */
 async function findFilled(
   target: Target,
@@ -151,6 +172,20 @@ async function findFilled(
     if (names.has(name) && (await listMeasurements(target, name)).length > 0) filled.push(name)
   }
   return filled
+}
+
+async function writeBackups(target: Target, backups: readonly ChosenBackup[], job: Job): Promise<void> {
+  const { command, earlier, notePath } = job
+  const { stamp } = backups.at(-1)!
+  if (earlier && earlier.stamp !== stamp) {
+    throw new OperationError(`the interrupted restore has read the backup ${earlier.stamp}, and not ${stamp}`, {
+      exit: 'conflict',
+      hint: `put that backup back. Or remove ${quoteForShell(notePath)}, and drop ${earlier.databases.join(', ')}`,
+    })
+  }
+  const databases = [...new Set(backups.flatMap((backup) => backup.databases.map((name) => job.newdb ?? name)))]
+  await replaceFile(notePath, JSON.stringify({ command, databases, stamp } satisfies RestoreNote))
+  for (const backup of backups) await writeBackup(target, backup, job)
 }
 
 async function writeBackup(

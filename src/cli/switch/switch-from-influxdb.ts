@@ -82,7 +82,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   obstacles.refuse()
   if (!call.isCheck) {
     if (files) await refuseTakenPort(values)
-    await fillDirectory(dataDir, source!, config, fill!).catch((error) => {
+    await fillDirectory(dataDir, source!, config, fill!, call).catch((error) => {
       throw withFreeSpace(error, [dataDir])
     })
   }
@@ -205,6 +205,7 @@ async function fillDirectory(
   { place, files }: SwitchSource,
   { values, openInputs = [] }: LoadedConfig,
   fill: Fill,
+  { accepted }: SwitchCall,
 ): Promise<void> {
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   await markUnfinished(dataDir)
@@ -223,6 +224,7 @@ async function fillDirectory(
         hadNoFiles: files === null,
         users: userStates(files?.users ?? []),
         openInputs,
+        areLossesAccepted: accepted === 'losses',
         finishedAtMs: Date.now(),
       })
       signal.throwIfAborted()

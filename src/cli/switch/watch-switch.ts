@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import type { LoadedConfig } from '../../config/load-config.js'
+import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'
 import { checkLifetime } from '../../operations/switch/check-lifetime.js'
 import { findSourceChanges } from '../../operations/switch/find-source-changes.js'
 import { partsOf } from './find-source.js'
@@ -31,10 +32,11 @@ export function findTemporaryDirectory(
   return trouble === null ? [] : [trouble]
 }
 
-/** For `serve --check`. It also lists the accepted changes, because operators run it before they delete InfluxDB's files. */
+/** For `serve --check`. It also lists the accepted changes. */
 export async function checkOnce(config: LoadedConfig, influxDir: string | undefined) {
   return [
     ...directoryTroubles(config, influxDir),
+    ...findUnfinishedRestores(config.values['data.dir'], 'online'),
     ...((await findSourceChanges(resolve(config.values['data.dir']))) ?? []),
   ]
 }
@@ -47,7 +49,8 @@ export async function watchSwitch(
 ): Promise<() => SwitchTrouble[]> {
   const { 'data.dir': dataDir, 'status.accept-influxdb-changes': accepted } = config.values
   const ofDirectory = directoryTroubles(config, influxDir)
-  if (accepted === 'all') return () => ofDirectory
+  const ownTroubles = () => [...ofDirectory, ...findUnfinishedRestores(dataDir, 'online')]
+  if (accepted === 'all') return ownTroubles
   let ofSource = [COMPARING]
   const compare = async (): Promise<void> => {
     if (signal.aborted) return
@@ -63,11 +66,11 @@ export async function watchSwitch(
     setTimeout(compare, INTERVAL_MS).unref()
   }
   await Promise.race([compare(), sleep(START_DELAY_MS_MAX, null, { ref: false })])
-  return () => [...ofDirectory, ...ofSource]
+  return () => [...ownTroubles(), ...ofSource]
 }
 
 /** A new mount would hide the data that the directory has by now. */
-function directoryTroubles(config: LoadedConfig, influxDir: string | undefined): SwitchTrouble[] {
+export function directoryTroubles(config: LoadedConfig, influxDir: string | undefined): SwitchTrouble[] {
   const save = `docker cp -a CONTAINER:${quoteForShell(resolve(config.values['data.dir']))} ./hyperbyte`
   return findTemporaryDirectory(config, influxDir).map((trouble) => ({
     ...trouble,

@@ -182,10 +182,22 @@ class DirectoryRestore {
     const stage = isDryRun ? null : (wholeStage ?? (await this.#fillStage(plan, files, emptyStage)))
     const rowCount = this.#rowCount ?? (await this.#storedRows(files, plan))
     if (stage !== null) await this.#moveIn(stage)
+    this.#warnOfRename(plan)
     const { shortfall } = plan
     if (shortfall !== null)
       pace.warn(`the restored data is from an earlier moment, ${shortfall.text}. ${shortfall.advice}`)
     return { ...this.#outcome(plan, files, replacedAs !== null), ...rowCount, ...(await this.#newerArchive(manifest)) }
+  }
+
+  #warnOfRename({ databases }: RestorePlan): void {
+    const { renames, pace } = this.#options
+    for (const { name, continuousQueries = [], subscriptions = [] } of databases) {
+      if (name === (renames.database ?? name)) continue
+      const reason = `because ${name} is restored under another name`
+      for (const query of continuousQueries)
+        pace.warn(`left out the continuous query ${query.name}, ${reason}: ${query.text}`)
+      for (const each of subscriptions) pace.warn(`left out the subscription ${each.name}, ${reason}`)
+    }
   }
 
   async #choose(unfinished: StageState | null): Promise<Pick<ChosenSet, 'manifest' | 'goal'>> {
@@ -370,7 +382,8 @@ class DirectoryRestore {
     }
     await withEngine(this.#stage, check, tier && { tier: tier.options })
     if (isRenamed) {
-      const registrySelection = toRegistrySelection(selection, renames)
+      // The replay may have flushed rows of other times, and their files must stay registered.
+      const registrySelection = toRegistrySelection(selection && { ...selection, start: null, end: null }, renames)
       await rewriteRegistry(this.#stage, (entries) => selectEntries(entries, registrySelection))
     }
   }

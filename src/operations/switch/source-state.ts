@@ -31,6 +31,11 @@ export function fingerprintOf({ databases, users }: InfluxFiles): string {
   return hashOf([databases, users])
 }
 
+/** A fingerprint that is short enough to type. */
+export function stateIdOf(files: InfluxFiles): string {
+  return fingerprintOf(files).slice(0, 12)
+}
+
 /** A hash of each user's password and rights, by name. */
 export function userStates(users: InfluxFiles['users']): Record<string, string> {
   return Object.fromEntries(
@@ -67,20 +72,15 @@ export function filledRangeOf({ times }: ShardSurvey): TimeRange {
   return times === null ? ALL_TIME : { startNs: BigInt(times.firstNs), endNs: BigInt(times.lastNs) + 1n }
 }
 
-/** Names a shard with other points, or returns null. It reads only shards with changed files, the smallest first. */
-export async function findWrittenShard(
-  files: InfluxFiles,
-  states: ShardStates,
-  signal: AbortSignal,
-): Promise<string | null> {
+/** Yields the new shards, and then those with other points. It reads only shards with changed files, the smallest first. */
+export async function* writtenShards(files: InfluxFiles, states: ShardStates, signal: AbortSignal) {
   const changed = namedShards(files).filter(([name, { layers }]) => !isDeepStrictEqual(layers, states[name]?.layers))
-  const added = changed.find(([name]) => states[name] === undefined)
-  if (added !== undefined) return added[0]
+  yield* changed.filter(([name]) => states[name] === undefined)
   const readers = new ShardReaders(1)
   for (const [name, shard] of changed.sort(([, a], [, b]) => a.byteCount - b.byteCount)) {
-    if (joinHashes(await hashFields(shard, readers, signal)) !== states[name].hash) return name
+    if (states[name] && joinHashes(await hashFields(shard, readers, signal)) !== states[name].hash)
+      yield [name, shard] as const
   }
-  return null
 }
 
 /** The states with the present files, for shards whose points are known to be unchanged. */

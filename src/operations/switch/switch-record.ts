@@ -34,7 +34,11 @@ export interface SwitchRecord {
   readonly users?: Readonly<Record<string, string>>
   /** See `applyConsent`. */
   readonly openInputs?: readonly string[]
+  readonly areLossesAccepted?: boolean
+  /** The end of the copy, or the time of a later check that has passed. */
   readonly finishedAtMs?: number
+  /** The state of InfluxDB's files whose changes the operator has dealt with. */
+  readonly settled?: string
 }
 
 export function isSwitched(dataDir: string): boolean {

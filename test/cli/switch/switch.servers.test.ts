@@ -202,6 +202,9 @@ needs('influxd').describe('serve --from-influxdb', () => {
     writeFileSync(`${file}.bad`, intact)
     const server = await serve({ HYPERBYTE_ACCEPT: 'losses' })
     expect(server.log()).toMatch(/starts again.*authentication is off.*left behind/s)
+    expect(await runHere(['serve', '--check-influxdb', '--data-dir', dataDir])).toMatchObject(
+      failure(8, '--accept losses'),
+    )
     expect(await query(server, 'SELECT sum(v) FROM cpu; SHOW USERS', 'telegraf')).toMatchObject({
       results: [{ series: [{ values: [[0, 6]] }] }, { series: [{ values: [['ada', true]] }] }],
     })
@@ -278,6 +281,35 @@ needs('influxd').describe('serve --from-influxdb', () => {
     expect(await reasons('none')).toEqual(['influxdb_points', 'influxdb_users'])
     expect(await reasons('points')).toEqual(['influxdb_users'])
     expect(await reasons('all')).toEqual([])
+  })
+
+  test('the check before a removal fails until the changes are settled, and its commands copy the points', async () => {
+    const { cwd, old, dataDir, serve, check } = openVolume()
+    const mayDelete = (...more: string[]) => runHere(['serve', '--check-influxdb', '--data-dir', dataDir, ...more])
+    expect(await mayDelete()).toMatchObject(failure(6, 'no record'))
+    const server = await serve()
+    expect(await mayDelete()).toMatchObject({ exit: 0 })
+    await run(server, 'DELETE FROM cpu')
+    // 0.5.0 recorded only these keys.
+    const recordPath = join(dataDir, 'from-influxdb.json')
+    const { place, shards } = JSON.parse(readFileSync(recordPath, 'utf8'))
+    writeFileSync(recordPath, JSON.stringify({ place, shards }))
+    await old.start()
+    await write(old.process, 'cpu v=9 1000000000000000000')
+    const { exit, stderr } = await mayDelete('--bind', new URL(server.url).host)
+    expect({ exit, stderr }).toMatchObject(failure(8, 'meta.db has changed'))
+    for (const [command] of stderr.matchAll(/backfill run .*/g))
+      expect(await runHere(command.split(' '), { cwd })).toMatchObject({ exit: 0 })
+    expect(JSON.stringify(await query(server, 'SELECT sum(v) FROM cpu', 'telegraf'))).toContain('[[0,9]]')
+    const settle = /--settle \w+/.exec(stderr)![0].split(' ')
+    expect(await mayDelete(...settle)).toMatchObject({ exit: 0 })
+    expect(await mayDelete()).toMatchObject({ exit: 0 })
+    expect(await check()).toMatchObject({ exit: 0, stderr: '' })
+    await write(old.process, 'cpu v=9 9')
+    await old.stop()
+    expect(await mayDelete(...settle)).toMatchObject(failure(8, 'not the ID'))
+    for (const part of PARTS) rmSync(join(old.folder, part), { recursive: true })
+    expect((await mayDelete()).exit).not.toBe(0)
   })
 
   test('a large shard that is resumed in steps gets all its points, and the checksum of the whole', async () => {

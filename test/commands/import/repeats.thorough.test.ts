@@ -44,6 +44,17 @@ test('--duplicates last accepts the loss', async () => {
   expect(await place.points()).toEqual([`m v=3i ${T}`])
 })
 
+test('--duplicates last keeps the last value of each field', async () => {
+  const place = await open({
+    'm.csv': table('a,b', [
+      [0, 1, 2],
+      [0, 3, ''],
+    ]),
+  })
+  expect(await place.run('m.csv --duplicates last')).toMatchObject({ exit: 0 })
+  expect(await place.points()).toEqual([`m a=3i,b=2i ${T}`])
+})
+
 test('files of a data directory that overwrite each other get a warning, and no stop', async () => {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())

@@ -1,0 +1,92 @@
+/**
+ * `serve --check-influxdb` throws unless InfluxDB's files may be deleted. Only the operator knows which of InfluxDB's later changes are
+ * wanted. So they settle the changes with an ID of the files' state, and any further change fails the check again.
+ */
+
+import { resolve } from 'node:path'
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import type { LoadedConfig } from '../../config/load-config.js'
+import { formatTimeNs } from '../../operations/backup/set-id.js'
+import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
+import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
+import { findUserChanges, metaChangedAtMs } from '../../operations/switch/find-source-changes.js'
+import { stateIdOf, userStates, writtenShards } from '../../operations/switch/source-state.js'
+import { isSwitched, readRecord, type SwitchRecord, saveRecord } from '../../operations/switch/switch-record.js'
+import { liesIn } from '../backfill/open-source.js'
+import { OperationError } from '../failure/operation-error.js'
+import { lossesOf } from './losses.js'
+import { directoryTroubles } from './watch-switch.js'
+
+interface RemovalCall {
+  readonly influxDir: string | undefined
+  readonly settle: string | undefined
+}
+
+const POINTS =
+  'influxd has written or deleted points since the switch. These commands copy the changed shards into the running server; with authentication, add --username. ' +
+  "They bring back what you have deleted or overwritten here in those times, and recreate a dropped database, policy or continuous query. Skip those that you do not want, and repeat InfluxDB's deletes yourself:"
+
+/** Resolves with the verdict. */
+export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: RemovalCall): Promise<string> {
+  const dataDir = resolve(config.values['data.dir'])
+  const record = isSwitched(dataDir) ? await readRecord(dataDir) : null
+  if (!record?.shards || (influxDir && !liesIn(record.place.path, resolve(influxDir)))) {
+    throw new OperationError(`found no record in ${dataDir} of a copy of ${influxDir ?? 'InfluxDB'}`, {
+      exit: 'missing',
+      hint: "run this as root, with the server's --config or --data-dir. After a backfill, use hyperbyte backfill verify",
+    })
+  }
+  const [temporary] = directoryTroubles(config, influxDir)
+  if (temporary) throw new OperationError(temporary.text, { exit: 'mismatch', hint: temporary.hint })
+  const files = await findInfluxFiles(record.place)
+  const id = stateIdOf(files)
+  const checked = { ...record, users: userStates(files.users), finishedAtMs: Date.now() }
+  const verdict = `you can delete InfluxDB's data, wal and meta of ${record.place.path}`
+  const isSettled = id === settle || id === record.settled
+  const findings = isSettled ? [] : await listFindings(files, record, config)
+  if (findings.length === 0) {
+    // A service that may not read InfluxDB's files compares only this time.
+    const isStale = (await metaChangedAtMs(record.place)) > record.finishedAtMs
+    if (id === settle || isStale) await saveRecord(dataDir, isSettled ? { ...checked, settled: id } : checked)
+    return `${isSettled ? 'the changes are settled' : 'no new points or users'}: ${verdict}`
+  }
+  if (settle !== undefined) findings.unshift(`${settle} is not the ID of their present state`)
+  throw new OperationError(["do not delete InfluxDB's files yet:", ...findings].join('\n  '), {
+    exit: 'mismatch',
+    hint: `when this server has all that you want to keep, repeat this check with --settle ${id}`,
+  })
+}
+
+async function listFindings(files: InfluxFiles, record: Awaited<ReturnType<typeof readRecord>>, config: LoadedConfig) {
+  const commands = await planBackfills(files, record, config)
+  return [
+    ...(record.areLossesAccepted ? ['the copy was made with --accept losses; the log of that start names them'] : []),
+    ...lossesOf(files),
+    ...(await findUserChanges(files, record)).map(({ text, hint }) => `${text}; ${hint}`),
+    ...(commands.length === 0 ? [] : [POINTS, ...commands]),
+  ]
+}
+
+/** A command for each changed shard, so that other times and databases stay as they are. */
+async function planBackfills(
+  files: InfluxFiles,
+  { place, shards }: SwitchRecord,
+  { values }: LoadedConfig,
+): Promise<string[]> {
+  const { host, port } = values['http.bind-address']
+  const address = ['', '0.0.0.0', '::'].includes(host) ? 'localhost' : host.includes(':') ? `[${host}]` : host
+  const stateId = stateIdOf(files)
+  const commands: string[] = []
+  for await (const [name, { id, range }] of writtenShards(files, shards!, new AbortController().signal)) {
+    const [database, rp] = name.split('/')
+    const flags = {
+      ...{ database, rp, start: range && formatTimeNs(range.startNs), end: range && formatTimeNs(range.endNs) },
+      ...{ source: place.path, 'source-wal': place.walPath, 'source-meta': place.metaPath },
+      to: `${values['http.https-enabled'] ? 'https' : 'http'}://${address}:${port}`,
+      ...{ 'on-type-conflict': 'keep', state: `backfill-${stateId}/${id}` },
+    }
+    const words = Object.entries(flags).flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))
+    commands.push(`  hyperbyte backfill run ${words.join(' ')}`)
+  }
+  return commands.sort()
+}
