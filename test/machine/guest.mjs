@@ -28,11 +28,13 @@ export class Guest {
     execFileSync('cp', ['--sparse=always', path.join(make('system'), 'disk.img'), this.#folder])
   }
 
-  boot() {
+  /** With `isClockSlow`, each instruction takes a nanosecond of the guest's time. So the timeouts of a cluster hold on any host. */
+  boot({ isClockSlow = false } = {}) {
     const share = (tag, folder) => `local,mount_tag=${tag},path=${folder},security_model=none,multidevs=remap`
     const args = [
       '-accel tcg,thread=single,tb-size=2048 -cpu Nehalem -m 6144 -nic none -display none -monitor none'.split(' '),
       '-serial file:console.log -drive file=disk.img,format=raw,if=virtio -device virtio-rng-pci'.split(' '),
+      isClockSlow ? ['-icount', 'shift=0'] : [],
       ['-kernel', '../system/vmlinuz', '-initrd', '../system/initrd.img', '-append', KERNEL_FLAGS],
       ['-virtfs', share('jobs', 'jobs'), '-virtfs', `${share('project', ROOT)},readonly=on`],
     ]

@@ -52,7 +52,7 @@ export const SCENARIOS = {
     makeImages()
     make('pause')
     make('kubernetes')
-    guest.boot()
+    guest.boot({ isClockSlow: true })
     for (const call of ['start_kubernetes', 'form_cluster', 'replace_pod', 'roll_update']) await guest.run(call)
   },
 }
