@@ -1,6 +1,6 @@
 /** Handles the requests of other members. */
 
-import type { ClusterNodeView, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { Cancellation, ClusterNodeView, RepairOutcome } from '../client/documents/cluster-documents.js'
 import { HyperbyteError, type Replica } from '../engine/index.js'
 import type { ClusterChanges } from './cluster-changes.js'
 import type { ClusterView } from './cluster-view.js'
@@ -223,7 +223,11 @@ export class NodeAnswers implements NodeRequests {
     return this.#parts.changes.remove(node)
   }
 
-  view(): Promise<ClusterNodeView> {
-    return this.#parts.clusterView.view()
+  cancel(cancellation: Cancellation): Promise<void> {
+    return this.#parts.clusterView.cancel(cancellation)
+  }
+
+  view(isWorkWanted: boolean): Promise<ClusterNodeView> {
+    return this.#parts.clusterView.view(isWorkWanted)
   }
 }

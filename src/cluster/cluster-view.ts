@@ -1,13 +1,16 @@
 /** Builds the cluster status for operators, from this node's state and each peer's own report. */
 
 import { statfsSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type {
+  Cancellation,
   ClusterDifference,
   ClusterDocument,
   ClusterNodeView,
+  NodeServer,
   RaftEntryDocument,
 } from '../client/documents/cluster-documents.js'
-import type { Replica } from '../engine/index.js'
+import { HyperbyteError, type Replica } from '../engine/index.js'
 import { type ClusterFacts, describeCluster, describeReaders } from './node/describe-cluster.js'
 import { describeEntry } from './node/describe-entries.js'
 import { sourcesOf } from './node/pull-plan.js'
@@ -19,6 +22,9 @@ import type { Peer } from './transport/requests.js'
 const DAY_MS = 86_400_000
 const ELECTION_COUNT_MAX = 100
 const DIFFERENCE_COUNT_MAX = 20
+/** How long a dashboard waits for a peer, and for one that has not answered its last request. */
+const DASHBOARD_WAIT_MS = 500
+const SILENT_WAIT_MS = 50
 
 export interface ClusterViewParts {
   readonly raft: RaftRunner
@@ -33,8 +39,8 @@ export interface ClusterViewParts {
   readonly differences: () => readonly ClusterDifference[]
   readonly version: string
   readonly dataDir: string
-  /** Returns the HTTP server's status. */
-  readonly server: () => Promise<unknown>
+  /** Returns null until the HTTP server listens. */
+  readonly server: () => NodeServer | null
 }
 
 type QuickView = Omit<ClusterNodeView, 'server'>
@@ -43,6 +49,7 @@ export class ClusterView {
   readonly #parts: ClusterViewParts
   #elections: ClusterNodeView['elections'] = []
   #ledTerm = 0
+  readonly #silent = new Set<NodeId>()
 
   constructor(parts: ClusterViewParts) {
     this.#parts = parts
@@ -89,8 +96,8 @@ export class ClusterView {
     }
   }
 
-  async view(): Promise<ClusterNodeView> {
-    return { ...this.quickView(), server: await this.#parts.server() }
+  async view(isWorkWanted = false): Promise<ClusterNodeView> {
+    return { ...this.quickView(), server: (await this.#parts.server()?.describe(isWorkWanted)) ?? null }
   }
 
   overview(): Omit<ClusterDocument, 'views'> {
@@ -102,14 +109,51 @@ export class ClusterView {
     return this.#parts.raft.core.lastEntries(count).map(describeEntry)
   }
 
-  async document(): Promise<ClusterDocument> {
-    const { client, peerOf, facts } = this.#parts
+  document(): Promise<ClusterDocument> {
+    return this.#gather(this.view(), (peer) => this.#parts.client.view(peer))
+  }
+
+  /** Includes each node's queries, statements, jobs and events. */
+  dashboard(): Promise<ClusterDocument> {
+    return this.#gather(this.view(true), (peer) => this.#askBriefly(peer))
+  }
+
+  async cancel(cancellation: Cancellation): Promise<void> {
+    const { client, peerOf, facts, server } = this.#parts
+    const { node } = cancellation
+    const own = server()
+    if (own === null) throw new HyperbyteError('unavailable', `node ${node} is starting`)
+    if (node === facts().node) return own.cancel(cancellation)
+    const peer = peerOf(node)
+    if (peer === null) throw new HyperbyteError('invalid', `there is no node ${node}`)
+    await client.cancel(peer, cancellation).catch((cause) => {
+      throw cause instanceof HyperbyteError
+        ? cause
+        : new HyperbyteError('unavailable', `node ${node} does not answer`, { cause })
+    })
+  }
+
+  async #askBriefly(peer: Peer): Promise<ClusterNodeView | null> {
+    const waitMs = this.#silent.has(peer.node) ? SILENT_WAIT_MS : DASHBOARD_WAIT_MS
+    this.#silent.add(peer.node)
+    const answer = this.#parts.client.view(peer, true).then((view) => {
+      this.#silent.delete(peer.node)
+      return view
+    })
+    return await Promise.race([answer, sleep(waitMs, null, { ref: false })])
+  }
+
+  async #gather(
+    own: Promise<ClusterNodeView>,
+    ask: (peer: Peer) => Promise<ClusterNodeView | null>,
+  ): Promise<ClusterDocument> {
+    const { peerOf, facts } = this.#parts
     const { core, node, acks, canReach, nowMs } = facts()
     const peers = sourcesOf(core.members, node)
       .filter((id) => canReach(id) || acks.isHeard(id, nowMs))
       .map(peerOf)
       .filter((peer) => peer !== null)
-    const answers = await Promise.all([this.view(), ...peers.map((peer) => client.view(peer).catch(() => null))])
+    const answers = await Promise.all([own, ...peers.map((peer) => ask(peer).catch(() => null))])
     const views = answers.filter((view) => view !== null)
     return { ...this.overview(), views: views.sort((a, b) => a.node - b.node) }
   }

@@ -1,6 +1,6 @@
 /** A cluster member. It forwards metadata changes to the leader, waits for writes to replicate, and serves its peers' requests. */
 
-import type { ClusterDiff, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { ClusterDiff, NodeServer, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   AGREED_TYPES_LEVEL,
   type Agreement,
@@ -82,8 +82,8 @@ export interface MemberParts extends MemberSettings {
   readonly raftLogBytesMax?: number
   /** The minimum time between garbage collections of removals. */
   readonly forgettingMs: number
-  /** Returns the HTTP server's status. */
-  readonly server: () => Promise<unknown>
+  /** Returns null until the HTTP server listens. */
+  readonly server: () => NodeServer | null
   readonly log: EngineLog
   readonly nowMs: () => number
   readonly random: () => number

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
-import type { ClusterDiff, RepairOutcome } from '../client/documents/cluster-documents.js'
+import type { ClusterDiff, NodeServer, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   type Agreement,
   type AskedConsistency,
@@ -53,7 +53,7 @@ export class ClusterNode implements Agreement {
   #isNew = false
   /** Exists only while the node joins. */
   #client: NodeClient | null = null
-  #server: () => Promise<unknown> = async () => null
+  #server: NodeServer | null = null
   #isClosed = false
   /** Why the node has not joined a cluster yet. */
   #obstacle = ''
@@ -96,9 +96,8 @@ export class ClusterNode implements Agreement {
     return this.#member?.view ?? null
   }
 
-  /** Peers include the result of `read` in their cluster status. */
-  describeServer(read: () => Promise<unknown>): void {
-    this.#server = read
+  describeServer(server: NodeServer): void {
+    this.#server = server
   }
 
   /** Resolves when `node` is no longer a member. A forced removal works for a node that is down, and loses what only that node has. */
@@ -217,7 +216,7 @@ export class ClusterNode implements Agreement {
   async #begin(replica: Replica, identity: NodeIdentity): Promise<void> {
     const store = this.#store!
     const { address } = this.#listener!
-    const server = (): Promise<unknown> => this.#server()
+    const server = () => this.#server
     const stored = await store.load()
     const { dataDir } = this.#options
     this.#member = new Member({

@@ -70,6 +70,7 @@ const HTTP = `
   401 401 401 403 403 200  GET /api/v1/events
   401 401 401 403 403 200  GET /api/v1/jobs
   401 401 401 403 403 409  POST /api/v1/jobs/cancel?id=99
+  401 401 401 403 403 409  POST /api/v1/cluster/cancel?node=1&query=99
   401 401 401 403 403 200  GET /api/v1/statements
   401 401 401 403 403 200  POST /api/v1/statements/forget
   401 401 401 403 403 200  GET /api/v1/measurements?db=db

@@ -169,3 +169,18 @@ export function membersOf({ node: asked, nodes, views }: ClusterDocument): Clust
     }
   })
 }
+
+/** A running query or job, which an operator wants to stop. */
+export interface Cancellation {
+  readonly node: number
+  readonly kind: 'query' | 'job'
+  readonly id: number
+}
+
+/** What a server offers to the operators of other nodes. */
+export interface NodeServer {
+  /** Returns its entry of `nodes` in a sample. */
+  describe(isWorkWanted: boolean): Promise<unknown>
+  /** Throws if there is nothing to stop. */
+  cancel(cancellation: Cancellation): void
+}

@@ -72,10 +72,70 @@ const refusal = object({
   idleSeconds: count,
 })
 
+const runningQuery = object({
+  id: text,
+  text,
+  database: text,
+  user: text,
+  client: text,
+  status: text,
+  ageSeconds: count,
+  rowCount: optional(count),
+  memoryBytes: optional(count),
+})
+
+const statement = object({
+  fingerprint: text,
+  database: text,
+  callCount: count,
+  errorCount: count,
+  rowCount: count,
+  totalSeconds: count,
+  p99Seconds: count,
+  maxSeconds: count,
+  lastAt: text,
+})
+
+const job = object({
+  id: text,
+  kind: text,
+  title: text,
+  state: oneOf('running', 'waiting', 'done', 'failed', 'cancelled'),
+  /** 0…1; null = not known. */
+  progress: optional(count),
+  doneBytes: count,
+  totalBytes: count,
+  startedAt: text,
+  endedAt: text,
+  etaSeconds: optional(count),
+  message: text,
+})
+
+const event = object({
+  sequence: count,
+  time: text,
+  level: oneOf('info', 'warn', 'error'),
+  kind: text,
+  node: text,
+  text,
+})
+
+/** What one node of a cluster does. IDs of queries and jobs are unique only within their node. */
+const work = object({
+  node: count,
+  queries: listOf(runningQuery),
+  statements: listOf(statement),
+  jobs: listOf(job),
+  events: listOf(event),
+  /** The points that clients have written through this node. */
+  databases: listOf(object({ name: text, pointCount: count })),
+})
+
 const node = object({
   id: text,
   address: text,
-  state: oneOf('active', 'lagging', 'down', 'joining', 'draining', 'read-only'),
+  /** `silent`: the node has not answered in time, but does not count as down yet. */
+  state: oneOf('active', 'lagging', 'down', 'joining', 'draining', 'read-only', 'silent'),
   role: oneOf('single', 'leader', 'follower'),
   version: text,
   startedAt: text,
@@ -118,6 +178,8 @@ const node = object({
   /** Number of all clients; `clients` has only the busiest. */
   clientCount: count,
   refusals: listOf(refusal),
+  /** Null on a single server, and for a node that is older or has not answered. */
+  work: optional(work),
 })
 
 const stored = {
@@ -179,54 +241,6 @@ const storage = object({
   expiries: listOf(expiry),
 })
 
-const runningQuery = object({
-  id: text,
-  text,
-  database: text,
-  user: text,
-  client: text,
-  status: text,
-  ageSeconds: count,
-  rowCount: optional(count),
-  memoryBytes: optional(count),
-})
-
-const statement = object({
-  fingerprint: text,
-  database: text,
-  callCount: count,
-  errorCount: count,
-  rowCount: count,
-  totalSeconds: count,
-  p99Seconds: count,
-  maxSeconds: count,
-  lastAt: text,
-})
-
-const job = object({
-  id: text,
-  kind: text,
-  title: text,
-  state: oneOf('running', 'waiting', 'done', 'failed', 'cancelled'),
-  /** 0…1; null = not known. */
-  progress: optional(count),
-  doneBytes: count,
-  totalBytes: count,
-  startedAt: text,
-  endedAt: text,
-  etaSeconds: optional(count),
-  message: text,
-})
-
-const event = object({
-  sequence: count,
-  time: text,
-  level: oneOf('info', 'warn', 'error'),
-  kind: text,
-  node: text,
-  text,
-})
-
 /** How far `to` is behind with the points that clients wrote to `from`. */
 const link = object({ from: text, to: text, lagSeconds: count, entryCount: count })
 
@@ -270,6 +284,7 @@ const sample = object({
   databaseCount: count,
   storage,
   ...SAMPLE_READERS,
+  /** These four lists are of the responding node. */
   queries: listOf(runningQuery),
   statements: listOf(statement),
   jobs: listOf(job),
@@ -291,6 +306,7 @@ const columnList = object({
 
 export type ServerSample = Shape<typeof sample>
 export type NodeSample = Shape<typeof node>
+export type NodeWork = Shape<typeof work>
 export type ClientSample = Shape<typeof client>
 export type RefusalSample = Shape<typeof refusal>
 export type HistogramSample = Shape<typeof histogram>
@@ -312,6 +328,11 @@ export const readNodeSample = node
 export const readRefusalSample = refusal
 export const readMeasurementList = measurementList
 export const readColumnList = columnList
+
+/** Whether the node's figures mean something. */
+export function hasAnswered({ state }: NodeSample): boolean {
+  return state !== 'down' && state !== 'silent'
+}
 
 /** Seconds until the disk is full. Older servers forecast from their first minutes; that is left out. */
 export function forecastOf({ disk, uptimeSeconds }: NodeSample): number | null {

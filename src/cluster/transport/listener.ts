@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
+import type { Cancellation } from '../../client/documents/cluster-documents.js'
 import { HyperbyteError, parseJson, printJson } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfListener } from './node-tls.js'
@@ -165,7 +166,9 @@ async function answer(
     case 'POST /remove':
       return sendJson(res, 200, await requests.remove(((await readJson(req)) as { node: NodeId }).node))
     case 'GET /view':
-      return sendJson(res, 200, await requests.view())
+      return sendJson(res, 200, await requests.view(url.searchParams.has('work')))
+    case 'POST /cancel':
+      return sendJson(res, 200, await requests.cancel((await readJson(req)) as Cancellation))
     default:
       throw new HyperbyteError('invalid', `nodes do not serve ${req.method} ${url.pathname}`)
   }

@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { Agent, type Dispatcher } from 'undici'
-import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
+import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import { type BucketFiles, type ErrorCode, HyperbyteError, parseJson, printJson } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfClient } from './node-tls.js'
@@ -143,8 +143,12 @@ export class NodeClient {
     await this.#ask(leader, 'POST', '/remove', { body: { node }, silenceMs: 2 * SILENCE_MS_MAX })
   }
 
-  async view(peer: Peer): Promise<ClusterNodeView> {
-    const { body } = await this.#ask(peer, 'GET', '/view', { silenceMs: VIEW_MS_MAX })
+  async cancel(peer: Peer, cancellation: Cancellation): Promise<void> {
+    await this.#ask(peer, 'POST', '/cancel', { body: cancellation, silenceMs: SILENCE_MS_MAX })
+  }
+
+  async view(peer: Peer, isWorkWanted = false): Promise<ClusterNodeView> {
+    const { body } = await this.#ask(peer, 'GET', isWorkWanted ? '/view?work' : '/view', { silenceMs: VIEW_MS_MAX })
     return JSON.parse(body.toString()) as ClusterNodeView
   }
 

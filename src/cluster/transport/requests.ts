@@ -1,6 +1,6 @@
 /** The requests and responses between nodes. */
 
-import type { ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
+import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import type { Bucket, DayDigests, ErrorCode, HeldBuckets, Layout, LogPiece } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 
@@ -177,5 +177,6 @@ export interface NodeRequests {
   leave(): Promise<void>
   /** Runs on the leader, and removes `node` immediately. */
   remove(node: NodeId): Promise<void>
-  view(): Promise<ClusterNodeView>
+  view(isWorkWanted: boolean): Promise<ClusterNodeView>
+  cancel(cancellation: Cancellation): Promise<void>
 }

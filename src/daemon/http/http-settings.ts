@@ -4,9 +4,11 @@
  */
 
 import type {
+  Cancellation,
   ClusterDiff,
   ClusterDocument,
   ClusterNodeView,
+  NodeServer,
   RaftEntryDocument,
   RepairOutcome,
 } from '../../client/documents/cluster-documents.js'
@@ -24,6 +26,8 @@ export interface ClusterControl {
     overview(): Omit<ClusterDocument, 'views'>
     quickView(): Omit<ClusterNodeView, 'server'>
     document(): Promise<ClusterDocument>
+    dashboard(): Promise<ClusterDocument>
+    cancel(cancellation: Cancellation): Promise<void>
     raftLog(count: number): readonly RaftEntryDocument[]
   } | null
   /** How old the oldest change or row may be that this node lacks. */
@@ -48,8 +52,7 @@ export interface ClusterControl {
   repair(node: number | null, from: number | null): Promise<readonly RepairOutcome[]>
   /** Where these nodes have different points. */
   diff(nodes: readonly number[]): Promise<ClusterDiff>
-  /** `read` returns what this server says of itself, for the operators of other nodes. */
-  describeServer(read: () => Promise<unknown>): void
+  describeServer(server: NodeServer): void
 }
 
 export interface HttpSettings extends ServiceSettings {

@@ -25,6 +25,7 @@ import { serveSql } from './routes/sql.js'
 import {
   forAdmins,
   serveCancelJob,
+  serveCancelOnNode,
   serveColumns,
   serveCompact,
   serveEvents,
@@ -166,6 +167,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [CHECKPOINTS_PATH, CHECKPOINTS],
   ['/api/v1/top', status(['GET'], serveSample)],
   ['/api/v1/cluster', control(['GET', 'POST'], serveCluster)],
+  ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
   ['/api/v1/log', status(['GET', 'POST'], serveLog)],
   ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', status(['GET', 'POST'], serveClickHouseBackup)],

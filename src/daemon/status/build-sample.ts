@@ -152,6 +152,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
     clients: clientSamples(facts.clients, nowMs),
     clientCount: facts.clients.servedCount,
     refusals: refusalSamples(facts.clients, nowMs),
+    work: null,
   }
 }
 

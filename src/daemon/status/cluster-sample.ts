@@ -35,24 +35,21 @@ export function withCluster(sample: ServerSample, cluster: ClusterDocument): Ser
 }
 
 function nodeOf(member: ClusterMember, { views, leader }: ClusterDocument): NodeSample {
-  const { id, address, state, behind_s: lagSeconds, clock_ms } = member
+  const { id, address, behind_s: lagSeconds, clock_ms } = member
   // Of a node that is away nothing is known but its name.
   const view = views.find(({ node }) => node === id)
   const own = readNodeSample(view?.server)
-  const isLagging = state === 'needs-files' || (lagSeconds ?? 0) > LAG_SECONDS_MAX
   return {
     ...own,
     id: nameOf(id),
     address: address ?? '',
     role: id === leader ? 'leader' : 'follower',
-    state:
-      state === 'away' || state === 'removed'
-        ? 'down'
-        : state === 'joining'
-          ? 'joining'
-          : isLagging
-            ? 'lagging'
-            : own.state,
+    state: stateOf(member, view?.server ? own.state : 'silent'),
+    work: own.work && {
+      ...own.work,
+      node: id,
+      events: own.work.events.map((event) => ({ ...event, node: nameOf(id) })),
+    },
     lagSeconds,
     probes: [
       ...own.probes,
@@ -60,6 +57,12 @@ function nodeOf(member: ClusterMember, { views, leader }: ClusterDocument): Node
       ...(view === undefined ? [] : [pointsProbe(view.differing_days)]),
     ],
   }
+}
+
+function stateOf({ state, behind_s }: ClusterMember, own: NodeSample['state']): NodeSample['state'] {
+  if (state === 'away' || state === 'removed') return 'down'
+  if (state === 'joining') return 'joining'
+  return state === 'needs-files' || (behind_s ?? 0) > LAG_SECONDS_MAX ? 'lagging' : own
 }
 
 function clockProbe(ms: number): NodeSample['probes'][number] {

@@ -1,10 +1,11 @@
 /** Answers dashboards. A sample is built at most once a second; in between, all clients get the same text. */
 
 import type { Histogram } from 'prom-client'
-import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
+import type { Cancellation, ClusterDocument, NodeServer } from '../../client/documents/cluster-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import type { HistogramSample, ServerSample } from '../../client/documents/server-sample.js'
 import { judgeServer } from '../../client/verdict/judge-server.js'
+import { HyperbyteError } from '../../engine/index.js'
 import type { ClusterControl, HttpSettings } from '../http/http-settings.js'
 import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
@@ -23,7 +24,7 @@ export interface StatusSources extends SampleSources {
   readonly cluster?: ClusterControl | undefined
 }
 
-export class ServerStatus {
+export class ServerStatus implements NodeServer {
   readonly #sources: StatusSources
   readonly #facts: ProcessFacts
   readonly #growth = new GrowthHistory()
@@ -37,7 +38,23 @@ export class ServerStatus {
     this.#timer = setInterval(() => void this.#watchGrowth(), WATCH_INTERVAL_MS)
     this.#timer.unref()
     void this.#watchGrowth()
-    sources.cluster?.describeServer(async () => toSnakeNames((await this.#measure('', sources.nowMs())).nodes[0]))
+    sources.cluster?.describeServer(this)
+  }
+
+  async describe(isWorkWanted: boolean): Promise<unknown> {
+    const { nodes, queries, statements, jobs, events, databases } = await this.#measure('', this.#sources.nowMs())
+    const written = databases.map(({ name, pointCount }) => ({ name, pointCount }))
+    return toSnakeNames({
+      ...nodes[0],
+      work: isWorkWanted ? { queries, statements, jobs, events, databases: written } : null,
+    })
+  }
+
+  cancel({ kind, id }: Cancellation): void {
+    const { engine, activity } = this.#sources
+    if (kind === 'query') engine.killQuery(id)
+    const refusal = kind === 'job' ? activity.jobs.cancel(String(id)) : null
+    if (refusal !== null) throw new HyperbyteError('conflict', refusal)
   }
 
   /** The sample as JSON. `address`: the server's address that the client used. */
@@ -62,7 +79,7 @@ export class ServerStatus {
 
   async #build(address: string, nowMs: number): Promise<string> {
     const view = this.#sources.cluster?.view ?? null
-    const [sample, cluster] = await Promise.all([this.#measure(address, nowMs), view?.document()])
+    const [sample, cluster] = await Promise.all([this.#measure(address, nowMs), view?.dashboard()])
     const { engine, dataDir } = this.#sources
     const disk = await this.#facts.slow(nowMs)
     const running = this.#runningFacts(disk, cluster ?? null)

@@ -5,7 +5,7 @@ import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { step } from '../model/step.js'
 import type { TopState } from '../model/top-state.js'
 import type { Recorder } from '../source/recording.js'
-import type { SampleSource } from '../source/sample-source.js'
+import type { HeardSample, SampleSource } from '../source/sample-source.js'
 
 export const TOP_SCHEMA = 'hyperbyte.top/1'
 
@@ -23,12 +23,23 @@ export async function* measure(
   let state = start
   for (let count = 0; ; count++) {
     const startedMs = performance.now()
-    const heard = await source.sample(Math.max(WAIT_MS_MIN, refreshMs))
+    const heard = await sampleAnyHost(source, Math.max(WAIT_MS_MIN, refreshMs))
     recorder?.record(heard.sample)
     state = step(state, { kind: 'sample', ...heard, nowMs: Date.now() }).state
     // A server makes one sample a second, so two requests within a second get the same one.
     if (count > 0 && (state.rates !== null || count > SAMPLE_COUNT_MAX)) yield state
     await sleep(Math.max(0, refreshMs - (performance.now() - startedMs)))
+  }
+}
+
+async function sampleAnyHost(source: SampleSource, waitMs: number): Promise<HeardSample> {
+  const first = source.host
+  for (;;) {
+    try {
+      return await source.sample(waitMs)
+    } catch (error) {
+      if (source.host === first) throw error
+    }
   }
 }
 

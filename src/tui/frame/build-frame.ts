@@ -40,6 +40,7 @@ export function buildFrame(state: TopState, height: number): Frame {
     headerLine(state, width),
     tabs.line,
     ...(isRuled ? [rule] : []),
+    ...failoverLines(state),
     ...(state.crumbs.length > 0 ? [crumbLine(state)] : []),
   ]
   const foot = [...confirmLines(state, width), ...(isRuled ? [rule] : []), footLine(state, width)]
@@ -55,6 +56,12 @@ export function buildFrame(state: TopState, height: number): Frame {
     firstRow: body.table?.firstRow ?? 0,
     rowCount: body.table?.rowCount ?? 0,
   }
+}
+
+/** The nodes know each other's cluster addresses, but not those at which clients reach them. */
+function failoverLines({ connection, sample }: TopState): Line[] {
+  if (connection.kind !== 'lost' || (sample?.nodes.length ?? 0) <= 1) return []
+  return [lineOf(span(' ▲ with a --host for each node, top goes on through another one', 'warning'))]
 }
 
 interface Body {
@@ -91,8 +98,11 @@ function viewBody(state: TopState, width: number, height: number): Body {
   const tableWanted = Math.max(1, shown.rows.length) + (isPage ? 0 : 1)
   const room = height - Math.min(tableWanted, TABLE_LINES_MIN)
   const heights = shrinkPanels([...above, ...below], room)
+  const freeLineCount = height - tableWanted - heights.reduce((sum, each) => sum + each, 0)
   const linesOf = (panels: readonly Panel[], from: number) =>
-    panels.flatMap(({ lines }, i) => lines.slice(0, heights[from + i]))
+    panels.flatMap(({ lines, grow }, i) =>
+      grow && freeLineCount > 0 ? grow(freeLineCount) : lines.slice(0, heights[from + i]),
+    )
   const top = linesOf(above, 0)
   const bottom = linesOf(below, above.length)
   const table = tableLines(shown, width, Math.max(0, height - top.length - bottom.length))

@@ -56,7 +56,11 @@ function placeOf({ sample, connection }: TopState): string {
   }
   const { raft } = sample
   const leader =
-    raft === null ? '' : raft.leader === '' ? ' · no leader' : ` · leader ${raft.leader} (term ${raft.term})`
+    raft === null || connection.kind === 'lost'
+      ? ''
+      : raft.leader === ''
+        ? ' · no leader'
+        : ` · leader ${raft.leader} (term ${raft.term})`
   return clean(`${sample.clusterName === '' ? host : sample.clusterName} · ${sample.nodes.length} nodes${leader}`)
 }
 

@@ -1,5 +1,6 @@
 /** Prints a view for a pipe: whole tables, no selected row, no keys. */
 
+import { queriesOf } from '../model/node-work.js'
 import type { TopState } from '../model/top-state.js'
 import { clean, type Line, lineOf, plainText, span } from '../text/line.js'
 import { missingText, shownTable, VIEWS } from '../views/views.js'
@@ -32,7 +33,7 @@ export function spokenLines(state: TopState): readonly string[] {
   return [
     `${sample.nodes.length === 1 ? 'The server is' : `${sample.nodes.length} nodes are`} ${health.word}.`,
     `${perSecond(total?.writes)} writes, ${perSecond(total?.points)} points and ${perSecond(total?.queries)} queries per second.`,
-    `${sample.queries.length} queries are running.`,
+    `${queriesOf(sample).length} queries are running.`,
     ...attention.map(({ text }) => `Attention: ${clean(text)}.`),
   ]
 }

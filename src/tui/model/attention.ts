@@ -7,6 +7,7 @@ import { forecastOf, type NodeSample, type ServerSample } from '../../client/doc
 import { SECTIONS } from '../../client/sections/sections.js'
 import type { StatusNotice } from '../../client/verdict/node-reasons.js'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.js'
+import { jobsOf, queriesOf } from './node-work.js'
 import type { Rates } from './rates.js'
 import type { ViewId } from './view-id.js'
 
@@ -148,19 +149,19 @@ function nodeItem(
   return { id: `${kind} ${id}`, severity: 'notice', text: `${who}${text}`, view, rowId: view === 'nodes' ? id : '' }
 }
 
-function queryItems({ queries }: ServerSample): AttentionItem[] {
-  const slow = queries.filter(({ ageSeconds }) => ageSeconds > SLOW_QUERY_SECONDS)
+function queryItems(sample: ServerSample): AttentionItem[] {
+  const slow = queriesOf(sample).filter(({ ageSeconds }) => ageSeconds > SLOW_QUERY_SECONDS)
   if (slow.length === 0) return []
   const oldest = slow.reduce((a, b) => (a.ageSeconds > b.ageSeconds ? a : b))
   const what = slow.length === 1 ? 'a query has' : `${slow.length} queries have`
   const text = `${what} been running for ${formatSpan(oldest.ageSeconds)}`
-  return [{ id: 'slow-queries', severity: 'notice', text, view: 'queries', rowId: oldest.id }]
+  return [{ id: 'slow-queries', severity: 'notice', text, view: 'queries', rowId: oldest.key }]
 }
 
-function jobItems({ jobs }: ServerSample): AttentionItem[] {
-  return jobs
+function jobItems(sample: ServerSample): AttentionItem[] {
+  return jobsOf(sample)
     .filter(({ state }) => state === 'failed')
-    .map(({ id, kind, message }) => ({
+    .map(({ key: id, kind, message }) => ({
       id: `job ${id}`,
       severity: 'notice' as const,
       text: `${kind} failed: ${message}`,

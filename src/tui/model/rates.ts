@@ -3,8 +3,15 @@
  * went back, because then the process has restarted.
  */
 
-import type { HistogramSample, NodeSample, ServerSample } from '../../client/documents/server-sample.js'
+import {
+  type HistogramSample,
+  hasAnswered,
+  type NodeSample,
+  type NodeWork,
+  type ServerSample,
+} from '../../client/documents/server-sample.js'
 import { type ClientRates, clientRates } from './client-rows.js'
+import { hasNodeWork } from './node-work.js'
 
 export interface NodeRates {
   readonly writes: number | null
@@ -51,14 +58,15 @@ export function computeRates(before: ServerSample, after: ServerSample): Rates |
   const pairs: [NodeSample, NodeSample][] = []
   for (const node of after.nodes) {
     const earlier = before.nodes.find(({ id }) => id === node.id)
-    if (earlier === undefined || earlier.startedAt !== node.startedAt) continue
+    if (earlier === undefined || earlier.startedAt !== node.startedAt || !hasAnswered(node)) continue
     pairs.push([earlier, node])
     nodes.set(node.id, nodeRates([[earlier, node]], intervalSeconds))
   }
   const total = pairs.length === 0 ? NO_RATES : nodeRates(pairs, intervalSeconds)
   const [earlier, later] = [0, 1].map((i) => ({ nodes: pairs.map((pair) => pair[i]) }))
   const clients = clientRates(earlier, later, intervalSeconds)
-  return { intervalSeconds, total, nodes, databases: databaseRates(before, after, intervalSeconds), clients }
+  const written = hasNodeWork(after) ? pairs.map((pair) => pair.map(({ work }) => work)) : [[before, after]]
+  return { intervalSeconds, total, nodes, databases: databaseRates(written, intervalSeconds), clients }
 }
 
 function nodeRates(pairs: readonly [NodeSample, NodeSample][], seconds: number): NodeRates {
@@ -117,12 +125,18 @@ export function quantileOf(bounds: readonly number[], counts: readonly number[],
   return bounds[bounds.length - 1]
 }
 
-function databaseRates(before: ServerSample, after: ServerSample, seconds: number): ReadonlyMap<string, number> {
-  const earlier = new Map(before.databases.map(({ name, pointCount }) => [name, pointCount]))
+/** Adds up the nodes. Each pair has a node's earlier and later counters. */
+function databaseRates(
+  pairs: readonly (Pick<NodeWork, 'databases'> | null)[][],
+  seconds: number,
+): ReadonlyMap<string, number> {
   const rates = new Map<string, number>()
-  for (const { name, pointCount } of after.databases) {
-    const difference = pointCount - (earlier.get(name) ?? Number.POSITIVE_INFINITY)
-    if (difference >= 0) rates.set(name, difference / seconds)
+  for (const [before, after] of pairs) {
+    const earlier = new Map(before?.databases.map(({ name, pointCount }) => [name, pointCount]))
+    for (const { name, pointCount } of after?.databases ?? []) {
+      const difference = pointCount - (earlier.get(name) ?? Number.POSITIVE_INFINITY)
+      if (difference >= 0) rates.set(name, (rates.get(name) ?? 0) + difference / seconds)
+    }
   }
   return rates
 }

@@ -79,11 +79,11 @@ export type DetailAnswer =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'failed'; readonly reason: string }
 
-/** Actions that change the server. The user must confirm them with a second key. */
+/** Actions that change the server. The user must confirm them with a second key. Without `node`, they go to the connected server. */
 export type ServerAction =
-  | { readonly kind: 'kill-query'; readonly id: string }
+  | { readonly kind: 'kill-query'; readonly id: string; readonly node?: number }
   | { readonly kind: 'compact' }
-  | { readonly kind: 'cancel-job'; readonly id: string }
+  | { readonly kind: 'cancel-job'; readonly id: string; readonly node?: number }
 
 export interface Confirmation {
   readonly title: string

@@ -56,15 +56,19 @@ export class ServerSource implements SampleSource {
 
   async act(action: ServerAction): Promise<string> {
     const client = await this.#clientOf(this.host)
+    const cancelOn = (node: number, search: object) =>
+      client.postJson('/api/v1/cluster/cancel', { search: { node: String(node), ...search } })
     switch (action.kind) {
       case 'kill-query':
-        await runStatement(client, `KILL QUERY ${action.id}`)
+        if (action.node !== undefined) await cancelOn(action.node, { query: action.id })
+        else await runStatement(client, `KILL QUERY ${action.id}`)
         return `query ${action.id} is ending`
       case 'compact':
         await client.postJson('/api/v1/compact')
         return 'compaction has started; view 8 shows it'
       case 'cancel-job':
-        await client.postJson('/api/v1/jobs/cancel', { search: { id: action.id } })
+        if (action.node !== undefined) await cancelOn(action.node, { job: action.id })
+        else await client.postJson('/api/v1/jobs/cancel', { search: { id: action.id } })
         return `job ${action.id} is stopping`
     }
   }

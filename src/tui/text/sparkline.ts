@@ -23,6 +23,27 @@ export function sparkline(
   return columns.map((value) => (value === null ? ' ' : levels[levelOf(value, scale, levels.length)])).join('')
 }
 
+/** Returns the rows from the top. Each is a sparkline of one band of the scale. */
+export function areaChart(
+  values: readonly (number | null)[],
+  { width, height }: { readonly width: number; readonly height: number },
+  style: ChartStyle,
+): string[] {
+  const band = Math.max(0, ...values.map((value) => value ?? 0)) / height
+  const columnCount = style === 'braille' ? width * 2 : width
+  const stretched = values.flatMap((value) =>
+    new Array<number | null>(Math.ceil(columnCount / values.length)).fill(value),
+  )
+  const columns = resample(stretched, columnCount)
+  return Array.from({ length: height }, (_, row) => {
+    const floor = band * (height - 1 - row)
+    const parts = columns.map((value) =>
+      value !== null && (value > floor || row === height - 1) ? value - floor : null,
+    )
+    return sparkline(parts, width, style, band)
+  })
+}
+
 /** `███▎     `, exactly `width` columns. */
 export function bar(share: number, width: number, style: ChartStyle): string {
   const clamped = Math.min(1, Math.max(0, Number.isFinite(share) ? share : 0))

@@ -10,6 +10,7 @@ export interface StateMark {
 const MARKS: Readonly<Record<string, StateMark>> = {
   active: { sign: '●', tone: 'ok' },
   lagging: { sign: '▲', tone: 'warning' },
+  silent: { sign: '▲', tone: 'warning' },
   down: { sign: '✗', tone: 'critical' },
   joining: { sign: '◌', tone: 'accent' },
   draining: { sign: '‖', tone: 'warning' },

@@ -3,7 +3,7 @@
 import { valuesOf } from '../model/history.js'
 import type { TopState } from '../model/top-state.js'
 import { fitText, type Line, lineOf, span, type Tone } from '../text/line.js'
-import { sparkline } from '../text/sparkline.js'
+import { areaChart, sparkline } from '../text/sparkline.js'
 
 export interface Chart {
   readonly title: string
@@ -20,30 +20,66 @@ const VALUE_WIDTH = 8
 const SCALE_WIDTH = 13
 const GAP = 2
 const CELL_WIDTH_MIN = 36
+/** A title, two rows of the chart, and an empty line. */
+const TALL_HEIGHT_MIN = 4
 
 export function chartLines(state: TopState, charts: readonly Chart[], width: number): Line[] {
-  const perLine = Math.max(1, Math.min(3, Math.floor((width - 1 + GAP) / (CELL_WIDTH_MIN + GAP))))
+  return layOut(charts, width, (chart, cellWidth) => [chartCell(state, chart, cellWidth)])
+}
+
+/** Each chart lies below its title. Returns null if that needs more than `height` lines. */
+export function tallChartLines(
+  state: TopState,
+  charts: readonly Chart[],
+  width: number,
+  height: number,
+): Line[] | null {
+  const cellHeight = Math.floor((height + 1) / Math.ceil(charts.length / chartsPerLine(width)))
+  if (cellHeight < TALL_HEIGHT_MIN) return null
+  return layOut(charts, width, (chart, cellWidth) => tallCell(state, chart, cellWidth, cellHeight)).slice(0, -1)
+}
+
+function chartsPerLine(width: number): number {
+  return Math.max(1, Math.min(3, Math.floor((width - 1 + GAP) / (CELL_WIDTH_MIN + GAP))))
+}
+
+function layOut(charts: readonly Chart[], width: number, draw: (chart: Chart, width: number) => Line[]): Line[] {
+  const perLine = chartsPerLine(width)
   const cellWidth = Math.floor((width - 1 - (perLine - 1) * GAP) / perLine)
   const lines: Line[] = []
   for (let i = 0; i < charts.length; i += perLine) {
-    const cells = charts.slice(i, i + perLine).map((chart) => chartCell(state, chart, cellWidth))
-    lines.push([span(' '), ...cells.flatMap((cell, at) => (at === 0 ? cell : [span(' '.repeat(GAP)), ...cell]))])
+    const cells = charts.slice(i, i + perLine).map((chart) => draw(chart, cellWidth))
+    for (const row of cells[0].keys())
+      lines.push(cells.flatMap((cell, at) => [span(' '.repeat(at === 0 ? 1 : GAP)), ...cell[row]]))
   }
   return lines
 }
 
-function chartCell(state: TopState, { title, name, value, format, tone }: Chart, width: number): Line {
+function tallCell({ history, settings }: TopState, chart: Chart, width: number, height: number): Line[] {
+  const values = valuesOf(history, settings.windowMs, chart.name)
+  const scale = span(fitText(scaleOf(chart, values), width - TITLE_WIDTH - VALUE_WIDTH, 'right'), 'dim')
+  const rows = areaChart(values, { width, height: height - 2 }, settings.charts)
+  return [[...titleOf(chart), scale], ...rows.map((text) => [span(text, chart.tone)]), []]
+}
+
+function chartCell(state: TopState, chart: Chart, width: number): Line {
   const { windowMs, charts } = state.settings
-  const values = valuesOf(state.history, windowMs, name)
+  const values = valuesOf(state.history, windowMs, chart.name)
   const isScaleShown = width >= TITLE_WIDTH + VALUE_WIDTH + SCALE_WIDTH + 10
   const sparkWidth = Math.max(0, width - TITLE_WIDTH - VALUE_WIDTH - 1 - (isScaleShown ? SCALE_WIDTH : 0))
-  const known = values.filter((each) => each !== null)
-  const scale = known.length === 0 ? '' : ` max ${format(Math.max(...known))}`
   return lineOf(
-    span(fitText(title, TITLE_WIDTH), 'dim'),
-    span(fitText(format(value), VALUE_WIDTH, 'right'), 'bold'),
+    ...titleOf(chart),
     ' ',
-    span(sparkline(values, sparkWidth, charts), tone),
-    ...(isScaleShown ? [span(fitText(scale, SCALE_WIDTH), 'dim' as const)] : []),
+    span(sparkline(values, sparkWidth, charts), chart.tone),
+    ...(isScaleShown ? [span(fitText(scaleOf(chart, values), SCALE_WIDTH), 'dim' as const)] : []),
   )
+}
+
+function titleOf({ title, value, format }: Chart): Line {
+  return [span(fitText(title, TITLE_WIDTH), 'dim'), span(fitText(format(value), VALUE_WIDTH, 'right'), 'bold')]
+}
+
+function scaleOf({ format }: Chart, values: readonly (number | null)[]): string {
+  const known = values.filter((each) => each !== null)
+  return known.length === 0 ? '' : ` max ${format(Math.max(...known))}`
 }

@@ -1,6 +1,7 @@
 /** View 8: backups, restores, backfills and compactions with their progress, speed, remaining time and errors. */
 
 import type { JobSample } from '../../client/documents/server-sample.js'
+import { eventsOf, jobsOf, nodeColumns, type OnNode } from '../model/node-work.js'
 import {
   flexibleColumn,
   numberCell,
@@ -16,7 +17,7 @@ import { type Confirmation, crumbOf, type TopState } from '../model/top-state.js
 import { bar } from '../text/sparkline.js'
 import { markedState, markOf } from '../text/state-mark.js'
 import { formatBytes, formatClock, formatShare, formatSpan, UNKNOWN } from '../text/units.js'
-import { NO_PANELS, type View } from './view.js'
+import { MISSING_NODES, NO_PANELS, type View } from './view.js'
 
 const BAR_WIDTH = 12
 
@@ -26,7 +27,7 @@ export const jobsView: View = {
     return crumb === undefined ? jobTable(state) : jobPage(state, crumb.id)
   },
   above: NO_PANELS,
-  below: NO_PANELS,
+  below: MISSING_NODES,
   open: (state, row) =>
     state.crumbs.length === 0 ? { kind: 'job', id: row.id, title: `job ${row.id}`, text: '' } : null,
   detail: () => null,
@@ -36,6 +37,7 @@ export const jobsView: View = {
 function jobTable(state: TopState): Table {
   return {
     columns: [
+      ...nodeColumns(state.sample),
       numberColumn('id', 'ID', 5, 5),
       textColumn('kind', 'KIND', 11),
       textColumn('state', 'STATE', 11),
@@ -47,16 +49,19 @@ function jobTable(state: TopState): Table {
       textColumn('started', 'STARTED', 8, 7),
       flexibleColumn('text', 'WHAT', 16),
     ],
-    rows: [...(state.sample?.jobs ?? [])].reverse().map((job) => ({ id: job.id, cells: jobCells(job, state) })),
+    rows: jobsOf(state.sample)
+      .reverse()
+      .map((job) => ({ id: job.key, cells: jobCells(job, state) })),
     emptyText: 'no job has run since the start',
     isText: false,
   }
 }
 
-function jobCells(job: JobSample, { settings, sample }: TopState): Row['cells'] {
+function jobCells(job: OnNode<JobSample>, { settings, sample }: TopState): Row['cells'] {
   const seconds = secondsOf(job, sample?.time ?? '')
   const isRunning = job.state === 'running'
   return {
+    node: textCell(job.nodeName),
     id: shownCell(job.id, Number(job.id)),
     kind: textCell(job.kind),
     state: { text: markedState(job.state), value: job.state, tone: markOf(job.state).tone },
@@ -84,9 +89,9 @@ function secondsOf({ startedAt, endedAt }: JobSample, now: string): number {
 }
 
 function jobPage({ sample }: TopState, id: string): Table {
-  const job = sample?.jobs.find((each) => each.id === id)
+  const job = jobsOf(sample).find(({ key }) => key === id)
   if (job === undefined) return textTable([], `job ${id} is no longer listed`)
-  const events = (sample?.events ?? []).filter(({ text }) => text.includes(job.title))
+  const events = eventsOf(sample).filter(({ nodeId, text }) => nodeId === job.nodeId && text.includes(job.title))
   return textTable([
     ` ${job.kind}   ${job.title}`,
     ` state      ${markedState(job.state)}`,
@@ -101,11 +106,11 @@ function jobPage({ sample }: TopState, id: string): Table {
 
 function prepareCancel({ crumbs, sample }: TopState, row: Row | null): Confirmation | null {
   const id = crumbs.at(-1)?.id ?? row?.id
-  const job = sample?.jobs.find((each) => each.id === id)
+  const job = jobsOf(sample).find(({ key }) => key === id)
   if (job === undefined || (job.state !== 'running' && job.state !== 'waiting')) return null
   return {
-    title: `cancel job ${job.id}?`,
+    title: `cancel job ${job.key}?`,
     lines: [`${job.kind} ${job.title}`],
-    action: { kind: 'cancel-job', id: job.id },
+    action: { kind: 'cancel-job', id: job.id, node: job.nodeId },
   }
 }

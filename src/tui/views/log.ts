@@ -1,11 +1,14 @@
-/** View 9: the events of the server, newest first. Enter shows the whole event. */
+/** View 9: the events of all nodes, newest first. Enter shows the whole event. */
 
 import type { EventSample } from '../../client/documents/server-sample.js'
+import { eventsOf } from '../model/node-work.js'
 import { flexibleColumn, type Row, shownCell, type Table, textCell, textColumn, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'
 import { markOf } from '../text/state-mark.js'
 import { formatClock } from '../text/units.js'
-import { NO_PANELS, type View } from './view.js'
+import { MISSING_NODES, NO_PANELS, type View } from './view.js'
+
+const SHOWN_KEYS = ['sequence', 'time', 'level', 'kind', 'node', 'text'] satisfies (keyof EventSample)[]
 
 export const logView: View = {
   table: (state) => {
@@ -13,11 +16,11 @@ export const logView: View = {
     return crumb === undefined ? eventTable(state) : textTable(crumb.text.split('\n').map((line) => ` ${line}`))
   },
   above: NO_PANELS,
-  below: NO_PANELS,
+  below: MISSING_NODES,
   open: ({ sample, crumbs }, row) => {
-    const event = sample?.events.find(({ sequence }) => String(sequence) === row.id)
+    const event = eventsOf(sample).find(({ key }) => key === row.id)
     if (crumbs.length > 0 || event === undefined) return null
-    return { kind: 'event', id: row.id, title: `event ${row.id}`, text: JSON.stringify(event, null, 2) }
+    return { kind: 'event', id: row.id, title: `event ${row.id}`, text: JSON.stringify(event, SHOWN_KEYS, 2) }
   },
   detail: () => null,
   actions: [],
@@ -32,9 +35,9 @@ function eventTable({ sample }: TopState): Table {
       textColumn('node', 'NODE', 10, 3),
       flexibleColumn('text', 'WHAT', 16),
     ],
-    rows: [...(sample?.events ?? [])]
+    rows: eventsOf(sample)
       .reverse()
-      .map((event) => ({ id: String(event.sequence), cells: eventCells(event) })),
+      .map((event) => ({ id: event.key, cells: eventCells(event) })),
     emptyText: 'nothing has happened yet',
     isText: false,
   }

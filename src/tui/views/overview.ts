@@ -1,7 +1,14 @@
 /** View 1: six charts, the nodes, the problems that need attention, and the last events. */
 
-import { forecastOf, hasFiles, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
+import {
+  forecastOf,
+  hasAnswered,
+  hasFiles,
+  type NodeSample,
+  type ServerSample,
+} from '../../client/documents/server-sample.js'
 import { valuesOf } from '../model/history.js'
+import { eventsOf } from '../model/node-work.js'
 import { NO_RATES } from '../model/rates.js'
 import {
   type Cell,
@@ -27,7 +34,7 @@ import {
   formatSpan,
   UNKNOWN,
 } from '../text/units.js'
-import { type Chart, chartLines } from './chart-panel.js'
+import { type Chart, chartLines, tallChartLines } from './chart-panel.js'
 import type { Panel, View } from './view.js'
 
 /** Below this width all charts share one line. */
@@ -68,14 +75,16 @@ export function nodeTable(state: TopState): Table {
 }
 
 function nodeCells(node: NodeSample, state: TopState): Record<string, Cell> {
-  const isDown = node.state === 'down'
+  const isDown = !hasAnswered(node)
+  // The last sample cannot tell who is up now.
+  const [word, role] = state.connection.kind === 'lost' ? ['unknown', ''] : [node.state, node.role]
   const { writes, cpu } = (isDown ? undefined : state.rates?.nodes.get(node.id)) ?? NO_RATES
   const known = <T>(value: T): T | null => (isDown ? null : value)
   const ofEngine = <T>(value: T): T | null => (isDown || !hasFiles(state.sample) ? null : value)
   return {
     node: textCell(node.id, 'bold'),
-    state: { text: markedState(node.state), value: node.state, tone: markOf(node.state).tone },
-    role: textCell(node.role),
+    state: { text: markedState(word), value: word, tone: markOf(word).tone },
+    role: textCell(role),
     writes: numberCell(writes, formatRate),
     lag: numberCell(node.lagSeconds, formatSpan, (node.lagSeconds ?? 0) > 60 ? 'warning' : 'plain'),
     wal: numberCell(ofEngine(node.walBytes), formatBytes),
@@ -107,7 +116,11 @@ function diskCell(node: NodeSample): Cell {
 function chartPanel(state: TopState, width: number): Panel {
   const charts = trafficCharts(state)
   const lines = width >= CHARTS_WIDTH_MIN ? chartLines(state, charts, width) : [chartSummary(state, width)]
-  return { shrinkRank: 1, lineCountMin: 1, lines: [...lines, []] }
+  const grow = (freeLineCount: number) => [
+    ...(tallChartLines(state, charts, width, lines.length + freeLineCount) ?? lines),
+    [],
+  ]
+  return { shrinkRank: 1, lineCountMin: 1, lines: [...lines, []], grow }
 }
 
 export function trafficCharts(state: TopState): readonly Chart[] {
@@ -159,17 +172,22 @@ function backupLines(sample: ServerSample | null): Line[] {
 }
 
 function eventPanel({ sample }: TopState, width: number): Panel {
-  const events = lastEvents(sample)
+  const events = eventsOf(sample).slice(-6).reverse()
   if (events.length === 0) return { shrinkRank: 2, lineCountMin: 0, lines: [] }
   const lines: Line[] = [[], lineOf(span(' EVENTS', 'dim'))]
-  for (const { time, level, text } of events) {
+  for (const { time, level, nodeName, text } of events) {
     const { sign, tone } = markOf(level)
     const room = Math.max(1, width - widthOf(sign) - 13)
-    lines.push(lineOf(' ', span(formatClock(time), 'dim'), ' ', span(sign, tone), ' ', span(cut(text, room))))
+    lines.push(
+      lineOf(
+        ' ',
+        span(formatClock(time), 'dim'),
+        ' ',
+        span(sign, tone),
+        ' ',
+        span(cut(nodeName ? `${nodeName}: ${text}` : text, room)),
+      ),
+    )
   }
   return { shrinkRank: 3, lineCountMin: 0, lines }
-}
-
-function lastEvents(sample: ServerSample | null): ServerSample['events'] {
-  return (sample?.events ?? []).slice(-6).reverse()
 }

@@ -1,6 +1,7 @@
 /** View 6: running queries, and all statements since the start, where those that differ only in values count together. */
 
 import type { RunningQuerySample, StatementSample } from '../../client/documents/server-sample.js'
+import { nodeColumns, type OnNode, queriesOf, statementsOf } from '../model/node-work.js'
 import {
   flexibleColumn,
   numberCell,
@@ -22,7 +23,7 @@ import {
 } from '../model/top-state.js'
 import { lineOf, span } from '../text/line.js'
 import { formatBytes, formatClock, formatCount, formatLatency, formatSpan } from '../text/units.js'
-import { NO_PANELS, type View } from './view.js'
+import { MISSING_NODES, type View } from './view.js'
 
 const SLOW_SECONDS = 60
 
@@ -39,14 +40,14 @@ export const queriesView: View = {
     const isRunning = state.queryTable === 'running'
     const line = lineOf(
       ' ',
-      span(`${isRunning ? '▸' : ' '}running ${state.sample?.queries.length ?? 0}`, isRunning ? 'bold' : 'dim'),
+      span(`${isRunning ? '▸' : ' '}running ${queriesOf(state.sample).length}`, isRunning ? 'bold' : 'dim'),
       '   ',
-      span(`${isRunning ? ' ' : '▸'}statements ${state.sample?.statements.length ?? 0}`, isRunning ? 'dim' : 'bold'),
+      span(`${isRunning ? ' ' : '▸'}statements ${statementsOf(state.sample).length}`, isRunning ? 'dim' : 'bold'),
       span('   t switches', 'dim'),
     )
     return [{ shrinkRank: 2, lineCountMin: 1, lines: [line, []] }]
   },
-  below: NO_PANELS,
+  below: MISSING_NODES,
   open: (state, row) => {
     if (state.crumbs.length > 0) return null
     const kind = state.queryTable === 'running' ? 'query' : 'statement'
@@ -63,25 +64,27 @@ export const queriesView: View = {
 function runningTable({ sample }: TopState): Table {
   return {
     columns: [
+      ...nodeColumns(sample),
       numberColumn('id', 'ID', 6),
       numberColumn('age', 'AGE', 8),
       textColumn('db', 'DATABASE', 14, 3),
       textColumn('user', 'USER', 10, 5),
       // Not every server knows the client.
-      ...(sample?.queries.some(({ client }) => client !== '') ? [textColumn('client', 'CLIENT', 21, 7)] : []),
+      ...(queriesOf(sample).some(({ client }) => client !== '') ? [textColumn('client', 'CLIENT', 21, 7)] : []),
       textColumn('status', 'STATUS', 8, 6),
       numberColumn('rows', 'ROWS', 7, 4),
       numberColumn('memory', 'MEMORY', 8, 2),
       flexibleColumn('text', 'QUERY', 20),
     ],
-    rows: (sample?.queries ?? []).map((query) => ({ id: query.id, cells: runningCells(query) })),
+    rows: queriesOf(sample).map((query) => ({ id: query.key, cells: runningCells(query) })),
     emptyText: 'no query is running',
     isText: false,
   }
 }
 
-function runningCells(query: RunningQuerySample): Row['cells'] {
+function runningCells(query: OnNode<RunningQuerySample>): Row['cells'] {
   return {
+    node: textCell(query.nodeName),
     id: shownCell(query.id, Number(query.id)),
     age: numberCell(query.ageSeconds, formatLatency, query.ageSeconds > SLOW_SECONDS ? 'warning' : 'plain'),
     db: textCell(query.database),
@@ -97,6 +100,7 @@ function runningCells(query: RunningQuerySample): Row['cells'] {
 function statementTable({ sample }: TopState): Table {
   return {
     columns: [
+      ...nodeColumns(sample),
       numberColumn('calls', 'CALLS', 7),
       numberColumn('total', 'TOTAL', 8, 4),
       numberColumn('mean', 'MEAN', 8),
@@ -107,8 +111,8 @@ function statementTable({ sample }: TopState): Table {
       textColumn('db', 'DATABASE', 14, 7),
       flexibleColumn('text', 'STATEMENT', 20),
     ],
-    rows: (sample?.statements ?? []).map((statement) => ({
-      id: `${statement.database} ${statement.fingerprint}`,
+    rows: statementsOf(sample).map((statement) => ({
+      id: statement.key,
       cells: statementCells(statement),
     })),
     emptyText: 'no statement has been run yet',
@@ -116,8 +120,9 @@ function statementTable({ sample }: TopState): Table {
   }
 }
 
-function statementCells(statement: StatementSample): Row['cells'] {
+function statementCells(statement: OnNode<StatementSample>): Row['cells'] {
   return {
+    node: textCell(statement.nodeName),
     calls: numberCell(statement.callCount, formatCount),
     total: numberCell(statement.totalSeconds, formatLatency),
     mean: numberCell(meanOf(statement), formatLatency),
@@ -136,7 +141,7 @@ function meanOf({ callCount, totalSeconds }: StatementSample): number | null {
 
 /** A query that has ended keeps its text. */
 function queryPage({ sample }: TopState, { id, text }: Crumb): Table {
-  const query = sample?.queries.find((each) => each.id === id)
+  const query = queriesOf(sample).find(({ key }) => key === id)
   const head =
     query === undefined
       ? [' the query has ended']
@@ -151,7 +156,7 @@ function queryPage({ sample }: TopState, { id, text }: Crumb): Table {
 }
 
 function statementPage({ sample }: TopState, { id, text }: Crumb): Table {
-  const statement = sample?.statements.find((each) => `${each.database} ${each.fingerprint}` === id)
+  const statement = statementsOf(sample).find(({ key }) => key === id)
   const head =
     statement === undefined
       ? [' no longer among the most frequent ones']
@@ -173,13 +178,17 @@ function statementLines(text: string): string[] {
     .map((line) => ` ${line}`)
 }
 
-function prepareKill(state: TopState, row: Row | null): Confirmation | null {
+function prepareKill(state: TopState, row: Row | null): Confirmation | string | null {
   const crumb = state.crumbs.at(-1)
   const isRow = crumb === undefined && state.queryTable === 'running' && row !== null
   if (!isRow && crumb?.kind !== 'query') return null
-  const id = crumb?.id ?? row!.id
-  const text = crumb?.text ?? String(row!.cells['text'].value)
-  return { title: `kill query ${id}?`, lines: [text], action: { kind: 'kill-query', id } }
+  const query = queriesOf(state.sample).find(({ key }) => key === (crumb?.id ?? row!.id))
+  if (query === undefined) return 'the query has ended'
+  return {
+    title: `kill query ${query.key}?`,
+    lines: [query.text],
+    action: { kind: 'kill-query', id: query.id, node: query.nodeId },
+  }
 }
 
 function prepareExplain(state: TopState, row: Row | null): Crumb | string | null {
@@ -195,7 +204,7 @@ function prepareExplain(state: TopState, row: Row | null): Crumb | string | null
 function explainRequest(state: TopState): DetailRequest | null {
   const crumb = crumbOf(state, 'explain')
   if (crumb === undefined) return null
-  const database = state.sample?.queries.find(({ id }) => id === crumb.id)?.database ?? ''
+  const database = queriesOf(state.sample).find(({ key }) => key === crumb.id)?.database ?? ''
   return { kind: 'explain', database, text: crumb.text }
 }
 

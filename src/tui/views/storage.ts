@@ -1,7 +1,7 @@
 /** View 7: WAL, memory, files by size, waiting merges, the next expiries, and the time until the disk is full. */
 
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
-import { forecastOf, hasFiles } from '../../client/documents/server-sample.js'
+import { forecastOf, hasFiles, type NodeSample } from '../../client/documents/server-sample.js'
 import { sectionsOfSample } from '../../client/sections/sections.js'
 import { SHARED_LABEL } from '../../engine/client.js'
 import { NO_RATES } from '../model/rates.js'
@@ -57,7 +57,9 @@ export const storageView: View = {
 function headLines(state: TopState): Line[] {
   const { sample, rates } = state
   const nodes = sample?.nodes ?? []
-  const sum = (read: (node: (typeof nodes)[number]) => number) => nodes.reduce((total, node) => total + read(node), 0)
+  // Each node stores all data, so the fullest one counts.
+  const most = (read: (node: NodeSample) => number) => Math.max(0, ...nodes.map(read))
+  const free = nodes.filter(({ disk }) => disk.totalBytes > 0).map(({ disk }) => disk.freeBytes)
   const forecasts = nodes.flatMap((node) => forecastOf(node) ?? [])
   const storage = sample!.storage
   const work = [storage.isFlushing ? 'flushing' : '', storage.isCompacting ? 'merging' : ''].filter(
@@ -65,17 +67,17 @@ function headLines(state: TopState): Line[] {
   )
   return [
     [
-      ...pair('WAL', formatBytes(sum(({ walBytes }) => walBytes))),
+      ...pair('WAL', formatBytes(most(({ walBytes }) => walBytes))),
       ...pair('syncs/s', formatRate((rates?.total ?? NO_RATES).syncs)),
-      ...pair('memtables', formatBytes(sum(({ memtableBytes }) => memtableBytes))),
-      ...pair('flushes waiting', String(sum(({ frozenMemtableCount }) => frozenMemtableCount))),
+      ...pair('memtables', formatBytes(most(({ memtableBytes }) => memtableBytes))),
+      ...pair('flushes waiting', String(most(({ frozenMemtableCount }) => frozenMemtableCount))),
       ...pair('now', work.length === 0 ? 'idle' : work.join(', ')),
     ],
     [
-      ...pair('files', formatCount(sum(({ fileCount }) => fileCount))),
-      ...pair('bytes', formatBytes(sum(({ fileBytes }) => fileBytes))),
+      ...pair('files', formatCount(most(({ fileCount }) => fileCount))),
+      ...pair('bytes', formatBytes(most(({ fileBytes }) => fileBytes))),
       ...pair('small files', formatShare(storage.smallFileShare)),
-      ...pair('disk free', formatBytes(sum(({ disk }) => disk.freeBytes))),
+      ...pair('disk free', formatBytes(free.length === 0 ? null : Math.min(...free))),
       ...pair('full in', forecasts.length === 0 ? 'no forecast' : `about ${formatAbout(Math.min(...forecasts))}`),
     ],
   ]

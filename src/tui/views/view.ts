@@ -3,6 +3,7 @@
  * from the state; a view has no state of its own.
  */
 
+import { missingNodeLines } from '../model/node-work.js'
 import type { Row, Table } from '../model/table.js'
 import type { Confirmation, Crumb, DetailRequest, TopState } from '../model/top-state.js'
 import type { Line } from '../text/line.js'
@@ -12,6 +13,8 @@ export interface Panel {
   readonly shrinkRank: number
   readonly lineCountMin: number
   readonly lines: readonly Line[]
+  /** Returns the panel with up to this many further lines, which nothing else needs. */
+  grow?(freeLineCount: number): readonly Line[]
 }
 
 export interface ViewAction {
@@ -34,3 +37,6 @@ export interface View {
 
 export const NO_PANELS = (): readonly Panel[] => []
 export const NOTHING_BEHIND = (): null => null
+export const MISSING_NODES = ({ sample }: TopState): readonly Panel[] => [
+  { shrinkRank: 0, lineCountMin: 1, lines: missingNodeLines(sample) },
+]

@@ -87,6 +87,18 @@ export function serveCancelJob({ activity }: ServerContext, exchange: Exchange) 
   answer(exchange, { cancelled: true })
 }
 
+/** `?node=` with `query=` or `job=` */
+export async function serveCancelOnNode({ settings }: ServerContext, exchange: Exchange) {
+  const kind = exchange.param('query') === '' ? 'job' : 'query'
+  const [node, id] = ['node', kind].map((name) => Number(/^\d{1,15}$/.exec(exchange.param(name))?.[0]))
+  if (Number.isNaN(node + id))
+    return exchange.error(400, 'give the ID of a node in node, and that of a query or job in query or job')
+  const view = settings.cluster?.view
+  if (!view) return exchange.error(409, 'this server is no member of a cluster; use KILL QUERY or /api/v1/jobs/cancel')
+  await view.cancel({ node, kind, id })
+  answer(exchange, { cancelled: true })
+}
+
 function answer(exchange: Exchange, document: unknown): void {
   exchange.json(200, JSON.stringify(toSnakeNames(document)))
 }
