@@ -9,9 +9,8 @@
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
 import { groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
-import { type TypeSets, uniteSchemas } from './schemas.js'
+import { type PooledRun, SchemaPool, type TypeSets } from './schema-pool.js'
 import { type GroupSpan, type RunChanges, TableTypes } from './table-types.js'
-import { TypeTotals } from './type-totals.js'
 
 /** One measurement in one shard group. */
 export interface TypeScope {
@@ -57,12 +56,17 @@ interface Policy {
 }
 
 export class FieldTypes {
-  readonly totals = new TypeTotals()
+  readonly #pool = new SchemaPool()
   readonly #policies = new Map<string, Policy>()
+
+  /** See footprint.ts. */
+  get byteCount(): number {
+    return this.#pool.byteCount
+  }
 
   /** 0 when no measurement is dormant anywhere. */
   get dormantCount(): number {
-    return this.totals.dormantCount
+    return this.#pool.dormantCount
   }
 
   /** The policies that have types. */
@@ -78,7 +82,7 @@ export class FieldTypes {
   /** Every type each field has in the shard groups that `range` touches. An answer never changes afterwards. */
   typesIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeSets {
     const runs = this.#runsIn(retentionPolicy, measurement, range)
-    return uniteSchemas(runs.filter(hasRows).map(({ fields }) => fields))
+    return this.#pool.unite(runs.filter(hasRows).map(({ fields }) => fields))
   }
 
   /** The shard groups that `range` touches and that have rows of the measurement, ascending. */
@@ -92,6 +96,13 @@ export class FieldTypes {
   groupsIn(retentionPolicy: string, measurement: string, range: TimeRange): readonly ShardGroupTypes[] {
     const spans = this.#runsIn(retentionPolicy, measurement, range).flatMap((run) => groupsOfRun(run, range))
     return spans.map(({ startNs }) => this.shardGroup(retentionPolicy, startNs)!)
+  }
+
+  /** Adds up the fields of the shard groups that `range` touches. One group counts as none, because a shorter range would have no fewer. */
+  columnCountIn(retentionPolicy: string, measurement: string, range: TimeRange): number {
+    const runs = this.#runsIn(retentionPolicy, measurement, range)
+    const sizes = runs.flatMap((run) => groupsOfRun(run, range).map(() => run.fields.size))
+    return sizes.length === 1 ? 0 : sizes.reduce((sum, size) => sum + size, 0)
   }
 
   /** Measurements of the shard groups that `range` touches, in any order. */
@@ -243,9 +254,10 @@ export class FieldTypes {
       change(table, measurement)
       if (!table.isEmpty) continue
       policy.tables.delete(measurement)
-      this.totals.countTable(-1)
+      this.#pool.countTable(-1)
     }
     policy.names = null
+    this.#pool.noteRemoval()
     if (policy.tables.size === 0 && policy.groups.size === 0) this.#policies.delete(policy.name)
   }
 
@@ -253,7 +265,7 @@ export class FieldTypes {
     return [...this.#policies.values()].filter(({ name }) => retentionPolicy === '' || name === retentionPolicy)
   }
 
-  #runsIn(retentionPolicy: string, measurement: string, range: TimeRange): TypeRun[] {
+  #runsIn(retentionPolicy: string, measurement: string, range: TimeRange): PooledRun[] {
     const runs = this.#policies.get(retentionPolicy)?.tables.get(measurement)?.runs ?? []
     // As in InfluxDB, a range that ends before it starts touches a shard group only if both ends are in it.
     const isInverted = range.startNs >= range.endNs
@@ -266,8 +278,8 @@ export class FieldTypes {
 
   #openTable(policy: Policy, measurement: string): TableTypes {
     policy.names = null
-    if (!policy.tables.has(measurement)) this.totals.countTable(1)
-    return getOrSet(policy.tables, measurement, () => new TableTypes(this.totals))
+    if (!policy.tables.has(measurement)) this.#pool.countTable(1)
+    return getOrSet(policy.tables, measurement, () => new TableTypes(this.#pool))
   }
 }
 

@@ -3,6 +3,8 @@
  * from them depends only on the data, while a reading of the heap depends on the garbage collector and on running queries.
  */
 
+import type { NumberRuns } from '../domain/collections/number-runs.js'
+
 /** Objects are in V8's heap, which has a limit of its own. Typed arrays are outside. */
 export interface Footprint {
   objectBytes: number
@@ -18,12 +20,15 @@ export const OBJECT_BYTES = {
   /** Includes the string that a query decodes. */
   tagValue: 40,
   typeRun: 130,
-  /** A field of one distinct schema, and its column in the entries of files. */
-  field: 160,
+  /** A distinct field of a database: its entries in the dictionaries of field types and of the files' columns. */
+  field: 280,
+  fieldNameByte: 2,
+  /** A distinct schema, or the encoded columns of a file, besides its runs. */
+  list: 130,
   file: 800,
   /** A measurement in a shared file. */
   member: 50,
-  /** The name of a measurement or field is part of several strings. */
+  /** The name of a measurement is part of several strings. */
   nameCharacter: 3,
 } as const
 
@@ -44,5 +49,9 @@ export function measurementBytes(name: string): number {
 }
 
 export function fieldBytes(name: string): number {
-  return OBJECT_BYTES.field + OBJECT_BYTES.nameCharacter * name.length
+  return OBJECT_BYTES.field + OBJECT_BYTES.fieldNameByte * Buffer.byteLength(name)
+}
+
+export function listBytes(runs: NumberRuns): number {
+  return OBJECT_BYTES.list + 2 * runs.length
 }

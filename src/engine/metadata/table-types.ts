@@ -4,13 +4,13 @@
  */
 
 import { groupStartAt, groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
-import { isSameSchema, isSharedSchema, shareSchema, withFields } from './schemas.js'
+import type { EncodedSchema } from './encoded-schema.js'
+import type { PooledRun, SchemaPool } from './schema-pool.js'
 import { firstAfter } from './shard-groups.js'
-import type { TypeTotals } from './type-totals.js'
 
 export type GroupSpan = Pick<TypeRun, 'startNs' | 'endNs' | 'groupNs'>
 
-interface Run extends TypeRun {
+interface Run extends PooledRun {
   readonly isStored: boolean
 }
 
@@ -21,17 +21,17 @@ export interface RunChanges {
 }
 
 export class TableTypes {
-  readonly #totals: TypeTotals
+  readonly #pool: SchemaPool
   #runs: Run[] = []
   /** The starts of stored runs that have been replaced. Null while nothing has changed. */
   #outdated: bigint[] | null = null
 
-  constructor(totals: TypeTotals) {
-    this.#totals = totals
+  constructor(pool: SchemaPool) {
+    this.#pool = pool
   }
 
   /** Ascending. */
-  get runs(): readonly TypeRun[] {
+  get runs(): readonly PooledRun[] {
     return this.#runs
   }
 
@@ -41,7 +41,7 @@ export class TableTypes {
   }
 
   /** The run with the shard group that begins at this time. */
-  runOf(startNs: bigint): TypeRun | undefined {
+  runOf(startNs: bigint): PooledRun | undefined {
     const index = this.#indexAfter(startNs)
     if (index === 0) return undefined
     const run = this.#runs[index - 1]
@@ -49,15 +49,14 @@ export class TableTypes {
   }
 
   load(run: TypeRun): void {
-    this.#insert(this.#indexAfter(run.startNs), makeRun(run, shareSchema(run.fields), run.isDormant, true))
+    this.#insert(this.#indexAfter(run.startNs), makeRun(run, this.#pool.encode(run.fields), run.isDormant, true))
   }
 
   /** `added` must not change afterwards. */
   addFields(group: GroupSpan, added: Schema): void {
     const old = this.runOf(group.startNs)
     const index = this.remove(group)
-    // A schema that grows field by field is shared at the next flush, so that it is not copied each time.
-    const fields = old === undefined ? this.#shareWithNeighbour(index, added) : withFields(old.fields, added)
+    const fields = old === undefined ? this.#pool.encode(added) : this.#pool.withFields(old.fields, added)
     this.#insert(index, makeRun(group, fields, old?.isDormant ?? false))
   }
 
@@ -109,8 +108,8 @@ export class TableTypes {
       while (isJoining && to < this.#runs.length && continues(this.#runs[to - 1], this.#runs[to])) to++
       let run = this.#runs[from]
       if (!run.isStored || to > from + 1) {
-        run = makeRun({ ...run, endNs: this.#runs[to - 1].endNs }, shareSchema(run.fields), run.isDormant, true)
-        this.#totals.add(run)
+        run = makeRun({ ...run, endNs: this.#runs[to - 1].endNs }, run.fields, run.isDormant, true)
+        this.#pool.add(run)
         for (let i = from; i < to; i++) this.#retire(this.#runs[i])
         added.push(run)
       }
@@ -122,20 +121,15 @@ export class TableTypes {
     return { removedStartsNs, added }
   }
 
-  #shareWithNeighbour(index: number, schema: Schema): Schema {
-    const near = this.#runs.at(Math.max(0, index - 1))?.fields
-    return near !== undefined && isSharedSchema(near) && isSameSchema(near, schema) ? near : shareSchema(schema)
-  }
-
   #insert(index: number, run: Run): void {
     if (this.#runs.length === 0) this.#runs = [run]
     else this.#runs.splice(index, 0, run)
-    this.#totals.add(run)
+    this.#pool.add(run)
   }
 
   #retire(run: Run): void {
     if (run.isStored) this.#outdated!.push(run.startNs)
-    this.#totals.remove(run)
+    this.#pool.remove(run)
   }
 
   /** The index of the first run that begins after this time. Most writes go to the last run. */
@@ -145,11 +139,16 @@ export class TableTypes {
   }
 }
 
-function makeRun({ startNs, endNs, groupNs }: GroupSpan, fields: Schema, isDormant: boolean, isStored = false): Run {
+function makeRun(
+  { startNs, endNs, groupNs }: GroupSpan,
+  fields: EncodedSchema,
+  isDormant: boolean,
+  isStored = false,
+): Run {
   return { startNs, endNs, groupNs, fields, isDormant, isStored }
 }
 
 function continues(run: TypeRun, next: TypeRun): boolean {
   const isAdjacent = run.endNs === next.startNs && run.groupNs === next.groupNs
-  return isAdjacent && run.isDormant === next.isDormant && isSameSchema(run.fields, next.fields)
+  return isAdjacent && run.isDormant === next.isDormant && run.fields === next.fields
 }

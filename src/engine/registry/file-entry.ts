@@ -5,6 +5,7 @@ import { Interner } from '../domain/collections/interner.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeSpan } from '../domain/time-range.js'
+import { type ColumnList, ENCODED_LENGTH_MIN, EncodedColumns } from './column-list.js'
 import { type FileMembers, findMember, type Member } from './file-members.js'
 
 /** Only a shared file has a column with the measurement. */
@@ -46,7 +47,7 @@ export interface FileEntry extends TimeSpan {
   readonly late: TimeSpan | null
   /** Points in this span may have several rows in the file, with different stamps. Absent: none has. */
   readonly repeats?: TimeSpan
-  readonly columns: readonly FileColumn[]
+  readonly columns: ColumnList
   /** Only in a shared file. In a copy from another node, the rows of other measurements do not count. */
   readonly members?: FileMembers
   /** The files that one flush or merge has packed small tables into have the same number. Packing them again would gain nothing. */
@@ -106,12 +107,21 @@ export function bytesIn(file: FileEntry, measurement: string): number {
 const lists = new Interner<readonly unknown[]>()
 
 /** Most files of a table have the same columns and members, and these lists can be a hundred times as large as the rest of an entry. */
-export function internLists<T extends Pick<FileEntry, 'columns' | 'members'>>(file: T): T {
-  const intern = <Item>(list: readonly Item[]) => lists.intern(JSON.stringify(list), list) as readonly Item[]
+export function internLists<T extends Pick<FileEntry, 'columns' | 'members'>>(
+  file: T,
+): Omit<T, 'columns'> & Pick<FileEntry, 'columns'> {
   const { columns, members } = file
   return {
     ...file,
-    columns: intern(columns),
+    columns: internColumns(columns),
     ...(members && { members: { ...members, names: intern(members.names) } }),
   }
+}
+
+export function internColumns(columns: ColumnList): ColumnList {
+  return columns.length < ENCODED_LENGTH_MIN ? intern([...columns]) : new EncodedColumns(columns)
+}
+
+function intern<Item>(list: readonly Item[]): readonly Item[] {
+  return lists.intern(JSON.stringify(list), list) as readonly Item[]
 }

@@ -5,16 +5,21 @@
  */
 
 import type { TableName } from '../domain/table-name.js'
-import type { FileColumn, FileEntry } from './file-entry.js'
+import type { ColumnList } from './column-list.js'
+import { type FileEntry, internColumns } from './file-entry.js'
 import { parseJson } from './json-with-bigint.js'
 
 const TABLE = /(?<="table":)\{.*?"\}(?=,"path":)/s
 const COLUMNS = /(?<="columns":)\[.*?"type":"[a-z]+"\}\]/s
 const NAMES = /(?<="members":\{"names":)\[.*?"\](?=,"rows":")/s
 
+/** The parser forgets the parsed parts when their texts grow longer than this. */
+const PARSED_CHARACTERS_MAX = 2 ** 24
+
 export class EntryParser {
   readonly #parsed = new Map<string, unknown>()
   readonly #names = new Map<string, string>()
+  #characterCount = 0
 
   file(text: string): FileEntry {
     const names = NAMES.exec(text)
@@ -29,9 +34,9 @@ export class EntryParser {
     if (table === null || columns === null || columns.index < table.index) return parseJson(text) as FileEntry
     const between = text.slice(table.index + table[0].length, columns.index)
     const rest = `${text.slice(0, table.index)}0${between}0${text.slice(columns.index + columns[0].length)}`
-    const file = parseJson(rest) as { table: TableName; columns: readonly FileColumn[] }
+    const file = parseJson(rest) as { table: TableName; columns: ColumnList }
     file.table = this.#shared(table[0])
-    file.columns = this.#shared(columns[0])
+    file.columns = this.#shared(columns[0], internColumns)
     return file as FileEntry
   }
 
@@ -43,8 +48,14 @@ export class EntryParser {
   }
 
   #shared<T>(text: string, finish = (value: T) => value): T {
-    let value = this.#parsed.get(text)
-    if (value === undefined) this.#parsed.set(text, (value = finish(parseJson(text) as T)))
-    return value as T
+    if (this.#parsed.has(text)) return this.#parsed.get(text) as T
+    if (this.#characterCount > PARSED_CHARACTERS_MAX) {
+      this.#parsed.clear()
+      this.#characterCount = 0
+    }
+    const value = finish(parseJson(text) as T)
+    this.#parsed.set(text, value)
+    this.#characterCount += text.length
+    return value
   }
 }

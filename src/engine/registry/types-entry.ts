@@ -28,7 +28,7 @@ const LIST_RANGE = /"startNs":\{"\$bigint":"-?\d+"\},"endNs":\{"\$bigint":"(-?\d
 const RUN_HEAD = /^\{"endNs":"(-?\d+)","groupNs":"(\d+)",/
 
 /** Entries are sorted by measurement, so equal ones are close together. */
-const PARSED_COUNT_MAX = 256
+const PARSED_CHARACTERS_MAX = 2 ** 20
 
 export function typesKey({ database, retentionPolicy, measurement }: TableName, startNs: bigint): string {
   return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
@@ -48,6 +48,7 @@ export function printTypes({ table: { retentionPolicy, measurement }, run, form 
 /** Entries that differ only in their times are parsed once, and share their schema. */
 export class TypesParser {
   readonly #parsed = new Map<string, Pick<TypeRun, 'fields' | 'isDormant'>>()
+  #characterCount = 0
 
   parse(key: string, text: string): TypesEntry {
     const [database, retentionPolicy, measurement, start] = JSON.parse(key) as string[]
@@ -65,9 +66,15 @@ export class TypesParser {
   }
 
   #contentOf(text: string, parse: typeof parseList) {
-    if (this.#parsed.size === PARSED_COUNT_MAX) this.#parsed.clear()
-    let content = this.#parsed.get(text)
-    if (content === undefined) this.#parsed.set(text, (content = parse(text)))
+    const known = this.#parsed.get(text)
+    if (known !== undefined) return known
+    if (this.#characterCount > PARSED_CHARACTERS_MAX) {
+      this.#parsed.clear()
+      this.#characterCount = 0
+    }
+    const content = parse(text)
+    this.#parsed.set(text, content)
+    this.#characterCount += text.length
     return content
   }
 }

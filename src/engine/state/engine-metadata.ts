@@ -56,8 +56,8 @@ export class EngineMetadata {
   }
 
   /** `EngineState` has the files. */
-  fileCounts(): { readonly fileCount: number; readonly memberCount: number } {
-    return { fileCount: 0, memberCount: 0 }
+  fileCounts(): { readonly fileCount: number; readonly memberCount: number; readonly listBytes: number } {
+    return { fileCount: 0, memberCount: 0, listBytes: 0 }
   }
 
   /** Which database this is: the same on all nodes of a cluster, and in what is restored from a backup. */

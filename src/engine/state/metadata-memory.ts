@@ -24,7 +24,7 @@ const WARNING_REPEAT_MS = 3_600_000
 interface MemoryParts {
   readonly options: EngineOptions
   readonly runtimes: ReadonlyMap<string, DatabaseRuntime>
-  fileCounts(): { readonly fileCount: number; readonly memberCount: number }
+  fileCounts(): { readonly fileCount: number; readonly memberCount: number; readonly listBytes: number }
 }
 
 export interface MetadataUse {
@@ -71,11 +71,14 @@ export class MetadataMemory {
   }
 
   #estimate(): Footprint {
-    const { fileCount, memberCount } = this.#parts.fileCounts()
-    const sum = { objectBytes: fileCount * OBJECT_BYTES.file + memberCount * OBJECT_BYTES.member, arrayBytes: 0 }
+    const { fileCount, memberCount, listBytes } = this.#parts.fileCounts()
+    const sum = {
+      objectBytes: fileCount * OBJECT_BYTES.file + memberCount * OBJECT_BYTES.member + listBytes,
+      arrayBytes: 0,
+    }
     for (const { seriesIndex, fieldTypes, limits } of this.#parts.runtimes.values()) {
       const { reserved } = limits
-      sum.objectBytes += seriesIndex.footprint.objectBytes + fieldTypes.totals.byteCount
+      sum.objectBytes += seriesIndex.footprint.objectBytes + fieldTypes.byteCount
       sum.objectBytes += reserved.measurements.size * OBJECT_BYTES.measurement
       sum.arrayBytes += seriesIndex.footprint.arrayBytes + reserved.series.size * ARRAY_BYTES.series
     }

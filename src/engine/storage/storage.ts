@@ -87,8 +87,8 @@ export class Storage {
     return this.#parts.pause
   }
 
-  get fileCounts(): Readonly<Tables['counts']> {
-    return this.#parts.tables.counts
+  get fileCounts(): Readonly<Tables['counts'] & { listBytes: number }> {
+    return { listBytes: this.#parts.tables.columns.byteCount, ...this.#parts.tables.counts }
   }
 
   get cacheByteCount(): number {

@@ -21,6 +21,7 @@ import { ALL_TIME } from '../domain/time-range.js'
 import { coversSpan, type Tombstone } from '../domain/tombstone.js'
 import { type FileEntry, isShared, measurementsIn } from '../registry/file-entry.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
+import { ColumnPool } from './column-pool.js'
 import { TableState } from './table-state.js'
 
 /** The files of all tables of a policy in one shard group. `table` is the shared table. */
@@ -49,6 +50,7 @@ interface Policy {
 export class Tables {
   /** All files, and the members of the shared ones. */
   readonly counts = { fileCount: 0, memberCount: 0 }
+  readonly columns = new ColumnPool()
   readonly #byKey = new Map<string, TableState>()
   readonly #withFiles = new Set<TableState>()
   readonly #databases = new Map<string, Map<string, Policy>>()
@@ -144,6 +146,7 @@ export class Tables {
       if (group.files.delete(file)) this.#count(file, -1)
       if (group.files.size === 0) this.#policyOf(file.table)!.groups.delete(file.bucketStartNs)
     }
+    this.columns.sweepIfDue()
   }
 
   /** Removes the files with their tombstones. */
@@ -248,7 +251,9 @@ export class Tables {
     }
   }
 
-  #count({ members }: FileEntry, step: 1 | -1): void {
+  #count({ members, columns }: FileEntry, step: 1 | -1): void {
+    if (step === 1) this.columns.add(columns)
+    else this.columns.remove(columns)
     this.counts.fileCount += step
     this.counts.memberCount += step * (members?.names.length ?? 0)
   }

@@ -28,6 +28,7 @@ import type { MetaCommand } from '../metadata/meta-state.js'
 import type { CatalogWriter } from '../query/catalog.js'
 import { type RunQuery, runOwnQuery } from '../query/own-query.js'
 import type { SeriesFrame } from '../query/result.js'
+import { ROLLUP_VALUES } from '../query/rollups/rollup.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
 import { findOtherWriter, hasSource, isForeign } from '../state/views/other-writers.js'
@@ -43,6 +44,8 @@ import { splitByTypes } from './split-by-types.js'
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
 /** An error may quote names and values of any length, and the metadata stores it. */
 const ERROR_CHARACTERS_MAX = 1000
+/** In a write, each field of each shard group takes as much memory as so many values. */
+const COLUMN_VALUES = 24
 
 export interface ViewParts {
   readonly state: ViewState
@@ -219,7 +222,14 @@ function valueCounts(state: ViewState, database: string, view: ViewQuery, run: B
     const table = { database, retentionPolicy, measurement }
     return state.fieldTypes(table, run.range).size * estimateRows(state, table, run.range)
   }
+  const columnCountOf = (measurement: string): number =>
+    state.runtime(database).fieldTypes.columnCountIn(view.sourcePolicy, measurement, run.range) *
+    (view.rollup === undefined ? 1 : ROLLUP_VALUES.length)
   return measurementsOf(state, database, view, run).map((measurement) =>
-    Math.max(countIn(view.sourcePolicy, measurement), countIn(view.targetPolicy, view.targetOf(measurement))),
+    Math.max(
+      countIn(view.sourcePolicy, measurement),
+      countIn(view.targetPolicy, view.targetOf(measurement)),
+      COLUMN_VALUES * columnCountOf(measurement),
+    ),
   )
 }

@@ -29,6 +29,8 @@ export interface TableRows {
   readonly hidden: readonly HiddenRows[]
   /** Ascending. Every visible row is in one of them. */
   readonly shardGroups: readonly TimeRange[]
+  /** Earlier calls have encoded so many files of these rows. */
+  readonly doneCount?: number
 }
 
 export interface EncodedFile {
@@ -40,32 +42,41 @@ export interface EncodedFile {
 export interface EncodedRows {
   readonly files: readonly EncodedFile[]
   readonly leftOut: LeftOutRows
+  /** False: further files need another call. */
+  readonly isComplete: boolean
 }
 
 /** A step encodes about this many values, in a millisecond or two. */
 const STEP_VALUES = 65_536
 /** The cost of a chunk besides its values, counted in values. */
 const CHUNK_VALUES = 200
+/** A column takes some hundred bytes however few rows it has, so one call stops after files with so many. */
+const COLUMN_COUNT_MAX = 65_536
 const SERIES_PER_STEP = 1024
 const KEPT_KEYS_MAX = 32_768
 
 export function* encodeRows(source: TableRows, options: PackOptions): Steps<EncodedRows> {
-  const { notes, chunks, series } = source
+  const { notes, chunks, series, doneCount = 0 } = source
   const rows = { chunks, shapes: source.shapes }
   const keys = yield* readKeys(chunks, series)
   const group = new RowGroup(rows, keys)
   const files: EncodedFile[] = []
   const keyOf = keyReader(series, source.shardGroups.length)
-  const leftOut = { overwrittenCount: 0, deletedCount: yield* countHiddenRows(chunks, series, source.hidden) }
-  for (const { shardGroup, order } of yield* sortRows(keys, source.hidden, source.shardGroups)) {
+  const deletedCount = doneCount > 0 ? 0 : yield* countHiddenRows(chunks, series, source.hidden)
+  const leftOut = { overwrittenCount: 0, deletedCount }
+  const sorted = yield* sortRows(keys, source.hidden, source.shardGroups)
+  let columnCount = 0
+  for (const { shardGroup, order } of sorted.slice(doneCount)) {
+    if (columnCount > COLUMN_COUNT_MAX) return { files, leftOut, isComplete: false }
     const repeatedCount = yield* countRepeatedRows(keys, order)
     const plan = yield* planFile(rows, keys, order)
     leftOut.overwrittenCount += repeatedCount - countFurtherStamps(plan)
     const { pieces, written } = yield* encodeFile({ notes, rows, keyOf, keys, group, plan }, options)
     files.push({ bucketStartNs: shardGroup.startNs, pieces, written })
+    columnCount += written.columns.length
     yield null
   }
-  return { files, leftOut }
+  return { files, leftOut, isComplete: true }
 }
 
 /** In a cluster, a point keeps a row for each stamp that still has a value. */

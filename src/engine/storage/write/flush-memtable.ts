@@ -17,6 +17,7 @@ import type { TableState } from '../table-state.js'
 import { idsOf, joinRemoved } from '../tables.js'
 import { clipSpan, hullOf, unionSpans } from '../time-span.js'
 import { addFiles, type DroppedRows, findDropped } from './add-files.js'
+import type { EncodedFile, EncodedRows, TableRows } from './encode-rows.js'
 import type { FileChange } from './file-change.js'
 import type { WriteContext } from './files-writer.js'
 import { type FlushedTable, joinTables, packMemtable } from './pack-memtable.js'
@@ -169,13 +170,12 @@ async function beginPack(
   const notes = { table, origin }
   // A file takes memory for each of its columns, however few rows it has.
   const fileBytes = COLUMN_BYTES * (rows.fields.length + 2) * Math.min(shardGroups.length, rows.rowCount)
-  const { encoded } = await encoder.beginRows({ notes, chunks, shapes, series, hidden, shardGroups })
+  const source = { notes, chunks, shapes, series, hidden, shardGroups }
+  const counts = { readCount, writtenCount: 0, overwrittenCount: 0, deletedCount: 0 }
+  const files = allFiles(encoder, source, (await encoder.beginRows(source)).encoded, counts)
   const place = async (): Promise<FileEntry[]> => {
-    const { files, leftOut } = await encoded
-    const writtenCount = files.reduce((sum, { written }) => sum + written.rowCount, 0)
-    options.safety.enforce('flush', checkBalance(table, { readCount, writtenCount, ...leftOut }))
     const entries: FileEntry[] = []
-    for (const { bucketStartNs, pieces, written } of files) {
+    for await (const { bucketStartNs, pieces, written } of files) {
       await pause()
       const { id, path, absolute } = nextFile(table, bucketStartNs)
       noteWritten({ id, path, sha256: written.sha256 })
@@ -194,9 +194,29 @@ async function beginPack(
         ...internLists(written),
       })
     }
+    options.safety.enforce('flush', checkBalance(table, counts))
     return entries
   }
   return { byteCount: byteCount + fileBytes, place }
+}
+
+/** Calls the encoder again until all rows are in files, and adds them up in `counts`. */
+async function* allFiles(
+  encoder: Encoder,
+  source: TableRows,
+  encoded: Promise<EncodedRows>,
+  counts: Record<'writtenCount' | 'overwrittenCount' | 'deletedCount', number>,
+): AsyncGenerator<EncodedFile> {
+  for (let doneCount = 0; ; ) {
+    const { files, leftOut, isComplete } = await encoded
+    for (const { written } of files) counts.writtenCount += written.rowCount
+    counts.overwrittenCount += leftOut.overwrittenCount
+    counts.deletedCount += leftOut.deletedCount
+    yield* files
+    if (isComplete) return
+    doneCount += files.length
+    encoded = (await encoder.beginRows({ doneCount, ...source })).encoded
+  }
 }
 
 /** The times at which the table's rows may repeat points of its older files. */

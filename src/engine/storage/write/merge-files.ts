@@ -67,7 +67,7 @@ async function writeOutput(
     path: pathOf(file),
     byteCount: file.byteCount,
     rowCount: file.rowCount,
-    columns: file.columns,
+    columns: [...file.columns],
     members,
   }))
   const notes = { table, origin: { merged: plan.map(shortHash) } }
@@ -102,7 +102,7 @@ function filesOf({ runs }: MergeOutput): FileEntry[] {
 
 /** Every row of the new file has each column, and repeated values take next to no room in a page. */
 async function measureValues(plan: CompactionPlan, reader: FileReader): Promise<number> {
-  const names = new Set(plan.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  const names = new Set(plan.flatMap(({ columns }) => [...columns].map(({ name }) => name)))
   let [rowCount, unpackedBytes] = [0, 0]
   for (const file of plan) {
     rowCount += file.rowCount + VALUES_PER_COLUMN
