@@ -41,6 +41,14 @@ groups:
           summary: '{{ $labels.instance }} keeps rejecting points.'
           description: Run hyperbyte top --view clients.
 
+      - alert: HyperbyteMetadataNearLimit
+        expr: hyperbyte_metadata_bytes > 0.8 * hyperbyte_metadata_limit_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is running out of memory for new series and fields.'
+          description: Run hyperbyte debug status, which names the limit that it needs.
+
       - alert: HyperbyteWritesRefused
         expr: rate(hyperbyte_refused_requests_total{use="write"}[5m]) > 0
         for: 15m

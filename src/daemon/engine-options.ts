@@ -9,16 +9,13 @@ import { MEMORY_PARTS } from '../config/fit-tuning.js'
 import type { ConfigValues } from '../config/option-table.js'
 import { availableMemoryBytes, ownMemoryBytes, thisMachine } from '../config/this-machine.js'
 import type { Age } from '../config/tier-parsers.js'
+import { METADATA_SHARE, PROGRAM_BYTES } from '../engine/client.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { openTierStore } from '../object-store/tier-store.js'
 import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
-/** What a server without data takes once its threads run. */
-const PROGRAM_BYTES = 192 * 2 ** 20
-/** The share of the remaining memory, and of the heap, that measurements, fields, series and the list of files may take. */
-const METADATA_SHARE = 1 / 2
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 
 /**

@@ -26,5 +26,6 @@ export {
   type TimeRange,
 } from './domain/time-range.js'
 export { formatTime, quoteIdent, quoteName, quoteString as quoteText } from './influxql/print-expr.js'
+export { METADATA_SHARE, PROGRAM_BYTES } from './metadata/metadata-room.js'
 export { heartbeatKeyOf } from './tier/bucket-keys.js'
 export { type ObjectFault, type ObjectStore, ObjectStoreError } from './tier/tier-options.js'

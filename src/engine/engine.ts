@@ -12,6 +12,7 @@ import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
 import type { FailedCheck } from './domain/safety-checks.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
+import type { MetadataShortage } from './metadata/metadata-room.js'
 import type { AcceptedDamage } from './mutations/accept-damages.js'
 import type { EngineInsight } from './observe/engine-insight.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
@@ -128,6 +129,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly backups: Pick<BackupNotes, 'add' | 'list'>
   /** Rows that are lost or unreadable, until an operator accepts their loss. */
   readonly damages: Damages
+  /** Null while the metadata is well below its limit of memory. */
+  metadataShortage(): MetadataShortage | null
   /** The jobs that a safety check has stopped since the start. */
   failedChecks(): readonly FailedCheck[]
   /** Shard groups whose expiry waits because the clock has jumped. */

@@ -17,6 +17,7 @@ import { printLines } from './line-protocol/print-lines.js'
 import { LocalFiles } from './local-files.js'
 import type { ContinuousRun } from './metadata/continuous-run.js'
 import type { Database, MetaCommand } from './metadata/meta-state.js'
+import type { MetadataShortage } from './metadata/metadata-room.js'
 import type { ShardGroups } from './metadata/shard-groups.js'
 import { acceptDamages } from './mutations/accept-damages.js'
 import { MetadataChanges } from './mutations/metadata-changes.js'
@@ -236,6 +237,7 @@ export class LocalEngine implements Engine, WritePath {
     if (await reserve.restore()) {
       await this.#state.commits.recordOwed()
       await registry.countStart()
+      await registry.sweepNames()
     }
     await this.#state.redo.resume()
     await this.rows.open()
@@ -243,6 +245,7 @@ export class LocalEngine implements Engine, WritePath {
     await this.backups.load()
     await this.files?.load()
     await this.repairs.start()
+    this.#state.metadataMemory.warnIfNear()
     if (options.hasHousekeeping === false) return
     this.#housekeeping.start()
     this.files?.start()
@@ -334,6 +337,10 @@ export class LocalEngine implements Engine, WritePath {
 
   runningQueries(): readonly QueryInfo[] {
     return this.#queries.list()
+  }
+
+  metadataShortage(): MetadataShortage | null {
+    return this.#state.metadataMemory.shortage
   }
 
   failedChecks(): readonly FailedCheck[] {

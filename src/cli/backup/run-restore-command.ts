@@ -36,6 +36,7 @@ import { type Moment, type PaceFlagValues, type SelectionFlagValues, toSelection
 import { openRepoStore } from './open-repo-store.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 import { readTierOptions, runFromTier } from './restore-with-tier.js'
+import { warnOfMetadata } from './warn-of-metadata.js'
 
 export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, PaceFlagValues {
   readonly repo?: string
@@ -198,6 +199,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       undoCommand: (id) => undoCommand(flags, id),
       releaseSafeguard: (id) => pin(id, false),
     })
+    await warnOfMetadata(target, (text) => parts.pace.warn(text))
     return { ...rowOutcome, place: target.name, rowOutcome }
   })
 }

@@ -21,6 +21,7 @@ import { notePathOf, type RestoreNote, readNote } from '../../operations/restore
 import { saveRecord } from '../../operations/switch/switch-record.js'
 import { describeLosses, isPartial } from '../backup/print-restored.js'
 import { checkpointsOf, withStagedEngine } from '../backup/run-restore-command.js'
+import { warnOfMetadata } from '../backup/warn-of-metadata.js'
 import { exitCode } from '../failure/exit-codes.js'
 import { OperationError } from '../failure/operation-error.js'
 import { readStartConfig } from '../flags/config-flags.js'
@@ -186,6 +187,7 @@ async function writeBackups(target: Target, backups: readonly ChosenBackup[], jo
   const databases = [...new Set(backups.flatMap((backup) => backup.databases.map((name) => job.newdb ?? name)))]
   await replaceFile(notePath, JSON.stringify({ command, databases, stamp } satisfies RestoreNote))
   for (const backup of backups) await writeBackup(target, backup, job)
+  await warnOfMetadata(target, (text) => job.pace.warn(text))
 }
 
 async function writeBackup(

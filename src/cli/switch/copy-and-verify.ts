@@ -21,6 +21,7 @@ import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '.
 import { StepJournal } from '../../operations/switch/step-journal.js'
 import { copyDatabase, type SwitchWork, verifyDatabase } from '../../operations/switch/switch-phases.js'
 import { planFromFlags } from '../backfill/plan-from-flags.js'
+import { warnOfMetadata } from '../backup/warn-of-metadata.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
 import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
@@ -74,6 +75,7 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
     const losses = differences.length === 0 ? explained : [...explained, `differences: ${listSome(differences, '; ')}`]
     if (!call.areLossesAccepted) refuseLosses(losses, explained.length > 0 ? 'partial' : 'mismatch')
     for (const loss of losses) progress.warn(loss)
+    await warnOfMetadata(call.target, (text) => progress.warn(text))
     progress.note(`the copy is finished; ${formatCount(pointCount)} values were compared`)
     return states
   } finally {

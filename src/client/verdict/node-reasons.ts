@@ -5,6 +5,7 @@
 
 import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.js'
 import { forecastOf, readNodeSample } from '../documents/server-sample.js'
+import { METADATA_TROUBLE } from '../sections/metadata-section.js'
 import { SAFETY_TROUBLE } from '../sections/safety-section.js'
 import type { Trouble } from '../sections/section.js'
 import { SECTIONS } from '../sections/sections.js'
@@ -35,6 +36,7 @@ const PROBE_TROUBLES = new Map<string, Omit<Trouble, 'text'>>([
   ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
   ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
   ['safety check', SAFETY_TROUBLE],
+  ['metadata', { ...METADATA_TROUBLE, hint: ASK_THERE }],
   ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
   ...SECTIONS.flatMap(({ key, outage }) =>
     outage ? [[key, { code: outage.code, severity: 'critical', hint: ASK_THERE }] as const] : [],

@@ -143,6 +143,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
       ...safetySection
         .reasons(engine.failedChecks())
         .map(({ text }) => ({ name: 'safety check', isPassing: false, message: text })),
+      ...metadataProbes(engine),
       ...sections.flatMap(sectionProbes),
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),
       ...(refusal === undefined
@@ -274,4 +275,9 @@ function timeText(ms: number): string {
 /** '' = none; times outside of what a calendar of JavaScript holds do not occur: InfluxDB's end in 2262. */
 function timeOfNs(ns: bigint | null): string {
   return ns === null ? '' : timeText(Number(ns / 1_000_000n))
+}
+
+function metadataProbes(engine: Engine) {
+  const shortage = engine.metadataShortage()
+  return shortage?.isFull ? [{ name: 'metadata', isPassing: false, message: shortage.text }] : []
 }

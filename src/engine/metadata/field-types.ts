@@ -69,6 +69,11 @@ export class FieldTypes {
     return this.#pool.dormantCount
   }
 
+  /** Whether a field of any measurement has this name, which then takes no further memory. */
+  hasName(field: string): boolean {
+    return this.#pool.hasName(field)
+  }
+
   /** The policies that have types. */
   policies(): string[] {
     return [...this.#policies.keys()]

@@ -44,6 +44,9 @@ export const ARRAY_BYTES = {
   tagValue: 36,
 } as const
 
+/** A shard group of a table, with a file of its own. */
+export const GROUP_FILE_BYTES = OBJECT_BYTES.file + OBJECT_BYTES.typeRun + OBJECT_BYTES.list
+
 export function measurementBytes(name: string): number {
   return OBJECT_BYTES.measurement + OBJECT_BYTES.nameCharacter * name.length
 }

@@ -139,6 +139,8 @@ export const OVERLAPS_LEVEL = 8
 export const SHARED_FILES_LEVEL = 7
 /** From this level on, nodes can take the progress of a view back, and know `ViewDefinition.history`. */
 export const REWIND_LEVEL = 8
+/** From this level on, a node's registry may have dictionaries of field names. */
+export const FIELD_NAMES_LEVEL = 8
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

@@ -38,6 +38,10 @@ export class SchemaPool {
     return this.#runBytes + items.length * OBJECT_BYTES.field + nameBytes * OBJECT_BYTES.fieldNameByte
   }
 
+  hasName(name: string): boolean {
+    return this.#dictionary.lastNamed(name) >= 0
+  }
+
   /** `plain` must not change afterwards. Pass the result to `add` at once. */
   encode(plain: Schema): EncodedSchema {
     if (this.#last?.plain !== plain || this.#last.encoded.useCount === 0)

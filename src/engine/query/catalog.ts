@@ -9,7 +9,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
 import type { BindValues } from '../influxql/bind-value.js'
-import type { Database, MetaCommand, MetaState } from '../metadata/meta-state.js'
+import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -30,6 +30,8 @@ export interface Catalog {
   readonly viewRefusal: string | null
   /** Why there can be no rollups; null when there can. */
   readonly rollupRefusal: string | null
+  /** Returns why the memory has no room for the metadata of a new rollup; null when it has. */
+  checkRollupRoom(database: string, policies: Record<'source' | 'target', RetentionPolicy>): string | null
   /** Whether a continuous query may have fill(prior). A cluster waits until all its nodes can read it. */
   readonly isPriorStored: boolean
   /** Whether a rollup may store areas and times. A cluster waits until all its nodes know them. */

@@ -19,6 +19,7 @@ import { hasDamagedLog, readLevelDb, type StoredEntry } from '../leveldb/read-le
 import { inLayout, isDataFile } from '../parquet/file-path.js'
 import { raftDirectoryOf } from '../ports/agreement.js'
 import type { EngineLog } from '../ports/engine-options.js'
+import { EntryReader } from '../registry/entry-reader.js'
 import { addMissingDatabases } from '../registry/missing-databases.js'
 import { Registry } from '../registry/registry.js'
 import { fileEntryOf } from '../registry/registry-entry.js'
@@ -160,7 +161,11 @@ async function rebuildRegistry(
 ): Promise<void> {
   const stored = await readLevelDb(directory)
   const flushed = { key: Buffer.from('flushed'), value: Buffer.from(String(flushedSequence)) }
-  const entries = [...stored.entries.filter(({ key }) => !flushed.key.equals(key)), flushed]
+  const reader = new EntryReader(stored.entries)
+  const entries = [
+    ...stored.entries.filter((entry) => !flushed.key.equals(entry.key) && reader.isReadable(entry)),
+    flushed,
+  ]
   const tables = entries.flatMap((entry) => fileEntryOf(entry)?.table ?? [])
   const hasNames = entries.some(({ key }) => Buffer.from(key).toString() === 'meta')
   // Databases in the WAL may have been dropped. They count only when the registry has no list of databases.

@@ -32,6 +32,8 @@ const FEATURES = [
   'shared-files',
   /** The WAL is in segment files. A program that does not know them would begin an empty WAL. Backups do not have this feature. */
   'segments',
+  /** Some entries refer to a dictionary. A program that does not know this would find no columns in their files. Backups do not have this feature. */
+  'field-names',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

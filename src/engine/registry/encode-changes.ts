@@ -16,6 +16,7 @@
  *   | 'last-shard-group'               | decimal, the highest number that a shard group ever had |
  *   | 'shard-group' 00 id as 8 hex digits | JSON, ShardGroup |
  *   | 'types' 00 table and start       | JSON, a run of field types, see types-entry.ts |
+ *   | 'names' 00 table                 | JSON, the dictionary of a wide table, see table-names.ts; a snapshot has none |
  *   | 'cq' 00 database 00 name         | JSON, the last run of a continuous query |     both percent-encoded
  *   | 'views'                          | JSON, StoredChanges of each materialized view |
  *   | 'backups'                        | JSON, notes of the last backups, newest first |

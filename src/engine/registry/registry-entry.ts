@@ -1,11 +1,15 @@
 /** The registry's entries as bytes. Backups, restores and repairs of a directory read them without an open registry. */
 
 import { bytesText } from '../domain/collections/bytes-text.js'
-import type { FileEntry } from './file-entry.js'
+import { type Feature, FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
+import { type FileEntry, internColumns } from './file-entry.js'
 import { parseJson } from './json-with-bigint.js'
 
 /** These keys describe the directory's own WAL. A restored directory has another one. */
 export const KEYS_OF_WAL = ['feed', 'deleted', 'redo-holds', 'redo-noted', 'redo-outbox']
+
+/** A restore may hold the entries of all files, so the long ones share their names. */
+const LONG_ENTRY_BYTES = 2 ** 14
 
 /** One key and its value, as bytes. */
 export interface RegistryEntry {
@@ -15,7 +19,9 @@ export interface RegistryEntry {
 
 /** The Parquet file in this entry; null for any other kind of entry. */
 export function fileEntryOf({ key, value }: RegistryEntry): FileEntry | null {
-  return bytesText(key).startsWith('file\0') ? (parseJson(bytesText(value)) as FileEntry) : null
+  if (!bytesText(key).startsWith('file\0')) return null
+  const file = parseJson(bytesText(value)) as FileEntry
+  return value.length < LONG_ENTRY_BYTES ? file : { ...file, columns: internColumns(file.columns) }
 }
 
 /** A file that a merge or a drop made superfluous. */
@@ -28,4 +34,26 @@ export interface RemovedFile {
 export function removedFileOf({ key, value }: RegistryEntry): RemovedFile | null {
   const [kind, id] = bytesText(key).split('\0')
   return kind === 'removed' ? { id: Number.parseInt(id, 16), sha256: bytesText(value) } : null
+}
+
+/** Returns a function to call with all entries, sorted by key, so that `features` comes before `format`. Null leaves an entry out. */
+export function featureRemover(removed: readonly Feature[]): (entry: RegistryEntry) => RegistryEntry | null {
+  let format: string | null = null
+  return (entry) => {
+    const kind = kindOf(entry)
+    if (kind === 'format' && format !== null) return withText(entry, format)
+    if (kind !== 'features') return entry
+    const features = (bytesText(entry.value).split(',') as Feature[]).filter((name) => !removed.includes(name))
+    format = formatOf(features)
+    return format === FORMAT_WITH_FEATURES ? withText(entry, features.join(',')) : null
+  }
+}
+
+export function kindOf({ key }: RegistryEntry): string {
+  const end = key.indexOf(0)
+  return bytesText(end < 0 ? key : key.subarray(0, end))
+}
+
+export function withText({ key }: RegistryEntry, text: string): RegistryEntry {
+  return { key, value: Buffer.from(text) }
 }

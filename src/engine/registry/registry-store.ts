@@ -21,7 +21,7 @@ const READ_AHEAD_BYTES = 2 ** 19
 /** Operations of a batch between two pauses. They take about 5 ms of the event loop. */
 const OPERATIONS_PER_TURN = 2048
 
-type Snapshot = ReturnType<LevelStore['snapshot']>
+export type Snapshot = ReturnType<LevelStore['snapshot']>
 export type Operation = { type: 'put'; key: Uint8Array; value: Uint8Array } | { type: 'del'; key: Uint8Array }
 
 const REVISION_KEY = Buffer.from('revision')
@@ -66,7 +66,7 @@ export class RegistryStore {
   }
 
   /** On a full disk this gives up the reserve: the registry must record a drop or delete before that can free space. */
-  async write(operations: () => Iterable<Operation>): Promise<void> {
+  async write(operations: () => Iterable<Operation> | Promise<Iterable<Operation>>): Promise<void> {
     try {
       await this.#tryWrite(operations).catch(async (error) => {
         if (!isNoSpace(error) || !(await this.#reserve.giveUp('all'))) throw error
@@ -79,7 +79,7 @@ export class RegistryStore {
     }
   }
 
-  async #tryWrite(operations: () => Iterable<Operation>): Promise<void> {
+  async #tryWrite(operations: () => Iterable<Operation> | Promise<Iterable<Operation>>): Promise<void> {
     try {
       // After a failed write, LevelDB refuses all writes until it is opened again.
       if (this.#isBroken) {
@@ -88,10 +88,11 @@ export class RegistryStore {
         this.#store = await openStore(this.#directory, this.#reserve)
         this.#isBroken = false
       }
+      const all = await operations()
       // For thousands of operations this takes a tenth of the time of one array.
       const batch = this.#store.batch()
       let count = 0
-      for (const operation of operations()) {
+      for (const operation of all) {
         if (operation.type === 'put') batch.put(operation.key, operation.value)
         else batch.del(operation.key)
         if (++count % OPERATIONS_PER_TURN === 0) await setImmediate()
@@ -187,15 +188,18 @@ export async function restoreStore(directory: string, entries: AsyncIterable<Reg
     })
   }
   let batch: Operation[] = []
+  let byteCount = 0
   let format = FORMAT_ENTRY
   try {
     for await (const { key, value } of entries) {
       // Last, because a store without it is not complete.
       if (bytesText(key) === 'format') format = { type: 'put', key, value }
       else if (!KEYS_OF_WAL.includes(bytesText(key))) batch.push({ type: 'put', key, value })
-      if (batch.length < READ_AHEAD) continue
+      byteCount += value.length
+      if (batch.length < READ_AHEAD && byteCount < READ_AHEAD_BYTES) continue
       await write(batch)
       batch = []
+      byteCount = 0
     }
     await write([...batch, format], { sync: true })
   } finally {

@@ -12,7 +12,8 @@ import type { Witness } from '../disk/witness.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type Feature, parseFeatures } from './directory-format.js'
-import { operationsOf, parseTombstone } from './encode-changes.js'
+import { parseTombstone } from './encode-changes.js'
+import { EntryReader } from './entry-reader.js'
 import type { FileEntry } from './file-entry.js'
 import { parseJson } from './json-with-bigint.js'
 import type {
@@ -25,17 +26,20 @@ import type {
   StoredDigest,
   TierNote,
 } from './meta-change.js'
-import { EntryParser } from './parse-entries.js'
-import { type RegistryEntry, type RemovedFile, removedFileOf } from './registry-entry.js'
-import { FORMAT_ENTRY, RegistryStore, restoreStore } from './registry-store.js'
+import { featureRemover, kindOf, type RegistryEntry, type RemovedFile, removedFileOf } from './registry-entry.js'
+import { FORMAT_ENTRY, RegistryStore, restoreStore, type Snapshot } from './registry-store.js'
 import type { TombstoneEntry } from './tombstone-entry.js'
-import { type TypesEntry, TypesParser } from './types-entry.js'
+import type { TypesEntry } from './types-entry.js'
+import { operationsWithNames, sweepOperations } from './write-names.js'
+
+/** `types` yields its entries when they have so many fields. */
+const YIELDED_FIELDS_MAX = 2 ** 15
 
 /** The registry at one moment. */
 export interface RegistrySnapshot {
   flushedSequence(): Promise<bigint>
   files(): AsyncIterable<FileEntry>
-  /** All entries, sorted by key. */
+  /** All entries, sorted by key. Each has its own names, as all releases read it. */
   entries(): AsyncIterable<RegistryEntry>
   close(): Promise<void>
 }
@@ -48,6 +52,8 @@ export interface RegistryParts {
 }
 
 export class Registry {
+  /** Whether long lists of names may refer to dictionaries, which locks out earlier releases. */
+  mayEncodeNames = (): boolean => false
   readonly #directory: string
   readonly #witness: Witness | null
   readonly #store: RegistryStore
@@ -99,13 +105,20 @@ export class Registry {
     const text = (key: string) => this.#store.text(key, snapshot)
     const range = () => this.#store.range('file', snapshot)
     const all = () => this.#store.all(snapshot)
+    const openReader = () => this.#openReader(snapshot)
     return {
       flushedSequence: async () => BigInt((await text('flushed')) ?? '0'),
       async *files() {
-        for await (const [, value] of range()) yield parseJson(bytesText(value)) as FileEntry
+        const reader = await openReader()
+        for await (const [, value] of range()) yield reader.file(bytesText(value))
       },
       async *entries() {
-        for await (const [key, value] of all()) yield { key, value }
+        const reader = await openReader()
+        const rewrite = featureRemover(['field-names'])
+        for await (const [key, value] of all()) {
+          const entry = rewrite({ key, value })
+          if (entry !== null && kindOf(entry) !== 'names') yield reader.withOwnNames(entry)
+        }
       },
       close: () => snapshot.close(),
     }
@@ -199,10 +212,10 @@ export class Registry {
 
   /** In the order of their ids. */
   async allFiles(): Promise<FileEntry[]> {
-    const parser = new EntryParser()
+    const reader = await this.#openReader()
     const files: FileEntry[] = []
     for await (const entries of this.#store.texts('file'))
-      for (const [, value] of entries) files.push(parser.file(value))
+      for (const [, value] of entries) files.push(reader.file(value))
     return files
   }
 
@@ -237,9 +250,18 @@ export class Registry {
 
   /** Some hundred at a time. */
   async *types(): AsyncGenerator<readonly TypesEntry[]> {
-    const parser = new TypesParser()
-    for await (const entries of this.#store.texts('types')) {
-      yield entries.map(([key, value]) => parser.parse(key.slice('types\0'.length), value))
+    const reader = await this.#openReader()
+    for await (const texts of this.#store.texts('types')) {
+      const entries: TypesEntry[] = []
+      let fieldCount = 0
+      for (const [key, text] of texts) {
+        entries.push(reader.types(key, text))
+        fieldCount += entries.at(-1)!.run.fields.size
+        if (fieldCount < YIELDED_FIELDS_MAX) continue
+        yield entries.splice(0)
+        fieldCount = 0
+      }
+      if (entries.length > 0) yield entries
     }
   }
 
@@ -307,12 +329,34 @@ export class Registry {
    * when the disk refuses the write, and `unavailable` after `close`.
    */
   apply(changes: readonly MetaChange[]): Promise<void> {
-    // The write would fail, and the one after it would open the store again.
-    if (this.#isClosed) return Promise.reject(new HyperbyteError('unavailable', 'the database is closing'))
-    const applied = this.#lastChange.then(async () => {
-      await this.#store.write(() => operationsOf(changes))
+    return this.#inTurn(async () => {
+      await this.#store.write(() => operationsWithNames(this.#nameStore, changes, this.mayEncodeNames()))
       for (const change of changes) if (change.kind === 'set-flushed') this.#flushedSequence = change.sequence
     })
+  }
+
+  /** Frees the names of fields that no entry has any more. It reads all entries of files, so call it only at a start. */
+  sweepNames(): Promise<void> {
+    return this.#inTurn(async () => {
+      if ((await this.features()).includes('field-names'))
+        await this.#store.write(() => sweepOperations(this.#nameStore))
+    })
+  }
+
+  get #nameStore() {
+    return { store: this.#store, features: () => this.features() }
+  }
+
+  async #openReader(snapshot?: Snapshot): Promise<EntryReader> {
+    const dictionaries: RegistryEntry[] = []
+    for await (const [key, value] of this.#store.range('names', snapshot)) dictionaries.push({ key, value })
+    return new EntryReader(dictionaries)
+  }
+
+  #inTurn(write: () => Promise<void>): Promise<void> {
+    // The write would fail, and the one after it would open the store again.
+    if (this.#isClosed) return Promise.reject(new HyperbyteError('unavailable', 'the database is closing'))
+    const applied = this.#lastChange.then(write)
     this.#lastChange = applied.catch(() => {})
     return applied
   }

@@ -1,10 +1,9 @@
 /** Takes all that refers to a bucket out of a registry's entries, or puts it in. A backup has none of it, so it restores alone. */
 
 import { bytesText } from '../domain/collections/bytes-text.js'
-import { type Feature, FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
 import type { FileEntry } from './file-entry.js'
 import { printJson } from './json-with-bigint.js'
-import { fileEntryOf, type RegistryEntry } from './registry-entry.js'
+import { featureRemover, fileEntryOf, kindOf, type RegistryEntry, withText } from './registry-entry.js'
 
 type Entries = AsyncIterable<RegistryEntry>
 
@@ -15,22 +14,14 @@ export function asLocal({ cold: _, ...file }: FileEntry): FileEntry {
   return file
 }
 
-/** Also drops the feature `segments`, because a backup has records and no WAL. Entries are sorted by key, so `features` comes before `format`. */
+/** Also drops the feature `segments`, because a backup has records and no WAL. */
 export async function* withoutTier(entries: Entries): AsyncGenerator<RegistryEntry> {
-  let format: string | null = null
-  for await (const entry of entries) {
-    const kind = kindOf(entry)
-    if (kind === 'features') {
-      const features = bytesText(entry.value)
-        .split(',')
-        .filter((name) => name !== 'cold' && name !== 'segments') as Feature[]
-      format = formatOf(features)
-      if (format === FORMAT_WITH_FEATURES) yield withText(entry, features.join(','))
-    } else if (kind === 'format') yield format === null ? entry : withText(entry, format)
-    else if (kind === 'file') {
-      const file = fileEntryOf(entry)!
-      yield file.cold === undefined ? entry : withText(entry, printJson(asLocal(file)))
-    } else if (!OF_TIERING.includes(kind)) yield entry
+  const rewrite = featureRemover(['cold', 'segments'])
+  for await (const stored of entries) {
+    const entry = rewrite(stored)
+    if (entry === null || OF_TIERING.includes(kindOf(entry))) continue
+    const file = kindOf(entry) === 'file' && bytesText(entry.value).includes('"cold":') ? fileEntryOf(entry) : null
+    yield file?.cold === undefined ? entry : withText(entry, printJson(asLocal(file)))
   }
 }
 
@@ -48,13 +39,4 @@ export async function* withTierOf(entries: Entries, moved: Entries): AsyncGenera
 export async function* withoutFiles(entries: Entries): AsyncGenerator<RegistryEntry> {
   for await (const entry of entries)
     if (!['file', 'tombstone', 'removed', 'damage'].includes(kindOf(entry))) yield entry
-}
-
-function kindOf({ key }: RegistryEntry): string {
-  const end = key.indexOf(0)
-  return bytesText(end < 0 ? key : key.subarray(0, end))
-}
-
-function withText({ key }: RegistryEntry, text: string): RegistryEntry {
-  return { key, value: Buffer.from(text) }
 }

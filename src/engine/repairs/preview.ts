@@ -12,6 +12,7 @@ import { actionsOf, CheckPass } from './check-pass.js'
 import { checkViews } from './check-views.js'
 import { COPY_COUNT, changedRange, checkRoom, rowsToCopy } from './copy-slice.js'
 import { listUnits, openSources, type Unit } from './list-units.js'
+import type { MetadataGrowth } from './metadata-growth.js'
 import { findMatches, readPieces, type Source, shiftRows, sizeOf } from './read-pieces.js'
 import { printSeries, refusalAt } from './refusal.js'
 import type { RepairParts } from './repair-parts.js'
@@ -28,8 +29,13 @@ export interface Preview {
   readonly sample: readonly Readonly<Record<'before' | 'after' | 'before_time' | 'after_time', string>>[]
 }
 
-/** Throws `invalid` and `no-space`. Conflicts are only counted. */
-export async function previewRepair(parts: RepairParts, context: RepairContext, nowNs: bigint): Promise<Preview> {
+/** Throws `invalid` and `no-space`. Conflicts are only counted. All stages of a repair share `metadata`. */
+export async function previewRepair(
+  parts: RepairParts,
+  context: RepairContext,
+  nowNs: bigint,
+  metadata: MetadataGrowth,
+): Promise<Preview> {
   const { state, plan } = context
   const pass = new CheckPass(context)
   const growth = new SeriesGrowth(context)
@@ -50,7 +56,9 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
         growth.add(each, sources)
         if (sample.length < SAMPLE_COUNT) addToSample(sample, each, actions.get(each.old.measurement)!, plan.shiftNs)
       }
-      for (const rows of (await rowsToCopy(context, unit, sources, repaired)).rows) {
+      const copied = (await rowsToCopy(context, unit, sources, repaired)).rows
+      metadata.add(context, unit.group, { copied, moved: repaired.flatMap(({ moved }) => moved) })
+      for (const rows of copied) {
         const rowCount = countOf(presentRows(rows))
         size += (sizeOf(rows) * rowCount) / rows.rowCount
         byteCount += rowCount * rowBytesOf(context, sources[0], unit)
@@ -58,6 +66,8 @@ export async function previewRepair(parts: RepairParts, context: RepairContext, 
     }
   }
   growth.check()
+  const refusal = state.metadataMemory.checkJob(metadata.footprint)
+  if (refusal !== null) throw new HyperbyteError('invalid', `this repair copies too many series at once: ${refusal}`)
   // Each copy goes through the WAL, and then into files.
   if (size > 0)
     await checkRoom(parts.state, COPY_COUNT * byteCount + Math.min(COPY_COUNT * 8 * size, state.options.walBytesMax))

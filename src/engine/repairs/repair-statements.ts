@@ -24,6 +24,7 @@ import { rollupsOf } from '../views/rollup-seams.js'
 import { defineRepair } from './define-repair.js'
 import { previewUndo, undoStages } from './define-undo.js'
 import { durationsOf, readerOf } from './journals.js'
+import { MetadataGrowth } from './metadata-growth.js'
 import { findSkipped, planStages } from './plan-stages.js'
 import { type Preview, previewRepair } from './preview.js'
 import { outcomeFrame, previewFrames, showRepairs } from './repair-frames.js'
@@ -92,8 +93,9 @@ export class RepairStatements {
     const definition = skipped.length === 0 ? staged : { skipped, ...staged }
     pushAll(warnings, [...defined.warnings, ...repairWarnings(plan, catalog, isPreview), ...ofSkipped])
     const previews: Preview[] = []
+    const metadata = new MetadataGrowth()
     for (const each of plansOf(definition))
-      previews.push(await previewRepair(this.#parts, { plan: each, ...reader }, request.nowNs))
+      previews.push(await previewRepair(this.#parts, { plan: each, ...reader }, request.nowNs, metadata))
     if (defined.doubt !== null && previews.some(({ pointCount }) => pointCount > 0))
       throw new HyperbyteError('invalid', defined.doubt)
     if (isPreview) {

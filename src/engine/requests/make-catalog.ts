@@ -12,6 +12,7 @@ import { withNumbers } from '../metadata/shard-numbers.js'
 import type { Catalog } from '../query/catalog.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ViewState } from '../state/views/view-state.js'
+import { rollupGrowth } from '../views/rollup-growth.js'
 import { rollupsOf } from '../views/rollup-seams.js'
 
 export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
@@ -44,6 +45,7 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     get areBucketsTimed() {
       return state.hasLevel(TIMED_BUCKETS_LEVEL)
     },
+    checkRollupRoom: (database, policies) => state.metadataMemory.checkJob(rollupGrowth(state, database, policies)),
     trustedNowNs: (durationNs) => state.trustedClock.nowNs(durationNs),
     rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),

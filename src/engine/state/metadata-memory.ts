@@ -1,6 +1,6 @@
 /**
  * Bounds the memory of all databases' metadata. When its estimate reaches the limit, clients can add no measurement, field or series.
- * Known ones still take points. A start, a replay, replication and a restore never come here.
+ * Known ones still take points. A start, a replay, replication and a restore pass the limit. Rollups and repairs ask before they begin.
  */
 
 import { batchOf, type MeasurementBatch, type PointBatch } from '../domain/points/point-batch.js'
@@ -8,6 +8,15 @@ import { selectRows } from '../domain/points/select-rows.js'
 import { ALL_TIME, intersects } from '../domain/time-range.js'
 import type { CheckedBatch, WritePolicy } from '../metadata/check-batch.js'
 import { ARRAY_BYTES, type Footprint, fieldBytes, measurementBytes, OBJECT_BYTES } from '../metadata/footprint.js'
+import {
+  checkJob,
+  findShortage,
+  type MetadataShortage,
+  type MetadataUse,
+  measureUse,
+  mebibytes,
+} from '../metadata/metadata-room.js'
+import { COPIES_DATABASE } from '../metadata/repair.js'
 import type { LimitCheck } from '../metadata/series/series-limits.js'
 import type { EngineOptions } from '../ports/engine-options.js'
 import type { DatabaseRuntime } from './database-runtime.js'
@@ -18,20 +27,12 @@ const HISTORY_SHARE = 1 / 4
 const PRESENT_NS = 86_400_000_000_000n
 const GROUP_BYTES = OBJECT_BYTES.typeRun + OBJECT_BYTES.member
 
-const WARNING_SHARE = 0.8
 const WARNING_REPEAT_MS = 3_600_000
 
 interface MemoryParts {
   readonly options: EngineOptions
   readonly runtimes: ReadonlyMap<string, DatabaseRuntime>
   fileCounts(): { readonly fileCount: number; readonly memberCount: number; readonly listBytes: number }
-}
-
-export interface MetadataUse {
-  readonly byteCount: number
-  readonly byteCountMax: number
-  /** V8's heap leaves less room than `memory.limit`. */
-  readonly isHeapBound: boolean
 }
 
 export interface GrowingWrite {
@@ -50,10 +51,16 @@ export class MetadataMemory {
   }
 
   get use(): MetadataUse {
-    const { metadataBytesMax = Infinity, metadataHeapBytesMax = Infinity } = this.#parts.options
-    const { objectBytes, arrayBytes } = this.#estimate()
-    const byteCountMax = Math.min(metadataBytesMax, metadataHeapBytesMax + arrayBytes)
-    return { byteCount: objectBytes + arrayBytes, byteCountMax, isHeapBound: byteCountMax < metadataBytesMax }
+    return measureUse(this.#estimate(), this.#parts.options)
+  }
+
+  get shortage(): MetadataShortage | null {
+    return findShortage(this.#estimate(), this.#parts.options, this.#removal)
+  }
+
+  /** Returns why a job of the server may not add so much; null when it may. */
+  checkJob(added: Footprint): string | null {
+    return checkJob(this.#estimate(), added, this.#parts.options, this.#removal)
   }
 
   /** Returns the rows whose new metadata fits; null when all do. */
@@ -62,11 +69,11 @@ export class MetadataMemory {
     const addedBytesMax = growthBound(write)
     if (addedBytesMax === 0) return null
     const { use } = this
-    this.#warnIfNear(use)
+    this.warnIfNear()
     if (use.byteCount + addedBytesMax <= use.byteCountMax) return null
     const { batch, refused } = admitRows(write, use)
     if (refused === null) return null
-    const reason = `memory.limit exceeded: metadata takes ${mebibytes(use.byteCount)} of its ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${adviceFor(use)}`
+    const reason = `memory.limit exceeded: metadata takes ${mebibytes(use.byteCount)} of its ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${this.#removal}, or raise ${settingOf(use)}`
     return { batch, refusals: [{ kind: 'series', rowCount: write.checked.batch.rowCount - batch.rowCount, reason }] }
   }
 
@@ -85,15 +92,17 @@ export class MetadataMemory {
     return sum
   }
 
-  #warnIfNear(use: MetadataUse): void {
+  warnIfNear(): void {
     const { log, monotonicMs } = this.#parts.options
-    const { byteCount, byteCountMax } = use
-    if (byteCount < WARNING_SHARE * byteCountMax || monotonicMs() - this.#warnedAtMs < WARNING_REPEAT_MS) return
+    const { shortage } = this
+    if (shortage === null || monotonicMs() - this.#warnedAtMs < WARNING_REPEAT_MS) return
     this.#warnedAtMs = monotonicMs()
-    const fact = `metadata takes ${mebibytes(byteCount)} of the ${mebibytes(byteCountMax)} MiB that memory.limit leaves for it`
-    log.warn(`${fact}; above that, new measurements, fields and series are refused`, {
-      hint: `hyperbyte debug cardinality shows who writes the series; ${adviceFor(use)}`,
-    })
+    log.warn(shortage.text, { hint: shortage.hint })
+  }
+
+  get #removal(): string {
+    const hasCopies = (this.#parts.runtimes.get(COPIES_DATABASE)?.seriesIndex.count ?? 0) > 0
+    return `${hasCopies ? 'free the copies of repairs with DROP REPAIR, ' : ''}drop data that you do not need`
   }
 }
 
@@ -102,7 +111,7 @@ function growthBound({ runtime, checked: { batch, newTypes } }: GrowingWrite): n
   const { seriesIndex } = runtime
   let byteCount = newTypes.length * (GROUP_BYTES + OBJECT_BYTES.table)
   for (const fields of new Set(newTypes.map((scope) => scope.fields))) {
-    for (const name of fields.keys()) byteCount += fieldBytes(name)
+    for (const name of fields.keys()) if (!runtime.fieldTypes.hasName(name)) byteCount += fieldBytes(name)
   }
   for (const { measurement, series, rowCount } of batch.measurements) {
     const before = byteCount
@@ -183,13 +192,6 @@ function seriesBytes({ seriesTable }: DatabaseRuntime, ordinal: number): number 
   return ARRAY_BYTES.series + 2 * seriesTable.keyOf(ordinal).length
 }
 
-function adviceFor({ isHeapBound }: MetadataUse): string {
-  const setting = isHeapBound
-    ? "the limit of Node's heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES"
-    : 'memory.limit'
-  return `drop data that you do not need, or raise ${setting}`
-}
-
-function mebibytes(byteCount: number): number {
-  return Math.round(byteCount / 2 ** 20)
+function settingOf({ isHeapBound }: MetadataUse): string {
+  return isHeapBound ? "the limit of Node's heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES" : 'memory.limit'
 }

@@ -35,7 +35,7 @@ export class ColumnPool {
 
   sweepIfDue(): void {
     if (this.#removedCount <= REMOVED_SHARE_MIN * this.#useCounts.size) return
-    const lists = [...this.#useCounts.keys()].filter(({ dictionary }) => dictionary === this.#dictionary)
+    const lists = [...this.#useCounts.keys()]
     this.#dictionary = this.#dictionary.shrinkTo(lists)
     this.byteCount = lists.reduce((sum, { runs }) => sum + listBytes(runs), 0)
     this.#removedCount = 0

@@ -124,6 +124,13 @@ test.each([
     2,
   ],
   ['failed flushes', server({}, { flush_error_count: 2 }), ['flush_failed'], 'warning', 1],
+  [
+    'full metadata',
+    server({ metadata_shortage: { is_full: true, text: 'full', hint: 'raise it' } }),
+    ['metadata_full'],
+    'critical',
+    2,
+  ],
   ['a disk that is nearly full', server({ disk_free_bytes: String(2 * GIB) }), ['disk_tight'], 'warning', 1],
   ['a full disk', server({ disk_free_bytes: '1000' }), ['disk_full'], 'critical', 2],
   ['nothing', server(), [], 'ok', 0],
@@ -247,6 +254,7 @@ function failing(name: string) {
 test.each([
   ['data_damaged', failing('stored data')],
   ['read_only', failing('ready')],
+  ['metadata_full', failing('metadata')],
   ['certificate_ends', failing('certificate')],
   [
     'safety_check_failed',

@@ -31,6 +31,7 @@ export class FakeEngine implements Engine {
   readonly clickhouse = null
   readonly files: FileStore = {
     tier: null,
+    metadataShortage: () => null,
     checkpoint: () => Promise.reject(new Error('nothing to copy')),
     readChanges: () => Promise.reject(new Error('nothing to read')),
     warmUp: async () => {},

@@ -16,6 +16,8 @@ export interface NumberedShapes {
 
 /** So many shapes are remembered by their text. Any other one is listed again each time that it is added. */
 const KNOWN_COUNT_MAX = 256
+/** The text of a wide shape takes more than its row. */
+const KNOWN_BYTES_MAX = 2 ** 21
 /** About what a field takes, with its name and its entry in a map. */
 const FIELD_BYTES = 128
 
@@ -51,7 +53,7 @@ export class ShapeList implements NumberedShapes {
     const numbers = (this.numbers = withRoom(this.numbers, this.#end))
     numbers[start] = fields.length
     for (let slot = 0; slot < fields.length; slot++) numbers[start + 1 + slot] = this.#numberOf(fields[slot])
-    if (this.#known.size < KNOWN_COUNT_MAX) {
+    if (this.#known.size < KNOWN_COUNT_MAX && this.#textBytes < KNOWN_BYTES_MAX) {
       this.#known.set(text, start)
       this.#textBytes += text.length
     }

@@ -55,6 +55,30 @@ export function seriesKey(tags: readonly Tag[]): string {
   return lastKey[1]
 }
 
+/** Below this share of filled cells, a column for each value takes less memory than columns with all rows. */
+const DENSE_SHARE_MIN = 1 / 32
+
+/** Splits a sparse series by time, so that its rows cost their values and not all fields. The times stay ascending. */
+export function* splitSparse<Cell>(cells: Cells<Cell>): Generator<Cells<Cell>> {
+  for (const [key, series] of cells.series) {
+    const byTime = new Map<bigint | null, Cells<Cell>>()
+    const open = (timeNs: bigint | null) => byTime.get(timeNs) ?? byTime.set(timeNs, new Cells()).get(timeNs)!
+    if (isSparse(series)) {
+      for (const [field, column] of series.fields)
+        for (const [timeNs, cell] of column) open(timeNs).set({ tags: series.tags, field, timeNs }, cell)
+    } else open(null).series.set(key, series)
+    for (const [, part] of [...byTime].sort(([a], [b]) => Number(a! - b!))) yield part
+  }
+}
+
+function isSparse({ fields }: SeriesCells<unknown>): boolean {
+  const columns = [...fields.values()].filter(({ size }) => size > 0)
+  if (columns.length * DENSE_SHARE_MIN <= 1) return false
+  const times = new Set<bigint>()
+  for (const column of columns) for (const timeNs of column.keys()) times.add(timeNs)
+  return columns.reduce((sum, { size }) => sum + size, 0) < DENSE_SHARE_MIN * columns.length * times.size
+}
+
 /** Stores a value in the row of the current cell. */
 export type PutValue = (name: string, type: FieldType, value: Value) => void
 

@@ -63,10 +63,15 @@ export function defineRollup(statement: CreateRollup, catalog: Catalog, createdN
   const rollup = { intervalNs, adoptedNs: ALL_TIME.startNs, ...(catalog.areBucketsTimed && { isTimed: true as const }) }
   const definition = { name, createdNs, sourcePolicy, targetPolicy: name, select, keepsNames: true, rollup }
   const defined = { database, source, target, definition }
+  // A restore names the frozen buckets, and must not lose its rollup.
+  const isKnown =
+    (statement.frozenNs !== null && existing !== undefined) ||
+    database.views?.some((view) => view.definition.name === name)
   const reason =
     checkNeighbours(defined) ??
     checkDurations(statement, defined) ??
-    checkViewPolicies(viewQueryOf(definition), { ...database, retentionPolicies: [source, target] })
+    checkViewPolicies(viewQueryOf(definition), { ...database, retentionPolicies: [source, target] }) ??
+    (isKnown ? null : catalog.checkRollupRoom(database.name, defined))
   if (reason !== null) throw refusal(name, reason)
   return defined
 }

@@ -10,7 +10,7 @@ import type { SeriesRows } from '../catalog.js'
 import type { SeriesFrame } from '../result.js'
 import { seriesOf } from '../run-into.js'
 import { type Buckets, encodeBuckets } from './bucket-rows.js'
-import { Cells, seriesKey } from './cells.js'
+import { Cells, seriesKey, splitSparse } from './cells.js'
 import { AGGREGATES, ROLLUP_VALUES } from './rollup.js'
 import { canMerge, mergeSummaries, type Summary, trapezoid } from './summary.js'
 
@@ -39,7 +39,8 @@ export async function rollUp(
   const rows: SeriesRows[] = []
   const buckets: Buckets = new Cells()
   const endSeries = (): void => {
-    for (const part of encodeBuckets(buckets, measurement, isTimed ? ROLLUP_VALUES : AGGREGATES)) rows.push(part)
+    for (const dense of splitSparse(buckets))
+      for (const part of encodeBuckets(dense, measurement, isTimed ? ROLLUP_VALUES : AGGREGATES)) rows.push(part)
     buckets.series.clear()
   }
   for await (const frame of frames) {
