@@ -30,6 +30,24 @@ test('a node sees the series, fields and shard groups of another one, and refuse
   expect(await nodes.at(1).ask('SHOW SHARDS')).toEqual(await nodes.at(2).ask('SHOW SHARDS'))
 })
 
+test('fields that come and go keep their shard groups, also when their listing takes two inserts', async () => {
+  const nodes = await TestNodes.open(2)
+  const wide = Array.from({ length: 1100 }, (_, i) => `f${i}=1`).join()
+  const weeks = ['v=1', 'v=2', 'v="x",ü\\ x=1i', 'v=3']
+  const lines = weeks.flatMap((fields, week) =>
+    [`m ${fields}`, ...Array.from({ length: 23 }, (_, i) => `w${i} ${wide}`)].map(
+      (line) => `${line} ${BigInt(week) * WEEK_NS}`,
+    ),
+  )
+  await nodes.at(1).write(lines.join('\n'))
+  const keys = await nodes.at(1).ask('SHOW FIELD KEYS FROM /w/')
+  expect(keys).toHaveLength(23 * 1100)
+  await expectEverywhere(nodes, 'SHOW FIELD KEYS FROM /w/', keys)
+  expect(await nodes.at(2).ask('SELECT sum(v), count("ü x") FROM m')).toEqual(['m | time=0 sum=6 count=1'])
+  await expect(nodes.at(2).write(`m v=1 ${2n * WEEK_NS}`)).rejects.toThrow('field type conflict')
+  await expect(nodes.at(2).write(`w22 f1099=1i ${3n * WEEK_NS}`)).rejects.toThrow('field type conflict')
+})
+
 test('a shard group keeps its width and its types on a node that has changed the shard duration without knowing it', async () => {
   const nodes = await TestNodes.open(2)
   const listing = nodes.hold(2, /^INSERT INTO \S+\.names/)
@@ -75,7 +93,7 @@ test.each(['before', 'after'] as const)(
   },
 )
 
-test.each([/^SELECT DISTINCT id/, /^SELECT DISTINCT policy/])(
+test.each([/^SELECT DISTINCT id/, /^SELECT policy, measurement, hasSeries/])(
   'a node keeps what it writes while it reads the names again: %s',
   async (read) => {
     const nodes = await TestNodes.open(2)

@@ -265,7 +265,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
 
   #tick(): void {
     const { agreement, log } = this.#state.options
-    this.#listing.forgetIdle()
+    this.#listing.forgetUnused()
     void this.#servers.probe()
     const fault = this.#fault
     // A node that joins does not know the owner yet.

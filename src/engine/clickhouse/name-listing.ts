@@ -1,51 +1,64 @@
 /**
  * Lists the names of rows in ClickHouse before the rows are inserted: each series and field, once for each shard group. A name may be
- * listed without rows, never the reverse. This node remembers what it has listed, until a renewal covers it.
+ * listed without rows, never the reverse. This node remembers what it has listed, until a renewal covers it or the memory is needed.
  */
 
-import { bytesText } from '../domain/collections/bytes-text.js'
-import type { MeasurementBatch } from '../domain/points/point-batch.js'
-import { distinctFields } from '../domain/points/shape-list.js'
 import { intersects, type TimeRange } from '../domain/time-range.js'
+import type { Schema } from '../domain/type-run.js'
 import { epochOf } from '../metadata/clickhouse-state.js'
-import type { RemovedRows } from '../metadata/removed-rows.js'
-import { splitByGroup } from '../metadata/types-in-batch.js'
+import { typesInBatch } from '../metadata/types-in-batch.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { CheckedRows } from '../state/row-store.js'
-import { type Name, type NameMirror, renewalsAfter } from './name-mirror.js'
-import { encodeBlock, encodeStrings } from './native-format.js'
+import { type NameMirror, renewalsAfter } from './name-mirror.js'
+import { encodeListings, LISTING_COLUMNS, type Names } from './names.js'
 import type { Quorum } from './replicas.js'
-import { FIRST_SHARD, fieldIdOf, TYPE_NUMBERS } from './schema.js'
+import { FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
-import { clampTime } from './sql-text.js'
 import { plainInsert, type StoredMeta } from './stored-meta.js'
 
-/** ClickHouse stores so many rows as one part, which appears at once. */
-const LISTING_NAMES_MAX = 100_000
 /** Other nodes might miss a listing that took longer; see `name-mirror.ts`. */
 const LISTING_MS_MAX = 20_000
-/** About 100 MB. Above it, shard groups that were not written for a minute are forgotten. */
-const KEPT_COUNT_MAX = 2 ** 21
+/** The listed names of shard groups that are not in use may take this share of the limit for metadata. */
+const KEPT_SHARE = 1 / 16
+const KEPT_BYTES_MAX = 2 ** 26
+const NAME_BYTES = 50
+const MEASUREMENT_BYTES = 300
+/** A policy's present shard group and its last written ones are in use, until they are idle. */
+const RECENT_GROUP_COUNT = 2
 const IDLE_MS = 60_000
 
-/** The names of one measurement in one shard group, which were listed with one quorum. */
-interface Listed extends TimeRange {
+const NO_FIELDS: Schema = new Map()
+
+/** The names in one shard group that were listed with one quorum. */
+interface ListedGroup extends TimeRange {
   readonly database: string
-  readonly measurement: string
-  readonly series: Set<bigint>
-  /** The type of each field, or of the last listed one of two. */
-  readonly fields: Map<string, number>
+  readonly policy: bigint
+  readonly measurements: Map<string, Listed>
+  byteCount: number
   usedMs: number
 }
 
-type NewNames = Map<Listed, Map<bigint | string, Name>>
+interface Listed {
+  readonly group: ListedGroup
+  readonly series: Set<bigint>
+  /** The type of each field, or the last listed one of two. */
+  fields: Schema
+}
+
+interface NewNames extends Names {
+  readonly series: Map<bigint, Uint8Array>
+}
+
+/** A measurement has a further item for each write that brings further fields, because these may have a second type. */
+type Found = Map<Listed, NewNames[]>
 
 export class NameListing {
   readonly #state: Metadata
   readonly #servers: Servers
   readonly #meta: StoredMeta
   readonly #mirror: NameMirror
-  readonly #listed = new Map<string, Listed>()
+  /** In the order of their last use. */
+  readonly #groups = new Map<string, ListedGroup>()
   #epoch = 0
 
   constructor(state: Metadata, servers: Servers, meta: StoredMeta, mirror: NameMirror) {
@@ -58,111 +71,122 @@ export class NameListing {
   /** Resolves when the quorum of the rows has their names. Returns the epoch from which on they are safe from removal. */
   async list(writes: readonly CheckedRows[], quorum: Quorum): Promise<number> {
     const epoch = this.#followRenewals()
-    const found: NewNames = new Map()
+    const found: Found = new Map()
     for (const rows of writes) this.#findNew(rows, quorum, found)
-    const names = [...found.values()].flatMap((each) => [...each.values()])
+    const names = [...found.values()].flat()
     if (names.length === 0) return epoch
     // Without the id of their policy, nobody could find the rows after a loss of all nodes.
     await this.#meta.save()
-    for (let at = 0; at < names.length; at += LISTING_NAMES_MAX)
-      await this.#insert(names.slice(at, at + LISTING_NAMES_MAX), epoch, quorum)
-    // A renewal may have removed these sets from the map meanwhile. Then they count no more.
-    for (const [{ series, fields }, each] of found) {
-      for (const { type, id, name } of each.values()) type === 0 ? series.add(id) : fields.set(bytesText(name), type)
-    }
+    await this.#insert(names, epoch, quorum)
+    // A renewal may have removed these items from their maps meanwhile. Then they count no more.
+    for (const [listed, items] of found) remember(listed, items)
     this.#mirror.takeOwn(names)
+    this.forgetUnused()
     return epoch
   }
 
-  forgetIdle(): void {
-    let count = 0
-    for (const { series, fields } of this.#listed.values()) count += series.size + fields.size + 8
-    if (count <= KEPT_COUNT_MAX) return
-    const oldestMs = this.#state.options.monotonicMs() - IDLE_MS
-    for (const [key, { usedMs }] of this.#listed) if (usedMs < oldestMs) this.#listed.delete(key)
+  /** Evicts the least recently used shard groups. Their next write lists its names again. */
+  forgetUnused(): void {
+    const { metadataBytesMax = Infinity, monotonicMs, nowNs } = this.#state.options
+    const [oldestMs, presentNs] = [monotonicMs() - IDLE_MS, nowNs()]
+    const ranks = new Map<bigint, number>()
+    let freeBytes = Math.min(KEPT_BYTES_MAX, KEPT_SHARE * metadataBytesMax)
+    for (const [key, { policy, startNs, endNs, usedMs, byteCount }] of [...this.#groups].reverse()) {
+      const rank = ranks.get(policy) ?? 0
+      ranks.set(policy, rank + 1)
+      const isPresent = startNs <= presentNs && presentNs < endNs
+      if (usedMs >= oldestMs && (isPresent || rank < RECENT_GROUP_COUNT)) continue
+      if (byteCount > freeBytes) this.#groups.delete(key)
+      else freeBytes -= byteCount
+    }
   }
 
   #followRenewals(): number {
     const state = this.#state.meta.clickhouse!
     if (epochOf(state) === this.#epoch) return this.#epoch
     const begun = renewalsAfter(state, this.#epoch)?.filter(({ phase }) => phase === 'begin')
-    for (const [key, listed] of this.#listed) {
-      if (begun?.some(({ rows }) => covers(rows, listed)) ?? true) this.#listed.delete(key)
+    if (begun === undefined) this.#groups.clear()
+    for (const { rows } of begun ?? []) {
+      for (const [key, group] of this.#groups) {
+        if (group.database !== rows.database || !intersects(rows.range, group)) continue
+        if (rows.measurement === '') this.#groups.delete(key)
+        else group.measurements.delete(rows.measurement)
+      }
     }
     this.#epoch = epochOf(state)
     return this.#epoch
   }
 
-  #findNew({ runtime, policy, batch }: CheckedRows, quorum: Quorum, found: NewNames): void {
-    const { shardGroups, options } = this.#state
-    const { name: database, seriesTable } = runtime
-    const usedMs = options.monotonicMs()
-    const groupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(database, policy, timeNs)
-    for (const { group, part } of batch.measurements.flatMap((part) => splitByGroup(part, groupAt))) {
-      const { measurement } = part
-      const { startNs, endNs } = group
-      const key = `${policy.id} ${startNs} ${quorum} ${measurement}`
-      const listed = this.#listed.get(key) ?? {
-        database,
-        measurement,
-        startNs,
-        endNs,
-        series: new Set(),
-        fields: new Map(),
-        usedMs,
+  #findNew(rows: CheckedRows, quorum: Quorum, found: Found): void {
+    const { runtime, policy, batch } = rows
+    const { seriesTable } = runtime
+    const groupAt = (timeNs: bigint): TimeRange => this.#state.shardGroups.spanAt(runtime.name, policy, timeNs)
+    const groups = new Map<bigint, ListedGroup>()
+    for (const scope of typesInBatch(policy.name, batch, groupAt)) {
+      const { measurement, startNs, endNs } = scope
+      if (!groups.has(startNs)) groups.set(startNs, this.#touchGroup(rows, scope, quorum))
+      const listed = listedIn(groups.get(startNs)!, measurement)
+      const items = found.get(listed) ?? []
+      const add = (fields: Schema): void => {
+        items.push({ policy: policy.id!, measurement, startNs, endNs, fields, series: new Map() })
+        found.set(listed, items)
       }
-      this.#listed.set(key, listed)
-      listed.usedMs = usedMs
-      const add = (key: bigint | string, type: number, id: bigint, name: Uint8Array): void => {
-        const names = found.get(listed) ?? new Map()
-        found.set(listed, names.set(key, { policy: policy.id!, measurement, startNs, endNs, type, id, name }))
-      }
-      for (const { name, type } of distinctFields(part.shapes)) {
-        if (listed.fields.get(name) === TYPE_NUMBERS[type]) continue
-        add(TYPE_NUMBERS[type] + name, TYPE_NUMBERS[type], fieldIdOf(measurement, name), Buffer.from(name))
-      }
-      for (const ordinal of unlisted(part, listed.series, seriesTable)) {
-        add(seriesTable.idOf(ordinal), 0, seriesTable.idOf(ordinal), seriesTable.keyOf(ordinal))
+      const fields = without(without(scope.fields, listed.fields), items.at(-1)?.fields ?? NO_FIELDS)
+      if (fields.size > 0) add(fields)
+      for (const ordinal of scope.series) {
+        const id = seriesTable.idOf(ordinal)
+        if (listed.series.has(id)) continue
+        if (items.length === 0) add(NO_FIELDS)
+        if (!items[0].series.has(id)) items[0].series.set(id, seriesTable.keyOf(ordinal))
       }
     }
   }
 
-  /** Each policy is a partition, and appears by itself. So each gets its own number of the listing. */
-  async #insert(names: readonly Name[], epoch: number, quorum: Quorum): Promise<void> {
-    const base = Buffer.from(this.#state.options.randomBytes(8)).readBigUint64LE()
-    const listings = BigUint64Array.from(names, ({ policy }) => base ^ policy)
-    const body = encodeBlock(names.length, [
-      ['policy', 'UInt64', BigUint64Array.from(names, ({ policy }) => policy)],
-      ['measurement', 'String', encodeStrings(names.map(({ measurement }) => measurement))],
-      ['startNs', 'Int64', BigInt64Array.from(names, ({ startNs }) => clampTime(startNs))],
-      ['endNs', 'Int64', BigInt64Array.from(names, ({ endNs }) => clampTime(endNs))],
-      ['type', 'UInt8', Uint8Array.from(names, ({ type }) => type)],
-      ['id', 'UInt64', BigUint64Array.from(names, ({ id }) => id)],
-      ['name', 'String', encodeStrings(names.map(({ name }) => name))],
-      ['version', 'UInt64', new BigUint64Array(names.length).fill(BigInt(2 * epoch + 1))],
-      ['listing', 'UInt64', listings],
-    ])
-    const sql = `INSERT INTO ${this.#servers.tables.names} (policy, measurement, startNs, endNs, type, id, name, version, listing) FORMAT Native`
+  #touchGroup({ runtime, policy }: CheckedRows, { startNs, endNs }: TimeRange, quorum: Quorum): ListedGroup {
+    const key = `${policy.id} ${startNs} ${quorum}`
+    const group = this.#groups.get(key) ?? {
+      database: runtime.name,
+      policy: policy.id!,
+      startNs,
+      endNs,
+      measurements: new Map(),
+      byteCount: 0,
+      usedMs: 0,
+    }
+    group.usedMs = this.#state.options.monotonicMs()
+    this.#groups.delete(key)
+    this.#groups.set(key, group)
+    return group
+  }
+
+  async #insert(names: readonly Names[], epoch: number, quorum: Quorum): Promise<void> {
+    const sql = `INSERT INTO ${this.#servers.tables.names} (${LISTING_COLUMNS}) FORMAT Native`
     const settings = { ...plainInsert(this.#servers), ...(quorum !== 0 && { insert_quorum: quorum }) }
-    const statement = { sql, body, settings, timeoutMs: LISTING_MS_MAX }
-    await this.#servers.use(FIRST_SHARD, (server) => server.run(statement))
+    const randomNumber = () => Buffer.from(this.#state.options.randomBytes(8)).readBigUint64LE()
+    for (const body of encodeListings(names, BigInt(2 * epoch + 1), randomNumber))
+      await this.#servers.use(FIRST_SHARD, (server) => server.run({ sql, body, settings, timeoutMs: LISTING_MS_MAX }))
   }
 }
 
-function unlisted(
-  { series, rowCount }: MeasurementBatch,
-  listed: ReadonlySet<bigint>,
-  table: { idOf(ordinal: number): bigint },
-): Set<number> {
-  const ordinals = new Set<number>()
-  for (let row = 0; row < rowCount; row++) if (!listed.has(table.idOf(series[row]))) ordinals.add(series[row])
-  return ordinals
+function listedIn(group: ListedGroup, measurement: string): Listed {
+  if (!group.measurements.has(measurement)) {
+    group.measurements.set(measurement, { group, series: new Set(), fields: NO_FIELDS })
+    group.byteCount += MEASUREMENT_BYTES
+  }
+  return group.measurements.get(measurement)!
 }
 
-function covers({ database, measurement, range }: RemovedRows, listed: Listed): boolean {
-  return (
-    database === listed.database &&
-    (measurement === '' || measurement === listed.measurement) &&
-    intersects(range, listed)
-  )
+function without(fields: Schema, known: Schema): Schema {
+  if (known.size === 0) return fields
+  const left = [...fields].filter(([name, type]) => known.get(name) !== type)
+  return left.length === 0 ? NO_FIELDS : new Map(left)
+}
+
+function remember(listed: Listed, items: readonly Names[]): void {
+  const schemas = [listed, ...items].map(({ fields }) => fields).filter(({ size }) => size > 0)
+  listed.fields = schemas.length === 1 ? schemas[0] : new Map(schemas.flatMap((schema) => [...schema]))
+  for (const { fields, series } of items) {
+    for (const id of series.keys()) listed.series.add(id)
+    listed.group.byteCount += NAME_BYTES * (fields.size + series.size)
+  }
 }

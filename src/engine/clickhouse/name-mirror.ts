@@ -6,10 +6,11 @@
  * The other 20 s are for the clocks and the lag of ClickHouse's replicas.
  */
 
-import { bytesText } from '../domain/collections/bytes-text.js'
+import { groupBy } from '../domain/collections/group-by.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import type { Schema } from '../domain/type-run.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import { finishWith } from '../domain/work/steps.js'
@@ -22,8 +23,17 @@ import { firstAfter } from '../metadata/shard-groups.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { pacer } from '../storage/pacer.js'
+import {
+  decodeFieldSets,
+  decodeNames,
+  type FieldSet,
+  NAME_COLUMNS,
+  type NameScope,
+  type Names,
+  selectFieldSets,
+} from './names.js'
 import type { Block } from './native-format.js'
-import { FIELD_TYPES, FIRST_SHARD } from './schema.js'
+import { FIRST_SHARD } from './schema.js'
 import type { Servers } from './servers.js'
 import { clampTime, isIn, stringLiteral } from './sql-text.js'
 
@@ -31,17 +41,6 @@ const POLL_OVERLAP_MS = 60_000
 const POLL_MS_MAX = 20_000
 /** The event loop takes about 10 ms for a block. */
 const BLOCK_SETTINGS = { max_block_size: 4096, do_not_merge_across_partitions_select_final: 1 }
-
-/** A series or a field of a measurement in a shard group. */
-export interface Name extends TimeRange {
-  readonly policy: bigint
-  readonly measurement: string
-  /** 0 = a series. */
-  readonly type: number
-  readonly id: bigint
-  /** A series key, or the name of a field. Empty: only the fact that the group has series. */
-  readonly name: Uint8Array
-}
 
 interface Policy {
   readonly runtime: DatabaseRuntime
@@ -65,8 +64,9 @@ export class NameMirror {
   /** When each listing was seen. */
   readonly #seen = new Map<bigint, number>()
   /** A read that removes names collects those that arrive meanwhile. Its result may be older than they are. */
-  readonly #collectors = new Set<(readonly Name[])[]>()
+  readonly #collectors = new Set<(readonly Names[])[]>()
   #unswept: RemovedRows[] = []
+  #lastPolicies: ReadonlyMap<bigint, Policy> = new Map()
   #epoch = 0
   #lookedMeta: MetaState | null = null
   /** When the last complete look began. */
@@ -107,7 +107,7 @@ export class NameMirror {
   }
 
   /** Takes names that this node has listed. The writer adds the series to the index itself, because it knows their client. */
-  takeOwn(names: readonly Name[]): void {
+  takeOwn(names: readonly Names[]): void {
     for (const collector of this.#collectors) collector.push(names)
     this.#takeTypes(names)
   }
@@ -115,7 +115,7 @@ export class NameMirror {
   async #look(): Promise<void> {
     const { meta, options } = this.#state
     const startedMs = options.monotonicMs()
-    const policies = this.#policies()
+    const policies = (this.#lastPolicies = this.#policies())
     const changed = this.#changedRows(policies)
     const known = [...policies.keys()].filter((id) => this.#loaded.has(id))
     const added = [...policies.keys()].filter((id) => !this.#loaded.has(id))
@@ -140,6 +140,15 @@ export class NameMirror {
     return policies
   }
 
+  #policyOf(id: bigint): Policy | undefined {
+    const known = this.#lastPolicies.get(id)
+    const isCurrent =
+      known &&
+      this.#state.runtimes.get(known.runtime.name) === known.runtime &&
+      this.#state.policy(known.runtime.name, known.name)?.id === id
+    return isCurrent ? known : (this.#lastPolicies = this.#policies()).get(id)
+  }
+
   /** What has lost names since the last look. */
   #changedRows(policies: ReadonlyMap<bigint, Policy>): RemovedRows[] {
     const renewals = renewalsAfter(this.#state.meta.clickhouse!, this.#epoch)
@@ -156,7 +165,7 @@ export class NameMirror {
     const condition = `${isIn('policy', policies)} AND ${isNewerThan(nowMs - oldestMs)} AND NOT ${isIn('listing', this.#seen.keys())}`
     const listings = new Set<bigint>()
     for await (const block of this.#read(`${NAME_COLUMNS}, listing`, `WHERE ${condition} AND version % 2 = 1`)) {
-      const names = namesOf(block)
+      const names = decodeNames(block)
       this.#takeTypes(names)
       this.#takeSeries(names)
       for (const listing of block.columns[7].values as BigUint64Array) listings.add(listing)
@@ -170,8 +179,8 @@ export class NameMirror {
     const recent = await this.#readIds('listing', `WHERE ${ofPolicies} AND ${isNewerThan(POLL_OVERLAP_MS)}`)
     const columns = `policy, '', toInt64(0), toInt64(0), toUInt8(0), id, hex(any(name))`
     const series = `FINAL WHERE ${ofPolicies} AND type = 0 AND version % 2 = 1 GROUP BY policy, id`
-    for await (const block of this.#read(columns, series)) this.#takeSeries(namesOf(block))
-    await this.#replaceTypes(ofPolicies, () => {})
+    for await (const block of this.#read(columns, series)) this.#takeSeries(decodeNames(block))
+    await this.#replaceTypes(ofPolicies, null)
     this.#noteSeen(recent)
   }
 
@@ -187,28 +196,38 @@ export class NameMirror {
     )
     if (policies.length === 0) return
     const ids = policies.map(([id]) => id)
-    await this.#replaceTypes(conditionOf(ids, rows), () => {
-      if (!isDrop) return
+    const forget = (): void => {
       const [[, { runtime }]] = policies
       if (measurement !== '') runtime.fieldTypes.removeMeasurement(measurement)
       else for (const [, { name }] of policies) runtime.fieldTypes.removeIn(name, range)
-    })
+    }
+    await this.#replaceTypes(conditionOf(ids, rows), isDrop ? forget : null)
     if (isDrop && measurement === '' && retentionPolicy !== '') await this.#forgetShardGroups(rows)
   }
 
-  /** Reads field types, and whether their groups have series. Calls `forget` in the moment before it takes them. */
-  async #replaceTypes(condition: string, forget: () => void): Promise<void> {
-    const columns = `policy, measurement, startNs, endNs, type, toUInt64(0), hex(if(type = 0, '', name))`
-    const stored: Name[][] = []
+  /**
+   * Reads field types, and whether their groups have series. It takes the types as they arrive. With `forget`, it calls that at the end,
+   * and takes them in the same moment.
+   */
+  async #replaceTypes(condition: string, forget: (() => void) | null): Promise<void> {
+    const held: FieldSet[] = []
+    const dormant: FieldSet['scopes'][] = []
+    const awake: FieldSet['scopes'][] = []
     await this.#collecting(async (arrived) => {
-      for await (const block of this.#read(`DISTINCT ${columns}`, `FINAL WHERE ${condition} AND version % 2 = 1`))
-        stored.push(namesOf(block))
-      forget()
-      const fields = stored.flat().filter(({ type }) => type > 0)
-      this.#takeTypes(fields)
-      const policies = this.#policies()
-      for (const field of fields) this.#setDormant(policies.get(field.policy), field, true)
-      this.#takeTypes([...stored, ...arrived].flat())
+      for await (const block of this.#blocks(selectFieldSets(this.#servers.tables.names, condition))) {
+        for (const set of decodeFieldSets(block)) {
+          if (set.hasSeries) awake.push(set.scopes)
+          else dormant.push(set.scopes)
+          if (forget === null) this.#takeFieldSet(set)
+          else held.push(set)
+          await this.#pause()
+        }
+      }
+      forget?.()
+      for (const set of held) this.#takeFieldSet(set)
+      for (const scopes of dormant) for (const scope of scopes()) this.#setDormant(scope, true)
+      for (const scopes of awake) for (const scope of scopes()) this.#setDormant(scope, false)
+      this.#takeTypes(arrived.flat())
     })
   }
 
@@ -234,7 +253,7 @@ export class NameMirror {
       const condition = conditionOf(policies, { measurement, range: ALL_TIME })
       const listed = await this.#readIds('id', `FINAL WHERE ${condition} AND type = 0 AND version % 2 = 1`)
       const keepers = () => {
-        for (const names of arrived.splice(0)) for (const { id } of names) listed.add(id)
+        for (const { series } of arrived.splice(0).flat()) for (const id of series.keys()) listed.add(id)
         return (ordinal: number) => listed.has(seriesTable.idOf(ordinal))
       }
       for (const name of measurement === '' ? [...seriesIndex.measurements()] : [measurement]) {
@@ -248,50 +267,66 @@ export class NameMirror {
     })
   }
 
-  async #collecting(work: (arrived: (readonly Name[])[]) => Promise<void>): Promise<void> {
-    const arrived: (readonly Name[])[] = []
+  async #collecting(work: (arrived: (readonly Names[])[]) => Promise<void>): Promise<void> {
+    const arrived: (readonly Names[])[] = []
     this.#collectors.add(arrived)
     await work(arrived).finally(() => this.#collectors.delete(arrived))
   }
 
-  #takeSeries(names: readonly Name[]): void {
+  #takeSeries(names: readonly Names[]): void {
     const policies = this.#policies()
     for (const collector of this.#collectors) collector.push(names)
-    for (const { policy, type, name } of names) {
+    for (const { policy, series } of names) {
       const runtime = policies.get(policy)?.runtime
-      if (type === 0) runtime?.seriesIndex.add(runtime.seriesTable.internKey(name))
+      for (const key of series.values()) runtime?.seriesIndex.add(runtime.seriesTable.internKey(key))
     }
   }
 
   /** A series shows its measurement's types in its group again. */
-  #takeTypes(names: readonly Name[]): void {
-    const policies = this.#policies()
+  #takeTypes(names: readonly Names[]): void {
     for (const each of names) {
-      const { measurement, type, name } = each
-      const policy = policies.get(each.policy)
-      if (type === 0) this.#setDormant(policy, each, false)
-      if (type === 0 || policy === undefined) continue
-      const { runtime, name: retentionPolicy } = policy
-      for (const group of this.#groupsOf(policy, each)) {
-        this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
-        runtime.fieldTypes.record([
-          { ...group, retentionPolicy, measurement, field: bytesText(name), type: FIELD_TYPES[type - 1] },
-        ])
-      }
+      this.#takeFields(each, each.fields)
+      if (each.series.size > 0) this.#setDormant(each, false)
+    }
+    this.#joinRuns(names.filter(({ fields }) => fields.size > 0))
+  }
+
+  #takeFieldSet(set: FieldSet): void {
+    const [scopes, fields] = [set.scopes(), set.fields()]
+    for (const scope of scopes) this.#takeFields(scope, fields)
+    if (scopes.length > 1) this.#joinRuns([scopes[0]])
+  }
+
+  #takeFields(scope: NameScope, fields: Schema): void {
+    const policy = this.#policyOf(scope.policy)
+    if (policy === undefined || fields.size === 0) return
+    const { runtime, name: retentionPolicy } = policy
+    for (const group of this.#groupsOf(policy, scope)) {
+      this.#state.shardGroups.open(runtime.name, retentionPolicy, group)
+      runtime.fieldTypes.recordFields({ retentionPolicy, measurement: scope.measurement, ...group }, fields)
     }
   }
 
-  #setDormant(policy: Policy | undefined, name: Name, isDormant: boolean): void {
-    if (policy === undefined) return
-    for (const { startNs } of this.#groupsOf(policy, name))
-      policy.runtime.fieldTypes.setDormant(policy.name, startNs, name.measurement, isDormant)
+  /** With Parquet files, a flush joins the shard groups that have equal types. Here the registry needs none of these changes. */
+  #joinRuns(scopes: readonly NameScope[]): void {
+    for (const [id, own] of groupBy(scopes, ({ policy }) => policy)) {
+      const policy = this.#policyOf(id)
+      policy?.runtime.fieldTypes.takeChanges(policy.name, new Set(own.map(({ measurement }) => measurement)), true)
+    }
+  }
+
+  #setDormant(scope: NameScope, isDormant: boolean): void {
+    const policy = this.#policyOf(scope.policy)
+    if (policy === undefined || (!isDormant && policy.runtime.fieldTypes.dormantCount === 0)) return
+    for (const { startNs } of this.#groupsOf(policy, scope))
+      policy.runtime.fieldTypes.setDormant(policy.name, startNs, scope.measurement, isDormant)
   }
 
   /**
    * The shard groups that have the times of a name; they may not exist yet. There is one, unless the shard duration became shorter
    * while another node listed the name. Then a new group keeps the name's width, as far as the existing groups leave room.
    */
-  #groupsOf({ runtime, name: retentionPolicy }: Policy, { startNs, endNs }: Name): TimeRange[] {
+  #groupsOf({ runtime, name: retentionPolicy }: Policy, { startNs, endNs }: TimeRange): TimeRange[] {
     const { shardGroups } = this.#state
     const policy = this.#state.policy(runtime.name, retentionPolicy)!
     const existing = shardGroups.ofPolicy(runtime.name, retentionPolicy)
@@ -314,29 +349,16 @@ export class NameMirror {
     return ids
   }
 
-  async *#read(columns: string, rest: string): AsyncGenerator<Block> {
-    const sql = `SELECT ${columns} FROM ${this.#servers.tables.names} ${rest}`
+  #read(columns: string, rest: string): AsyncGenerator<Block> {
+    return this.#blocks(`SELECT ${columns} FROM ${this.#servers.tables.names} ${rest}`)
+  }
+
+  async *#blocks(sql: string): AsyncGenerator<Block> {
     for await (const block of this.#servers.blocks(FIRST_SHARD, { sql, settings: BLOCK_SETTINGS })) {
       yield block
       await this.#pause()
     }
   }
-}
-
-/** A series key need not be UTF-8. */
-const NAME_COLUMNS = 'policy, measurement, startNs, endNs, type, id, hex(name)'
-
-function namesOf({ rowCount, columns }: Block): Name[] {
-  const [policy, measurement, startNs, endNs, type, id, name] = columns.map(({ values }) => values)
-  return Array.from({ length: rowCount }, (_, row) => ({
-    policy: policy[row] as bigint,
-    measurement: measurement[row] as string,
-    startNs: startNs[row] as bigint,
-    endNs: endNs[row] as bigint,
-    type: type[row] as number,
-    id: id[row] as bigint,
-    name: Buffer.from(name[row] as string, 'hex'),
-  }))
 }
 
 function isNewerThan(ageMs: number): string {

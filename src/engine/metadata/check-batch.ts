@@ -41,11 +41,11 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
   readonly clockAheadNs?: bigint
   /** Points before this time are too old, whatever the duration is: a rollup has taken over. */
   readonly closedNs?: bigint
-  /** In a cluster, the type that the nodes have agreed on for a field without stored values. It is not among the `newTypes`. */
-  readonly claimedType?: ClaimLookup | undefined
+  /** In a cluster, the types that the nodes have agreed on for fields without stored values. They are not among the `newTypes`. */
+  readonly claimedTypes?: ClaimLookup | undefined
 }
 
-export type ClaimLookup = (startNs: bigint, measurement: string, field: string) => FieldType | undefined
+export type ClaimLookup = (startNs: bigint, measurement: string) => Schema | undefined
 
 export function checkBatch(types: FieldTypes, policy: WritePolicy, batch: PointBatch, nowNs: bigint): CheckedBatch {
   return (
@@ -125,10 +125,11 @@ class Group {
   readonly startNs: bigint
   readonly endNs: bigint
   readonly #known: ShardGroupTypes | undefined
-  readonly #claimedType: ClaimLookup | undefined
+  readonly #claimedTypes: ClaimLookup | undefined
   readonly #added = new Map<string, Map<string, FieldType>>()
   /** The first shape of each measurement that is new here. A backfill has the same one in many groups. */
   readonly #first = new Map<string, Schema>()
+  #lastClaims: { readonly measurement: string; readonly types: Schema | undefined } | null = null
   /** The request has a point that is young enough for this group. */
   isYoung = false
   /** The request has two types for one field, so all its points in this group are refused. */
@@ -142,25 +143,30 @@ class Group {
 
   reason = ''
 
-  constructor({ startNs, endNs }: TimeRange, known: ShardGroupTypes | undefined, claimedType: ClaimLookup | undefined) {
+  constructor(
+    { startNs, endNs }: TimeRange,
+    known: ShardGroupTypes | undefined,
+    claimedTypes: ClaimLookup | undefined,
+  ) {
     this.startNs = startNs
     this.endNs = endNs
     this.#known = known
-    this.#claimedType = claimedType
+    this.#claimedTypes = claimedTypes
   }
 
   /** Adds the new types of the shape, and returns null. When a field has another type, it adds none, and returns that field. */
   admit(measurement: string, { fields }: Shape, schemaOf: (fields: readonly Field[]) => Schema): Conflict | null {
     const stored = this.#known?.measurements.get(measurement) ?? this.#first.get(measurement)
     let own = this.#added.get(measurement)
-    const first = (stored ?? own ?? this.#claimedType) ? null : schemaOf(fields)
+    const claimed = this.#claimsOf(measurement)
+    const first = (stored ?? own ?? claimed) ? null : schemaOf(fields)
     if (first?.size === fields.length) {
       this.#first.set(measurement, first)
       return null
     }
     const added: string[] = []
     for (const { name, type } of fields) {
-      const known = stored?.get(name) ?? own?.get(name) ?? this.#claimedType?.(this.startNs, measurement, name)
+      const known = stored?.get(name) ?? own?.get(name) ?? claimed?.get(name)
       if (known === type) continue
       if (known !== undefined) {
         for (const earlier of added) own!.delete(earlier)
@@ -176,8 +182,7 @@ class Group {
   refuse(measurement: string, { name, type, known }: Conflict): void {
     this.refusedCount++
     // Nothing but this request has given the field a type, in a group that does not exist yet.
-    if (this.#known === undefined && this.#claimedType?.(this.startNs, measurement, name) === undefined)
-      this.isRefused = true
+    if (this.#known === undefined && !this.#claimsOf(measurement)?.has(name)) this.isRefused = true
     this.reason ||=
       `field type conflict: input field "${name}" on measurement "${measurement}" is type ${type}, ` +
       `already exists as type ${known}`
@@ -188,6 +193,12 @@ class Group {
     for (const [measurement, fields] of [...this.#first, ...this.#added]) {
       if (fields.size > 0) entries.push({ retentionPolicy, startNs, endNs, measurement, fields, isDormant: false })
     }
+  }
+
+  #claimsOf(measurement: string): Schema | undefined {
+    if (this.#claimedTypes !== undefined && this.#lastClaims?.measurement !== measurement)
+      this.#lastClaims = { measurement, types: this.#claimedTypes(this.startNs, measurement) }
+    return this.#lastClaims?.types
   }
 }
 
@@ -216,7 +227,7 @@ class Groups {
     const { startNs } = span
     let group = this.#byStart.get(startNs)
     if (group === undefined) {
-      group = new Group(span, this.#types.shardGroup(this.#policy.name, startNs), this.#policy.claimedType)
+      group = new Group(span, this.#types.shardGroup(this.#policy.name, startNs), this.#policy.claimedTypes)
       this.#byStart.set(startNs, group)
     }
     this.#last = group

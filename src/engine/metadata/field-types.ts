@@ -7,6 +7,7 @@
  */
 
 import { FIELD_TYPE_PRECEDENCE, type FieldType } from '../domain/field-type.js'
+import type { Field } from '../domain/points/shape.js'
 import { ALL_TIME, intersects, type TimeRange } from '../domain/time-range.js'
 import { groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
 import { type PooledRun, SchemaPool, type TypeSets } from './schema-pool.js'
@@ -174,22 +175,25 @@ export class FieldTypes {
     let isChanged = false
     for (let i = 0; i < entries.length; ) {
       const scope = entries[i]
-      const policy = this.#openPolicy(scope.retentionPolicy)
-      const group = openGroup(policy, scope)
-      const stored = group.measurements.get(scope.measurement)
-      let added: Map<string, FieldType> | undefined
-      let isDormant = false
-      for (; i < entries.length && isSameScope(entries[i], scope); i++) {
-        const { field, type } = entries[i]
-        const known = added?.get(field) ?? stored?.get(field)
-        if (known === undefined || isBefore(type, known)) (added ??= new Map()).set(field, type)
-        isDormant ||= entries[i].isDormant === true
-      }
-      if (added !== undefined) this.#openTable(policy, scope.measurement).addFields(group, added)
-      if (isDormant) this.setDormant(policy.name, group.startNs, scope.measurement, true)
-      isChanged ||= added !== undefined
+      const from = i
+      while (i < entries.length && isSameScope(entries[i], scope)) i++
+      const own = entries.slice(from, i)
+      if (this.recordFields(scope, schemaOfFields(own.map(({ field, type }) => ({ name: field, type })))))
+        isChanged = true
+      if (own.some(({ isDormant }) => isDormant))
+        this.setDormant(scope.retentionPolicy, scope.startNs, scope.measurement, true)
     }
     return isChanged
+  }
+
+  /** As `record`, for the fields of one scope. `fields` must not change afterwards. */
+  recordFields(scope: TypeScope, fields: Schema): boolean {
+    const policy = this.#openPolicy(scope.retentionPolicy)
+    const group = openGroup(policy, scope)
+    const stored = group.measurements.get(scope.measurement)
+    const added = stored === undefined ? fields : winnersOver(stored, fields)
+    if (added !== undefined) this.#openTable(policy, scope.measurement).addFields(group, added)
+    return added !== undefined
   }
 
   /** Does nothing when the measurement has no types there. */
@@ -331,8 +335,21 @@ export function entriesOf({
   }))
 }
 
-function isBefore(type: FieldType, other: FieldType): boolean {
-  return FIELD_TYPE_PRECEDENCE.indexOf(type) < FIELD_TYPE_PRECEDENCE.indexOf(other)
+/** Of two types of a field, the first by precedence stays. */
+export function schemaOfFields(fields: Iterable<Field>, schema = new Map<string, FieldType>()): Schema {
+  for (const { name, type } of fields) if (isBefore(type, schema.get(name))) schema.set(name, type)
+  return schema
+}
+
+function winnersOver(stored: Schema, fields: Schema): Schema | undefined {
+  let winners: Map<string, FieldType> | undefined
+  for (const [name, type] of fields) if (isBefore(type, stored.get(name))) (winners ??= new Map()).set(name, type)
+  return winners
+}
+
+function isBefore(type: FieldType, other: FieldType | undefined): boolean {
+  if (other === undefined) return true
+  return type !== other && FIELD_TYPE_PRECEDENCE.indexOf(type) < FIELD_TYPE_PRECEDENCE.indexOf(other)
 }
 
 /** Whether the group is inside the range. Groups may reach beyond the times that a point can have; a range does not. */

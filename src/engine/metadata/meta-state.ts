@@ -7,6 +7,7 @@
 import type { PastRestore } from '../domain/past-restore.js'
 import type { Privilege } from '../influxql/ast.js'
 import type { BackupNote } from './backup-note.js'
+import type { TypeClaim } from './claim-index.js'
 import type { ClickHouseCommand, ClickHouseState } from './clickhouse-state.js'
 import type { ContinuousRun } from './continuous-run.js'
 import type { MaterializedView, ViewCommand } from './materialized-view.js'
@@ -15,7 +16,7 @@ import type { RepairCommand, RepairList } from './repair.js'
 import type { ForgetRemovals, RemovalBounds, RowRemoval } from './row-removals.js'
 import type { ShardDurations } from './shard-durations.js'
 import type { NumberShardGroups, ShardNumbers } from './shard-numbers.js'
-import type { ClaimCommand, TypeClaim } from './type-claims.js'
+import type { ClaimCommand } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
   readonly name: string
@@ -135,6 +136,8 @@ export const TIMED_BUCKETS_LEVEL = 7
 export const JOURNALS_LEVEL = 7
 /** From this level on, a repair treats overlapping buckets as conflicts, and records later deletes for its undo. */
 export const OVERLAPS_LEVEL = 8
+/** From this level on, a claim of types may cover several measurements and shard groups. */
+export const JOINED_CLAIMS_LEVEL = 8
 /** From this level on, nodes can copy and read shared files. */
 export const SHARED_FILES_LEVEL = 7
 /** From this level on, nodes can take the progress of a view back, and know `ViewDefinition.history`. */

@@ -4,121 +4,94 @@
  * type holds; otherwise that of the claim. The cluster releases a claim when a majority has rows with the field, so the list stays short.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
-import type { FieldType } from '../domain/field-type.js'
-import type { TimeRange } from '../domain/time-range.js'
-import { type FieldTypeEntry, isWithin } from './field-types.js'
+import { ClaimIndex, type TypeClaim } from './claim-index.js'
+import { type FieldTypes, isWithin } from './field-types.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
+import { joinScopes, type NewFields, scopesOf } from './new-fields.js'
 import type { RemovedRows } from './removed-rows.js'
 import { rowsForgottenBy } from './row-removals.js'
 
-/** New fields of one measurement in the shard group with these bounds. */
-export interface NewFields extends TimeRange {
-  readonly database: string
-  readonly retentionPolicy: string
-  readonly measurement: string
-  readonly fields: readonly (readonly [string, FieldType])[]
-}
-
-export interface TypeClaim extends NewFields {
-  /** Of the change that made it. */
-  readonly index: number
-  /** Unique among all claims. */
-  readonly id: string
-}
-
 export type ClaimCommand =
   | { readonly kind: 'claim-types'; readonly claims: readonly NewFields[] }
+  /** `ID` releases a claim, and `ID#N` its scope number N. */
   | { readonly kind: 'release-types'; readonly ids: readonly string[] }
 
-export interface ClaimedType {
-  readonly type: FieldType
-  readonly index: number
-}
-
-type FieldPlace = Pick<FieldTypeEntry, 'retentionPolicy' | 'startNs' | 'measurement' | 'field'>
-
 const NO_CLAIMS: readonly TypeClaim[] = []
-/** Of the names in one claim, so that it fits into a change. */
-const CHARACTERS_MAX = 2 ** 15
 
-const typesByList = new WeakMap<readonly TypeClaim[], ReadonlyMap<string, ClaimedType>>()
+const indexes = new WeakMap<readonly TypeClaim[], ClaimIndex>()
 
-/** Undefined when no listed claim has the field. */
-export function claimedType(state: MetaState, database: string, place: FieldPlace): ClaimedType | undefined {
-  const { typeClaims = NO_CLAIMS } = state
-  if (typeClaims.length === 0) return undefined
-  let types = typesByList.get(typeClaims)
-  if (types === undefined) {
-    types = new Map(
-      typeClaims.flatMap((claim) =>
-        claim.fields.map(([field, type]) => [keyOf(claim.database, { field, ...claim }), { type, index: claim.index }]),
-      ),
-    )
-    typesByList.set(typeClaims, types)
-  }
-  return types.get(keyOf(database, place))
+export function claimsIn({ typeClaims = NO_CLAIMS }: MetaState): Omit<ClaimIndex, 'add'> {
+  if (!indexes.has(typeClaims)) indexes.set(typeClaims, new ClaimIndex(typeClaims))
+  return indexes.get(typeClaims)!
 }
 
-export function toNewFields(database: string, entries: readonly FieldTypeEntry[]): NewFields[] {
-  const groups = groupBy(entries, (entry) => keyOf(database, { ...entry, field: '' }))
-  return [...groups.values()].flatMap((group) => {
-    const [{ retentionPolicy, measurement, startNs, endNs }] = group
-    const parts: [string, FieldType][][] = []
-    let size = Number.POSITIVE_INFINITY
-    for (const { field, type } of group) {
-      if (size > CHARACTERS_MAX) {
-        parts.push([])
-        size = 0
-      }
-      parts[parts.length - 1].push([field, type])
-      size += field.length + type.length
-    }
-    return parts.map((fields) => ({ database, retentionPolicy, measurement, startNs, endNs, fields }))
+/** Returns the ids that release the scopes whose fields all have a type. */
+export function fulfilledIds(claim: TypeClaim, types: FieldTypes | undefined): string[] {
+  let complete: unknown = null
+  const areFulfilled = scopesOf(claim).map(({ retentionPolicy, startNs, measurement, fields }) => {
+    const stored = types?.shardGroup(retentionPolicy, startNs)?.measurements.get(measurement)
+    if (stored !== complete && fields.every(([field]) => stored?.has(field))) complete = stored
+    return stored === complete
   })
+  if (!areFulfilled.includes(false)) return [claim.id]
+  return areFulfilled.flatMap((isFulfilled, n) => (isFulfilled ? `${claim.id}#${n}` : []))
 }
 
 /** The state with the claims that are left after the command. `index`: its place in the order of all changes. */
 export function rememberClaims(state: MetaState, command: MetaCommand, index: number): MetaState {
   const { typeClaims = NO_CLAIMS } = state
-  if (command.kind === 'claim-types') {
-    return { ...state, typeClaims: [...typeClaims, ...winners(state, command.claims, index)] }
-  }
+  if (command.kind === 'claim-types') return { ...state, typeClaims: withWinners(state, command.claims, index) }
   if (command.kind === 'release-types') {
     const ids = new Set(command.ids)
-    return { ...state, typeClaims: typeClaims.filter(({ id }) => !ids.has(id)) }
+    const touched = new Set(command.ids.map((id) => id.split('#')[0]))
+    const left = typeClaims.flatMap((claim, i) => {
+      if (!touched.has(claim.id)) return claim
+      if (ids.has(claim.id)) return []
+      return narrow(claim, `${index}.${i}`, (scopes) => scopes.filter((_, n) => !ids.has(`${claim.id}#${n}`)))
+    })
+    return { ...state, typeClaims: left }
   }
   const removed = rowsForgottenBy(command)
   if (typeClaims.length === 0 || !removed?.isDrop) return state
-  return { ...state, typeClaims: typeClaims.filter((claim) => !isDropped(claim, removed)) }
+  const keep = (scopes: NewFields[]) => scopes.filter((scope) => !isDropped(scope, removed))
+  return { ...state, typeClaims: typeClaims.flatMap((claim, i) => narrow(claim, `${index}.${i}`, keep)) }
 }
 
-/** The fields that nobody has claimed before, of policies that exist. */
-function winners(state: MetaState, claims: readonly NewFields[], index: number): TypeClaim[] {
-  const taken = new Set<string>()
-  return claims.flatMap((claim, i) => {
-    const { database, retentionPolicy } = claim
-    if (!state.databases.get(database)?.retentionPolicies.some(({ name }) => name === retentionPolicy)) return []
-    const fields = claim.fields.filter(([field]) => {
-      const place = { field, ...claim }
-      const key = keyOf(database, place)
-      const isFirst = !taken.has(key) && claimedType(state, database, place) === undefined
-      taken.add(key)
-      return isFirst
-    })
-    return fields.length === 0 ? [] : { ...claim, fields, index, id: `${index}.${i}` }
-  })
+/** Adds the fields that have no claim yet, of policies that exist. */
+function withWinners(
+  { databases, typeClaims = NO_CLAIMS }: MetaState,
+  claims: readonly NewFields[],
+  index: number,
+): TypeClaim[] {
+  const all = [...typeClaims]
+  // The new list takes over the index of the old one.
+  const taken = indexes.get(typeClaims) ?? new ClaimIndex(typeClaims)
+  indexes.delete(typeClaims)
+  indexes.set(all, taken)
+  for (const [i, claim] of claims.entries()) {
+    if (!databases.get(claim.database)?.retentionPolicies.some(({ name }) => name === claim.retentionPolicy)) continue
+    const id = `${index}.${i}`
+    for (const winner of narrow({ index, id, ...claim }, id, (scopes) => taken.unclaimed(scopes))) {
+      all.push(winner)
+      taken.add(winner)
+    }
+  }
+  return all
 }
 
-function isDropped(claim: TypeClaim, { database, retentionPolicy, measurement, range }: RemovedRows): boolean {
+/** Returns the claim itself if `keep` changes nothing. Otherwise the ids of its parts begin with `newId`. */
+function narrow(claim: TypeClaim, newId: string, keep: (scopes: NewFields[]) => NewFields[]): TypeClaim[] {
+  const scopes = scopesOf(claim)
+  const kept = keep(scopes)
+  if (scopes.every((scope, n) => scope === kept[n])) return [claim]
+  return joinScopes(kept).map((part, k) => ({ index: claim.index, id: k === 0 ? newId : `${newId}.${k}`, ...part }))
+}
+
+function isDropped(claim: NewFields, { database, retentionPolicy, measurement, range }: RemovedRows): boolean {
   return (
     claim.database === database &&
     (retentionPolicy === '' || claim.retentionPolicy === retentionPolicy) &&
     (measurement === '' || claim.measurement === measurement) &&
     isWithin(claim, range)
   )
-}
-
-function keyOf(database: string, { retentionPolicy, startNs, measurement, field }: FieldPlace): string {
-  return JSON.stringify([database, retentionPolicy, String(startNs), measurement, field])
 }

@@ -4,50 +4,66 @@
  */
 
 import { timeBoundsOf } from '../domain/columns/time-bounds.js'
+import type { FieldType } from '../domain/field-type.js'
 import type { MeasurementBatch, PointBatch } from '../domain/points/point-batch.js'
-import { selectRows } from '../domain/points/select-rows.js'
-import { distinctFields } from '../domain/points/shape-list.js'
+import type { Shape } from '../domain/points/shape.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { FieldTypeEntry } from './field-types.js'
+import type { Schema } from '../domain/type-run.js'
+import { schemaOfFields, type TypeScope } from './field-types.js'
 
-export interface BatchTypes {
-  readonly newTypes: readonly FieldTypeEntry[]
-  /** They may not exist yet. */
-  readonly shardGroups: readonly TimeRange[]
+/** The rows of one measurement in one shard group, which may not exist yet. */
+export interface BatchScope extends TypeScope {
+  /** Scopes with one equal shape share the map. */
+  readonly fields: Schema
+  /** The series ordinal of each row. */
+  readonly series: Iterable<number>
 }
 
 export function typesInBatch(
   retentionPolicy: string,
   { measurements }: PointBatch,
   shardGroupAt: (timeNs: bigint) => TimeRange,
-): BatchTypes {
-  const newTypes: FieldTypeEntry[] = []
-  const shardGroups = new Map<bigint, TimeRange>()
-  for (const { group, part } of measurements.flatMap((part) => splitByGroup(part, shardGroupAt))) {
-    const { startNs, endNs } = group
-    shardGroups.set(startNs, group)
-    for (const { name: field, type } of distinctFields(part.shapes)) {
-      newTypes.push({ retentionPolicy, startNs, endNs, measurement: part.measurement, field, type })
+): BatchScope[] {
+  const scopes: BatchScope[] = []
+  const schemas = new Map<Shape, Schema>()
+  for (const part of measurements) {
+    for (const { group, shapes, series } of splitByGroup(part, shardGroupAt)) {
+      if (shapes.length === 1 && !schemas.has(shapes[0])) schemas.set(shapes[0], schemaOfShapes(shapes))
+      const fields = shapes.length === 1 ? schemas.get(shapes[0])! : schemaOfShapes(new Set(shapes))
+      const { startNs, endNs } = group
+      scopes.push({ retentionPolicy, measurement: part.measurement, startNs, endNs, fields, series })
     }
   }
-  return { newTypes, shardGroups: [...shardGroups.values()] }
+  return scopes
 }
 
 interface GroupPart {
   readonly group: TimeRange
-  readonly part: MeasurementBatch
+  readonly shapes: readonly Shape[]
+  readonly series: Iterable<number>
 }
 
-export function splitByGroup(part: MeasurementBatch, shardGroupAt: (timeNs: bigint) => TimeRange): GroupPart[] {
-  const { minNs, maxNs } = timeBoundsOf(part.timestamps, part.rowCount)
+function splitByGroup(part: MeasurementBatch, shardGroupAt: (timeNs: bigint) => TimeRange): Iterable<GroupPart> {
+  const { timestamps, rowCount, shapes, shapeOfRow, series } = part
+  const { minNs, maxNs } = timeBoundsOf(timestamps, rowCount)
   const first = shardGroupAt(minNs)
-  if (maxNs < first.endNs) return [{ group: first, part }]
-  const rowsOf = new Map<bigint, { readonly group: TimeRange; readonly rows: number[] }>()
-  for (let row = 0; row < part.rowCount; row++) {
-    const group = shardGroupAt(part.timestamps[row])
-    const known = rowsOf.get(group.startNs)
-    if (known === undefined) rowsOf.set(group.startNs, { group, rows: [row] })
-    else known.rows.push(row)
+  if (maxNs < first.endNs) return [{ group: first, shapes, series: series.subarray(0, rowCount) }]
+  const parts = new Map<bigint, { group: TimeRange; shapes: Shape[]; series: number[] }>()
+  for (let row = 0; row < rowCount; row++) {
+    const group = shardGroupAt(timestamps[row])
+    const shape = shapes[shapeOfRow[row]]
+    const known = parts.get(group.startNs)
+    if (known === undefined) parts.set(group.startNs, { group, shapes: [shape], series: [series[row]] })
+    else {
+      if (known.shapes.at(-1) !== shape) known.shapes.push(shape)
+      known.series.push(series[row])
+    }
   }
-  return [...rowsOf.values()].map(({ group, rows }) => ({ group, part: selectRows(part, Uint32Array.from(rows)) }))
+  return parts.values()
+}
+
+function schemaOfShapes(shapes: Iterable<Shape>): Schema {
+  const schema = new Map<string, FieldType>()
+  for (const { fields } of shapes) schemaOfFields(fields, schema)
+  return schema
 }

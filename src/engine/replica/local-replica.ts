@@ -4,7 +4,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { Layout } from '../domain/layout.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
 import { FIRST_LEVEL, type MetaCommand, type MetaState, SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
-import type { TypeClaim } from '../metadata/type-claims.js'
+import { fulfilledIds } from '../metadata/type-claims.js'
 import { storeRecord } from '../mutations/apply-record.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import { removalBy } from '../mutations/row-deletions.js'
@@ -122,14 +122,7 @@ export class LocalReplica implements Replica {
 
   fulfilledClaims(): readonly string[] {
     const { meta, runtimes } = this.#parts.state
-    const isFulfilled = ({ database, retentionPolicy, startNs, measurement, fields }: TypeClaim): boolean => {
-      const types = runtimes
-        .get(database)
-        ?.fieldTypes.shardGroup(retentionPolicy, startNs)
-        ?.measurements.get(measurement)
-      return fields.every(([field]) => types?.has(field))
-    }
-    return (meta.typeClaims ?? []).filter(isFulfilled).map(({ id }) => id)
+    return (meta.typeClaims ?? []).flatMap((claim) => fulfilledIds(claim, runtimes.get(claim.database)?.fieldTypes))
   }
 
   get isEmpty(): boolean {

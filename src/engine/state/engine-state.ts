@@ -160,9 +160,12 @@ export class EngineState extends EngineMetadata implements FileState {
   /** Returns the shard groups of the rows. */
   #recordTypes(types: FieldTypes, policy: WritePolicy, batch: PointBatch): readonly TimeRange[] {
     if (this.hasStamps) {
-      const found = typesInBatch(policy.name, batch, policy.shardGroupAt)
-      types.record(found.newTypes)
-      return found.shardGroups
+      const groups = new Map<bigint, TimeRange>()
+      for (const scope of typesInBatch(policy.name, batch, policy.shardGroupAt)) {
+        types.recordFields(scope, scope.fields)
+        groups.set(scope.startNs, scope)
+      }
+      return [...groups.values()]
     }
     const checked = checkBatch(types, policy, batch, 0n)
     types.add(checked.newTypes)

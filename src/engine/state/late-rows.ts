@@ -2,7 +2,7 @@
 
 import type { PointBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { FieldTypeEntry } from '../metadata/field-types.js'
+import { entriesOf, type FieldTypeEntry } from '../metadata/field-types.js'
 import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
 import type { RowRemoval } from '../metadata/row-removals.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
@@ -28,7 +28,9 @@ export function leaveOutLate(runtime: DatabaseRuntime, late: LateRows): LeftRows
   const { seriesTable, fieldTypes } = runtime
   const drops = removals.filter(({ isDrop }) => isDrop)
   const kept = leaveOutRemoved(written, drops, seriesTable)
-  const { newTypes } = typesInBatch(retentionPolicy, kept, shardGroupAt)
+  const newTypes = typesInBatch(retentionPolicy, kept, shardGroupAt).flatMap((scope) =>
+    entriesOf({ isDormant: false, ...scope }),
+  )
   const isKnown = ({ startNs, measurement }: FieldTypeEntry): boolean =>
     fieldTypes.shardGroup(retentionPolicy, startNs)?.measurements.has(measurement) ?? false
   const isChanged = fieldTypes.record(newTypes.map((entry) => (isKnown(entry) ? entry : { ...entry, isDormant: true })))

@@ -17,7 +17,6 @@ import {
   checkWholeBatch,
   type WritePolicy,
 } from '../metadata/check-batch.js'
-import { entriesOf } from '../metadata/field-types.js'
 import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
@@ -88,12 +87,12 @@ async function checkAndStore(
   order: PointOrder,
 ): Promise<WriteOutcome> {
   const { proofs } = path
-  let claimedType: ClaimLookup | undefined
+  let claimedTypes: ClaimLookup | undefined
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
     const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
     const rules = rulesOf(path, runtime, withoutLiftedLimits(policy, order), order)
-    const checked = checkWithinMemory(runtime, { claimedType, ...rules }, limited.batch, order)
+    const checked = checkWithinMemory(runtime, { claimedTypes, ...rules }, limited.batch, order)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
     const isInDoubt =
@@ -107,8 +106,8 @@ async function checkAndStore(
       }
     }
     if (proofCount === PROOF_COUNT_MAX) throw typesChanging()
-    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes.flatMap(entriesOf))
-    claimedType = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
+    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)
+    claimedTypes = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
   }
 }
 

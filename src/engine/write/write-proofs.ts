@@ -3,12 +3,14 @@
  * type. A write of known fields that has nothing to refuse needs no proof.
  */
 
+import { groupBy } from '../domain/collections/group-by.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ClaimLookup } from '../metadata/check-batch.js'
-import type { FieldTypeEntry } from '../metadata/field-types.js'
-import { AGREED_TYPES_LEVEL, type MetaState } from '../metadata/meta-state.js'
+import type { ScopeTypes } from '../metadata/field-types.js'
+import { AGREED_TYPES_LEVEL, JOINED_CLAIMS_LEVEL, type MetaState } from '../metadata/meta-state.js'
+import { joinScopes, type NewFields, toNewFields } from '../metadata/new-fields.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
-import { claimedType, type NewFields, toNewFields } from '../metadata/type-claims.js'
+import { claimsIn } from '../metadata/type-claims.js'
 import type { Agreement } from '../ports/agreement.js'
 import { printJson } from '../registry/json-with-bigint.js'
 
@@ -27,7 +29,8 @@ export class WriteProofs {
   readonly #agreement: Agreement
   /** Many clients open a shard group in the same moment, and share one change. */
   readonly #claiming = new SharedRounds(() => this.#claimWaiting())
-  #waiting: { readonly database: string; readonly types: readonly FieldTypeEntry[] }[] = []
+  /** The scopes of each write. */
+  #waiting: NewFields[][] = []
 
   constructor(state: AgreedState, agreement: Agreement) {
     this.#state = state
@@ -39,10 +42,11 @@ export class WriteProofs {
     return (this.#state.meta.level ?? 0) >= AGREED_TYPES_LEVEL
   }
 
-  /** Call it for types that are still new after a proof. Another proof has to follow, which shows the claims of others. */
-  async claim(database: string, types: readonly FieldTypeEntry[]): Promise<void> {
-    if (this.#unclaimed(database, types).length === 0) return
-    this.#waiting.push({ database, types })
+  /** Call it for a policy's types that are still new after a proof. Another proof has to follow, which shows the claims of others. */
+  async claim(database: string, types: readonly ScopeTypes[]): Promise<void> {
+    const scopes = toNewFields(database, types)
+    if (claimsIn(this.#state.meta).unclaimed(scopes).length === 0) return
+    this.#waiting.push(scopes)
     await this.#claiming.join()
   }
 
@@ -56,10 +60,8 @@ export class WriteProofs {
 
   /** `provenIndex`: what `prove` has returned. */
   claimsOf(database: string, retentionPolicy: string, provenIndex: number): ClaimLookup {
-    return (startNs, measurement, field) => {
-      const claim = claimedType(this.#state.meta, database, { retentionPolicy, startNs, measurement, field })
-      return claim !== undefined && claim.index <= provenIndex ? claim.type : undefined
-    }
+    return (startNs, measurement) =>
+      claimsIn(this.#state.meta).typesOf({ database, retentionPolicy, startNs, measurement }, provenIndex)
   }
 
   /** Returns a function that says whether this node has applied a removal since this call. */
@@ -68,12 +70,13 @@ export class WriteProofs {
     return () => this.#state.appliedIndex > appliedIndex && isRemovalBehind(this.#state.meta, appliedIndex)
   }
 
-  #unclaimed(database: string, types: readonly FieldTypeEntry[]): FieldTypeEntry[] {
-    return types.filter((entry) => claimedType(this.#state.meta, database, entry) === undefined)
-  }
-
   async #claimWaiting(): Promise<void> {
-    const all = this.#waiting.flatMap(({ database, types }) => toNewFields(database, this.#unclaimed(database, types)))
+    const { meta } = this.#state
+    const byPolicy = groupBy(this.#waiting, ([first]) => JSON.stringify([first.database, first.retentionPolicy]))
+    const all = [...byPolicy.values()].flatMap((writes) => {
+      const scopes = claimsIn(meta).unclaimed(writes.flat())
+      return (meta.level ?? 0) >= JOINED_CLAIMS_LEVEL ? joinScopes(scopes) : scopes
+    })
     this.#waiting = []
     let claims: NewFields[] = []
     let size = 0

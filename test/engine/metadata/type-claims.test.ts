@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest'
+import type { FieldType } from '../../../src/engine/domain/field-type.js'
+import { FieldTypes, type ScopeTypes } from '../../../src/engine/metadata/field-types.js'
+import {
+  EMPTY_META_STATE,
+  JOINED_CLAIMS_LEVEL,
+  type MetaCommand,
+  type MetaState,
+} from '../../../src/engine/metadata/meta-state.js'
+import { joinScopes, toNewFields } from '../../../src/engine/metadata/new-fields.js'
+import { allRowsOf } from '../../../src/engine/metadata/row-removals.js'
+import { claimsIn, fulfilledIds, rememberClaims } from '../../../src/engine/metadata/type-claims.js'
+import { WriteProofs } from '../../../src/engine/write/write-proofs.js'
+import { SeededRandom } from '../../bench/seeded-random.js'
+
+const EMPTY = {
+  ...EMPTY_META_STATE,
+  databases: new Map([['db', { retentionPolicies: [{ name: 'rp' }] }]]),
+} as unknown as MetaState
+const PLACES = ['a', 'b', 'c'].flatMap((measurement) =>
+  [0n, 10n, 20n, 30n].map((startNs) => ({
+    database: 'db',
+    retentionPolicy: 'rp',
+    measurement,
+    startNs,
+    endNs: startNs + 10n,
+  })),
+)
+
+function withFields(places: typeof PLACES, fields: Record<string, FieldType>): ScopeTypes[] {
+  return places.map((place) => ({ fields: new Map(Object.entries(fields)), isDormant: false, ...place }))
+}
+
+async function claimsAt(level: number): Promise<unknown[]> {
+  const sent: unknown[] = []
+  const agreement = { change: async ({ claims }: { claims: unknown[] }) => sent.push(...claims) }
+  const proofs = new WriteProofs({ meta: { level, ...EMPTY }, appliedIndex: 0 }, agreement as never)
+  await proofs.claim('db', withFields([...PLACES, ...PLACES], { v: 'float' }))
+  return sent
+}
+
+test('a backfill names each field and measurement once, unless older nodes are members', async () => {
+  const fields = [['v', 'float']]
+  expect(await claimsAt(JOINED_CLAIMS_LEVEL)).toEqual([
+    { ...PLACES[0], fields, endNs: 40n, groupNs: 10n, moreMeasurements: ['b', 'c'] },
+  ])
+  expect(await claimsAt(JOINED_CLAIMS_LEVEL - 1)).toStrictEqual(PLACES.map((place) => ({ fields, ...place })))
+})
+
+test('single claims keep the form and the ids that older nodes give them', () => {
+  const [first, second] = [{ v: 'float' } as const, { v: 'string', w: 'string' } as const].flatMap((fields) =>
+    toNewFields('db', withFields([PLACES[0]], fields)),
+  )
+  expect(rememberClaims(EMPTY, { kind: 'claim-types', claims: [first, first, second] }, 7).typeClaims).toStrictEqual([
+    { ...first, index: 7, id: '7.0' },
+    { ...second, index: 7, id: '7.2', fields: [['w', 'string']] },
+  ])
+})
+
+test('joined claims decide as single ones do, through competing claims, releases and drops', () => {
+  const random = new SeededRandom(1)
+  const pick = <T>(items: readonly T[]): T => items[random.sample(1, items.length)[0]]
+  const some = () => random.sample(pick([2, 9, 12]), PLACES.length).map((i) => PLACES[i])
+  let states = [EMPTY, EMPTY]
+  for (let index = 1; index < 400; index++) {
+    const type = pick(['float', 'string'] as const)
+    const scopes = withFields(some(), { [pick(['u', 'v'])]: type, [pick(['v', 'w'])]: type })
+    const claims = toNewFields('db', scopes)
+    const stored = new FieldTypes()
+    stored.add(scopes)
+    const rows = { ...allRowsOf('db'), ...pick([{ measurement: 'b' }, { range: pick(PLACES) }]) }
+    const commandOf = pick<(state: MetaState, i: number) => MetaCommand>([
+      (_, i) => ({ kind: 'claim-types', claims: i === 0 ? claims : joinScopes(claims) }),
+      ({ typeClaims = [] }) => ({
+        kind: 'release-types',
+        ids: typeClaims.flatMap((claim) => fulfilledIds(claim, stored)),
+      }),
+      () => ({ kind: 'remove-rows', rows }),
+    ])
+    states = states.map((state, i) => rememberClaims(state, commandOf(state, i), index))
+    const [single, joined] = states.map((state) =>
+      PLACES.flatMap((place) => [index - 3, index].map((indexMax) => claimsIn(state).typesOf(place, indexMax))),
+    )
+    expect(joined).toEqual(single)
+    const ids = states[1].typeClaims?.map(({ id }) => id) ?? []
+    expect(new Set(ids).size).toBe(ids.length)
+  }
+})
