@@ -1,9 +1,11 @@
 /** Three nodes of ours as one cluster on this machine. A node that is killed starts again with its data. */
+
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BenchServer, findFreePort } from './bench-server.js'
+import type { CountingProxies } from './counting-proxies.js'
 import { getHead } from './http-connection.js'
-import { memberOf, type ServerKind } from './server-kinds.js'
+import { memberOf, type ServerKind, withEnvironment } from './server-kinds.js'
 
 /** What `/api/v1/cluster` says, as far as it matters here. */
 export type ClusterState = { node: number; leader: number | null; nodes: { id: number; state: string; role: string }[] }
@@ -19,18 +21,27 @@ export class BenchCluster {
   readonly #kinds: ServerKind[]
   readonly #folder: string
 
-  static async start(kind: ServerKind, folder: string): Promise<BenchCluster> {
-    const cluster = await BenchCluster.found(kind, folder)
+  /** With `proxies`, the nodes reach each other through them. */
+  static async start(kind: ServerKind, folder: string, proxies?: CountingProxies): Promise<BenchCluster> {
+    const cluster = await BenchCluster.found(kind, folder, proxies)
     for (let node = 1; node < NODE_COUNT; node++) await cluster.startNode(node)
     await cluster.waitUntilWhole()
     return cluster
   }
 
   /** Starts only the first node. */
-  static async found(kind: ServerKind, folder: string): Promise<BenchCluster> {
-    const addresses: string[] = []
-    for (let node = 0; node < NODE_COUNT; node++) addresses.push(`127.0.0.1:${await findLastingPort()}`)
-    const kinds = addresses.map((address, node) => memberOf(kind, address, node === 0 ? undefined : addresses[0]))
+  static async found(kind: ServerKind, folder: string, proxies?: CountingProxies): Promise<BenchCluster> {
+    const kinds: ServerKind[] = []
+    let first: string | undefined
+    // A further node can join later.
+    while (kinds.length <= NODE_COUNT) {
+      const port = await findLastingPort()
+      const address = `127.0.0.1:${(await proxies?.open(port)) ?? port}`
+      kinds.push(
+        withEnvironment(memberOf(kind, `127.0.0.1:${port}`, first), { HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: address }),
+      )
+      first ??= address
+    }
     const cluster = new BenchCluster(kinds, folder)
     await cluster.startNode(0)
     await cluster.waitUntilWhole()
@@ -46,8 +57,11 @@ export class BenchCluster {
     this.#folder = folder
   }
 
-  async startNode(node: number): Promise<void> {
-    this.nodes[node] = await BenchServer.start(this.#kinds[node]!, BenchCluster.folderOf(this.#folder, node))
+  async startNode(node: number, env: Record<string, string> = {}): Promise<void> {
+    this.nodes[node] = await BenchServer.start(
+      withEnvironment(this.#kinds[node]!, env),
+      BenchCluster.folderOf(this.#folder, node),
+    )
   }
 
   /** Every node knows a leader, and that all vote. */
@@ -63,6 +77,12 @@ export class BenchCluster {
       if (performance.now() > endMs) throw new Error(`the nodes do not come together: ${JSON.stringify(states)}`)
       await sleep(250)
     }
+  }
+
+  async restart(env: Record<string, string> = {}): Promise<void> {
+    await this.stop()
+    await Promise.all(this.nodes.map((_, node) => this.startNode(node, env)))
+    await this.waitUntilWhole()
   }
 
   async stop(): Promise<void> {

@@ -18,7 +18,7 @@ import { startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
 import { readProcessUsage } from './process-files.js'
 import { runClient } from './run-client.js'
-import { DATABASE, type ServerKind } from './server-kinds.js'
+import { DATABASE, type ServerKind, withEnvironment } from './server-kinds.js'
 import { median } from './statistics.js'
 
 /** CPU time in microseconds per point. */
@@ -129,14 +129,7 @@ class Bench {
       HYPERBYTE_CLICKHOUSE_CLUSTER: shardCount > 1 ? CLUSTER : '',
       HYPERBYTE_CLICKHOUSE_DATABASE: database,
     }
-    return {
-      ...this.#ours,
-      name: `ClickHouse (${database})`,
-      command: (request) => {
-        const { env, ...rest } = this.#ours.command(request)
-        return { ...rest, env: { ...env, ...more } }
-      },
-    }
+    return { ...withEnvironment(this.#ours, more), name: `ClickHouse (${database})` }
   }
 
   async withServer<T>(kind: ServerKind, use: (server: BenchServer) => Promise<T>): Promise<T> {

@@ -1,11 +1,16 @@
 /**
  * How the cost of each operation grows when one dimension of the data grows tenfold. A small measurement, `probe`, stays the same beside
- * it, for the operations that should not grow at all.
+ * it, for the operations that should not grow at all. In a cluster, the first node gets all requests, and each figure is the highest of a
+ * member. ClickHouse's own CPU time and memory are not counted.
  */
+
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { LocalClickHouse } from '../clickhouse/local-clickhouse.js'
+import { BenchCluster } from './bench-cluster.js'
 import { BenchServer } from './bench-server.js'
+import { CountingProxies } from './counting-proxies.js'
 import { diskUsageOf } from './disk-usage.js'
 import { getHead, postHead, queryPath } from './http-connection.js'
 import { DIMENSIONS, type Dimension, type DimensionName, START_S } from './loads/dimensions.js'
@@ -13,8 +18,11 @@ import { inRequestsOf, timestampOf } from './loads/load.js'
 import { statusOf } from './measure-views.js'
 import { PingProbe } from './ping-probe.js'
 import { readEndedChildrenSeconds } from './process-files.js'
-import { DATABASE, type ServerKind } from './server-kinds.js'
+import { DATABASE, type ServerKind, withEnvironment } from './server-kinds.js'
 import { timeCommand } from './time-command.js'
+
+export const SETUPS = ['single', 'cluster', 'clickhouse'] as const
+export type Setup = (typeof SETUPS)[number]
 
 export type OperationCost = {
   operation: string
@@ -23,6 +31,8 @@ export type OperationCost = {
   cpuSeconds: number
   /** The longest wait for `/ping`. */
   stallMs: number
+  /** The bytes between all nodes. */
+  sentBytes: number
 }
 
 /** `load` is the work until all rows are in files. */
@@ -30,49 +40,69 @@ export type ShapeRun = {
   load: { cpuSeconds: number; peakBytes: number; fileCount: number }
   costs: OperationCost[]
   peakBytes: number
+  /** The operations that only a cluster has. `fileBytes` is the size of the files that the join copies. */
+  cluster?: { comparisons: OperationCost[]; join: OperationCost; fileBytes: number; peakBytes: number }
 }
 
 /** `large` has the reference first. */
-export type ShapeResult = { dimension: DimensionName; size: number; small: ShapeRun; large: ShapeRun[] }
+export type ShapeResult = { dimension: DimensionName; setup: Setup; size: number; small: ShapeRun; large: ShapeRun[] }
 
-type ShapeOptions = { repository: string; workDir: string; scale: number }
+type ShapeOptions = { repository: string; workDir: string; scale: number; dimension: DimensionName; setup: Setup }
 
 /** A cheap operation is repeated, because Linux counts CPU time in steps of 10 ms. */
 const REPEAT_COUNT = 20
+const IDLE_SECONDS = 4
+const JOIN_MS_MAX = 600_000
 const PROBE = Array.from({ length: 100 }, (_, i) => `probe,id=${i % 20} v=${i} ${timestampOf(START_S + i)}`).join('\n')
 
-export async function measureShape(
-  kinds: ServerKind[],
-  dimension: DimensionName,
-  options: ShapeOptions,
-): Promise<ShapeResult> {
-  const size = Math.ceil(DIMENSIONS[dimension].size * options.scale)
-  const small = await new Operations(kinds.at(-1)!, options).run(DIMENSIONS[dimension], size)
+export async function measureShape(kinds: ServerKind[], options: ShapeOptions): Promise<ShapeResult> {
+  const { dimension, setup, scale } = options
+  const size = Math.ceil(DIMENSIONS[dimension].size * scale)
+  const small = await runOnce(kinds.at(-1)!, options, size)
   const large: ShapeRun[] = []
-  for (const kind of kinds) large.push(await new Operations(kind, options).run(DIMENSIONS[dimension], 10 * size))
-  return { dimension, size, small, large }
+  for (const kind of setup === 'single' ? kinds : kinds.slice(-1)) large.push(await runOnce(kind, options, 10 * size))
+  return { dimension, setup, size, small, large }
+}
+
+async function runOnce(kind: ServerKind, options: ShapeOptions, size: number): Promise<ShapeRun> {
+  const run = (kind: ServerKind) => new Operations(kind, options).run(DIMENSIONS[options.dimension], size)
+  if (options.setup !== 'clickhouse') return await run(kind)
+  const clickhouse = await LocalClickHouse.start(1)
+  const env = { HYPERBYTE_STORAGE_ENGINE: 'clickhouse', HYPERBYTE_CLICKHOUSE_URL: clickhouse.urls[0] }
+  return await run(withEnvironment(kind, env)).finally(() => clickhouse.stop())
 }
 
 class Operations {
   readonly #kind: ServerKind
+  readonly #setup: Setup
   readonly #repository: string
   readonly #folder: string
   readonly #costs: OperationCost[] = []
-  #server!: BenchServer
+  readonly #proxies = new CountingProxies()
+  #cluster: BenchCluster | undefined
+  #nodes: BenchServer[] = []
 
-  constructor(kind: ServerKind, { repository, workDir }: ShapeOptions) {
+  constructor(kind: ServerKind, { repository, workDir, setup }: ShapeOptions) {
     this.#kind = kind
+    this.#setup = setup
     this.#repository = repository
     this.#folder = join(workDir, 'shape')
   }
 
+  get #server(): BenchServer {
+    return this.#nodes[0]
+  }
+
+  get #peakBytes(): number {
+    return Math.max(...this.#nodes.map((node) => node.usage().peakRssBytes))
+  }
+
   async run(dimension: Dimension, size: number): Promise<ShapeRun> {
-    this.#server = await BenchServer.start(this.#kind, this.#folder, 'settle')
+    if (this.#setup === 'cluster') this.#cluster = await BenchCluster.start(this.#kind, this.#folder, this.#proxies)
+    this.#nodes = this.#cluster?.nodes ?? [await BenchServer.start(this.#kind, this.#folder, 'settle')]
     const load = await this.#load(dimension, size)
     if (dimension.deletes) await this.#measure('the deletes', () => this.#askAll(dimension.deletes!(size)))
-    await this.#server.stop()
-    this.#server = await BenchServer.start(this.#kind, this.#folder)
-    this.#costs.push({ operation: 'a start', isFixed: false, cpuSeconds: this.#server.usage().cpuSeconds, stallMs: 0 })
+    await this.#restart()
     await this.#repeat('narrow queries', (i) => `SELECT mean(v) FROM probe WHERE id = '${i}'`)
     await this.#measure('a wide query', () => this.#askAll(['SELECT last(*), count(*) FROM /./']))
     await this.#measure('SHOW', () =>
@@ -80,9 +110,51 @@ class Operations {
     )
     await this.#repeat('narrow deletes', (i) => `DROP SERIES FROM probe WHERE id = '${i}'`)
     if (this.#kind.compact !== undefined) await this.#operate()
-    await this.#server.stop()
+    const run: ShapeRun = { load, costs: [...this.#costs], peakBytes: this.#peakBytes }
+    if (this.#cluster) run.cluster = await this.#operateCluster(this.#cluster)
+    await (this.#cluster ?? this.#server).stop()
+    this.#proxies.close()
     rmSync(this.#folder, { recursive: true })
-    return { load, costs: this.#costs, peakBytes: this.#server.usage().peakRssBytes }
+    return run
+  }
+
+  async #restart(): Promise<void> {
+    await (this.#cluster ?? this.#server).stop()
+    const start = async () => (this.#nodes = [await BenchServer.start(this.#kind, this.#folder)])
+    await this.#measure('a restart', () => this.#cluster?.restart() ?? start(), [])
+  }
+
+  async #operateCluster(cluster: BenchCluster): Promise<NonNullable<ShapeRun['cluster']>> {
+    await this.#compact()
+    const first = await this.#measure('a first comparison', () => this.#compare())
+    const peakBytes = this.#peakBytes
+    await cluster.restart({ HYPERBYTE_CLUSTER_COMPARE_INTERVAL: '1s' })
+    const idle = await this.#measure(`${IDLE_SECONDS} idle seconds with a comparison in each`, () =>
+      sleep(1000 * IDLE_SECONDS),
+    )
+    idle.isFixed = true
+    const fileBytes = diskUsageOf(join(this.#server.dataDir, 'data')).bytes
+    let probe!: PingProbe
+    const joining = await this.#measure('the join of a fourth node', async () => {
+      await cluster.startNode(cluster.nodes.length)
+      probe = await PingProbe.start(cluster.nodes.at(-1)!.port)
+      await cluster.waitUntilWhole(JOIN_MS_MAX)
+    })
+    joining.stallMs = Math.max(joining.stallMs, ...(await probe.stop()))
+    await this.#compare()
+    return { comparisons: [first, idle], join: joining, fileBytes, peakBytes: Math.max(peakBytes, this.#peakBytes) }
+  }
+
+  /** Throws unless all nodes had equal rows. */
+  async #compare(): Promise<void> {
+    const body = String(await this.#request(postHead('/api/v1/cluster?repair=true', 0)))
+    const { nodes } = JSON.parse(body) as { nodes: { repaired: unknown[]; undecided: unknown[] }[] }
+    if (nodes.some(({ repaired, undecided }) => repaired.length + undecided.length > 0))
+      throw new Error(`the nodes differ: ${body.slice(0, 500)}`)
+  }
+
+  #compact(): Promise<unknown> {
+    return Promise.all(this.#nodes.map((node) => this.#kind.compact?.(node.port) ?? waitForEmptyWal(node)))
   }
 
   async #load(dimension: Dimension, size: number): Promise<ShapeRun['load']> {
@@ -97,9 +169,9 @@ class Operations {
       }
       await server.write(PROBE)
     })
-    await this.#measure('flush and merge', () => this.#kind.compact?.(server.port) ?? waitForEmptyWal(server))
+    if (this.#setup !== 'clickhouse') await this.#measure('flush and merge', () => this.#compact())
     const cpuSeconds = this.#costs.reduce((sum, cost) => sum + cost.cpuSeconds, 0)
-    return { cpuSeconds, peakBytes: server.usage().peakRssBytes, fileCount: diskUsageOf(server.dataDir).fileCount }
+    return { cpuSeconds, peakBytes: this.#peakBytes, fileCount: diskUsageOf(server.dataDir).fileCount }
   }
 
   /** What influxd does not have, or has in another form. */
@@ -110,6 +182,8 @@ class Operations {
         for (let i = 0; i < REPEAT_COUNT; i++) await this.#request(getHead(path))
       })
     }
+    // ClickHouse writes its backups itself, and has no rollups.
+    if (this.#setup === 'clickhouse') return
     await this.#command('backup', '--host', `http://127.0.0.1:${server.port}`)
     await this.#command('restore', '--into', join(this.#folder, 'restored'))
     await this.#measure('a rollup', async () => {
@@ -133,12 +207,15 @@ class Operations {
     cost.isFixed = true
   }
 
-  async #measure(operation: string, work: () => Promise<unknown>): Promise<OperationCost> {
-    const probe = await PingProbe.start(this.#server.port)
-    const secondsBefore = this.#server.usage().cpuSeconds
+  async #measure(operation: string, work: () => Promise<unknown>, running = this.#nodes): Promise<OperationCost> {
+    const probes = await Promise.all(running.map(({ port }) => PingProbe.start(port)))
+    const secondsBefore = new Map(running.map((node) => [node, node.usage().cpuSeconds]))
+    const bytesBefore = this.#proxies.byteCount
     await work()
-    const cpuSeconds = this.#server.usage().cpuSeconds - secondsBefore
-    const cost = { operation, isFixed: false, cpuSeconds, stallMs: Math.max(...(await probe.stop())) }
+    const cpuSeconds = Math.max(...this.#nodes.map((node) => node.usage().cpuSeconds - (secondsBefore.get(node) ?? 0)))
+    const sentBytes = this.#proxies.byteCount - bytesBefore
+    const stallMs = Math.max(0, ...(await Promise.all(probes.map((probe) => probe.stop()))).flat())
+    const cost = { operation, isFixed: false, cpuSeconds, sentBytes, stallMs }
     this.#costs.push(cost)
     return cost
   }

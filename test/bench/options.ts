@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import type { LoadShape } from './devops-load.js'
 import { DIMENSIONS, type DimensionName } from './loads/dimensions.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
+import { SETUPS, type Setup } from './measure-shapes.js'
 
 const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'busy'] as const
 const PARTS = [
@@ -50,6 +51,7 @@ export type BenchOptions = {
   parts: ReadonlySet<Part>
   loads: readonly (typeof LOADS)[number][]
   dimensions: readonly DimensionName[]
+  setups: readonly Setup[]
   seed: number
   /** Multiplies the days of the real loads. */
   scale: number
@@ -118,6 +120,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          shapes (each operation at two sizes of each dimension; --scale multiplies both);
                          and with three nodes: cluster, join, damage, idle
   --dimension NAME     only this one of shapes; may be repeated: ${DIMENSION_NAMES.join(', ')}
+  --setup NAME[,NAME]  where shapes runs: ${SETUPS.join(', ')} (single); the others are compared with single, if it runs too
   --scale N            multiplies the days of fleet, home, devices and events (1)
   --hosts N            hosts in tsbs (1000)
   --hours N            hours in tsbs, a row each ten seconds (12)
@@ -153,6 +156,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       only: { type: 'string', multiple: true },
       load: { type: 'string', multiple: true },
       dimension: { type: 'string', multiple: true },
+      setup: { type: 'string', multiple: true },
       scale: { type: 'string' },
       statements: { type: 'string', default: '1000' },
       'statement-seconds': { type: 'string' },
@@ -188,6 +192,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
   return {
     parts: new Set(parseNames('only', values.only, PARTS) ?? DEFAULT_PARTS),
     dimensions: parseNames('dimension', values.dimension, DIMENSION_NAMES) ?? DIMENSION_NAMES,
+    setups: parseNames('setup', values.setup, SETUPS) ?? ['single'],
     loads: parseNames('load', values.load, LOADS) ?? LOADS,
     seed,
     scale: parsePositive('scale', values.scale ?? (isQuick ? '0.1' : '1')),

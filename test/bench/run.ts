@@ -189,9 +189,17 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     measured.churn = await measureChurn(withoutStallProbe(kinds.at(-1)!), run)
   }
   for (const dimension of has('shapes') ? run.dimensions : []) {
-    announce(`ten times the ${dimension}`)
-    const result = await measureShape(kinds.map(withoutStallProbe), dimension, { repository: REPOSITORY, ...run })
-    measured.shapes = [...(measured.shapes ?? []), result]
+    for (const setup of run.setups) {
+      announce(`ten times the ${dimension}: ${setup}`)
+      if (setup === 'clickhouse') installClickHouse()
+      const result = await measureShape(kinds.map(withoutStallProbe), {
+        repository: REPOSITORY,
+        dimension,
+        setup,
+        ...run,
+      })
+      measured.shapes = [...(measured.shapes ?? []), result]
+    }
   }
   if (has('forms') && !run.isSelfComparison) {
     announce('queries that need all rows, and the start')
@@ -207,7 +215,7 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   }
   if (has('clickhouse') && !run.isSelfComparison) {
     announce('rows in ClickHouse')
-    execFileSync(process.execPath, [join(REPOSITORY, 'scripts/install-clickhouse.mjs')], { stdio: 'inherit' })
+    installClickHouse()
     measured.clickhouse = await measureClickHouse(kinds.map(withoutStallProbe), run)
   }
   if (has('tier') && !run.isSelfComparison) {
@@ -299,6 +307,10 @@ function serverKinds(options: BenchOptions): ServerKind[] {
   if (options.isReferenceSkipped) return [ours]
   const other = options.otherDir
   return [other === undefined ? influxd('influxd') : { ...hyperbyte(resolve(other), undefined), name: 'other' }, ours]
+}
+
+function installClickHouse(): void {
+  execFileSync(process.execPath, [join(REPOSITORY, 'scripts/install-clickhouse.mjs')], { stdio: 'inherit' })
 }
 
 function writeLoad(options: BenchOptions, workDir: string): LoadFile {

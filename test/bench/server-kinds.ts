@@ -120,6 +120,16 @@ export function onSmallMachine(kind: ServerKind): ServerKind {
   }
 }
 
+export function withEnvironment(kind: ServerKind, more: Record<string, string>): ServerKind {
+  return {
+    ...kind,
+    command(request) {
+      const { env, ...rest } = kind.command(request)
+      return { ...rest, env: { ...env, ...more } }
+    },
+  }
+}
+
 /** A node of a cluster. `join` is the address of another one; undefined: it founds the cluster. */
 export function memberOf(kind: ServerKind, address: string, join: string | undefined): ServerKind {
   return {

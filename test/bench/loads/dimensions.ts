@@ -20,6 +20,7 @@ export const DIMENSIONS = {
   fields: { size: 200, lines: (size) => sparse(size, 20_000, 10) },
   'field-sets': { size: 10_000, lines: (size) => sparse(40, size, 30) },
   'shard-groups': { size: 26, lines: (size) => weeks(200, size) },
+  turnover: { size: 26, lines: turnover },
   databases: { size: 20, lines: () => metrics(5, 2, 10), databaseCount: (size) => size },
   deletes: {
     size: 100,
@@ -56,5 +57,16 @@ function* weeks(measurementCount: number, weekCount: number): Generator<string> 
   for (let week = weekCount - 1; week >= 0; week--) {
     const time = timestampOf(START_S - 7 * DAY_S * week)
     for (let i = 0; i < measurementCount; i++) yield `item_${i},host=h${i} value=${week},a=1,b=2,c=3,d=4 ${time}`
+  }
+}
+
+/** Each week, a measurement replaces one of its four hosts and one of its 50 fields, and another field is silent. */
+function* turnover(weekCount: number): Generator<string> {
+  for (let week = 0; week < weekCount; week++) {
+    const time = timestampOf(START_S - 7 * DAY_S * (weekCount - 1 - week))
+    for (let i = 0; i < 5; i++) {
+      const values = Array.from({ length: 50 }, (_, k) => `signal_${week + k}=${k}`).toSpliced((7 * week + i) % 50, 1)
+      for (let host = week; host < week + 4; host++) yield `plant_${i},host=h${host} ${values.join()} ${time}`
+    }
   }
 }

@@ -112,7 +112,7 @@ export function renderReport(measured: Measurements): string {
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
     ...churnRows(measured.churn),
-    ...(measured.shapes ?? []).flatMap(shapeRows),
+    ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),
