@@ -144,7 +144,7 @@ export class BucketAdoption {
     const { id, replica, client, condition, appliedIndex, members, log } = this.#parts
     const { logEnd } = replica
     const least = await positionsOf(replica, id, members())
-    const offer = await client.askBuckets(peer, { least, wanted })
+    const offer = await client.askBuckets(peer, { least, wanted, readsPacked: true })
     const isCovered = !offer.isIncomplete && covers(offer.positions, least)
     const isRefill = wanted === null && this.isRefilling
     const isPartial = wanted !== null && !isCovered

@@ -6,29 +6,33 @@
 import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   bucketKey,
-  type DayDigests,
+  DIGEST_TREE_LEVEL,
   DIGEST_VERSION,
   type EngineLog,
+  groupBy,
   HyperbyteError,
   type Replica,
   SerialQueue,
+  sharedTableOf,
 } from '../engine/index.js'
 import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
-import { confirmDifferences, type Difference, findDifferences, nodesInTheRight } from './node/compare-digests.js'
-import { coverageOf } from './node/comparison-coverage.js'
+import { confirmDifferences, type Difference, nodesInTheRight } from './node/compare-digests.js'
 import { positionsOf } from './positions.js'
 import type { Members, NodeId } from './raft/messages.js'
+import { type Answers, type Survey, surveyNodes } from './survey-nodes.js'
 import type { NodeClient } from './transport/node-client.js'
-import type { DigestAnswer, DigestRequest, Peer, Positions } from './transport/requests.js'
+import type { DigestAnswer, DigestRequest, Peer } from './transport/requests.js'
 
 const CATCH_UP_MS_MAX = 10_000
 /** A difference counts only if it is unchanged after a tenth of the interval. */
 const CONFIRM_SHARE = 10
 const CONFIRM_NOW_MS = 1000
-/** More differences than this suggest a wrong restore or a bug, so an operator must decide. */
-const BUCKETS_MAX = 100
+/** Differences in more shard groups suggest a wrong restore or a bug, so an operator must decide. */
+const SHARD_GROUPS_MAX = 100
+/** One lost shared file makes thousands of differences. */
+const LOGGED_MAX = 100
 
 export interface ComparisonParts {
   readonly id: NodeId
@@ -46,12 +50,6 @@ export interface ComparisonParts {
   readonly intervalMs: number
   readonly isSelfRepairing: boolean
   readonly log: EngineLog
-}
-
-interface Findings {
-  readonly found: readonly Difference[]
-  /** The digests of the last round. */
-  readonly known: ReadonlyMap<NodeId, DayDigests>
 }
 
 export class NodeComparison {
@@ -75,7 +73,7 @@ export class NodeComparison {
     await this.#running
   }
 
-  async answer({ least, appliedIndex, isNow }: DigestRequest): Promise<DigestAnswer> {
+  async answer({ least, appliedIndex, isNow, part }: DigestRequest): Promise<DigestAnswer> {
     const { id, replica, condition, members } = this.#parts
     // Two nodes with lost records would outvote the one that has the rows.
     if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
@@ -87,7 +85,18 @@ export class NodeComparison {
     }
     const applied = this.#parts.appliedIndex()
     const positions = await positionsOf(replica, id, members())
-    return { positions, appliedIndex: applied, version: DIGEST_VERSION, digests: await replica.buckets.digests(isNow) }
+    const head = { positions, appliedIndex: applied, version: DIGEST_VERSION }
+    // Only the first request of a round brings the digests up to date.
+    switch (part?.kind) {
+      case 'groups':
+        return { ...head, sums: await replica.buckets.digestSums(isNow) }
+      case 'days':
+        return { ...head, sums: await replica.buckets.digestSums(false, part.group) }
+      case 'tables':
+        return { ...head, digests: await replica.buckets.digests(false, part.day) }
+      case undefined:
+        return { ...head, digests: await replica.buckets.digests(isNow) }
+    }
   }
 
   /** If `from` is set, this node copies that node's data regardless of the majority. */
@@ -108,17 +117,18 @@ export class NodeComparison {
 
   /** Returns where these nodes differ now. Throws if one of them sends no digests. */
   async diff(nodes: readonly NodeId[]): Promise<ClusterDiff> {
-    const { found, known } = await this.#turns.run(() => this.#find(true, nodes))
+    const { found, coverage } = await this.#turns.run(() => this.#find(nodes, nodes))
     const differences = found.flatMap((difference) => {
       const digests = new Map([...difference.digests].filter(([node]) => nodes.includes(node)))
       return new Set(digests.values()).size < 2 ? [] : describe({ ...difference, digests })
     })
-    return { differences, compared: coverageOf(known, nodes) }
+    return { differences, compared: coverage }
   }
 
   async #compare(isNow: boolean, from: NodeId | null): Promise<RepairOutcome> {
     const { id, voters, isSelfRepairing } = this.#parts
-    const { found, known } = await this.#find(isNow, from === null ? [] : [from])
+    const counted = from === null ? voters() : [id, from]
+    const { found, coverage } = await this.#find(isNow ? counted : null, from === null ? [] : [from])
     const sources = new Map<Difference, NodeId>()
     for (const difference of found) {
       const right = from === null ? nodesInTheRight(difference, voters()) : [from]
@@ -128,7 +138,10 @@ export class NodeComparison {
         sources.set(difference, source)
       }
     }
-    const isMany = new Set([...sources.keys()].map(bucketKey)).size > BUCKETS_MAX
+    const groups = groupBy(sources.keys(), ({ table, bucketStartNs }) =>
+      bucketKey({ table: sharedTableOf(table), bucketStartNs }),
+    )
+    const isMany = groups.size + coverage.remaining_shard_groups > SHARD_GROUPS_MAX
     // A repair that did not help last time is not repeated.
     const isRepeated = [...sources.keys()].some((difference) => this.#corrected.has(keyOf(difference, id)))
     const isRepaired = from !== null || (isSelfRepairing && !isMany && !isRepeated)
@@ -143,33 +156,39 @@ export class NodeComparison {
       node: id,
       repaired: isRepaired ? [...sources.keys()].map(describe) : [],
       undecided: this.differences,
-      ...(isNow && { compared: coverageOf(known, from === null ? voters() : [id, from]) }),
+      ...(isNow && { compared: coverage }),
     }
   }
 
-  async #find(isNow: boolean, needed: readonly NodeId[]): Promise<Findings> {
-    const { condition, intervalMs } = this.#parts
-    const first = await this.#collect({ least: [], appliedIndex: 0, isNow }, needed)
-    const suspects = findDifferences(digestsOf(first))
-    if (suspects.length === 0) return { found: [], known: digestsOf(first) }
+  /** `counted` is null in the background; see `SurveyPlan`. */
+  async #find(counted: readonly NodeId[] | null, needed: readonly NodeId[]): Promise<Survey> {
+    const { condition, intervalMs, replica } = this.#parts
+    const isNow = counted !== null
+    // Each node first catches up to the highest positions of the round before.
+    const surveyAfter = async (earlier?: Survey): Promise<Survey> => {
+      const least = [...(earlier?.positions ?? [])]
+      const appliedIndex = Math.max(0, ...(earlier?.appliedIndexes ?? []))
+      const survey = await surveyNodes({
+        ask: (part, nodes) => this.#collect({ least, appliedIndex, isNow, part }, nodes, needed),
+        hasTrees: replica.level >= DIGEST_TREE_LEVEL,
+        counted,
+      })
+      return earlier === undefined ? survey : { ...survey, found: confirmDifferences(earlier.found, survey.found) }
+    }
+    const first = await surveyAfter()
+    if (first.found.length === 0) return first
     await condition.wait(() => false, isNow ? CONFIRM_NOW_MS : intervalMs / CONFIRM_SHARE)
-    // Each node first catches up to the highest positions of the first round.
-    const again = await this.#collect({ ...highestOf([...first.values()]), isNow }, needed)
-    const confirmed = confirmDifferences(suspects, findDifferences(digestsOf(again)))
-    const indexes = new Set([...again.values()].map(({ appliedIndex }) => appliedIndex))
-    if (confirmed.length === 0 || indexes.size === 1) return { found: confirmed, known: digestsOf(again) }
-    // The nodes responded at different applied indexes, so a delete in between may explain the difference.
-    const last = await this.#collect({ ...highestOf([...again.values()]), isNow }, needed)
-    return { found: confirmDifferences(confirmed, findDifferences(digestsOf(last))), known: digestsOf(last) }
+    const again = await surveyAfter(first)
+    // If the nodes responded at different applied indexes, a delete in between may explain the difference.
+    return again.found.length === 0 || again.appliedIndexes.size === 1 ? again : await surveyAfter(again)
   }
 
   #report(differences: readonly ClusterDifference[]): void {
     const known = new Set(this.differences.map((difference) => JSON.stringify(difference)))
     this.differences = differences
-    for (const difference of differences) {
-      if (!known.has(JSON.stringify(difference)))
-        this.#parts.log.error('nodes have different points', { ...difference })
-    }
+    const fresh = differences.filter((difference) => !known.has(JSON.stringify(difference)))
+    for (const difference of fresh.slice(0, LOGGED_MAX))
+      this.#parts.log.error('nodes have different points', { ...difference })
   }
 
   async #correct(sources: ReadonlyMap<Difference, NodeId>): Promise<void> {
@@ -178,7 +197,7 @@ export class NodeComparison {
       const differences = [...sources].filter(([, node]) => node === source).map(([difference]) => difference)
       const peer = peers().find((each) => each?.node === source)
       if (!peer) throw new HyperbyteError('unavailable', `node ${source} is unreachable`)
-      for (const difference of differences) {
+      for (const difference of differences.slice(0, LOGGED_MAX)) {
         log.warn('this node differs from other nodes; copying their points', { from: source, ...describe(difference) })
       }
       const buckets = new Map(
@@ -188,8 +207,8 @@ export class NodeComparison {
     }
   }
 
-  /** Collects digests from this node and all peers that respond. Throws if a node in `needed` does not. */
-  async #collect(request: DigestRequest, needed: readonly NodeId[]): Promise<ReadonlyMap<NodeId, DigestAnswer>> {
+  /** Collects digests from this node and the peers in `asked` (null = all) that respond. Throws if a node in `needed` does not. */
+  async #collect(request: DigestRequest, asked: readonly NodeId[] | null, needed: readonly NodeId[]): Promise<Answers> {
     const { id, client, peers, voters } = this.#parts
     const unknown = needed.find((node) => !voters().includes(node))
     if (unknown !== undefined)
@@ -199,7 +218,11 @@ export class NodeComparison {
       const answer = peer && (await client.readDigests(peer, request).catch(() => null))
       if (answer?.version === DIGEST_VERSION) answers.set(peer!.node, answer)
     }
-    await Promise.all(peers().map(ask))
+    await Promise.all(
+      peers()
+        .filter((peer) => peer !== null && (asked?.includes(peer.node) ?? true))
+        .map(ask),
+    )
     const silent = needed.find((node) => !answers.has(node))
     if (silent === undefined) return answers
     throw new HyperbyteError(
@@ -211,18 +234,6 @@ export class NodeComparison {
 
 function keyOf(difference: Difference, node: NodeId): string {
   return `${bucketKey(difference)} ${difference.startNs} ${difference.digests.get(node)}`
-}
-
-function digestsOf(answers: ReadonlyMap<NodeId, DigestAnswer>) {
-  return new Map([...answers].map(([node, { digests }]) => [node, digests]))
-}
-
-function highestOf(answers: readonly DigestAnswer[]): { least: Positions; appliedIndex: number } {
-  const highest = new Map<NodeId, bigint>()
-  for (const [node, position] of answers.flatMap(({ positions }) => positions)) {
-    if (position > (highest.get(node) ?? 0n)) highest.set(node, position)
-  }
-  return { least: [...highest], appliedIndex: Math.max(...answers.map(({ appliedIndex }) => appliedIndex)) }
 }
 
 function describe({ table, startNs, digests }: Difference): ClusterDifference {

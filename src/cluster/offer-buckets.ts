@@ -3,7 +3,7 @@
  * queries and merges continue meanwhile. Merged or dropped files stay on disk until the copy ends.
  */
 
-import { type HeldBuckets, HyperbyteError, printJson, type Replica } from '../engine/index.js'
+import { encodeBuckets, type HeldBuckets, HyperbyteError, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import type { NodeId } from './raft/messages.js'
 import type { BucketOffer, BucketRequest } from './transport/requests.js'
@@ -23,6 +23,7 @@ export interface BucketOfferParts {
 
 interface Held {
   readonly files: HeldBuckets
+  readonly readsPacked: boolean
   heardMs: number
   readingCount: number
 }
@@ -37,14 +38,14 @@ export class BucketOffers {
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS).unref()
   }
 
-  async offer(reader: NodeId, { least, wanted }: BucketRequest): Promise<BucketOffer> {
+  async offer(reader: NodeId, { least, wanted, readsPacked = false }: BucketRequest): Promise<BucketOffer> {
     const { id, replica, condition, nowMs } = this.#parts
     const hasAll = (): boolean => least.every(([node, position]) => node === id || replica.positionOf(node) >= position)
     await condition.wait(hasAll, WAIT_MS_MAX)
     const { hasLostRecords } = replica.buckets
     const files = await replica.buckets.hold(id, wanted)
     this.end(reader)
-    this.#held.set(reader, { files, heardMs: nowMs(), readingCount: 0 })
+    this.#held.set(reader, { files, readsPacked, heardMs: nowMs(), readingCount: 0 })
     const { appliedIndex, clock } = files
     if (hasLostRecords) return { positions: [], appliedIndex, clock, isIncomplete: true }
     const positions = [...files.positions].map(([node, position]) => [Number(node), position] as const)
@@ -57,7 +58,7 @@ export class BucketOffers {
     held.readingCount++
     try {
       if (file !== 0) yield* held.files.file(file)
-      else for (const bucket of held.files.buckets) yield Buffer.from(`${printJson(bucket)}\n`)
+      else for await (const line of encodeBuckets(held.files.buckets, held.readsPacked)) yield Buffer.from(`${line}\n`)
     } finally {
       held.readingCount--
       held.heardMs = this.#parts.nowMs()

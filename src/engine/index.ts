@@ -28,6 +28,7 @@ export { type ExaminedServer, examineServers } from './clickhouse/examine-server
 export { restoreTables } from './clickhouse/restore-tables.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
 export { type Bucket, bucketKey } from './domain/bucket.js'
+export { firstNotBelow } from './domain/collections/first-not-below.js'
 export { groupBy } from './domain/collections/group-by.js'
 export { pushAll } from './domain/collections/push-all.js'
 export type { Column } from './domain/columns/column.js'
@@ -57,7 +58,7 @@ export type {
   SqlVector,
 } from './domain/sql-values.js'
 export { isStampField } from './domain/stamp-field.js'
-export { shownMeasurement, type TableName } from './domain/table-name.js'
+export { sharedTableOf, shownMeasurement, type TableName, tableKey } from './domain/table-name.js'
 export { ALL_TIME, earlier, later, type TimeRange } from './domain/time-range.js'
 export { Ending } from './domain/work/ending.js'
 export { SerialQueue } from './domain/work/serial-queue.js'
@@ -92,6 +93,7 @@ export type { BackupNote } from './metadata/backup-note.js'
 export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
 export {
   AGREED_TYPES_LEVEL,
+  DIGEST_TREE_LEVEL,
   EMPTY_META_STATE,
   GONE_NODES_LEVEL,
   hasAdmin,
@@ -150,6 +152,7 @@ export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { fileEntryOf, type RegistryEntry } from './registry/registry-entry.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
 export type { RepairStatus } from './repairs/repair-status.js'
+export { decodeBuckets, encodeBuckets } from './replica/bucket-lines.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export { foldCase } from './sql-query/parse-sql.js'
@@ -182,12 +185,12 @@ export {
   type TierStatus,
 } from './tier/tier-options.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
+export type { DayDigest, DayDigests, DigestScope, DigestSum, ScopeDigest } from './upkeep/digests/digest-tree.js'
 export type { ScrubProgress } from './upkeep/file-scrub.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'
 export { type DoneMerge, type PlannedMerge, reasonOf } from './upkeep/planned-merge.js'
 export type { HeldShardGroup } from './upkeep/retention.js'
-export type { DayDigest, DayDigests } from './upkeep/row-digests.js'
 export { NO_SERIES } from './wal/series-keys.js'
 export { shownHeadOf } from './wal/wal-note.js'
 export {

@@ -8,12 +8,12 @@ import type { MetadataChanges } from './mutations/metadata-changes.js'
 import type { RunningQueries } from './query/running-queries.js'
 import type { EngineState } from './state/engine-state.js'
 import { touchesAll } from './state/slice-locks.js'
+import { RowDigests } from './upkeep/digests/row-digests.js'
 import type { ScrubProgress } from './upkeep/file-scrub.js'
 import { FileWatch } from './upkeep/file-watch.js'
 import type { Flusher } from './upkeep/flusher.js'
 import type { Housekeeping } from './upkeep/housekeeping.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
-import { RowDigests } from './upkeep/row-digests.js'
 import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
 import { Tiering } from './upkeep/tiering/tiering.js'
 import { WarmUp } from './upkeep/warm-up.js'
@@ -51,6 +51,7 @@ export class LocalFiles implements FileStore {
   async load(): Promise<void> {
     const { state, housekeeping } = this.#parts
     await this.#watch.load()
+    await this.digests.load()
     // A crash may have come between the last recall and this change. A full disk puts it off.
     if (state.options.tier === undefined) return await dropColdFeature(state).catch(() => {})
     this.tier = new Tiering(
@@ -58,7 +59,6 @@ export class LocalFiles implements FileStore {
       (file) => housekeeping.merges.running.some(({ files }) => files.includes(file)),
       (files) => this.digests.prepareMove(files),
     )
-    await this.digests.load()
     await this.tier.load()
     await this.#takeLocalCopies()
   }

@@ -28,6 +28,7 @@ type Reads = Pick<
   | 'types'
   | 'series'
   | 'damages'
+  | 'digest'
 >
 
 export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
@@ -42,6 +43,7 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   #lastDamageId = 0
   readonly #shardGroups = new Map<number, unknown>()
   readonly #types = new Map<string, string>()
+  readonly #digests = new Map<string, string | null>()
   readonly #series = new Map<string, Map<string, Uint8Array>>()
   #lastGroupId = 0
   #flushed = 0n
@@ -104,6 +106,9 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
       case 'remove-series':
         for (const key of change.keys) this.#seriesOf(change.database).delete(Buffer.from(key).toString())
         return
+      case 'set-digest':
+        this.#digests.set(change.key, change.text)
+        return
       case 'set-flushed':
         this.#flushed = change.sequence
         return
@@ -153,6 +158,10 @@ export class ModelRegistry implements Reads, Pick<Registry, 'apply'> {
   /** The WAL of a cluster has no deletes. */
   async deletedSequence(): Promise<bigint> {
     return 0n
+  }
+
+  async digest(key: string): Promise<string | null> {
+    return this.#digests.get(key) ?? null
   }
 
   async startCount(): Promise<number> {

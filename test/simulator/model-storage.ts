@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SHARING_LIMITS } from '../../src/engine/compaction/pack-tables.js'
+import type { Bucket } from '../../src/engine/domain/bucket.js'
 import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { columnSlices } from '../../src/engine/domain/points/column-slices.js'
@@ -12,7 +13,7 @@ import type { ColumnBatch } from '../../src/engine/domain/points/point-columns.j
 import type { TableName } from '../../src/engine/domain/table-name.js'
 import { sharedTableOf, tableKey } from '../../src/engine/domain/table-name.js'
 import { ALL_TIME, isInside } from '../../src/engine/domain/time-range.js'
-import { hidesSeries } from '../../src/engine/domain/tombstone.js'
+import { hidesSeries, type Tombstone } from '../../src/engine/domain/tombstone.js'
 import { finish } from '../../src/engine/domain/work/steps.js'
 import { isStampField, isValid } from '../../src/engine/index.js'
 import { asOnePacking, type FileEntry, isShared, measurementsIn } from '../../src/engine/registry/file-entry.js'
@@ -22,7 +23,7 @@ import type { EngineState } from '../../src/engine/state/engine-state.js'
 import type { Storage } from '../../src/engine/storage/storage.js'
 import type { StorageParts } from '../../src/engine/storage/storage-parts.js'
 import type { TableState } from '../../src/engine/storage/table-state.js'
-import { joinRemoved, Tables } from '../../src/engine/storage/tables.js'
+import { type FileGroup, joinRemoved, Tables } from '../../src/engine/storage/tables.js'
 import { addFiles, findDropped } from '../../src/engine/storage/write/add-files.js'
 import { adoptFiles } from '../../src/engine/storage/write/adopt-files.js'
 import {
@@ -84,6 +85,10 @@ type StoragePart = Pick<
   | 'drop'
   | 'tables'
   | 'table'
+  | 'groups'
+  | 'groupOf'
+  | 'has'
+  | 'hiddenIn'
   | 'mayHaveRows'
   | 'isPackable'
   | 'spansInMemory'
@@ -340,6 +345,22 @@ export class ModelStorage implements StoragePart {
     return this.#tables.values()
   }
 
+  groups(): Iterable<FileGroup> {
+    return this.#tables.groups()
+  }
+
+  groupOf(bucket: Bucket): FileGroup | undefined {
+    return this.#tables.groupOf(bucket)
+  }
+
+  has(file: FileEntry): boolean {
+    return this.#tables.has(file)
+  }
+
+  hiddenIn(file: FileEntry): readonly TombstoneEntry[] {
+    return this.#tables.hiddenIn(file)
+  }
+
   table(name: TableName): TableState | undefined {
     return this.#tables.find(name)
   }
@@ -449,12 +470,16 @@ export class ModelStorage implements StoragePart {
         new Set(inFiles(table).flatMap(({ seriesId }) => (ids.has(seriesId) ? seriesId : []))),
       hasRowsInMemory: (table, range) => this.#inMemory(table).some(({ timeNs }) => isInside(range, timeNs)),
       hasRowsInFiles: async () => true,
-      digest: async (table, range) => {
-        const isWhole = (this.table(table)?.filesIn(ALL_TIME) ?? []).every((file) => this.verify(file))
-        if (!isWhole) throw new HyperbyteError('corrupt', `a file ${FILE_DAMAGED}`)
-        const values = newestValues(inFiles(table).filter(({ timeNs }) => isInside(range, timeNs)))
-        const texts = values.map((value) => `${placeOf(value)}=${value.value}`)
-        return values.length === 0 ? '' : `${values.length} ${texts.sort().join()}`
+      digest: async (files, hidden, { measurements, range }) => {
+        if (!files.every((file) => this.verify(file))) throw new HyperbyteError('corrupt', `a file ${FILE_DAMAGED}`)
+        const visible = files.flatMap((file, i) =>
+          (file as ModelFile).values.filter((value) => !isHidden(value, hidden[i])),
+        )
+        const values = groupBy(newestValues(visible.filter(({ timeNs }) => isInside(range, timeNs))), measurementOf)
+        return measurements.map((measurement) => {
+          const texts = values.get(measurement)?.map((value) => `${placeOf(value)}=${value.value}`)
+          return texts === undefined ? '' : `${texts.length} ${texts.sort().join()}`
+        })
       },
     }
     return reader as Storage['reader']
@@ -484,6 +509,6 @@ function visibleIn(table: TableState, { id, values, members }: ModelFile): Stamp
   return hidden.length === 0 ? own : own.filter((value) => !isHidden(value, hidden))
 }
 
-function isHidden({ seriesId, timeNs }: StampedValue, tombstones: readonly TombstoneEntry[]): boolean {
+function isHidden({ seriesId, timeNs }: StampedValue, tombstones: readonly Tombstone[]): boolean {
   return tombstones.some((tombstone) => hidesSeries(tombstone, seriesId) && isInside(tombstone.range, timeNs))
 }

@@ -18,7 +18,7 @@ import type {
   Sender,
 } from '../../src/cluster/transport/requests.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
-import type { BucketFiles } from '../../src/engine/index.js'
+import { type BucketFiles, decodeBuckets } from '../../src/engine/index.js'
 import { parseJson, printJson } from '../../src/engine/registry/json-with-bigint.js'
 import type { DataPlant } from './data-plants.js'
 import type { Dice } from './dice.js'
@@ -191,12 +191,7 @@ export class SimulatedClient extends NodeClient {
   }
 
   override readBuckets(peer: Peer): Promise<readonly BucketFiles[]> {
-    return this.#ask(peer, async (requests, node) => {
-      const pieces: Uint8Array[] = []
-      for await (const piece of requests.readOffered(node, 0)) pieces.push(piece)
-      const lines = Buffer.concat(pieces).toString().split('\n')
-      return lines.filter((line) => line !== '').map((line) => parseJson(line) as BucketFiles)
-    })
+    return this.#ask(peer, (requests, node) => decodeBuckets(requests.readOffered(node, 0)))
   }
 
   override endBuckets(peer: Peer): Promise<void> {

@@ -19,16 +19,35 @@ export function describeCoverage(
 }
 
 /** The current day of a busy cluster always changes. That is a gap only if nothing else was compared. */
-function hasGaps({ days, changing_days, failed_days, absent_nodes }: ComparisonCoverage): boolean {
-  return failed_days > 0 || absent_nodes.length > 0 || (days === 0 && changing_days > 0)
+function hasGaps({
+  days,
+  changing_days,
+  failed_days,
+  absent_nodes,
+  remaining_shard_groups,
+}: ComparisonCoverage): boolean {
+  return failed_days + remaining_shard_groups > 0 || absent_nodes.length > 0 || (days === 0 && changing_days > 0)
 }
 
-function detailsOf({ days, points, changing_days, failed_days, failures, absent_nodes }: ComparisonCoverage): string[] {
+function detailsOf({
+  days,
+  points,
+  changing_days,
+  failed_days,
+  failures,
+  absent_nodes,
+  remaining_shard_groups,
+}: ComparisonCoverage): string[] {
   const counted = (count: number) => `${formatCounted(count, 'day')} of measurements`
   const omissions = [
     ...absent_nodes.map((node) => `node ${node}, which is unreachable or behind; see hyperbyte cluster status`),
     ...(changing_days === 0 ? [] : [`${counted(changing_days)} with arriving or expiring points`]),
     ...(failed_days === 0 ? [] : [`${counted(failed_days)} without a checksum; the node's log has the cause`]),
+    ...(remaining_shard_groups > 0
+      ? [
+          `${formatCounted(remaining_shard_groups, 'shard group')} after too many differences; repair these, and compare again`,
+        ]
+      : []),
   ]
   return [
     `compared ${formatCounted(points, 'point')} in ${counted(days)}`,

@@ -89,7 +89,7 @@ export interface ClusterDifference {
   readonly points: readonly { readonly node: number; readonly count: number }[]
 }
 
-/** What a comparison has covered. Each measurement's day counts once. */
+/** What a comparison has covered. Each measurement's day counts once for each of its shard groups. */
 export interface ComparisonCoverage {
   readonly days: number
   readonly points: number
@@ -98,6 +98,8 @@ export interface ComparisonCoverage {
   /** Days for which a node could not compute a digest, and the first of them. */
   readonly failed_days: number
   readonly failures: readonly (Omit<ClusterDifference, 'points'> & { readonly node: number })[]
+  /** Shard groups that were left out, because the comparison had found too many differences already. */
+  readonly remaining_shard_groups: number
   /** Nodes that have sent no digests. */
   readonly absent_nodes: readonly number[]
 }

@@ -1,6 +1,17 @@
 /** Compares digests to find where nodes differ. The majority's digest counts as correct. */
 
-import { type Bucket, bucketKey, type DayDigest, type DayDigests } from '../../engine/index.js'
+import {
+  type Bucket,
+  bucketKey,
+  type DayDigest,
+  type DayDigests,
+  type DigestScope,
+  type DigestSum,
+  firstNotBelow,
+  groupBy,
+  type ScopeDigest,
+  tableKey,
+} from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import { nodesNeeded } from './write-acks.js'
 
@@ -9,6 +20,25 @@ export interface Difference extends Bucket {
   readonly startNs: bigint
   /** Each node's digest; '' = no points. Nodes that are writing to this day are omitted. */
   readonly digests: ReadonlyMap<NodeId, string>
+}
+
+const NO_POINTS: DigestSum = { digest: '', dayCount: 0, pointCount: 0 }
+
+/**
+ * Takes the list of each node. Returns the scopes that need a closer look, and the totals of the equal ones. `isCounting` also opens
+ * the scopes that cannot be compared, so that the report can name them.
+ */
+export function compareSums(lists: readonly (readonly ScopeDigest[])[], isCounting: boolean) {
+  const result = { open: [] as DigestScope[], days: 0, points: 0 }
+  for (const listed of groupBy(lists.flat(), ({ scope }) => keyOf(scope)).values()) {
+    const sums = lists.map((_, i) => listed.at(i)?.sum ?? NO_POINTS).filter((sum) => isCounting || sum !== 'unknown')
+    if (!isCounting && sums.length < 2) continue
+    if (sums.every((sum) => typeof sum === 'object') && sums.every(({ digest }) => digest === sums[0].digest)) {
+      result.days += sums[0].dayCount
+      result.points += sums[0].pointCount
+    } else result.open.push(listed[0].scope)
+  }
+  return result
 }
 
 export function findDifferences(known: ReadonlyMap<NodeId, DayDigests>): Difference[] {
@@ -22,13 +52,13 @@ export function findDifferences(known: ReadonlyMap<NodeId, DayDigests>): Differe
       digests.set(key, ofDay.set(node, day.digest))
     }
   }
+  const unsureDays = new Map([...known].map(([node, { unsure }]) => [node, indexUnsure(unsure)]))
   return [...days].flatMap(([key, { table, bucketStartNs, startNs }]) => {
     const ofDay = digests.get(key)!
     if (ofDay.size === known.size && new Set(ofDay.values()).size === 1) return []
-    for (const [node, { unsure }] of known) {
+    for (const [node, isUnsure] of unsureDays) {
       // A digest does not cover rows that are still in memory.
-      const isUnsure = unsure.some((range) => isSameTable(range.table, table) && overlapsDay(range, startNs))
-      if (isUnsure) ofDay.delete(node)
+      if (isUnsure(table, startNs)) ofDay.delete(node)
       else if (!ofDay.has(node)) ofDay.set(node, '')
     }
     return new Set(ofDay.values()).size < 2 ? [] : { table, bucketStartNs, startNs, digests: ofDay }
@@ -63,6 +93,18 @@ export function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], da
   return startNs < dayNs + DAY_NS && dayNs < endNs
 }
 
-function isSameTable(a: Bucket['table'], b: Bucket['table']): boolean {
-  return a.measurement === b.measurement && a.retentionPolicy === b.retentionPolicy && a.database === b.database
+/** Returns whether a range of the table overlaps a day. It searches for the last range that begins before the day ends. */
+function indexUnsure(unsure: DayDigests['unsure']): (table: Bucket['table'], dayNs: bigint) => boolean {
+  const ascending = unsure.map((range) => ({ ...range })).sort((a, b) => Number(a.startNs - b.startNs))
+  const byTable = groupBy(ascending, ({ table }) => tableKey(table))
+  for (const ranges of byTable.values()) {
+    // An earlier range may reach further.
+    for (let i = 1; i < ranges.length; i++)
+      if (ranges[i].endNs < ranges[i - 1].endNs) ranges[i].endNs = ranges[i - 1].endNs
+  }
+  return (table, dayNs) => {
+    const ranges = byTable.get(tableKey(table)) ?? []
+    const count = firstNotBelow((i) => ranges[i].startNs, 0, ranges.length, dayNs + DAY_NS)
+    return count > 0 && overlapsDay(ranges[count - 1], dayNs)
+  }
 }

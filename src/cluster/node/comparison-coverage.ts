@@ -17,7 +17,7 @@ interface TableDays {
 }
 
 export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readonly NodeId[]): ComparisonCoverage {
-  const totals = { days: 0, points: 0, changing_days: 0, failed_days: 0 }
+  const totals = { days: 0, points: 0, changing_days: 0, failed_days: 0, remaining_shard_groups: 0 }
   const failures: ComparisonCoverage['failures'][number][] = []
   for (const { table, counts, unsure } of byTable([...known].filter(([node]) => nodes.includes(node)))) {
     for (const [dayNs, points] of counts) {
@@ -42,6 +42,17 @@ export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readon
     }
   }
   return { ...totals, failures, absent_nodes: nodes.filter((node) => !known.has(node)) }
+}
+
+export function addCoverage(total: ComparisonCoverage, more: Partial<ComparisonCoverage>): ComparisonCoverage {
+  const sum = {
+    ...total,
+    failures: total.failures.concat(more.failures ?? []).slice(0, LISTED_FAILURES_MAX),
+    absent_nodes: [...new Set(total.absent_nodes.concat(more.absent_nodes ?? []))],
+  }
+  for (const key of ['days', 'points', 'changing_days', 'failed_days', 'remaining_shard_groups'] as const)
+    sum[key] += more[key] ?? 0
+  return sum
 }
 
 function byTable(known: readonly (readonly [NodeId, DayDigests])[]): Iterable<TableDays> {

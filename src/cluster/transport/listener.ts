@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
+import { constants, createGzip } from 'node:zlib'
 import type { Cancellation } from '../../client/documents/cluster-documents.js'
 import { HyperbyteError, parseJson, printJson } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
@@ -24,6 +25,8 @@ import {
 
 const BODY_BYTES_MAX = 4 * 2 ** 20
 const SNAPSHOT_BYTES_MAX = 64 * 2 ** 20
+/** A few damaged shared files have tens of thousands of buckets. */
+const LIST_BYTES_MAX = 64 * 2 ** 20
 const IDLE_MS_MAX = 5000
 
 export interface ListenAddress {
@@ -143,12 +146,19 @@ async function answer(
     case 'GET /holdings':
       return sendText(res, 200, printJson(await requests.readHoldings()))
     case 'POST /buckets': {
-      const request = parseJson((await readBody(req)).toString()) as BucketRequest
+      const request = parseJson((await readBody(req, LIST_BYTES_MAX)).toString()) as BucketRequest
       return sendText(res, 200, printJson(await requests.offerBuckets(sender.node, request)))
     }
-    case 'GET /buckets':
-      await pipeline(requests.readOffered(sender.node, Number(url.searchParams.get('file'))), res)
-      return
+    case 'GET /buckets': {
+      const pieces = requests.readOffered(sender.node, Number(url.searchParams.get('file')))
+      if (req.headers['accept-encoding'] !== 'gzip') return await pipeline(pieces, res)
+      // Without a flush, a list that compresses well would look like a silent node.
+      return await pipeline(
+        pieces,
+        createGzip({ flush: constants.Z_SYNC_FLUSH }),
+        res.setHeader('content-encoding', 'gzip'),
+      )
+    }
     case 'DELETE /buckets':
       return sendJson(res, 200, requests.endOffer(sender.node))
     case 'POST /digests': {

@@ -1,10 +1,17 @@
 /** Sends requests to other nodes. It follows no redirects, and ignores proxy variables. */
 
-import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
+import { pipeline, type Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
 import { Agent, type Dispatcher } from 'undici'
 import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
-import { type BucketFiles, type ErrorCode, HyperbyteError, parseJson, printJson } from '../../engine/index.js'
+import {
+  type BucketFiles,
+  decodeBuckets,
+  type ErrorCode,
+  HyperbyteError,
+  parseJson,
+  printJson,
+} from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfClient } from './node-tls.js'
 import {
@@ -93,18 +100,20 @@ export class NodeClient {
 
   /** Lists the buckets of the peer's offer. */
   async readBuckets(peer: Peer): Promise<readonly BucketFiles[]> {
-    const lines = createInterface({ input: Readable.from(this.readFile(peer, 0)), crlfDelay: Number.POSITIVE_INFINITY })
-    const buckets: BucketFiles[] = []
-    for await (const line of lines) buckets.push(parseJson(line) as BucketFiles)
-    return buckets
+    return await decodeBuckets(await this.#download(peer, 0, 'gzip'))
   }
 
   /** Downloads a file of the peer's offer. */
   async *readFile(peer: Peer, file: number): AsyncGenerator<Uint8Array> {
-    const request = this.#requestOf(peer, 'GET', `/buckets?file=${file}`, { silenceMs: SILENCE_MS_MAX })
+    yield* await this.#download(peer, file, 'identity')
+  }
+
+  async #download(peer: Peer, file: number, encoding: 'gzip' | 'identity'): Promise<Readable> {
+    const request = this.#requestOf(peer, 'GET', `/buckets?file=${file}`, { silenceMs: SILENCE_MS_MAX, encoding })
     const answer = await this.#agent.request({ ...request, highWaterMark: READ_AHEAD_BYTES }).catch(explainTls)
     if (answer.statusCode >= 300) throw faultOf(Buffer.from(await answer.body.arrayBuffer()))
-    yield* answer.body
+    // The reader gets an error of the pipeline from its last stream.
+    return answer.headers['content-encoding'] === 'gzip' ? pipeline(answer.body, createGunzip(), () => {}) : answer.body
   }
 
   async endBuckets(peer: Peer): Promise<void> {
@@ -171,6 +180,7 @@ export class NodeClient {
       path: `${PATH_PREFIX}${path}`,
       method,
       headers: {
+        'accept-encoding': question.encoding,
         'hyperbyte-protocol': String(level),
         'hyperbyte-version': String(version),
         'hyperbyte-to': String(to.node),
@@ -195,6 +205,7 @@ interface Question {
   /** A string is sent as it is, and anything else as JSON. */
   readonly body?: unknown
   readonly silenceMs: number
+  readonly encoding?: string
 }
 
 interface Answer {

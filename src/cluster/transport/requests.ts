@@ -1,7 +1,16 @@
 /** The requests and responses between nodes. */
 
 import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
-import type { Bucket, DayDigests, ErrorCode, HeldBuckets, Layout, LogPiece } from '../../engine/index.js'
+import type {
+  Bucket,
+  DayDigests,
+  DigestScope,
+  ErrorCode,
+  HeldBuckets,
+  Layout,
+  LogPiece,
+  ScopeDigest,
+} from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
@@ -82,6 +91,8 @@ export interface BucketRequest {
   readonly least: Positions
   /** Null requests all buckets. */
   readonly wanted: readonly Bucket[] | null
+  /** The requester reads the packed form of bucket-lines.ts. Nodes before 0.6.0 neither send nor heed this. */
+  readonly readsPacked?: boolean
 }
 
 /** The files that the responder has pinned for the requester. The first download lists them as `BucketFiles`. */
@@ -100,7 +111,14 @@ export interface DigestRequest {
   /** The responder first applies the Raft log up to this index. */
   readonly appliedIndex: number
   readonly isNow: boolean
+  /** Absent below `DIGEST_TREE_LEVEL`: the tables of all days. */
+  readonly part?: DigestPart | undefined
 }
+
+export type DigestPart =
+  | { readonly kind: 'groups' }
+  | { readonly kind: 'days'; readonly group: DigestScope }
+  | { readonly kind: 'tables'; readonly day: DigestScope }
 
 export interface DigestAnswer {
   /** The responder's positions before it computed the digests. */
@@ -108,7 +126,10 @@ export interface DigestAnswer {
   readonly appliedIndex: number
   /** The version of the digest algorithm. */
   readonly version: string
-  readonly digests: DayDigests
+  /** For a request of groups or days. */
+  readonly sums?: readonly ScopeDigest[]
+  /** For a request of tables. */
+  readonly digests?: DayDigests
 }
 
 export interface RepairRequest {

@@ -10,7 +10,7 @@ import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import type { RepairOutcome } from '../../client/documents/cluster-documents.js'
 
-/** All points are read. */
+/** All points may be read. */
 const REPAIR_MS_MAX = 3_600_000
 
 interface RepairDocument {
@@ -22,7 +22,7 @@ export default class ClusterRepair extends BaseCommand {
   static override summary = 'Compare the data of all nodes, and repair those that differ'
   static override description =
     `Nodes do this automatically every ten minutes (cluster.compare-interval), for files that no longer change. This command does it now
-and for all points, which takes about 0.4 s per million. A node that differs from the majority copies the majority's data.
+and for all points. New points take about 0.4 s per million. A node that differs from the majority copies the majority's data.
 If no majority agrees, as with two nodes, choose the correct node with --node and --from. Replaced files stay in DATA_DIR/replaced
 for a week.
 

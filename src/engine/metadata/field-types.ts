@@ -80,6 +80,11 @@ export class FieldTypes {
     return [...this.#policies.keys()]
   }
 
+  /** The starts of the shard groups that have types. */
+  shardGroupStarts(retentionPolicy: string): Iterable<bigint> {
+    return this.#policies.get(retentionPolicy)?.groups.keys() ?? []
+  }
+
   /** undefined when no point was ever stored there. */
   shardGroup(retentionPolicy: string, startNs: bigint): ShardGroupTypes | undefined {
     return this.#policies.get(retentionPolicy)?.groups.get(startNs)

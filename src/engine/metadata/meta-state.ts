@@ -144,6 +144,8 @@ export const SHARED_FILES_LEVEL = 7
 export const REWIND_LEVEL = 8
 /** From this level on, a node's registry may have dictionaries of field names. */
 export const FIELD_NAMES_LEVEL = 8
+/** From this level on, nodes compare the digests of shard groups first. */
+export const DIGEST_TREE_LEVEL = 8
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 

@@ -24,7 +24,7 @@
  *   | 'damage' 00 id                   | JSON, rows that are lost or unreadable |     id as eight hex digits
  *   | 'scrub-round'                    | JSON, progress of the scrub |
  *   | 'unchecked'                      | empty; present while a start checks the data folder in the background |
- *   | 'digest' 00 table and day      | JSON, StoredDigest: only of days with cold files, in a cluster |
+ *   | 'digest' 00 kind 00 day        | JSON, see digest-store.ts; only in a cluster |
  *   | 'positions'                      | JSON, marks of received-positions.ts: how far the logs of other nodes are in files |
  *   | 'applied'                        | decimal, index of the last change that the cluster agreed on and `meta` has |
  *   | 'feed'                           | JSON, FeedNote; a restored registry has none |
@@ -125,10 +125,10 @@ function operationOf(
       return { type: 'put', key: keyBytes('stamp'), value: textBytes(String(change.stamp)) }
     case 'forget-cluster':
       return ['positions', 'late-writes'].map((key) => ({ type: 'del', key: keyBytes(key) }))
-    case 'put-digest':
-      return { type: 'put', key: keyBytes(`digest\0${change.key}`), value: textBytes(JSON.stringify(change.digest)) }
-    case 'remove-digest':
-      return { type: 'del', key: keyBytes(`digest\0${change.key}`) }
+    case 'set-digest': {
+      const key = keyBytes(`digest\0${change.key}`)
+      return change.text === null ? { type: 'del', key } : { type: 'put', key, value: textBytes(change.text) }
+    }
     case 'put-types':
       return {
         type: 'put',

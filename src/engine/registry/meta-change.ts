@@ -7,12 +7,6 @@ import type { TypesEntry } from './types-entry.js'
 
 export type RedoEntry = 'holds' | 'noted' | 'outbox'
 
-/** See row-digests.ts. */
-export interface StoredDigest {
-  readonly content: string
-  readonly digest: string
-}
-
 /** How far late-writes.ts has compared this node's records with the removals. */
 export interface LateWritesDone {
   readonly index: number
@@ -89,8 +83,8 @@ export type MetaChange =
   | { readonly kind: 'set-stamp'; readonly stamp: bigint }
   /** Removes what only a node of a cluster needs. `applied` stays: records and removals refer to it. */
   | { readonly kind: 'forget-cluster' }
-  | { readonly kind: 'put-digest'; readonly key: string; readonly digest: StoredDigest }
-  | { readonly kind: 'remove-digest'; readonly key: string }
+  /** See digest-store.ts. Null removes the entry. */
+  | { readonly kind: 'set-digest'; readonly key: string; readonly text: string | null }
   | ({ readonly kind: 'put-types' } & TypesEntry)
   | { readonly kind: 'remove-types'; readonly key: string }
   /** `keys` are read during the write, and once more when the write is repeated. */

@@ -23,7 +23,6 @@ import type {
   LateWritesDone,
   MetaChange,
   RedoEntry,
-  StoredDigest,
   TierNote,
 } from './meta-change.js'
 import { featureRemover, kindOf, type RegistryEntry, type RemovedFile, removedFileOf } from './registry-entry.js'
@@ -265,12 +264,15 @@ export class Registry {
     }
   }
 
-  async digests(): Promise<Map<string, StoredDigest>> {
-    const digests = new Map<string, StoredDigest>()
-    for await (const entries of this.#store.texts('digest')) {
-      for (const [key, value] of entries) digests.set(key.slice('digest\0'.length), JSON.parse(value))
+  async *digests(kind: string): AsyncGenerator<readonly [key: string, text: string]> {
+    const prefix = `digest\0${kind}`
+    for await (const entries of this.#store.texts(prefix)) {
+      for (const [key, text] of entries) yield [key.slice(prefix.length + 1), text]
     }
-    return digests
+  }
+
+  async digest(key: string): Promise<string | null> {
+    return await this.#store.text(`digest\0${key}`)
   }
 
   /** The last run of each continuous query. */

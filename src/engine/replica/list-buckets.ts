@@ -1,59 +1,116 @@
-/** Lists what this node has of some buckets, for another node. The buckets of a shard group that have shared files become one. */
+/**
+ * Lists what this node has of some buckets, for another node. Buckets that share files become one, so that each file is sent once. The
+ * list takes about 16 bytes for a measurement in a shard group.
+ */
 
 import { bySequence } from '../compaction/plan-compaction.js'
+import { filesByMeasurement } from '../compaction/plan-sharing.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf, type TableName } from '../domain/table-name.js'
-import { ALL_TIME } from '../domain/time-range.js'
-import { entriesOf } from '../metadata/field-types.js'
-import { isShared } from '../registry/file-entry.js'
+import { FIRST_LEVEL, SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
+import { isShared, measurementsIn } from '../registry/file-entry.js'
 import { findMember, packMembers } from '../registry/file-members.js'
 import type { EngineState } from '../state/engine-state.js'
+import { BucketTypesPool } from './bucket-types.js'
 import type { BucketFiles } from './replica.js'
 
-/** `wanted`: null = all. Throws `corrupt` when one of their files is damaged. */
-export function listBuckets(state: EngineState, wanted: readonly Bucket[] | null): BucketFiles[] {
-  const byGroup = groupBy(wanted ?? allBuckets(state), ({ table, bucketStartNs }) =>
+/** Buckets that have only types travel together too, because the other node commits each line of the list by itself. */
+const EMPTY_BUCKETS_AT_A_TIME = 2048
+
+/** `wanted`: null = all. Call it in a turn of the commits. Throws `corrupt` when one of the files is damaged. */
+export async function listBuckets(state: EngineState, wanted: readonly Bucket[] | null): Promise<BucketFiles[]> {
+  const { storage } = state
+  const byGroup = groupBy(wanted ?? allGroups(state), ({ table, bucketStartNs }) =>
     bucketKey({ table: sharedTableOf(table), bucketStartNs }),
   )
-  return [...byGroup.values()].flatMap((buckets) => {
-    const listed = [...new Map(buckets.map((bucket) => [bucket.table.measurement, bucket])).values()].map((bucket) =>
-      listOne(state, bucket),
-    )
-    const sharing = listed.filter(({ files }) => files.some(isShared))
-    const alone = listed.filter(({ files }) => !files.some(isShared))
-    return sharing.length === 0 ? alone : [...alone, joinBuckets(sharing)]
-  })
+  const revisions = (): string => Array.from(byGroup.values(), ([group]) => storage.groupOf(group)?.revision).join()
+  const before = revisions()
+  const pool = new BucketTypesPool()
+  const all: BucketFiles[] = []
+  for (const buckets of byGroup.values()) {
+    const listed = await listGroup(state, buckets[0], wanted && buckets.map(({ table }) => table.measurement), pool)
+    for (const bucket of joinGroup(listed, (state.meta.level ?? FIRST_LEVEL) >= SHARED_FILES_LEVEL)) {
+      all.push(bucket)
+      await storage.pause()
+    }
+  }
+  // A drop does not wait for its turn.
+  if (revisions() !== before)
+    throw new HyperbyteError('unavailable', 'rows were dropped meanwhile; the copy starts again')
+  return all
 }
 
 export function tablesOfBucket({ table, measurements }: BucketFiles): TableName[] {
   return measurements?.map((measurement) => ({ ...table, measurement })) ?? [table]
 }
 
-/** Those with field types or files. Most come twice. */
-function* allBuckets({ runtimes, storage }: EngineState): Generator<Bucket> {
+/** The shard groups with field types or files. Most come twice. */
+function* allGroups({ runtimes, storage }: EngineState): Generator<Bucket> {
   for (const { name: database, fieldTypes } of runtimes.values()) {
-    for (const { retentionPolicy, measurement, startNs } of fieldTypes.scopes()) {
-      yield { table: { database, retentionPolicy, measurement }, bucketStartNs: startNs }
+    for (const retentionPolicy of fieldTypes.policies()) {
+      const table = sharedTableOf({ database, retentionPolicy })
+      // In this order, each shard group extends the runs of types on the other node.
+      const starts = [...fieldTypes.shardGroupStarts(retentionPolicy)].sort((a, b) => Number(a - b))
+      for (const bucketStartNs of starts) yield { table, bucketStartNs }
     }
   }
-  for (const table of storage.tables()) {
-    if (table.name.measurement === '') continue
-    for (const { bucketStartNs } of table.filesIn(ALL_TIME)) yield { table: table.name, bucketStartNs }
-  }
+  yield* storage.groups()
 }
 
-function listOne({ storage, runtimes, fileDamages }: EngineState, { table, bucketStartNs }: Bucket): BucketFiles {
-  const files = storage.filesOf({ table, bucketStartNs })
-  const faulty = files.find(fileDamages.isFaulty)
-  if (faulty !== undefined) throw new HyperbyteError('corrupt', `${faulty.path} is damaged there, too`)
-  const hidden = (storage.table(table)?.tombstones ?? []).flatMap(({ range, seriesIds, fileIds }) => {
-    const touched = files.filter(({ id }) => fileIds.has(id)).map(({ id }) => id)
-    return touched.length === 0 ? [] : { range, seriesIds: seriesIds && [...seriesIds], fileIds: touched }
-  })
-  const types = runtimes.get(table.database)?.fieldTypes.typesOf({ startNs: bucketStartNs, ...table })
-  return { table, bucketStartNs, files, hidden, types: types ? entriesOf(types) : [] }
+async function listGroup(
+  { storage, runtimes, fileDamages }: EngineState,
+  group: Bucket,
+  wanted: readonly string[] | null,
+  pool: BucketTypesPool,
+): Promise<BucketFiles[]> {
+  const { database, retentionPolicy } = group.table
+  const { bucketStartNs } = group
+  const fieldTypes = runtimes.get(database)?.fieldTypes
+  const stored = filesByMeasurement([...(storage.groupOf(group)?.files ?? [])].sort(bySequence))
+  const typed = fieldTypes?.shardGroup(retentionPolicy, bucketStartNs)?.measurements.keys() ?? []
+  const listed: BucketFiles[] = []
+  for (const measurement of new Set(wanted ?? [...stored.keys(), ...typed])) {
+    await storage.pause()
+    const table = { database, retentionPolicy, measurement }
+    const own = storage.table(table)
+    const files = stored.get(measurement)?.filter((file) => !own?.hasLeft(file)) ?? []
+    const faulty = files.find(fileDamages.isFaulty)
+    if (faulty !== undefined) throw new HyperbyteError('corrupt', `${faulty.path} is damaged there, too`)
+    const hidden = (own?.tombstones ?? []).flatMap(({ range, seriesIds, fileIds }) => {
+      const touched = files.filter(({ id }) => fileIds.has(id)).map(({ id }) => id)
+      return touched.length === 0 ? [] : { range, seriesIds: seriesIds && [...seriesIds], fileIds: touched }
+    })
+    const types = fieldTypes?.typesOf({ retentionPolicy, startNs: bucketStartNs, measurement })
+    if (wanted === null && files.length === 0 && types === undefined) continue
+    listed.push({ table, bucketStartNs, files, hidden, types: [types ? pool.share(types) : null] })
+  }
+  return listed
+}
+
+/** Joins the buckets that are connected through shared files. `areEmptyJoined` needs nodes that know joined buckets. */
+function* joinGroup(listed: readonly BucketFiles[], areEmptyJoined: boolean): Generator<BucketFiles> {
+  const empty = listed.filter(({ files }) => areEmptyJoined && files.length === 0)
+  while (empty.length > 0) yield joinBuckets(empty.splice(0, EMPTY_BUCKETS_AT_A_TIME))
+  const waiting = new Map(
+    listed
+      .filter(({ files }) => !areEmptyJoined || files.length > 0)
+      .map((bucket) => [bucket.table.measurement, bucket]),
+  )
+  for (const first of waiting.values()) {
+    waiting.delete(first.table.measurement)
+    const connected = [first]
+    const reached = new Set(first.files)
+    for (const file of reached) {
+      for (const bucket of measurementsIn(file).flatMap((name) => waiting.get(name) ?? [])) {
+        waiting.delete(bucket.table.measurement)
+        connected.push(bucket)
+        for (const next of bucket.files) reached.add(next)
+      }
+    }
+    yield first.files.some(isShared) ? joinBuckets(connected) : first
+  }
 }
 
 /** The entry of a shared file keeps only the members that these buckets have. */
@@ -66,7 +123,7 @@ function joinBuckets(buckets: readonly BucketFiles[]): BucketFiles {
     groupBy(uses, ({ file }) => file),
     ([file, used]) => {
       const { members } = file
-      return members === undefined
+      return members === undefined || members.names.length === used.length
         ? file
         : { ...file, members: packMembers(used.map(({ measurement }) => findMember(members, measurement))) }
     },

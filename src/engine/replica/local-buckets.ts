@@ -4,6 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import { filesByMeasurement } from '../compaction/plan-sharing.js'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
@@ -22,8 +23,10 @@ import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
 import { rememberMeasurements } from '../state/stored-facts.js'
 import { keepReplaced } from '../storage/files/keep-replaced.js'
+import type { DayDigests, DigestScope, ScopeDigest } from '../upkeep/digests/digest-tree.js'
+import type { RowDigests } from '../upkeep/digests/row-digests.js'
 import type { Flusher } from '../upkeep/flusher.js'
-import type { DayDigests, RowDigests } from '../upkeep/row-digests.js'
+import { typeEntriesOf } from './bucket-types.js'
 import { listBuckets, tablesOfBucket } from './list-buckets.js'
 import type { BucketFiles, BucketSource, HeldBuckets, ReplicaBuckets } from './replica.js'
 
@@ -70,12 +73,16 @@ export class LocalBuckets implements ReplicaBuckets {
     await setImmediate()
     await flusher.flushAll()
     return await state.commits.takeTurn(async () => {
-      const buckets = listBuckets(state, wanted)
+      const { appliedIndex } = state
       const hold = state.storage.holdFiles()
+      const buckets = await listBuckets(state, wanted).catch((error) => {
+        hold.release()
+        throw error
+      })
       hold.keepOnly(buckets.flatMap(({ files }) => files))
       return {
         positions,
-        appliedIndex: state.appliedIndex,
+        appliedIndex,
         clock: state.clock.read(0n),
         // Each node has objects of its own.
         buckets: buckets.map((bucket) => ({ ...bucket, files: bucket.files.map(asLocal) })),
@@ -89,14 +96,22 @@ export class LocalBuckets implements ReplicaBuckets {
     })
   }
 
-  async digests(isNow: boolean): Promise<DayDigests> {
+  async digests(isNow: boolean, day?: DigestScope): Promise<DayDigests> {
+    if (isNow) await this.#finishDigests()
+    return (await this.#parts.digests?.list(day ?? null)) ?? { days: [], unsure: [] }
+  }
+
+  async digestSums(isNow: boolean, group?: DigestScope): Promise<readonly ScopeDigest[]> {
+    if (isNow) await this.#finishDigests()
+    return (await this.#parts.digests?.sums(group ?? null)) ?? []
+  }
+
+  async #finishDigests(): Promise<void> {
     const { flusher, digests } = this.#parts
-    if (digests === null) return { days: [], unsure: [] }
-    if (isNow) {
-      await flusher.flushAll()
-      await digests.finish()
-    }
-    return await digests.list()
+    if (digests === null) return
+    await digests.checkFiles()
+    await flusher.flushAll()
+    await digests.finish()
   }
 
   async pass(positions: ReadonlyMap<bigint, bigint>): Promise<void> {
@@ -185,15 +200,14 @@ export class LocalBuckets implements ReplicaBuckets {
     )
     const tombstones = [...hidden, ...removed]
     const visible = removed.length === 0 ? series : await this.#findSeries(runtime, copies, tombstones)
-    const types = bucket.types.filter(
-      ({ measurement }) => visible.has(measurement) || !removalsOf(measurement).some(({ isDrop }) => isDrop),
-    )
+    const isTyped = (measurement: string): boolean =>
+      visible.has(measurement) || !removalsOf(measurement).some(({ isDrop }) => isDrop)
     const adoption = { tables, bucketStartNs: bucket.bucketStartNs, files: copies, tombstones, isReplaced }
     await state.commits.applyInTurn(storage.adopt(adoption), () => {
       state.feed.interrupt('this node has copied files from another one')
       for (const ordinals of visible.values()) for (const ordinal of ordinals) runtime.seriesIndex.add(ordinal)
       if (copies.length > 0) state.openShardGroup(bucket)
-      recordTypes(runtime, types)
+      for (const entries of typeEntriesOf(bucket)) if (isTyped(entries[0].measurement)) recordTypes(runtime, entries)
       const facts = rememberMeasurements(runtime, new Set(tables.map(({ measurement }) => measurement)))
       const policy = state.policy(database, retentionPolicy)!
       const span = state.shardGroups.spanAt(database, policy, later(bucket.bucketStartNs, ALL_TIME.startNs))
@@ -226,21 +240,22 @@ export class LocalBuckets implements ReplicaBuckets {
     return groupBy(found, (ordinal) => seriesTable.measurementOf(ordinal))
   }
 
-  /** Whether the same files are here, and no other ones that would go. */
+  /** Whether each table has the same files here, and no other ones that would go. Equal bytes alone may have other members. */
   #hasSame(bucket: BucketFiles, isReplaced: (file: FileEntry) => boolean): boolean {
-    const { files } = bucket
-    // Equal bytes may have other members.
-    if (files.some(isShared)) return false
-    const { fileDamages } = this.#parts.state
-    const own = this.#ownFiles(bucket)
-    const [theirs, ours] = [files, own.filter((file) => !fileDamages.isFaulty(file))].map(
-      (some) => new Set(some.map(({ sha256 }) => sha256)),
-    )
-    return (
-      files.length > 0 &&
-      files.every(({ sha256 }) => ours.has(sha256)) &&
-      own.every((file) => (theirs.has(file.sha256) && !fileDamages.isFaulty(file)) || !isReplaced(file))
-    )
+    const { files, hidden, bucketStartNs } = bucket
+    // The tombstones of shared files are taken again. The files are then linked, not downloaded.
+    if (files.length === 0 || (hidden.length > 0 && files.some(isShared))) return false
+    const { fileDamages, storage } = this.#parts.state
+    const offered = filesByMeasurement(files)
+    return tablesOfBucket(bucket).every((table) => {
+      const own = storage.filesOf({ table, bucketStartNs })
+      const theirs = new Set(offered.get(table.measurement)?.map(({ sha256 }) => sha256))
+      const same = own.filter((file) => theirs.has(file.sha256) && !fileDamages.isFaulty(file))
+      return (
+        new Set(same.map(({ sha256 }) => sha256)).size === theirs.size &&
+        own.every((file) => same.includes(file) || !isReplaced(file))
+      )
+    })
   }
 }
 
@@ -280,13 +295,10 @@ function tombstoneOf(
   return { id: 0, table, range, seriesIds: new Set(Array.from(meant, (each) => seriesTable.idOf(each))), fileIds }
 }
 
-/** The other node may have no rows of a measurement of which this one has some in memory. */
-function recordTypes({ fieldTypes }: DatabaseRuntime, types: readonly FieldTypeEntry[]): void {
-  const isKnown = ({ retentionPolicy, startNs, measurement }: FieldTypeEntry): boolean =>
-    fieldTypes.shardGroup(retentionPolicy, startNs)?.measurements.has(measurement) ?? false
-  for (const entry of types) {
-    const { isDormant, ...type } = entry
-    fieldTypes.record([isKnown(entry) ? type : entry])
-    if (!isDormant) fieldTypes.setDormant(entry.retentionPolicy, entry.startNs, entry.measurement, false)
-  }
+/** `entries` are of one measurement. The other node may have no rows of it while this one has some in memory. */
+function recordTypes({ fieldTypes }: DatabaseRuntime, entries: readonly FieldTypeEntry[]): void {
+  const [{ retentionPolicy, startNs, measurement, isDormant }] = entries
+  const isKnown = fieldTypes.shardGroup(retentionPolicy, startNs)?.measurements.has(measurement)
+  fieldTypes.record(isDormant && isKnown ? entries.map((entry) => ({ ...entry, isDormant: false })) : entries)
+  if (!isDormant) fieldTypes.setDormant(retentionPolicy, startNs, measurement, false)
 }

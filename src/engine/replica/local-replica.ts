@@ -11,9 +11,9 @@ import { removalBy } from '../mutations/row-deletions.js'
 import { keysInTurn } from '../recovery/replay-wal.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
 import type { EngineState } from '../state/engine-state.js'
+import type { RowDigests } from '../upkeep/digests/row-digests.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { DiskRecovery } from '../upkeep/full-disk/disk-recovery.js'
-import type { RowDigests } from '../upkeep/row-digests.js'
 import type { SeriesKeys } from '../wal/series-keys.js'
 import {
   checkRecord,

@@ -2,11 +2,11 @@
 
 import type { Bucket } from '../domain/bucket.js'
 import type { Layout } from '../domain/layout.js'
+import type { Field } from '../domain/points/shape.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { FieldTypeEntry } from '../metadata/field-types.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
-import type { DayDigests } from '../upkeep/row-digests.js'
+import type { DayDigests, DigestScope, ScopeDigest } from '../upkeep/digests/digest-tree.js'
 import type { LateWrites } from './late-writes.js'
 
 /** A part of a node's log. */
@@ -24,7 +24,16 @@ export interface BucketFiles extends Bucket {
   /** Oldest first. */
   readonly files: readonly FileEntry[]
   readonly hidden: readonly HiddenInFiles[]
-  readonly types: readonly FieldTypeEntry[]
+  /** Of each measurement, in their order; null = it has none. */
+  readonly types: readonly (BucketTypes | null)[]
+}
+
+/** The field types of a measurement in a shard group. All equal ones in a list of buckets are one object. */
+export interface BucketTypes {
+  /** The duration of the shard group. */
+  readonly groupNs: bigint
+  readonly isDormant: boolean
+  readonly fields: readonly Field[]
 }
 
 /** Rows that deletes have hidden in files. */
@@ -80,8 +89,10 @@ export interface ReplicaBuckets {
    * deletes, and `corrupt` when it sends other bytes than it wrote. Nothing has changed then.
    */
   adopt(bucket: BucketFiles, source: BucketSource): Promise<void>
-  /** What this node has, for comparisons. `isNow`: also of files that have just changed, which may take long. */
-  digests(isNow: boolean): Promise<DayDigests>
+  /** The digests of the tables on one day, or on all days. `isNow` first checks all files, and digests all rows, which may take long. */
+  digests(isNow: boolean, day?: DigestScope): Promise<DayDigests>
+  /** The same for the days of one shard group, or for all shard groups. */
+  digestSums(isNow: boolean, group?: DigestScope): Promise<readonly ScopeDigest[]>
   /** Files that were adopted have all records of these nodes up to there. This node's log may lack some of them. */
   pass(positions: ReadonlyMap<bigint, bigint>): Promise<void>
 }

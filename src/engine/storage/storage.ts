@@ -30,7 +30,7 @@ import { unknownSeriesIn } from './sql/series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { TableReader } from './table-reader.js'
 import type { TableState } from './table-state.js'
-import { joinRemoved, type RemovedFiles, Tables } from './tables.js'
+import { type FileGroup, joinRemoved, type RemovedFiles, Tables } from './tables.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
 import type { FileChange, FileRemoval } from './write/file-change.js'
@@ -116,6 +116,14 @@ export class Storage {
   /** Includes the shared table of each policy, so each file is in the `files` of exactly one. */
   tables(): IterableIterator<TableState> {
     return this.#parts.tables.values()
+  }
+
+  groups(): Iterable<FileGroup> {
+    return this.#parts.tables.groups()
+  }
+
+  groupOf(bucket: Bucket): FileGroup | undefined {
+    return this.#parts.tables.groupOf(bucket)
   }
 
   tablesWithFiles(): Iterable<TableState> {

@@ -64,8 +64,7 @@ import {
   selectSources,
 } from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
-import type { RelationField } from './sql/compile-field.js'
-import { digestRows } from './sql/digest-rows.js'
+import { type DigestQuery, digestRows } from './sql/digest-rows.js'
 import { findDisorder } from './sql/find-disorder.js'
 import { type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
@@ -193,21 +192,17 @@ export class TableReader implements Scanner {
     return lacking.length === 0 ? counts : { ...counts, coldByteCount: lacking.reduce((sum, each) => sum + each) }
   }
 
-  /** See `digestRows`. Leaves out rows in memory. */
-  async digest(
-    name: TableName,
-    range: TimeRange,
-    fields: readonly RelationField[],
-    pause: () => Promise<void>,
-  ): Promise<string> {
-    const { set, release } = this.#open(name, range)
-    try {
-      const files = set.sources.filter(({ kind }) => kind === 'file')
-      const opened = await this.#openForSql(selectSources(files, range), {})
-      return await digestRows(this.#parts.options.background, opened.set, fields, range, pause).finally(opened.release)
-    } finally {
-      release()
-    }
+  /** See `digestRows`. The tables must have the files, which are oldest first. `hidden` has the tombstones of each. */
+  digest(files: readonly FileEntry[], hidden: readonly FileSource['hidden'][], query: DigestQuery): Promise<string[]> {
+    const { measurements, range } = query
+    const sources = files.map((file, i): FileSource => {
+      const member = file.members && measurements.length === 1 ? findMember(file.members, measurements[0]) : undefined
+      return { kind: 'file', file, member, path: this.#parts.files.pathOf(file), hidden: hidden[i] }
+    })
+    return this.#parts.files.withPinned(files, async () => {
+      const opened = await this.#openForSql(selectSources(sources, range), {})
+      return await digestRows(this.#parts.options.background, opened.set, query).finally(opened.release)
+    })
   }
 
   /** Returns the table's files that overlap the range, oldest first. */

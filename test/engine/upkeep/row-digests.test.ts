@@ -1,13 +1,15 @@
-import { rm } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import type { DayDigests } from '../../../src/engine/upkeep/row-digests.js'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { EngineOptions } from '../../../src/engine/index.js'
+import { TableReader } from '../../../src/engine/storage/table-reader.js'
+import type { DayDigests } from '../../../src/engine/upkeep/digests/digest-tree.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const DAY_NS = 86_400_000_000_000n
 
-async function open(): Promise<TestEngine> {
-  const engine = await openTestEngine()
+async function open(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
+  const engine = await openTestEngine(options)
   onTestFinished(() => engine.remove())
   return engine
 }
@@ -62,4 +64,53 @@ test('a day whose file cannot be read is marked as failed', async () => {
   await engine.engine.flush()
   await rm(join(engine.dataDir, 'data', 'db'), { recursive: true })
   expect(await digestsOf(engine)).toMatchObject({ days: [], unsure: [{ hasFailed: true }] })
+})
+
+function watchQueries() {
+  const spy = vi.spyOn(TableReader.prototype, 'digest')
+  onTestFinished(() => spy.mockRestore())
+  return () =>
+    spy.mock.calls.splice(0).map(([, , { measurements, range }]) => `${measurements} ${range.startNs / DAY_NS}`)
+}
+
+test('tables in shared files have the digests that they have in their own', async () => {
+  const both = [await open({ layout: 'shared' }), await open({ layout: 'per-measurement' })]
+  for (const { write, ask, engine } of both) {
+    await write(
+      `a v=1 1\nb,_measurement=a w=2i 1\nc,h=x v=3 1\nc,h=y v=3 1\nd v=4 1\ne u=1 1\nf v=6 1\ne v="x" ${DAY_NS}`,
+    )
+    await engine.flush()
+    await write('a v=5 1\nf z=true 1\nf v=7 2')
+    await ask("DELETE FROM c WHERE h = 'x'")
+    await ask('DROP MEASUREMENT d')
+  }
+  const [shared, own] = await Promise.all(both.map(digestsOf))
+  expect(own.days).toHaveLength(6)
+  expect(new Set(shared.days)).toEqual(new Set(own.days))
+  const sums = await Promise.all(both.map(({ engine }) => engine.replica.buckets.digestSums(false)))
+  expect(sums[0]).toMatchObject([{ sum: { dayCount: 6, pointCount: 7 } }])
+  expect(sums[0]).toEqual(sums[1])
+})
+
+test('a restart reads no rows, a write only those of its table and day, and changed bytes are still found', async () => {
+  const takeQueries = watchQueries()
+  let node = await openTestEngine({ layout: 'shared' })
+  onTestFinished(() => node.remove())
+  await node.write(`a v=1 1\nb w=2 1\na v=3 ${DAY_NS}`)
+  const before = await digestsOf(node)
+  expect(takeQueries()).toEqual(['a,b 0', 'a 1'])
+  node = await node.reopen()
+  expect(await node.engine.replica.buckets.digestSums(false)).toMatchObject([{ sum: { pointCount: 3 } }])
+  expect(await digestsOf(node)).toEqual(before)
+  await node.write('b w=4 2')
+  await digestsOf(node)
+  expect(takeQueries()).toEqual(['b 0'])
+
+  for (const { file } of node.engine.observe.inspection.files()) {
+    const path = join(node.dataDir, 'data', file.path)
+    await writeFile(path, (await readFile(path)).fill(0xff, 8, 16))
+  }
+  expect(await node.engine.replica.buckets.digestSums(true)).toMatchObject([{ sum: 'partial' }])
+  expect((await digestsOf(node)).days).toEqual([])
+  expect(node.engine.replica.buckets.damaged()).toHaveLength(2)
 })

@@ -59,6 +59,9 @@ export interface RelationTags {
 
 const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
 
+/** Gives the rows of shared files their measurement as `t0`. */
+export const MEASUREMENT_AS_TAG: RelationTags = { keys: [MEASUREMENT_COLUMN.name], dictionary: '' }
+
 /** `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. */
 export function compileRelation(
   set: SourceSet,
@@ -132,13 +135,14 @@ function makeBranches(placed: readonly PlacedSource[], fields: readonly Relation
   })
 }
 
-function compileTags(source: Source, { keys }: RelationTags): string {
+function compileTags(source: Source, tags: RelationTags): string {
+  if (tags === MEASUREMENT_AS_TAG) return `, ${MEASUREMENT_COLUMN.column} AS t0`
   const tagOf = (key: string, i: number): string => {
     if (source.kind === 'memtable') return `t${i}`
     const stored = source.file.columns.find(({ kind, name }) => kind === 'tag' && name === key)
     return stored === undefined ? 'NULL::VARCHAR' : quoteIdentifier(stored.column)
   }
-  return keys.map((key, i) => `, ${tagOf(key, i)} AS t${i}`).join('')
+  return tags.keys.map((key, i) => `, ${tagOf(key, i)} AS t${i}`).join('')
 }
 
 /** Returns SQL for the value that belongs to the source of a row. */

@@ -10,7 +10,7 @@ import type { Duckdb } from '../../duckdb/duckdb.js'
 import { quoteString } from '../../duckdb/quote-sql.js'
 import { coveredShare, rowCountOf, type SourceSet, spanOf } from '../source-set.js'
 import type { RelationField } from './compile-field.js'
-import { compileRelation } from './compile-relation.js'
+import { compileRelation, MEASUREMENT_AS_TAG } from './compile-relation.js'
 
 /** Other programs may hash in another way. Change it together with the SQL below, and with DuckDB's `hash`. */
 export const DIGEST_VERSION = '1'
@@ -19,37 +19,51 @@ export const DIGEST_VERSION = '1'
 const ROWS_AT_A_TIME_MAX = 4_000_000
 const SERIES_IDS = 2n ** 64n
 
-/** Calls `pause` from time to time. */
+export interface DigestQuery {
+  /** With more than one, the sources are whole shared files. */
+  readonly measurements: readonly string[]
+  readonly fields: readonly RelationField[]
+  readonly range: TimeRange
+  /** It is called after each statement. */
+  readonly pause: () => Promise<void>
+}
+
+/** Returns the digest of each measurement; '' = no points. */
 export async function digestRows(
   duckdb: Duckdb,
   set: SourceSet,
-  fields: readonly RelationField[],
-  range: TimeRange,
-  pause: () => Promise<void>,
-): Promise<string> {
+  { measurements, fields, range, pause }: DigestQuery,
+): Promise<string[]> {
   const rowCount = set.sources.reduce(
     (sum, source) => sum + rowCountOf(source) * coveredShare(spanOf(source), range),
     0,
   )
   const partCount = Math.ceil(rowCount / ROWS_AT_A_TIME_MAX)
-  let pointCount = 0n
-  let sum = 0n
+  const isGrouped = measurements.length > 1
+  const totals = new Map(measurements.map((name) => [name, { pointCount: 0n, sum: 0n }]))
   for (let part = 0; part < partCount && fields.length > 0; part++) {
     // Ids of series are hashes, so each part has about as many.
     const bound = (index: number): bigint => (SERIES_IDS * BigInt(index)) / BigInt(partCount)
     const isMeant = partCount === 1 ? '' : `_series BETWEEN ${bound(part)} AND ${bound(part + 1) - 1n}`
-    const sql = digestSql(compileRelation(set, fields, range, isMeant), fields)
-    for await (const { columns } of duckdb.stream(sql, [], ['unsigned', 'unsigned'], null)) {
-      const [count, hash] = columns.map(({ values }) => values[0] as bigint)
-      pointCount += count
-      sum = (sum + hash) % SERIES_IDS
+    const relation = compileRelation(set, fields, range, isMeant, isGrouped ? MEASUREMENT_AS_TAG : undefined)
+    const sql = digestSql(relation, fields, isGrouped)
+    for await (const chunk of duckdb.stream(sql, [], ['string', 'unsigned', 'unsigned'], null)) {
+      const [names, counts, sums] = chunk.columns.map(({ values }) => values)
+      for (let row = 0; row < chunk.rowCount; row++) {
+        const total = totals.get(isGrouped ? (names[row] as string) : measurements[0])
+        if (total === undefined) continue
+        total.pointCount += counts[row] as bigint
+        total.sum = (total.sum + (sums[row] as bigint)) % SERIES_IDS
+      }
     }
     await pause()
   }
-  return pointCount === 0n ? '' : `${pointCount}-${sum.toString(16)}`
+  return Array.from(totals.values(), ({ pointCount, sum }) =>
+    pointCount === 0n ? '' : `${pointCount}-${sum.toString(16)}`,
+  )
 }
 
-function digestSql(relation: string, fields: readonly RelationField[]): string {
+function digestSql(relation: string, fields: readonly RelationField[], isGrouped: boolean): string {
   const hashes = fields.map(
     ({ name }, i) =>
       `CASE WHEN f${i} IS NULL THEN 0::UBIGINT ELSE hash(_series, "time", ${quoteString(name)}, f${i}) END`,
@@ -57,8 +71,8 @@ function digestSql(relation: string, fields: readonly RelationField[]): string {
   const point = xorOf(hashes)
   const isThere = fields.map((_, i) => `f${i} IS NOT NULL`).join(' OR ')
   return (
-    `SELECT count(*)::UBIGINT, (coalesce(sum(point), 0) % ${SERIES_IDS})::UBIGINT ` +
-    `FROM (SELECT ${point} AS point FROM (${relation}) WHERE ${isThere})`
+    `SELECT ${isGrouped ? 't0' : "''"}, count(*)::UBIGINT, (coalesce(sum(${point}), 0) % ${SERIES_IDS})::UBIGINT ` +
+    `FROM (${relation}) WHERE ${isThere}${isGrouped ? ' GROUP BY t0' : ''}`
   )
 }
 

@@ -52,8 +52,10 @@ export function adoptFiles(parts: StorageParts, adoption: Adoption): FileChange 
     }
     // After all files, also those that a running merge makes, and before what is in memory.
     const { maxSequence = 0n, copyOrder = 0 } = tables.groupOf({ table: members[0].name, bucketStartNs })?.latest ?? {}
-    added = files.map((file, i) => ({
+    added = files.map(({ packing, ...file }, i) => ({
       ...file,
+      // A resumed copy would not recognise files that were packed again. The sign keeps the number apart from those of this node.
+      ...(isAlone && packing !== undefined && { packing: -Math.abs(packing) }),
       copyOrder: copyOrder + 1 + i,
       minSequence: maxSequence,
       maxSequence,

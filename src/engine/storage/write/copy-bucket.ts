@@ -40,8 +40,8 @@ export async function copyBucket(
   try {
     return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
       const places = files.map(({ table }) => nextFile(table, bucket.bucketStartNs))
-      // The objects and packings of the other node are its own.
-      const copies = files.map(({ cold: _, packing: __, ...file }, i) =>
+      // The objects of the other node are its own.
+      const copies = files.map(({ cold: _, ...file }, i) =>
         internLists({ ...file, id: places[i].id, path: places[i].path }),
       )
       await announce(copies)

@@ -1,0 +1,77 @@
+/**
+ * One round of a comparison. It walks down the nodes' trees of digests, and holds the tables of only one day at a time. While the
+ * cluster has older members, all nodes send their whole list of tables and days instead.
+ */
+
+import type { ComparisonCoverage } from '../client/documents/cluster-documents.js'
+import { type DigestScope, pushAll } from '../engine/index.js'
+import { compareSums, type Difference, findDifferences } from './node/compare-digests.js'
+import { addCoverage, coverageOf } from './node/comparison-coverage.js'
+import type { NodeId } from './raft/messages.js'
+import type { DigestAnswer, DigestPart } from './transport/requests.js'
+
+/** From this many on, a round enters no further shard group. That bounds its memory. */
+const DIFFERENCES_MAX = 50_000
+
+export interface SurveyPlan {
+  /** Returns the answers of those of the nodes that respond; null asks all. */
+  readonly ask: (part: DigestPart | undefined, nodes: readonly NodeId[] | null) => Promise<Answers>
+  readonly hasTrees: boolean
+  /** The nodes that the coverage is about. Null: nobody reads the coverage. */
+  readonly counted: readonly NodeId[] | null
+}
+
+export type Answers = ReadonlyMap<NodeId, DigestAnswer>
+
+export interface Survey {
+  readonly found: Difference[]
+  coverage: ComparisonCoverage
+  /** The highest that any answer had. */
+  readonly positions: Map<NodeId, bigint>
+  readonly appliedIndexes: Set<number>
+}
+
+export async function surveyNodes({ ask, hasTrees, counted }: SurveyPlan): Promise<Survey> {
+  const survey: Survey = {
+    found: [],
+    coverage: coverageOf(new Map(), []),
+    positions: new Map(),
+    appliedIndexes: new Set(),
+  }
+  let nodes: readonly NodeId[] | null = null
+  const count = (more: Partial<ComparisonCoverage>): void => {
+    survey.coverage = addCoverage(survey.coverage, more)
+  }
+  const collect = async (part?: DigestPart): Promise<[NodeId, DigestAnswer][]> => {
+    const answers = await ask(part, nodes)
+    nodes = [...answers.keys()]
+    count({ absent_nodes: counted?.filter((node) => !answers.has(node)) ?? [] })
+    for (const answer of answers.values()) noteProgress(survey, answer)
+    return [...answers]
+  }
+  const openScopes = async (part: DigestPart): Promise<DigestScope[]> => {
+    const sums = (await collect(part)).map(([, answer]) => answer.sums!)
+    const { open, ...equal } = compareSums(sums, counted !== null)
+    count(equal)
+    return open
+  }
+  const compareTables = async (part?: DigestPart): Promise<void> => {
+    const known = new Map((await collect(part)).map(([node, { digests }]) => [node, digests!]))
+    pushAll(survey.found, findDifferences(known))
+    if (counted !== null) count(coverageOf(known, counted))
+  }
+
+  if (!hasTrees) return await compareTables().then(() => survey)
+  for (const group of await openScopes({ kind: 'groups' })) {
+    if (survey.found.length >= DIFFERENCES_MAX) count({ remaining_shard_groups: 1 })
+    else for (const day of await openScopes({ kind: 'days', group })) await compareTables({ kind: 'tables', day })
+  }
+  return survey
+}
+
+function noteProgress({ positions, appliedIndexes }: Survey, answer: DigestAnswer): void {
+  appliedIndexes.add(answer.appliedIndex)
+  for (const [node, position] of answer.positions) {
+    if (position > (positions.get(node) ?? 0n)) positions.set(node, position)
+  }
+}

@@ -1,0 +1,54 @@
+/** The field types in a list of buckets. A long history repeats a few sets of fields millions of times, so the list has each once. */
+
+import type { FieldType } from '../domain/field-type.js'
+import type { Field } from '../domain/points/shape.js'
+import type { FieldTypeEntry } from '../metadata/field-types.js'
+import type { BucketFiles, BucketTypes } from './replica.js'
+
+interface TypesOfScope extends Pick<FieldTypeEntry, 'startNs' | 'endNs' | 'isDormant'> {
+  readonly fields: Iterable<readonly [string, FieldType]>
+}
+
+export class BucketTypesPool {
+  readonly #fields: Field[] = []
+  readonly #numbers = new Map<string, Partial<Record<FieldType, number>>>()
+  readonly #sets = new Map<string, BucketTypes>()
+
+  /** Returns a copy that never changes, and the same one for equal types. */
+  share({ startNs, endNs, isDormant = false, fields }: TypesOfScope): BucketTypes {
+    const numbers: number[] = []
+    for (const [name, type] of fields) {
+      let ofName = this.#numbers.get(name)
+      if (ofName === undefined) this.#numbers.set(name, (ofName = {}))
+      numbers.push((ofName[type] ??= this.#fields.push({ name, type }) - 1))
+    }
+    const groupNs = endNs - startNs
+    const key = `${groupNs} ${isDormant} ${numbers}`
+    if (!this.#sets.has(key)) this.#sets.set(key, { groupNs, isDormant, fields: numbers.map((i) => this.#fields[i]) })
+    return this.#sets.get(key)!
+  }
+}
+
+/** Yields the entries of one measurement at a time, and no empty list. */
+export function* typeEntriesOf({
+  table,
+  bucketStartNs: startNs,
+  measurements,
+  types,
+}: BucketFiles): Generator<FieldTypeEntry[]> {
+  const { retentionPolicy } = table
+  for (const [i, own] of types.entries()) {
+    if (own === null || own.fields.length === 0) continue
+    const { groupNs, isDormant, fields } = own
+    const [measurement, endNs] = [measurements?.[i] ?? table.measurement, startNs + groupNs]
+    yield fields.map(({ name: field, type }) => ({
+      retentionPolicy,
+      startNs,
+      endNs,
+      measurement,
+      field,
+      type,
+      isDormant,
+    }))
+  }
+}

@@ -1,0 +1,69 @@
+import { Readable } from 'node:stream'
+import { expect, onTestFinished, test } from 'vitest'
+import { decodeBuckets, encodeBuckets, parseJson } from '../../../src/engine/index.js'
+import { openTestEngine } from '../open-test-engine.js'
+
+const WEEK_NS = 604_800_000_000_000n
+
+async function open() {
+  const node = await openTestEngine({ layout: 'shared' })
+  onTestFinished(() => node.remove())
+  return node
+}
+
+/** Each of three weeks has two shared files, because `wärme` has two types. */
+async function holdHistory() {
+  const node = await open()
+  const points = ['a wärme=1', 'b wärme=2,x=1i', 'c wärme="x"', 'd wärme="y"']
+  await node.write([0n, 1n, 2n].flatMap((week) => points.map((point) => `${point} ${week * WEEK_NS}`)).join('\n'))
+  const held = await node.engine.replica.buckets.hold(1, null)
+  onTestFinished(held.release)
+  return { node, held }
+}
+
+test.each([true, false])('a list arrives whole, however it is cut; packed: %s', async (isPacked) => {
+  const { buckets } = (await holdHistory()).held
+  const lines: string[] = await Readable.from(encodeBuckets(buckets, isPacked)).toArray()
+  const bytes = Array.from(Buffer.from(`${lines.join('\n')}\n`), (byte) => Uint8Array.of(byte))
+  expect(await decodeBuckets(Readable.from(bytes))).toEqual(buckets)
+  await expect(decodeBuckets(Readable.from(bytes.slice(0, 9)))).rejects.toThrow('inside a line')
+  expect(lines.filter((line) => line.includes('wärme'))).toHaveLength(isPacked ? 2 : 6)
+  if (isPacked) return
+  const startNs = buckets[0].bucketStartNs
+  const entry = {
+    retentionPolicy: 'autogen',
+    startNs,
+    endNs: startNs + WEEK_NS,
+    measurement: 'b',
+    field: 'x',
+    type: 'integer',
+  }
+  expect(parseJson(lines[0])).toMatchObject({ types: expect.arrayContaining([expect.objectContaining(entry)]) })
+})
+
+test('a resumed copy keeps the shared files that it has, and takes the members that it lacks', async () => {
+  const { node, held } = await holdHistory()
+  const { engine, ask } = await open()
+  const read: number[] = []
+  const source = {
+    ...held,
+    coveredSequence: engine.replica.logEnd,
+    read: ({ id }: { readonly id: number }) => {
+      read.push(id)
+      return held.file(id)
+    },
+  }
+  const paths = () => engine.observe.inspection.files().map(({ file }) => file.path)
+  for (const bucket of held.buckets.slice(0, 2)) await engine.replica.buckets.adopt(bucket, source)
+  const kept = paths()
+  await engine.requireFiles().compact()
+  const { table, bucketStartNs } = held.buckets[2]
+  const part = await node.engine.replica.buckets.hold(1, [{ table: { ...table, measurement: 'a' }, bucketStartNs }])
+  await engine.replica.buckets.adopt(part.buckets[0], source).finally(part.release)
+
+  for (const bucket of held.buckets) await engine.replica.buckets.adopt(bucket, source)
+  expect(read).toHaveLength(6)
+  expect(paths()).toEqual(expect.arrayContaining(kept))
+  for (const text of ['SELECT * FROM a, b', 'SELECT * FROM c, d', 'SHOW FIELD KEYS'])
+    expect(await ask(text)).toEqual(await node.ask(text))
+})
