@@ -289,3 +289,30 @@ test.for(BINS_WITH_VIEWS.slice(2, 3))(
     await expectSum(910)
   },
 )
+
+test.for(RELEASED_BIN === undefined ? [] : [RELEASED_BIN, ...BINS_WITH_VIEWS])(
+  'a node that goes back to %s reads and merges files with small pages',
+  async (bin) => {
+    const older = { bin, environment: {} }
+    const cluster = await TestCluster.start({}, undefined, older)
+    await cluster.ask(1, 'CREATE DATABASE db')
+    await restart(cluster, 2, NEWER)
+    const line = (_: unknown, i: number) =>
+      `m,h=${i % 2} v=${Math.sqrt(i)},d=${i % 9},ok=${i % 3 === 0},s="s${i % 5}"${i % 3 ? '' : `,n=${i * i}i,u="u${i}"`} ${i}`
+    await cluster.writeSurely(2, Array.from({ length: 30_000 }, line).join('\n'))
+    const read = async () =>
+      JSON.stringify([
+        await cluster.ask(2, "SELECT * FROM m WHERE h = '1'"),
+        await cluster.ask(2, 'SELECT sum(n) FROM m'),
+      ])
+    const expected = await read()
+    for (const _writer of ['this version', 'the release']) {
+      await cluster.writeSurely(2, line(null, 1))
+      expect(await runHere(['debug', 'compact', '--host', cluster.urlOf(2), '--yes', '--wait'])).toMatchObject({
+        exit: 0,
+      })
+      await restart(cluster, 2, older)
+      expect((await read()) === expected).toBe(true)
+    }
+  },
+)

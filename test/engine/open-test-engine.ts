@@ -39,6 +39,9 @@ export const BY_SQL = {
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
+/** Limits with which the block reader takes single pages wherever a file has them. */
+export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY }
+
 /** Limits with which even a few rows are searched in several spans from the near end. */
 export const IN_SPANS = {
   searchedRowsMin: 1,

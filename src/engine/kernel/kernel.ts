@@ -35,7 +35,9 @@ interface Kernel {
     unitsMax: bigint,
     nowNs: bigint,
   ): number
-  encodeChunk(kind: number, values: number, count: number, work: number, target: number, result: number): void
+  beginChunk(kind: number, values: number, count: number, work: number, target: number, result: number): number
+  encodePage(first: number, count: number, target: number, result: number): number
+  readPageIndex(index: number, columnCount: number, result: number): number
   compressBlock(source: number, count: number, table: number, target: number): number
   decompressBlock(block: number, end: number, target: number, count: number): 0 | 1
   readPageHeader(header: number, target: number): number

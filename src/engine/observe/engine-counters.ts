@@ -188,6 +188,12 @@ export const ENGINE_COUNTERS = {
     text: 'Size of the column cache.',
     read: ({ state }) => state.storage.cacheByteCount,
   },
+  decodedBytes: {
+    kind: 'counter',
+    metric: 'decoded_bytes_total',
+    text: 'Columns that queries and the warm-up have decoded without DuckDB, at 8 bytes for each row.',
+    read: ({ state }) => state.storage.decodedByteCount,
+  },
   metadataBytes: {
     kind: 'gauge',
     metric: 'metadata_bytes',

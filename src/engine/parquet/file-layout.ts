@@ -2,12 +2,16 @@
 
 import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from '../kernel/kernel.js'
 import { CODEC, ENCODING, PHYSICAL_TYPE } from './format.js'
+import type { SectorSums } from './sector-sums.js'
 
 /** The length of the footer, and the letters PAR1. */
 export const TAIL_BYTES = 8
+/** A file of up to this size is read and hashed in one piece, which takes less than 0.1 ms. */
+export const SMALL_BYTES_MAX = 64 * 1024
 
 /** See `readFooter` in the kernel. A chunk takes at least `FOOTER_CHUNK_BYTES_MIN` in the footer. */
-const CHUNK_BYTES = 64
+const CHUNK_BYTES = 72
+const INDEX_AT = 64
 const FOOTER_CHUNK_BYTES_MIN = 20
 /** A column's name, and its description once a query has asked for it. */
 const COLUMN_BYTES = 256
@@ -22,6 +26,8 @@ const TEXT_BYTES_MAX = 6 * 2 ** 20
 
 /** Each array has one entry for each row group. */
 export interface ColumnChunks {
+  /** Among the columns of the file. */
+  readonly position: number
   /** Whether `decodeChunk` or `decodeTexts` can read all of them. */
   readonly isDecoded: boolean
   /** The first byte of each chunk. */
@@ -48,13 +54,16 @@ export class FileLayout {
   readonly groupStarts: readonly number[]
   /** All bytes of a small file. Null for a file whose chunks are read one by one. */
   readonly content: Uint8Array | null
+  /** Null when the file has none, or is verified in another way. */
+  readonly sums: SectorSums | null
+  readonly hasPageIndex: boolean
   /** What the kernel has found in the footer. */
   readonly #chunks: DataView
   /** The place of each column, until a caller asks for it. */
   readonly #columns = new Map<string, number | ColumnChunks>()
 
   /** `end` is the end of the file: at least the footer and the tail. It is kept if it `isWhole`. */
-  constructor(end: Uint8Array, isWhole: boolean) {
+  constructor(end: Uint8Array, isWhole: boolean, sums: SectorSums | null = null) {
     const footer = end.subarray(end.length - TAIL_BYTES - footerBytesOf(end), end.length - TAIL_BYTES)
     const chunksAt = place(footer, KERNEL_START)
     placeAfter(chunksAt, (footer.length / FOOTER_CHUNK_BYTES_MIN) * CHUNK_BYTES)
@@ -74,7 +83,22 @@ export class FileLayout {
     this.#chunks = chunks
     this.groupStarts = groupStarts
     this.content = isWhole ? end : null
-    this.byteCount = chunks.byteLength + this.#columns.size * COLUMN_BYTES + (this.content?.length ?? 0)
+    this.byteCount =
+      chunks.byteLength + this.#columns.size * COLUMN_BYTES + (this.content?.length ?? sums?.byteCount ?? 0)
+    this.sums = sums
+    // The index of a row group ends with that of a column after the times and the series.
+    this.hasPageIndex = this.columnCount > 2 && this.pageIndexOf(0).offset > 0
+  }
+
+  get columnCount(): number {
+    return this.#columns.size
+  }
+
+  /** Where the page index of a row group lies. */
+  pageIndexOf(group: number): { readonly offset: number; readonly byteCount: number } {
+    const read = (chunk: number): number => this.#chunks.getFloat64(chunk * CHUNK_BYTES + INDEX_AT, true)
+    const offset = read(group * this.columnCount)
+    return { offset, byteCount: read((group + 1) * this.columnCount - 1) - offset }
   }
 
   get names(): Iterable<string> {
@@ -127,6 +151,7 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
     isBounded &&= chunks.getInt32(at + 52, true) === 1
   }
   return {
+    position: first,
     isDecoded,
     offsets,
     byteCounts,

@@ -95,6 +95,10 @@ export class Storage {
     return this.#cache.byteCount
   }
 
+  get decodedByteCount(): number {
+    return this.#parts.fileReader.decodedByteCount
+  }
+
   get frozenCount(): number {
     return this.#parts.generations.frozenCount
   }

@@ -1,6 +1,6 @@
 /**
  * Reads stored rows from memtables and files together: pins the sources, plans the read, and runs the plan. A read sees every
- * row that was stored before it began. The block reader verifies each file that it opens. Reads by SQL verify all files first.
+ * row that was stored before it began. The block reader verifies what it reads. Reads by SQL verify all files first.
  * Both fetch what they need of cold files before they begin.
  */
 
@@ -330,10 +330,18 @@ export class TableReader implements Scanner {
     }
   }
 
-  #contextOf({ database }: TableName, signal: EndSignal): BlockContext {
+  #contextOf(table: TableName, signal: EndSignal): BlockContext {
     const { fileReader: reader, options } = this.#parts
-    const seriesTable = options.seriesTableOf(database)
-    return { reader, seriesTable, heldBytes: this.#heldBytes, pause: this.#pauseOf(signal), places: null }
+    const seriesTable = options.seriesTableOf(table.database)
+    return {
+      reader,
+      seriesTable,
+      tableSeriesCount: this.#seriesCountOf({ table }),
+      pagedShareMax: options.readLimits.pagedShareMax,
+      heldBytes: this.#heldBytes,
+      pause: this.#pauseOf(signal),
+      places: null,
+    }
   }
 
   #searchEnds(request: AggregateRequest, read: OpenRead, search: SearchPlan): AsyncIterable<GroupAggregates> {
@@ -351,7 +359,9 @@ export class TableReader implements Scanner {
       const facts = this.#factsOf(part, touched, groups)
       if (facts.sources.hasColdFiles || planScan(part, facts, limits).kind === 'sql') return false
       const rowBytes = 8 * part.fields.length + (await weighStrings(context.reader, touched, part.fields))
-      return facts.sources.fileRowCount * facts.sources.share * rowBytes <= facts.memory.cacheBytes
+      if (facts.sources.fileRowCount * facts.sources.share * rowBytes <= facts.memory.cacheBytes) return true
+      const { decodedRowCount } = await estimateBlocks(context, touched, part)
+      return decodedRowCount <= limits.searchedFileShareMax * facts.sources.fileRowCount * facts.sources.share
     }
     return (isDescending, hasFound) =>
       planSpans(set, { ...request, isDescending }, { hasFound, limits, isCached, ...search })

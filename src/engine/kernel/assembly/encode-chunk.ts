@@ -29,41 +29,51 @@ const PROBE_COUNT_MAX: u32 = 64
 /** A run of equal indexes takes two or three bytes, and a packed index one or two. */
 const RUN_LENGTH_MIN: u32 = 4
 
+// The chunk that `beginChunk` has begun.
+let chunkKind: u32 = 0
+let chunkEncoding: u32 = 0
+let chunkValues: usize = 0
+let chunkWork: usize = 0
+let chunkIndexes: usize = 0
+let chunkEntryCount: u32 = 0
+
 /**
- * Overwrites `values`. `work` needs 26 bytes for each value and 64 more. `target` needs 16 for each value, the bytes of the strings,
- * and 2 KiB. `result` gets `| encoding u32 | entries u32 | end of the dictionary u32 | end of the data u32 | min u64 | max u64 |`.
- * The dictionary begins at `target`, and the data follows it.
+ * Chooses the encoding, and writes the dictionary to `target`, if there is one. Returns its end.
+ * `work` needs 26 bytes for each value and 64 more. `target` needs 16 for each value, the bytes of the strings, and 2 KiB.
+ * `result` gets `| min u64 | max u64 | encoding u32 | entries u32 |`.
  */
-export function encodeChunk(kind: u32, values: usize, count: u32, work: usize, target: usize, result: usize): void {
-  if (count > 0 && kind !== STRING && kind !== BOOLEAN) findBounds(kind, values, count, result + 16)
-  const entries = work
-  const indexes = entries + ((count as usize) << 3)
-  const table = (indexes + ((count as usize) << 1) + 7) & ~7
-  const entryCount = listEntries(kind === STRING, values, count, entryCountMaxOf(kind, count), table, entries, indexes)
-  let encoding = RLE_DICTIONARY
-  let data = target
-  let end: usize
-  if (entryCount > 0) {
-    data = kind === STRING ? writeTexts(entries, entryCount, true, target) : writePlain(entries, entryCount, target)
-    end = writeIndexes(indexes, count, entryCount, data)
-  } else if (kind === STRING) {
-    encoding = DELTA_LENGTH_BYTE_ARRAY
-    for (let i: usize = 0; i < count; i++) store<u64>(work + (i << 3), load<u32>(values + (i << 3), 4) as u64)
-    end = writeTexts(values, count, false, packDeltas(work, count, target))
-  } else if (kind === BOOLEAN) {
-    encoding = PLAIN
-    end = writeBits(values, count, target)
-  } else if (kind === FLOAT) {
-    encoding = areDecimals(values, count) ? PLAIN : BYTE_STREAM_SPLIT
-    end = encoding === PLAIN ? writePlain(values, count, target) : splitBytes(values, count, target)
-  } else {
-    encoding = DELTA_BINARY_PACKED
-    end = packDeltas(values, count, target)
-  }
-  store<u32>(result, encoding)
-  store<u32>(result, entryCount, 4)
-  store<u32>(result, data, 8)
-  store<u32>(result, end, 12)
+export function beginChunk(kind: u32, values: usize, count: u32, work: usize, target: usize, result: usize): usize {
+  if (count > 0 && kind !== STRING && kind !== BOOLEAN) findBounds(kind, values, count, result)
+  chunkKind = kind
+  chunkValues = values
+  chunkWork = work
+  chunkIndexes = work + ((count as usize) << 3)
+  const table = (chunkIndexes + ((count as usize) << 1) + 7) & ~7
+  chunkEntryCount = listEntries(kind === STRING, values, count, entryCountMaxOf(kind, count), table, work, chunkIndexes)
+  chunkEncoding = chunkEntryCount > 0 ? RLE_DICTIONARY : encodingOf(kind, values, count)
+  store<u32>(result, chunkEncoding, 16)
+  store<u32>(result, chunkEntryCount, 20)
+  return kind === STRING ? writeTexts(work, chunkEntryCount, true, target) : writePlain(work, chunkEntryCount, target)
+}
+
+/** Encodes and overwrites `count` values from `first` on. Returns the end. For times and series, `result` gets their bounds. */
+export function encodePage(first: u32, count: u32, target: usize, result: usize): usize {
+  const values = chunkValues + ((first as usize) << 3)
+  if (chunkKind === TIME || chunkKind === SERIES) findBounds(chunkKind, values, count, result)
+  if (chunkEncoding === RLE_DICTIONARY)
+    return writeIndexes(chunkIndexes + ((first as usize) << 1), count, chunkEntryCount, target)
+  if (chunkEncoding === DELTA_BINARY_PACKED) return packDeltas(values, count, target)
+  if (chunkEncoding === BYTE_STREAM_SPLIT) return splitBytes(values, count, target)
+  if (chunkKind === BOOLEAN) return writeBits(values, count, target)
+  if (chunkKind === FLOAT) return writePlain(values, count, target)
+  for (let i: usize = 0; i < count; i++) store<u64>(chunkWork + (i << 3), load<u32>(values + (i << 3), 4) as u64)
+  return writeTexts(values, count, false, packDeltas(chunkWork, count, target))
+}
+
+function encodingOf(kind: u32, values: usize, count: u32): u32 {
+  if (kind === STRING) return DELTA_LENGTH_BYTE_ARRAY
+  if (kind === FLOAT) return areDecimals(values, count) ? PLAIN : BYTE_STREAM_SPLIT
+  return kind === BOOLEAN ? PLAIN : DELTA_BINARY_PACKED
 }
 
 function entryCountMaxOf(kind: u32, count: u32): u32 {

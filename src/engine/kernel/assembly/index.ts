@@ -1,7 +1,7 @@
 /** The loops that have to be fast from the first call on. */
 
 export { decodePage } from './decode-page'
-export { encodeChunk } from './encode-chunk'
+export { beginChunk, encodePage } from './encode-chunk'
 export { fillSteps, findSteps } from './equal-steps'
 export { findRuns } from './find-runs'
 export { findBuckets, finishTotals, foldRows, listBuckets } from './fold-rows'
@@ -11,5 +11,6 @@ export { findPageRuns, findPageSteps } from './page-runs'
 export { parseLines } from './parse-lines'
 export { readFooter } from './read-footer'
 export { readPageHeader } from './read-page-header'
+export { readPageIndex } from './read-page-index'
 export { computePowers } from './read-value'
 export { widen } from './widen'

@@ -2,7 +2,7 @@
 
 import { nextField, place, readInteger, readLength, readListLength, skipField, startAt } from './thrift'
 
-const CHUNK_BYTES: usize = 64
+const CHUNK_BYTES: usize = 72
 
 /** Where the next chunk is written. */
 let target: usize = 0
@@ -10,7 +10,8 @@ let target: usize = 0
 /**
  * Writes each chunk to `chunks`, by row group: eight bytes for its first byte in the file, four each for its length after and before
  * packing, for its rows and its nulls, eight each for its smallest and its largest value, then four each for its type, its codec, a bit for each
- * encoding, whether both bounds are known, and the place and the length of its column's name. Returns the end.
+ * encoding, whether both bounds are known, and the place and the length of its column's name. The last eight are a float:
+ * the start of its column index, or without one the end of its offset index, or 0. Returns the end.
  */
 export function readFooter(footer: usize, chunks: usize): usize {
   target = chunks
@@ -40,6 +41,8 @@ function readChunk(): void {
   memory.fill(target, 0, CHUNK_BYTES)
   for (let field = nextField(0); field !== 0; field = nextField(field)) {
     if (field === 3) readMetadata()
+    else if (field === 4 || field === 6) store<f64>(target, readInteger() as f64, 64)
+    else if (field === 5) store<f64>(target, load<f64>(target, 64) + (readInteger() as f64), 64)
     else skipField()
   }
 }

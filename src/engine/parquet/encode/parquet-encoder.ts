@@ -1,21 +1,28 @@
 /**
  * Joins row groups to a Parquet file, and hands out its bytes piece by piece.
  *
- *   | PAR1 | column chunks, by row group | footer | length of the footer u32 | PAR1 |
+ *   | PAR1 | column chunks, by row group | page index | checksums of sectors | footer | length of the footer u32 | PAR1 |
+ *
+ * A file whose chunks have one page each needs no page index, and a small file no checksums.
  */
 
 import { createHash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
 import { earlier, later, type TimeSpan } from '../../domain/time-range.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import type { FileMembers } from '../../registry/file-members.js'
 import { columnMetadata, type FileNotes } from '../column-metadata.js'
+import { SMALL_BYTES_MAX } from '../file-layout.js'
 import { CODEC, ENCODING, PAGE_KIND } from '../format.js'
 import { MEASUREMENT_COLUMN, nameColumns, SERIES_COLUMN, TIME_COLUMN } from '../name-columns.js'
-import type { ChunkPages } from './encode-chunk.js'
+import { SectorSumWriter } from '../sector-sums.js'
+import type { ChunkPages, EncodedPage, Paging } from './encode-chunk.js'
 import type { Packer } from './pack-pages.js'
+import { PAGE_ROWS_MIN, pageRowsOf } from './page-size.js'
 import { ThriftWriter } from './thrift-writer.js'
 import { type SchemaColumn, type WrittenChunk, type WrittenRowGroup, writeFooter } from './write-footer.js'
+import { writePageIndex } from './write-page-index.js'
 
 /** What the registry notes of a new file. */
 export interface WrittenFile extends TimeSpan {
@@ -38,22 +45,23 @@ const FIRST_COLUMNS: readonly SchemaColumn[] = [
   { column: TIME_COLUMN, type: 'time' },
   { column: SERIES_COLUMN, type: 'unsigned' },
 ]
-/** A smaller chunk stays as it is: Zstandard would save a few bytes, and takes some microseconds for each call. */
-const PACKED_BYTES_MIN = 256
-const UNPACKED: Packer = { codec: CODEC.uncompressed, pack: (page) => page }
 
 /** All encoders share it, because each piece is written without a pause. */
 const piece = new ByteWriter(1 << 16)
 
-export class ParquetEncoder {
-  readonly #packer: Packer
+export class ParquetEncoder implements Paging {
+  readonly packer: Packer
+  /** For the next row group. */
+  keyPageRows = PAGE_ROWS_MIN
   readonly #write: WritePiece
   readonly #groups: WrittenRowGroup[] = []
   readonly #hash = createHash('sha256')
+  readonly #sums = new SectorSumWriter()
+  #isPaged = false
   #byteCount = 0
 
   constructor(packer: Packer, write: WritePiece) {
-    this.#packer = packer
+    this.packer = packer
     this.#write = write
     this.#addPiece(MAGIC)
   }
@@ -61,7 +69,9 @@ export class ParquetEncoder {
   /** `chunks`: the times, the series, and one for each column. They have at least one row. */
   addRowGroup(chunks: readonly ChunkPages[]): void {
     piece.clear()
-    const written = chunks.map((chunk) => this.#writeChunk(chunk, isWorthPacking(chunk) ? this.#packer : UNPACKED))
+    this.#isPaged ||= chunks[0].pages.length > 1
+    const written = chunks.map((chunk) => this.#writeChunk(chunk))
+    this.keyPageRows = pageRowsOf(PAGE_ROWS_MIN, piece.length / chunks[0].rowCount)
     this.#groups.push({ rowCount: chunks[0].rowCount, chunks: written })
     this.#addPiece(piece.finish())
   }
@@ -75,45 +85,44 @@ export class ParquetEncoder {
     const tagKeys = used.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
     const first = used[0]?.kind === 'measurement' ? [MEASUREMENT_COLUMN] : []
     const columns = [...first, ...nameColumns(tagKeys, used.slice(first.length + tagKeys.length), first)]
-    const groups = this.#groups.map(({ rowCount, chunks }) => ({
+    let groups: WrittenRowGroup[] = this.#groups.map(({ rowCount, chunks }) => ({
       rowCount,
       chunks: chunks.filter((_, i) => isUsed[i]),
     }))
+    if (this.#isPaged) {
+      piece.clear()
+      groups = groups.map((group) => writePageIndex(piece, this.#byteCount, group))
+      this.#addPiece(piece.finish())
+    }
     piece.clear()
     writeFooter(piece, [...FIRST_COLUMNS, ...columns], groups, columnMetadata(columns, notes))
     piece.u32(piece.length)
     piece.bytes(MAGIC)
+    if (this.#byteCount + piece.length > SMALL_BYTES_MAX) this.#addPiece(this.#sums.finish(piece.finish()))
     this.#addPiece(piece.finish())
     const rowCount = groups.reduce((sum, group) => sum + group.rowCount, 0)
     const { minNs, maxNs } = spanOf(groups)
     return { columns, rowCount, byteCount: this.#byteCount, minNs, maxNs, sha256: this.#hash.digest('hex') }
   }
 
-  #writeChunk(chunk: ChunkPages, { codec, pack }: Packer): WrittenChunk {
-    const { encoding, rowCount, nullCount, entryCount, pages, bounds } = chunk
-    const thrift = new ThriftWriter(piece)
+  #writeChunk({ encoding, nullCount, bounds, dictionary, pages }: ChunkPages): WrittenChunk {
+    const isPacked = Boolean(dictionary?.packed) || pages.some(({ packed }) => packed !== null)
     const offset = this.#byteCount + piece.length
-    let dataOffset = offset
     let savedBytes = 0
-    for (const [i, page] of pages.entries()) {
-      const isData = i === pages.length - 1
-      const stored = pack(page)
-      dataOffset = this.#byteCount + piece.length
-      thrift.message(() => {
-        thrift.i32(1, isData ? PAGE_KIND.data : PAGE_KIND.dictionary)
-        thrift.i32(2, page.length)
-        thrift.i32(3, stored.length)
-        thrift.struct(isData ? 5 : 7, () => {
-          thrift.i32(1, isData ? rowCount : entryCount)
-          thrift.i32(2, isData ? encoding : ENCODING.plain)
-          if (!isData) return
-          thrift.i32(3, ENCODING.rle)
-          thrift.i32(4, ENCODING.rle)
-        })
-      })
-      piece.bytes(stored)
-      savedBytes += page.length - stored.length
+    const write = (page: EncodedPage): void => {
+      const stored = isPacked ? (page.packed ?? this.packer.pack(page.bytes)) : page.bytes
+      this.#writePage(page, stored, page === dictionary ? null : encoding)
+      savedBytes += page.bytes.length - stored.length
     }
+    if (dictionary !== null) write(dictionary)
+    let rowCount = 0
+    const written = pages.map((page) => {
+      const [start, firstRow] = [piece.length, rowCount]
+      write(page)
+      rowCount += page.count
+      return { offset: this.#byteCount + start, byteCount: piece.length - start, firstRow, bounds: page.bounds }
+    })
+    const codec = isPacked ? this.packer.codec : CODEC.uncompressed
     const byteCount = this.#byteCount + piece.length - offset
     return {
       encoding,
@@ -121,21 +130,37 @@ export class ParquetEncoder {
       bounds,
       codec,
       offset,
-      dataOffset,
       byteCount,
       unpackedByteCount: byteCount + savedBytes,
+      pages: written,
     }
+  }
+
+  /** `encoding` is null for a dictionary. */
+  #writePage({ count, bytes }: EncodedPage, stored: Uint8Array, encoding: number | null): void {
+    const thrift = new ThriftWriter(piece)
+    thrift.message(() => {
+      thrift.i32(1, encoding === null ? PAGE_KIND.dictionary : PAGE_KIND.data)
+      thrift.i32(2, bytes.length)
+      thrift.i32(3, stored.length)
+      if (this.#isPaged) thrift.i32(4, crc32(stored) | 0)
+      thrift.struct(encoding === null ? 7 : 5, () => {
+        thrift.i32(1, count)
+        thrift.i32(2, encoding ?? ENCODING.plain)
+        if (encoding === null) return
+        thrift.i32(3, ENCODING.rle)
+        thrift.i32(4, ENCODING.rle)
+      })
+    })
+    piece.bytes(stored)
   }
 
   #addPiece(bytes: Uint8Array): void {
     this.#hash.update(bytes)
+    this.#sums.add(bytes)
     this.#byteCount += bytes.length
     this.#write(bytes)
   }
-}
-
-function isWorthPacking({ pages }: ChunkPages): boolean {
-  return pages[0].length + (pages[1]?.length ?? 0) >= PACKED_BYTES_MIN
 }
 
 function spanOf(groups: readonly WrittenRowGroup[]): TimeSpan {

@@ -31,10 +31,10 @@ export class ThriftWriter {
     this.#begin(field, value ? KIND.true : KIND.false)
   }
 
-  /** `value` must not be negative. This holds for all integers here. */
+  /** This is the only kind of integer here that may be negative. */
   i32(field: number, value: number): void {
     this.#begin(field, KIND.i32)
-    this.#out.varint(2 * value)
+    this.#out.varint(value < 0 ? -2 * value - 1 : 2 * value)
   }
 
   i64(field: number, value: number): void {
@@ -45,8 +45,17 @@ export class ThriftWriter {
   /** A binary field with the eight bytes of an integer. */
   bits(field: number, value: bigint): void {
     this.#begin(field, KIND.binary)
-    this.#out.varint(8)
-    this.#out.u64(value)
+    this.#bits(value)
+  }
+
+  bitsList(field: number, values: readonly bigint[]): void {
+    this.#beginList(field, KIND.binary, values.length)
+    for (const value of values) this.#bits(value)
+  }
+
+  falseList(field: number, length: number): void {
+    this.#beginList(field, KIND.true, length)
+    for (let i = 0; i < length; i++) this.#out.u8(KIND.false)
   }
 
   text(field: number, value: string): void {
@@ -79,6 +88,11 @@ export class ThriftWriter {
     this.#begin(field, KIND.list)
     this.#out.u8((Math.min(length, SHORT_LIST_MAX + 1) << 4) | kind)
     if (length > SHORT_LIST_MAX) this.#out.varint(length)
+  }
+
+  #bits(value: bigint): void {
+    this.#out.varint(8)
+    this.#out.u64(value)
   }
 
   #text(value: string): void {

@@ -11,10 +11,21 @@ import { ThriftWriter } from './thrift-writer.js'
 export interface WrittenChunk extends Pick<ChunkPages, 'encoding' | 'nullCount' | 'bounds'> {
   readonly codec: number
   readonly offset: number
-  /** After `offset` when the chunk begins with a dictionary. */
-  readonly dataOffset: number
   readonly byteCount: number
   readonly unpackedByteCount: number
+  /** The data pages. */
+  readonly pages: readonly WrittenPage[]
+  readonly offsetIndex?: IndexPlace
+  readonly columnIndex?: IndexPlace
+}
+
+export interface IndexPlace {
+  readonly offset: number
+  readonly byteCount: number
+}
+
+export interface WrittenPage extends IndexPlace, Pick<ChunkPages, 'bounds'> {
+  readonly firstRow: number
 }
 
 export interface SchemaColumn {
@@ -92,13 +103,21 @@ function writeRowGroup(thrift: ThriftWriter, schema: readonly SchemaColumn[], gr
   thrift.structList(1, chunks, (chunk, i) => {
     thrift.i64(2, 0)
     thrift.struct(3, () => writeChunkMetadata(thrift, schema[i], chunk, rowCount))
+    if (chunk.offsetIndex) writePlace(thrift, 4, chunk.offsetIndex)
+    if (chunk.columnIndex) writePlace(thrift, 6, chunk.columnIndex)
   })
   thrift.i64(2, unpackedByteCount)
   thrift.i64(3, rowCount)
 }
 
+function writePlace(thrift: ThriftWriter, field: number, { offset, byteCount }: IndexPlace): void {
+  thrift.i64(field, offset)
+  thrift.i32(field + 1, byteCount)
+}
+
 function writeChunkMetadata(thrift: ThriftWriter, column: SchemaColumn, chunk: WrittenChunk, rowCount: number): void {
-  const { offset, dataOffset, bounds } = chunk
+  const { offset, bounds } = chunk
+  const dataOffset = chunk.pages[0].offset
   const hasDictionary = dataOffset > offset
   thrift.i32(1, PARQUET_TYPE[column.type].physical)
   thrift.i32List(2, [...(hasDictionary ? [ENCODING.plain] : []), ENCODING.rle, chunk.encoding])

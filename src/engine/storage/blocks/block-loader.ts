@@ -1,4 +1,4 @@
-/** Reads columns of a row group of a file: most are decoded here. DuckDB reads chunks of long strings. */
+/** Reads columns of a row group, or of one of its pages: most are decoded here. DuckDB reads chunks of long strings. */
 
 import type { ColumnType, SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
@@ -9,14 +9,15 @@ import { quoteIdentifier } from '../../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues } from '../../parquet/decode-chunk.js'
 import { decodeSparse } from '../../parquet/decode-sparse.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
-import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import { type FileEntry, isCold } from '../../registry/file-entry.js'
+import { PageIndex, type PageLocation } from '../../parquet/page-index.js'
+import { isCold } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
 import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
-import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
+import { CheckedReads, type OpenedFile } from './checked-reads.js'
+import { type CompactColumn, compactColumn, cutColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
 import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
@@ -32,11 +33,11 @@ export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
 /** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
 export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 
-export interface BlockPlace {
-  readonly file: FileEntry
-  readonly layout: FileLayout
+export interface BlockPlace extends OpenedFile {
   /** Number of the row group. */
   readonly block: number
+  /** A key page of the row group. Absent: all its rows. */
+  readonly page?: { readonly index: PageIndex; readonly number: number }
 }
 
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
@@ -56,21 +57,49 @@ interface ColumnRead {
 /** The ways to the bytes of files. */
 export interface FileAccess {
   readonly duckdb: Duckdb
-  readonly files: Pick<StoredFiles, 'pathOf' | 'verify' | 'bytesOf'>
+  readonly files: Pick<StoredFiles, 'pathOf' | 'watch' | 'bytesOf' | 'disk'>
   readonly pause: () => Promise<void>
 }
 
+/** The loader keeps this many long pages, of up to this size each. */
+const LONG_PAGES_MAX = 16
+const LONG_PAGE_BYTES_MAX = 256 * 1024
+
 export class BlockLoader {
+  /** Counts 8 bytes for each row of each decoded column. */
+  decodedByteCount = 0
+  readonly #reads: CheckedReads
+  /** Pages that cover several key pages. A read often needs the next of those too. */
+  readonly #longPages = new Map<string, CompactColumn>()
   readonly #access: FileAccess
   #codecs: Codecs | null = null
 
   constructor(access: FileAccess) {
     this.#access = access
+    this.#reads = new CheckedReads(access.files)
+  }
+
+  /** The file must have a page index. */
+  async loadIndex(place: BlockPlace): Promise<PageIndex> {
+    const { offset, byteCount } = place.layout.pageIndexOf(place.block)
+    return await this.#reads.read(
+      place,
+      offset,
+      byteCount,
+      (bytes) => new PageIndex(bytes, place.layout.columnCount, rowCountOf(place)),
+    )
   }
 
   /** Of the series, returns where each one begins, and of the times runs of equal steps. */
   async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
+    if (place.page !== undefined) {
+      const pieces: Piece[] = []
+      for (const column of wanted) pieces.push(await this.#loadPage(place, column))
+      await this.#access.pause()
+      return pieces
+    }
     const rowCount = rowCountOf(place)
+    this.decodedByteCount += 8 * rowCount * wanted.length
     const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
     const others = reads.filter(({ chunk }) => chunk === null)
     const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
@@ -90,8 +119,44 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
+    if (place.page !== undefined) return undefined
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
-    return chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
+    const piece = chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
+    if (piece !== undefined) this.decodedByteCount += 8 * rowCountOf(place)
+    return piece
+  }
+
+  async #loadPage(place: BlockPlace, column: StoredColumn): Promise<Piece> {
+    const { index, number } = place.page!
+    const wanted = index.locate(0, number)
+    const stored = index.locate(place.layout.column(column.column).position, number)
+    if (stored.rowCount === wanted.rowCount) return await this.#decodePage(place, column, stored)
+    const key = `${place.file.sha256}/${stored.offset}`
+    const long = this.#longPages.get(key) ?? ((await this.#decodePage(place, column, stored)) as CompactColumn)
+    if (long.byteCount <= LONG_PAGE_BYTES_MAX) this.#longPages.set(key, long)
+    if (this.#longPages.size > LONG_PAGES_MAX) this.#longPages.delete(this.#longPages.keys().next().value!)
+    const from = wanted.firstRow - stored.firstRow
+    return cutColumn(long, from, from + wanted.rowCount)
+  }
+
+  /** With the dictionary before it, a page decodes like a chunk. */
+  async #decodePage(
+    place: BlockPlace,
+    column: StoredColumn,
+    { offset, byteCount, rowCount }: PageLocation,
+  ): Promise<Piece> {
+    const codecs = (this.#codecs ??= await openCodecs())
+    const chunk = planRead(column, 0, place, rowCount).chunk!
+    const dictionaryBytes =
+      place.page!.index.locate(place.layout.column(column.column).position, 0).offset - chunk.offset
+    const dictionary =
+      dictionaryBytes === 0
+        ? null
+        : await this.#reads.read(place, chunk.offset, dictionaryBytes, (bytes) => Buffer.from(bytes))
+    this.decodedByteCount += 8 * rowCount
+    return await this.#reads.read(place, offset, byteCount, (bytes) =>
+      chunk.decode(dictionary === null ? bytes : Buffer.concat([dictionary, bytes]), codecs),
+    )
   }
 
   /** Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes. */
@@ -101,9 +166,7 @@ export class BlockLoader {
     const start = chunks.reduce((min, { offset }) => Math.min(min, offset), file.byteCount)
     const end = chunks.reduce((max, { offset, byteCount }) => Math.max(max, offset + byteCount), start)
     const isHeld = layout.content === null && !isCold(file) && end > start && end - start <= heldBytesMax
-    const held = isHeld
-      ? await this.#access.files.bytesOf(file).withReader(file, (read) => read(start, end - start))
-      : null
+    const held = isHeld ? await this.#reads.withReader(place, (read) => read(start, end - start)) : null
     const codecs = (this.#codecs ??= await openCodecs())
     return async (column) => {
       const chunk = planSparseRead(column, place)
@@ -113,26 +176,14 @@ export class BlockLoader {
   }
 
   #decodeAtOnce<T>(place: BlockPlace, chunk: ChunkRead<T>): T | undefined {
-    const { content } = place.layout
-    if (this.#codecs === null) return undefined
-    if (content !== null)
-      return chunk.decode(content.subarray(chunk.offset, chunk.offset + chunk.byteCount), this.#codecs)
     const codecs = this.#codecs
-    const source = this.#access.files.bytesOf(place.file)
-    return source.readAtOnce(place.file, chunk.offset, chunk.byteCount, (bytes) => chunk.decode(bytes, codecs))
+    if (codecs === null) return undefined
+    return this.#reads.atOnce(place, chunk.offset, chunk.byteCount, (bytes) => chunk.decode(bytes, codecs))
   }
 
-  async #decode<T>({ file, layout: { content } }: BlockPlace, chunks: readonly ChunkRead<T>[]): Promise<T[]> {
-    const { files, pause } = this.#access
+  async #decode<T>(place: BlockPlace, chunks: readonly ChunkRead<T>[]): Promise<T[]> {
     this.#codecs ??= await openCodecs()
-    if (content !== null) {
-      return await decodeChunks(
-        async (offset, byteCount) => content.subarray(offset, offset + byteCount),
-        chunks,
-        pause,
-      )
-    }
-    return await files.bytesOf(file).withReader(file, (read) => decodeChunks(read, chunks, pause))
+    return await this.#reads.withReader(place, (read) => decodeChunks(read, chunks, this.#access.pause))
   }
 
   async #collect(

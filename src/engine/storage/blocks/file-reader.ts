@@ -1,15 +1,16 @@
 /**
  * Reads a few series of Parquet files. A file is sorted by (`_series`, `time`), and its footer tells the first and the last series of
- * each row group. So a query reads only the row groups with its series, which are the blocks of this file. The cache keeps what was
- * decoded, and most queries need no SQL.
+ * each row group. So a query reads only the row groups with its series, or only some of their pages. Either is a *block*. The cache keeps
+ * what was decoded, and most queries need no SQL.
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
-import { FileLayout } from '../../parquet/file-layout.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import type { PageIndex } from '../../parquet/page-index.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import { isSmall } from '../files/file-bytes.js'
@@ -32,7 +33,7 @@ import type { SeriesRuns } from './series-runs.js'
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
-/** A row group: which series it has, and the columns that were asked for. */
+/** A row group or a page: which series it has, and the columns that were asked for. */
 export interface Block {
   readonly series: SeriesRuns
   readonly times: BlockTimes
@@ -50,7 +51,7 @@ interface SeriesIds {
   readonly ids: BigUint64Array
 }
 
-export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout
+export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PageIndex
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
 export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {
@@ -89,14 +90,23 @@ export class FileReader {
   async layout(file: FileEntry): Promise<FileLayout> {
     const key = layoutKeyOf(file)
     // Loading a small file verifies it.
-    if (!isSmall(file) || this.#cache.peek(key) !== undefined) await this.#access.files.verify([file])
+    if (!isSmall(file) || this.#cache.peek(key) !== undefined) await this.#access.files.watch(file)
     return await this.#cached(key, () => this.#loadLayout(file))
   }
 
   async #loadLayout(file: FileEntry): Promise<FileLayout> {
-    const layout = new FileLayout(await this.#access.files.bytesOf(file).readEnd(file), isSmall(file))
+    const layout = await this.#access.files.bytesOf(file).readLayout(file)
     assert(layout.groupStarts.at(-1) === file.rowCount, 'the registry knows how many rows a file has')
     return layout
+  }
+
+  get decodedByteCount(): number {
+    return this.#loader.decodedByteCount
+  }
+
+  /** The file must have one. */
+  pageIndex(place: BlockPlace): Promise<PageIndex> {
+    return this.#cached(`${place.file.id}/${place.block}`, () => this.#loader.loadIndex(place))
   }
 
   /** Whether the cache has this column of the block. */
@@ -221,8 +231,8 @@ function layoutKeyOf({ id }: FileEntry): string {
   return `${id}/layout`
 }
 
-function keyOf({ file, block }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
-  return `${file.id}/${block}/${column}`
+function keyOf({ file, block, page }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
+  return page === undefined ? `${file.id}/${block}/${column}` : `${file.id}/${block}.${page.number}/${column}`
 }
 
 function blockOf(pieces: readonly (CachedPiece | null)[]): Block {

@@ -7,6 +7,7 @@ import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
+import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import { type FileColumn, isCold } from '../../registry/file-entry.js'
 import {
@@ -20,6 +21,7 @@ import {
 } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
+import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
 import { type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
 import {
@@ -39,7 +41,7 @@ import { joinSegments, mergeSegments, type SeriesSegment } from './series-segmen
 import { sortByStamp } from './sort-by-stamp.js'
 import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
 
-export interface BlockContext {
+export interface BlockContext extends Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
   readonly reader: FileReader
   readonly seriesTable: SeriesTable
   /** A read holds this many bytes of blocks, whatever the cache keeps, because many series share a block. */
@@ -64,7 +66,7 @@ interface OpenFile {
   layout: FileLayout | null
   /** Column of each field, or null. */
   readonly columns: readonly (FileColumn | null)[]
-  /** The blocks that the read holds, by number. */
+  /** The blocks that the read holds, by `numberOf`. */
   readonly blocks: Map<number, Block>
 }
 
@@ -88,11 +90,13 @@ export class SeriesReader {
   #heldByteCount = 0
   #readByteCount = 0
   #readCount = 0
+  readonly #seriesCount: number
 
   constructor(context: BlockContext, set: SourceSet, request: ScanRequest) {
     this.#context = context
     this.#set = set
     this.#request = request
+    this.#seriesCount = countSeries(request.groups)
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#isSequential = set.sources.map(spanOf).every((span, i, all) => i === 0 || all[i - 1].maxNs < span.minNs)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
@@ -134,11 +138,31 @@ export class SeriesReader {
         continue
       }
       for (const number of blocksOf(source.layout ?? (await this.#readLayout(source)), seriesId, range)) {
-        const block = source.blocks.get(number) ?? (await this.#readBlock(source, number))
-        for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
+        const whole = placeOf(source, number)
+        for (const place of this.#takesPages(source, whole, range)
+          ? await this.#findPages(whole, seriesId, range)
+          : [whole]) {
+          const block = source.blocks.get(numberOf(place)) ?? (await this.#readBlock(source, place))
+          for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
+        }
       }
     }
     return await this.#order(slices)
+  }
+
+  /** A row group that is decoded already serves any range. */
+  #takesPages({ source, blocks, columns }: OpenFile, place: BlockPlace, range: TimeRange | null): boolean {
+    const { reader, tableSeriesCount, pagedShareMax } = this.#context
+    if (blocks.has(place.block) || !place.layout.hasPageIndex) return false
+    if (columns.every((each) => reader.isDecoded(place, each?.column ?? TIME_COLUMN)) && columns.length > 0)
+      return false
+    const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range, columns }
+    return choosePages(source, place.layout, demand) !== null
+  }
+
+  async #findPages(whole: BlockPlace, seriesId: bigint, range: TimeRange): Promise<BlockPlace[]> {
+    const index = await this.#context.reader.pageIndex(whole)
+    return index.pagesOf(seriesId, range).map((number) => ({ page: { index, number }, ...whole }))
   }
 
   async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {
@@ -161,7 +185,7 @@ export class SeriesReader {
     const source = this.#sources[age]
     if (source.kind === 'file') {
       if (source.layout === null) await this.#readLayout(source)
-      return await this.#readBlock(source, block)
+      return await this.#readBlock(source, placeOf(source, block))
     }
     const rows = sliceOf(
       await finishWith(copyMemtableRows(source, memtableBlocks[block], this.#fields), this.#context.pause),
@@ -299,16 +323,22 @@ export class SeriesReader {
     for (const number of isDescending ? numbers.reverse() : numbers) {
       if (room === 0) isCut = true
       if (isCut) break
-      const held = file.blocks.get(number)
-      // A series that has ended is searched in many files. Only the file that has it needs to be decoded.
-      if (held === undefined && findSeries(await reader.seriesOf(placeOf(file, number)), seriesId) === null) continue
-      const block = held ?? (await this.#readBlock(file, number))
-      const first = cutRuns(this.#visibleRuns(file, block, seriesId, range), room, isDescending)
-      if (first.runs.length === 0) continue
-      const segment = joinSegments(first.runs.map((run) => segmentOf(cut(block, run), this.#fields)))
-      segments.push(segment)
-      isCut = first.isCut
-      room -= segment.times.length
+      const whole = placeOf(file, number)
+      const places = this.#takesPages(file, whole, null) ? await this.#findPages(whole, seriesId, range) : [whole]
+      for (const place of isDescending ? places.reverse() : places) {
+        isCut ||= room === 0
+        if (isCut) break
+        const held = file.blocks.get(numberOf(place))
+        // A series that has ended is searched in many files. Only the file that has it needs to be decoded.
+        if (held === undefined && findSeries(await reader.seriesOf(place), seriesId) === null) continue
+        const block = held ?? (await this.#readBlock(file, place))
+        const first = cutRuns(this.#visibleRuns(file, block, seriesId, range), room, isDescending)
+        if (first.runs.length === 0) continue
+        const segment = joinSegments(first.runs.map((run) => segmentOf(cut(block, run), this.#fields)))
+        segments.push(segment)
+        isCut = first.isCut
+        room -= segment.times.length
+      }
     }
     if (segments.length === 0) return null
     return { segment: joinSegments(isDescending ? segments.reverse() : segments), isCut }
@@ -331,9 +361,9 @@ export class SeriesReader {
     return (file.layout = await this.#context.reader.layout(file.source.file))
   }
 
-  async #readBlock(file: OpenFile, number: number): Promise<Block> {
+  async #readBlock(file: OpenFile, place: BlockPlace): Promise<Block> {
     const { reader, heldBytes } = this.#context
-    const place = placeOf(file, number)
+    const number = numberOf(place)
     // One large read must not push everything else out of the cache.
     const isCached = this.#readByteCount < reader.scanByteCountMax
     const block = await (isCached ? reader.block(place, file.columns) : reader.blockOnce(place, file.columns))
@@ -357,6 +387,11 @@ function isUnopenedCold(source: OpenFile | MemtableSource): source is OpenFile &
 
 function placeOf({ source, layout }: OpenFile, block: number): BlockPlace {
   return { file: source.file, layout: layout!, block }
+}
+
+/** A row group has its own number. Pages get higher ones. */
+function numberOf({ layout, block, page }: BlockPlace): number {
+  return page === undefined ? block : block + (page.number + 1) * layout.groupStarts.length
 }
 
 function byteCountOf({ times, columns }: Block): number {

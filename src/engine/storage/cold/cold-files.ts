@@ -8,6 +8,7 @@ import { COLD_FOLDERS } from '../../domain/disk/cold-folders.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { EndSignal } from '../../domain/work/ending.js'
+import { FileLayout } from '../../parquet/file-layout.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
@@ -77,7 +78,11 @@ export class ColdFiles implements FileBytes {
     )
   }
 
-  async readEnd(file: FileEntry): Promise<Uint8Array> {
+  async readLayout(file: FileEntry): Promise<FileLayout> {
+    return new FileLayout(await this.#readEnd(file), isSmall(file))
+  }
+
+  async #readEnd(file: FileEntry): Promise<Uint8Array> {
     if (isSmall(file)) return new Uint8Array(await this.#read(file, wholeOf(file)))
     return await this.#read(file, await this.#tailOf(file))
   }

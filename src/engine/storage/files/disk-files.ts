@@ -1,8 +1,8 @@
 /**
  * The Parquet files on the local disk: their paths, their bytes, and whether these are the bytes that were written.
  *
- * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use.
- * Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
+ * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use, unless its
+ * reader verifies the sectors that it reads. Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
  * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
  */
 
@@ -13,7 +13,8 @@ import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import { footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
+import { FileLayout, footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
+import { SectorSums } from '../../parquet/sector-sums.js'
 import { sha256OfFile } from '../../parquet/sha256-of-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -47,8 +48,8 @@ interface FileCheck {
   /** Taken before the file was read; null = there was no file. */
   readonly stat: FileStat | null
   checkedAtMs: number
-  /** Rejects when the file does not have the bytes that were written. */
-  readonly result: Promise<void>
+  /** Rejects when the file does not have the bytes that were written. Null: it has not been hashed. */
+  readonly result: Promise<void> | null
 }
 
 const INTACT = Promise.resolve()
@@ -74,10 +75,21 @@ export class DiskFiles implements FileBytes {
     return this.#folder + file.path
   }
 
-  async readEnd(file: FileEntry): Promise<Uint8Array> {
-    if (isSmall(file)) return (await this.rehash(file))!
-    return await this.withReader(file, async (read) => {
-      const endBytes = footerBytesOf(await read(file.byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
+  async readLayout(file: FileEntry): Promise<FileLayout> {
+    if (isSmall(file)) return new FileLayout((await this.rehash(file))!, true)
+    // If that fails, the hash tells why.
+    const end = await this.#readEnd(file, SectorSums.bytesMax(file.byteCount)).catch(() => null)
+    const sums = end && SectorSums.parse(end, file.byteCount)
+    if (sums !== null) return new FileLayout(end!, false, sums)
+    await this.check(file)
+    return new FileLayout(await this.#readEnd(file, 0), false)
+  }
+
+  /** Reads from `leadBytes` before the footer to the end. */
+  #readEnd(file: FileEntry, leadBytes: number): Promise<Uint8Array> {
+    return this.withReader(file, async (read) => {
+      const endBytes = leadBytes + footerBytesOf(await read(file.byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
+      if (endBytes > file.byteCount) throw new Error('the footer is longer than its file')
       return await read(file.byteCount - endBytes, endBytes)
     })
   }
@@ -102,8 +114,9 @@ export class DiskFiles implements FileBytes {
     }
   }
 
-  withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
-    return work(this.pathOf(file))
+  async withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
+    await this.verify([file], null)
+    return await work(this.pathOf(file))
   }
 
   async *stream(file: FileEntry): AsyncGenerator<Uint8Array> {
@@ -138,8 +151,11 @@ export class DiskFiles implements FileBytes {
 
   /** Whether its size is not what was written, or it has changed since the last check. Reads no byte of it. */
   hasChanged(file: FileEntry): boolean {
+    return this.#differs(file, this.#stat(file))
+  }
+
+  #differs(file: FileEntry, stat: FileStat | null): boolean {
     const known = this.#checks.get(file.id)
-    const stat = this.#stat(file)
     return stat?.byteCount !== file.byteCount || (known !== undefined && known.stat?.text !== stat.text)
   }
 
@@ -164,13 +180,23 @@ export class DiskFiles implements FileBytes {
     let statCount = 0
     for (const file of files) {
       let check = this.#checks.get(file.id)
-      if (check === undefined || check.checkedAtMs <= newestMs) {
+      if (!check?.result || check.checkedAtMs <= newestMs) {
         if (++statCount % STATS_PER_TURN === 0) await nextTurn()
         if (signal !== null) throwIfEnded(signal)
         check = this.#checkAgain(file)
       }
       await check.result
     }
+  }
+
+  /** As `verify`, for a reader of checksums: hashes the file only if its size is wrong, or it has changed since the last check. */
+  async watch(file: FileEntry, statAgeMsMax = STAT_AGE_MS_MAX): Promise<void> {
+    const known = this.#checks.get(file.id)
+    if (known?.result) return await this.verify([file], null, statAgeMsMax)
+    if (known !== undefined && known.checkedAtMs > this.#options.monotonicMs() - statAgeMsMax) return
+    const stat = this.#stat(file)
+    if (this.#differs(file, stat)) await this.check(file)
+    else this.#remember(file, stat, null)
   }
 
   /**
@@ -184,7 +210,7 @@ export class DiskFiles implements FileBytes {
       this.#remember(file, stat, INTACT)
       return bytes
     } catch (error) {
-      if (isVerdict(error)) this.#remember(file, stat, Promise.reject(error)).result.catch(() => {})
+      if (isVerdict(error)) this.#remember(file, stat, Promise.reject(error)).result!.catch(() => {})
       else this.#checks.delete(file.id)
       throw error
     }
@@ -194,22 +220,23 @@ export class DiskFiles implements FileBytes {
   #checkAgain(file: FileEntry): FileCheck {
     const stat = this.#stat(file)
     const known = this.#checks.get(file.id)
-    if (known !== undefined && known.stat?.text === stat?.text) {
+    const isChanged = known !== undefined && known.stat?.text !== stat?.text
+    if (known?.result && !isChanged) {
       known.checkedAtMs = this.#options.monotonicMs()
       return known
     }
-    if (known !== undefined) this.#options.onChange(file)
+    if (isChanged) this.#options.onChange(file)
     // The check must not keep the bytes.
     const result = this.#read(file, stat).then(() => {})
     const check = this.#remember(file, stat, result)
-    check.result.catch((error) => {
+    result.catch((error) => {
       // The next try may succeed.
       if (!isVerdict(error) && this.#checks.get(file.id) === check) this.#checks.delete(file.id)
     })
     return check
   }
 
-  #remember(file: FileEntry, stat: FileStat | null, result: Promise<void>): FileCheck {
+  #remember(file: FileEntry, stat: FileStat | null, result: FileCheck['result']): FileCheck {
     const check = { stat, checkedAtMs: this.#options.monotonicMs(), result }
     this.#checks.set(file.id, check)
     return check

@@ -4,17 +4,15 @@
  */
 
 import type { HyperbyteError } from '../../domain/errors.js'
+import { type FileLayout, SMALL_BYTES_MAX } from '../../parquet/file-layout.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ByteRange } from '../../tier/tier-options.js'
-
-/** Reading and hashing this many bytes takes less than 0.1 ms. */
-const SMALL_BYTES_MAX = 64 * 1024
 
 export type ReadRange = (offset: number, byteCount: number) => Promise<Uint8Array>
 
 export interface FileBytes {
-  /** The end of the file, with the whole footer. Of a file that `isSmall`: all bytes, verified, in a buffer of their own. */
-  readEnd(file: FileEntry): Promise<Uint8Array>
+  /** Verifies the footer. Unless the layout has checksums or the file is cold, it verifies the whole file. */
+  readLayout(file: FileEntry): Promise<FileLayout>
   withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T>
   /** Returns undefined when the read would have to wait. The bytes are valid only inside `decode`. */
   readAtOnce<T>(file: FileEntry, offset: number, byteCount: number, decode: (bytes: Uint8Array) => T): T | undefined

@@ -89,6 +89,11 @@ export class StoredFiles {
     return this.disk.verify(this.#local(files), signal)
   }
 
+  /** As `verify`, for a reader that verifies its own reads. A file with a known fault is hashed, because it may have been put back. */
+  watch(file: FileEntry): Promise<void> {
+    return isCold(file) || this.#options.faults.isFaulty(file) ? this.verify([file]) : this.disk.watch(file)
+  }
+
   /** Makes pinned files readable for DuckDB: verifies the local ones, and fetches the cold ones. */
   async open(files: readonly FileEntry[], needs: FileNeeds): Promise<OpenedFiles> {
     if (needs.isRechecked) for (const file of this.#local(files)) await this.disk.rehash(file)
@@ -180,12 +185,13 @@ export class StoredFiles {
    * Explains why a read of these files failed. Returns the fault of a file that is missing or has changed meanwhile,
    * else the error itself. The read cannot have touched a file that was never verified.
    */
-  explain(files: readonly FileEntry[], error: unknown): Promise<unknown> {
-    const verified = this.#local(files).filter((file) => this.disk.wasChecked(file))
-    return this.disk.verify(verified, null, 0).then(
-      () => error,
-      (cause) => cause,
-    )
+  async explain(files: readonly FileEntry[], error: unknown): Promise<unknown> {
+    try {
+      for (const file of this.#local(files)) if (this.disk.wasChecked(file)) await this.disk.watch(file, 0)
+      return error
+    } catch (cause) {
+      return cause
+    }
   }
 
   /** Removes files that no new query will use. Each file goes when the last query that uses it has ended. */

@@ -1,9 +1,11 @@
 /** Estimates from the footers of files which blocks a request needs, and how much memory they take when decoded. */
 
+import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
+import { choosePages, countSeries } from '../blocks/choose-pages.js'
 import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
 import { blocksOf, type FileReader } from '../blocks/file-reader.js'
 import type { SeriesPlaces } from '../blocks/locate-series.js'
@@ -31,7 +33,7 @@ const TIME_BYTES = 4
 const LOOKUPS_PER_PAUSE = 2048
 
 export async function estimateBlocks(
-  { reader, seriesTable, pause, places }: BlockContext,
+  { reader, seriesTable, pause, places, tableSeriesCount, pagedShareMax }: BlockContext,
   { sources }: SourceSet,
   { groups, fields, range }: ScanRequest,
 ): Promise<BlockEstimate> {
@@ -39,6 +41,7 @@ export async function estimateBlocks(
   const groupBytes = new Array<number>(groups.length).fill(0)
   let blockStringBytesMax = 0
   let lookupCount = 0
+  const demand = { seriesCount: countSeries(groups), tableSeriesCount, pagedShareMax, range }
   /** By the position of the file among the sources. */
   const visitors: ((block: number, group: number) => void)[] = []
   for (const [age, source] of sources.entries()) {
@@ -46,14 +49,23 @@ export async function estimateBlocks(
     const layout = await reader.layout(source.file)
     await pause()
     const { groupStarts } = layout
-    const rowBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields))
+    const columns = columnsOf(source, fields)
+    const pageRows = places === null ? choosePages(source, layout, { columns, ...demand }) : null
+    const rowBytes = TIME_BYTES + weigh(layout, columns)
     const firstFieldBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields.slice(0, 1)))
     blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, stringsOf(source, fields)) * groupStarts[1])
     const ids = layout.column(SERIES_COLUMN).bounds
     const times = layout.column(TIME_COLUMN).bounds
     const lastGroupOf = new Map<number, number>()
     const visit = (block: number, group: number): void => {
-      const rowCount = groupStarts[block + 1] - groupStarts[block]
+      const groupRows = groupStarts[block + 1] - groupStarts[block]
+      const isShared = ids !== null && ids.min[block] !== ids.max[block]
+      const ownRows = isShared
+        ? 0
+        : groupRows * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
+      // Each series has pages of its own.
+      const rowCount =
+        pageRows === null ? groupRows : Math.min(groupRows, isShared ? pageRows : ownRows + PAGE_ROWS_MIN)
       if (!lastGroupOf.has(block)) {
         all.blockCount++
         all.decodedRowCount += rowCount
@@ -61,10 +73,9 @@ export async function estimateBlocks(
         all.firstFieldBytes += rowCount * firstFieldBytes
       }
       if (lastGroupOf.get(block) !== group) groupBytes[group] += rowCount * rowBytes
-      lastGroupOf.set(block, group)
+      if (pageRows === null) lastGroupOf.set(block, group)
       all.visitCount++
-      if (ids !== null && ids.min[block] !== ids.max[block]) return
-      all.rowCount += rowCount * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
+      all.rowCount += ownRows
     }
     visitors[age] = visit
     if (places !== null) continue

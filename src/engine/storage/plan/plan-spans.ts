@@ -15,7 +15,7 @@ export interface SpanOptions extends SearchPlan {
   /** Whether a span so far had a row. */
   hasFound(): boolean
   readonly limits: ReadLimits
-  /** Whether the block reader would read these sources, and the cache can keep them. */
+  /** Whether the block reader would read these sources, and the cache can keep them, or a few of their pages are enough. */
   isCached(set: SourceSet, range: TimeRange): Promise<boolean>
 }
 

@@ -25,6 +25,8 @@ export const READ_LIMITS = {
   lookupBytes: 256,
   /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, DuckDB is faster. */
   decodesPerBlockMax: 8,
+  /** A read takes single pages if they have at most this share of the rows in their row groups. */
+  pagedShareMax: 2 / 3,
   /** The first span of a search from the near end has at least this many rows, and this many for each wanted row. */
   searchedRowsMin: 512,
   searchedRowsPerWanted: 3,

@@ -10,7 +10,7 @@ import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { FileNotes } from '../../parquet/column-metadata.js'
 import { NO_TEXTS } from '../../parquet/decode-sparse.js'
-import { type ChunkKind, type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.js'
+import { type ChunkKind, type ChunkPages, encodeChunk, type Paging } from '../../parquet/encode/encode-chunk.js'
 import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
 import {
   type EncodedColumn,
@@ -67,7 +67,7 @@ export function* encodeMerge(job: MergeJob, options: PackOptions, write: WritePi
     countOverwritten(picked, picks, leftOut)
     if (members !== null) countMembers(picks, members)
     encoder ??= new ParquetEncoder(packerOf(options, job.valueBytes), write)
-    encoder.addRowGroup(yield* encodePicks(countPicks(picks), columns))
+    encoder.addRowGroup(yield* encodePicks(countPicks(picks), columns, encoder))
     yield null
   }
   const file = encoder?.finish(columns, job.notes) ?? null
@@ -140,18 +140,20 @@ function widenByRepeats(span: TimeSpan | null, { groups, sources, rows, links }:
   return span
 }
 
-function* encodePicks(picks: CountedPicks, columns: readonly MergedColumn[]): Steps<ChunkPages[]> {
+function* encodePicks(picks: CountedPicks, columns: readonly MergedColumn[], paging: Paging): Steps<ChunkPages[]> {
   const read = (index: number) => picks.groups.map((group) => group.column(index))
   const encodeKey = (kind: ChunkKind, halvesOf: (group: InputGroup) => Int32Array): ChunkPages => {
     const keys = picks.groups.map((group) => ({ halves: halvesOf(group), rows: null, texts: NO_TEXTS }))
-    return encodeChunk(kind, collectPicks(picks, keys, { isInEachRow: true, isText: false, rivals: [] }))
+    return encodeChunk(kind, collectPicks(picks, keys, { isInEachRow: true, isText: false, rivals: [] }), paging)
   }
   const chunks = [encodeKey('time', ({ times }) => times), encodeKey('series', ({ series }) => series)]
   for (const [index, column] of columns.entries()) {
     // Each row of a point has the tags, and its own stamp.
     const isInEachRow = column.kind !== 'field' || isStampField(column)
     const rule = { isInEachRow, isText: column.type === 'string', rivals: column.rivals.map(read) }
-    chunks.push(encodeChunk(column.type, collectPicks(picks, read(index), rule)))
+    chunks.push(
+      encodeChunk(column.kind === 'field' ? column.type : 'tag', collectPicks(picks, read(index), rule), paging),
+    )
     yield null
   }
   return chunks

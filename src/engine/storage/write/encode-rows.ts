@@ -6,7 +6,7 @@ import type { Steps } from '../../domain/work/steps.js'
 import type { HiddenRows } from '../../memtable/memtable-table.js'
 import type { Tag } from '../../metadata/series/series-table.js'
 import type { FileNotes } from '../../parquet/column-metadata.js'
-import { type ChunkPages, encodeChunk } from '../../parquet/encode/encode-chunk.js'
+import { type ChunkPages, encodeChunk, type Paging } from '../../parquet/encode/encode-chunk.js'
 import { type PackOptions, packerOf } from '../../parquet/encode/pack-pages.js'
 import { type EncodedColumn, ParquetEncoder, type WrittenFile } from '../../parquet/encode/parquet-encoder.js'
 import { rowGroupRowsOf } from '../../parquet/encode/row-group-size.js'
@@ -122,7 +122,7 @@ function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<Encoded
   )
   for (let start = 0; start < plan.order.length; ) {
     start = group.take(plan, start, rowGroupRowsOf(plan.rowCount))
-    encoder.addRowGroup(yield* encodeGroup(source, names))
+    encoder.addRowGroup(yield* encodeGroup(source, names, encoder))
     yield null
   }
   const columns: EncodedColumn[] = [
@@ -193,7 +193,7 @@ function* fieldsOf({ numbers }: NumberedShapes, shapes: ReadonlySet<number>): St
   return [...fields].sort((a, b) => a - b)
 }
 
-function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
+function* encodeGroup(source: FileRows, names: FileNames, paging: Paging): Steps<ChunkPages[]> {
   const { rows, group } = source
   const tagValues = new Map(names.tagKeys.map((key) => [key, new Array<Tag[1] | undefined>(group.runs.length)]))
   const measurements: string[] = []
@@ -201,14 +201,15 @@ function* encodeGroup(source: FileRows, names: FileNames): Steps<ChunkPages[]> {
     if (from > 0) yield null
     readTags(source, from, Math.min(group.runs.length, from + SERIES_PER_STEP), tagValues, measurements)
   }
-  const chunks = [encodeChunk('time', group.times()), encodeChunk('series', group.seriesIds())]
-  if (names.members !== null) chunks.push(encodeChunk('string', group.tag(measurements)))
+  const chunks = [encodeChunk('time', group.times(), paging), encodeChunk('series', group.seriesIds(), paging)]
+  if (names.members !== null) chunks.push(encodeChunk('tag', group.tag(measurements), paging))
   const chunksPerStep = Math.ceil(STEP_VALUES / (group.rowCount + CHUNK_VALUES))
   for (const values of tagValues.values()) {
-    if (chunks.push(encodeChunk('string', group.tag(values))) % chunksPerStep === 0) yield null
+    if (chunks.push(encodeChunk('tag', group.tag(values), paging)) % chunksPerStep === 0) yield null
   }
   for (const index of names.fields) {
-    if (chunks.push(encodeChunk(rows.shapes.fields[index].type, group.field(index))) % chunksPerStep === 0) yield null
+    if (chunks.push(encodeChunk(rows.shapes.fields[index].type, group.field(index), paging)) % chunksPerStep === 0)
+      yield null
   }
   return chunks
 }
