@@ -1,5 +1,7 @@
 # `docker build` of both images, on the stand-in for their base image.
 
+. /project/test/machine/docker.sh
+
 build_images() {
   step 'Docker gets the base image, with the cache of npm'
   systemctl start docker
@@ -21,5 +23,15 @@ build_images() {
     write 'm v=1'
     has_count 1
     docker rm -f built
+  done
+}
+
+stop_during_start() {
+  for image in "$IMAGE" hyperbyte:influxdb; do
+    step "$image stops right after its start, without being killed"
+    docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$image"
+    docker stop -t 45 early
+    has ' 0 143 ' " $(docker wait early) "
+    docker rm early
   done
 }

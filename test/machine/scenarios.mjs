@@ -32,13 +32,20 @@ export const SCENARIOS = {
     await guest.run('serve_without_influxdb')
   },
 
-  async images(guest) {
+  async influxdb(guest) {
+    makeImages()
+    make('compose')
+    guest.boot()
+    await guest.run('load_image influxdb; use_influxdb; replace_influxdb; wrap_entry; separate_mounts')
+  },
+
+  async compose(guest) {
     makeImages()
     make('compose')
     make('fleet')
-    guest.boot()
-    await guest.run('load_images; replace_influxdb; wrap_entry; separate_mounts')
-    await guest.run('compose_cluster; limit_memory')
+    guest.boot({ isClockSlow: true })
+    await guest.run('load_image default; compose_cluster')
+    await guest.run('limit_memory')
   },
 
   async build(guest) {

@@ -7,7 +7,6 @@ export DEBIAN_FRONTEND=noninteractive PAGER=cat
 
 MADE=/project/build/machine
 VERSION=$(sed -n 's/^  "version": "\(.*\)",/\1/p' /project/package.json)
-IMAGE=hyperbyte:$VERSION
 SERVER=http://127.0.0.1:8086
 
 show_logs() { journalctl --no-pager -n 30 -u 'hyperbyte*'; }
@@ -34,14 +33,4 @@ use_influxdb() {
   ask "CREATE DATABASE db; CREATE USER ada WITH PASSWORD 'secret' WITH ALL PRIVILEGES" > /dev/null
   write $'m v=1 1\nm v=1 2'
   systemctl stop influxdb
-}
-
-stop_during_start() {
-  for image in "$IMAGE" hyperbyte:influxdb; do
-    step "$image stops right after its start, without being killed"
-    docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$image"
-    docker stop -t 45 early
-    has ' 0 143 ' " $(docker wait early) "
-    docker rm early
-  done
 }

@@ -1,15 +1,6 @@
-# Both images and the Compose files under Docker.
+# The image that replaces influxdb:1.8, under Docker and Compose.
 
-show_logs() { for id in $(docker ps -aq); do docker logs --tail 20 "$id"; done; }
-compose() { docker-compose --progress quiet "$@"; }
-
-load_images() {
-  step 'Docker loads the images'
-  systemctl start docker
-  for file in $MADE/images/*.tar; do docker load --quiet --input "$file"; done
-  cp $MADE/compose/env/bin/docker-compose /usr/local/bin
-  use_influxdb
-}
+. /project/test/machine/docker.sh
 
 # Enters a new folder with InfluxDB's files and a Compose file. The arguments are its mounts.
 new_stack() {
@@ -85,40 +76,4 @@ separate_mounts() {
   wait_for /ping
   has_count 3
   compose down
-}
-
-compose_cluster() {
-  step 'the three nodes of deploy/compose.yaml become healthy, and replicate'
-  cd /project/deploy
-  export HYPERBYTE_{CLUSTER_SECRET,CLICKHOUSE_SECRET,CLICKHOUSE_PASSWORD}="$(openssl rand -hex 32)"
-  # Under emulation, three checks every 15 seconds would take the whole processor.
-  { echo services:; printf '  %s: { healthcheck: { interval: 1m, timeout: 5m, start_period: 10m } }\n' n1 n2 n3; } > /srv/slow.yaml
-  compose -f compose.yaml -f /srv/slow.yaml up -d --no-build --wait
-  eventually ask 'CREATE DATABASE db'
-  eventually write 'm v=1 1'
-  SERVER=http://127.0.0.1:8088 eventually has_count 1
-  compose down
-
-  step 'Compose accepts the file for ClickHouse'
-  compose -f clickhouse/compose.yaml config --quiet
-}
-
-limit_memory() {
-  step 'under a limit of 512 MiB, the server takes the load fleet'
-  . $MADE/fleet/facts
-  local id
-  id=$(docker run -d --network host --memory 512m --memory-swap 512m -e HYPERBYTE_HTTP_INSECURE=true "$IMAGE")
-  local group=/sys/fs/cgroup/system.slice/docker-$id.scope client=(curl --no-progress-meter --fail --fail-early --retry 20 --parallel --parallel-max 4)
-  is "$(< "$group/memory.max")" $((512 << 20))
-  wait_for /ping
-  ask 'CREATE DATABASE db'
-  "${client[@]}" -X POST -H Expect: -T "$MADE/fleet/[00000-$LAST_FILE].lp" "$SERVER/write?db=db"
-
-  step 'it answers the panels, and is not killed'
-  "${client[@]}" --config $MADE/fleet/panels
-  is "$(grep -L '"values"' /tmp/panel-*.json; grep -ho '"error".*' /tmp/panel-*.json || true)" ''
-  has_count "$CPU_ROWS" cpu usage_idle
-  is "$(grep -w oom_kill "$group/memory.events")" 'oom_kill 0'
-  for pid in $(< "$group/cgroup.procs"); do grep VmHWM "/proc/$pid/status"; done
-  docker rm -f "$id"
 }

@@ -1,0 +1,13 @@
+# Functions of the scenarios with Docker.
+
+IMAGE=hyperbyte:$VERSION
+
+show_logs() { for id in $(docker ps -aq); do docker logs --tail 20 "$id"; done; }
+compose() { docker-compose --progress quiet "$@"; }
+
+load_image() {
+  step 'Docker loads the image'
+  systemctl start docker
+  docker load --quiet --input "$MADE/images/$1.tar"
+  cp $MADE/compose/env/bin/docker-compose /usr/local/bin
+}
