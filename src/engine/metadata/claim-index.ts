@@ -1,7 +1,7 @@
 /** Finds the claims of a scope. Building it takes a step for each measurement and each shard group of a claim, and none for a field. */
 
 import type { Schema } from '../domain/type-run.js'
-import { groupsOf, measurementsOf, type NewFields } from './new-fields.js'
+import { fieldsIn, groupsOf, measurementsOf, type NewFields } from './new-fields.js'
 
 export interface TypeClaim extends NewFields {
   /** The index of the change that made it. */
@@ -39,7 +39,8 @@ export class ClaimIndex {
         database === scope.database && retentionPolicy === scope.retentionPolicy && index <= indexMax,
     )
     if (claims.length === 0) return undefined
-    return claims.length === 1 ? contentOf(claims[0]).types : new Map(claims.flatMap(({ fields }) => fields))
+    if (claims.length === 1 && claims[0].subsets === undefined) return contentOf(claims[0]).types
+    return new Map(claims.flatMap((claim) => fieldsIn(claim, scope.startNs)))
   }
 
   /** Removes the claimed fields, and the scopes that have no others. A scope without claimed fields stays the same object. */

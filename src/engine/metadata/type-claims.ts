@@ -27,11 +27,9 @@ export function claimsIn({ typeClaims = NO_CLAIMS }: MetaState): Omit<ClaimIndex
 
 /** Returns the ids that release the scopes whose fields all have a type. */
 export function fulfilledIds(claim: TypeClaim, types: FieldTypes | undefined): string[] {
-  let complete: unknown = null
   const areFulfilled = scopesOf(claim).map(({ retentionPolicy, startNs, measurement, fields }) => {
     const stored = types?.shardGroup(retentionPolicy, startNs)?.measurements.get(measurement)
-    if (stored !== complete && fields.every(([field]) => stored?.has(field))) complete = stored
-    return stored === complete
+    return fields.every(([field]) => stored?.has(field))
   })
   if (!areFulfilled.includes(false)) return [claim.id]
   return areFulfilled.flatMap((isFulfilled, n) => (isFulfilled ? `${claim.id}#${n}` : []))

@@ -7,7 +7,7 @@ import {
   type MetaCommand,
   type MetaState,
 } from '../../../src/engine/metadata/meta-state.js'
-import { joinScopes, toNewFields } from '../../../src/engine/metadata/new-fields.js'
+import { joinScopes, scopesOf, toNewFields } from '../../../src/engine/metadata/new-fields.js'
 import { allRowsOf } from '../../../src/engine/metadata/row-removals.js'
 import { claimsIn, fulfilledIds, rememberClaims } from '../../../src/engine/metadata/type-claims.js'
 import { WriteProofs } from '../../../src/engine/write/write-proofs.js'
@@ -47,6 +47,21 @@ test('a backfill names each field and measurement once, unless older nodes are m
   expect(await claimsAt(JOINED_CLAIMS_LEVEL - 1)).toStrictEqual(PLACES.map((place) => ({ fields, ...place })))
 })
 
+test.each([
+  [1, 1],
+  [5000, 3],
+])('fields that come and go, with names of length %i, take %i claims', (length, claimCount) => {
+  const scopes = Array.from({ length: 30 }, (_, week) => {
+    const place = { ...PLACES[0], startNs: BigInt(week), endNs: BigInt(week + 1) }
+    return withFields([place], { [`f${week}`.padEnd(length)]: 'float', [`f${week + 1}`.padEnd(length)]: 'float' })
+  })
+  const singles = toNewFields('db', scopes.flat())
+  const joined = joinScopes(singles)
+  expect(joined).toHaveLength(claimCount)
+  expect(joined.flatMap(({ fields }) => fields)).toHaveLength(30 + claimCount)
+  expect(joined.flatMap(scopesOf)).toEqual(singles)
+})
+
 test('single claims keep the form and the ids that older nodes give them', () => {
   const [first, second] = [{ v: 'float' } as const, { v: 'string', w: 'string' } as const].flatMap((fields) =>
     toNewFields('db', withFields([PLACES[0]], fields)),
@@ -63,8 +78,9 @@ test('joined claims decide as single ones do, through competing claims, releases
   const some = () => random.sample(pick([2, 9, 12]), PLACES.length).map((i) => PLACES[i])
   let states = [EMPTY, EMPTY]
   for (let index = 1; index < 400; index++) {
-    const type = pick(['float', 'string'] as const)
-    const scopes = withFields(some(), { [pick(['u', 'v'])]: type, [pick(['v', 'w'])]: type })
+    const types = [pick(['float', 'string'] as const), 'float'] as const
+    const sets = types.map((type) => ({ [pick(['u', 'v'])]: type, [pick(['v', 'w'])]: type }))
+    const scopes = some().flatMap((place) => withFields([place], pick(sets)))
     const claims = toNewFields('db', scopes)
     const stored = new FieldTypes()
     stored.add(scopes)
