@@ -108,7 +108,9 @@ class Operations {
     await this.#measure('SHOW', () =>
       this.#askAll(['MEASUREMENTS', 'FIELD KEYS', 'TAG VALUES WITH KEY = host'].map((each) => `SHOW ${each}`)),
     )
-    await this.#repeat('narrow deletes', (i) => `DROP SERIES FROM probe WHERE id = '${i}'`)
+    // ClickHouse renames all its parts for each delete, which takes seconds.
+    const deleteCount = this.#setup === 'clickhouse' ? 2 : REPEAT_COUNT
+    await this.#repeat('narrow deletes', (i) => `DROP SERIES FROM probe WHERE id = '${i}'`, deleteCount)
     if (this.#kind.compact !== undefined) await this.#operate()
     const run: ShapeRun = { load, costs: [...this.#costs], peakBytes: this.#peakBytes }
     if (this.#cluster) run.cluster = await this.#operateCluster(this.#cluster)
@@ -201,9 +203,9 @@ class Operations {
     cost.cpuSeconds += readEndedChildrenSeconds() - secondsBefore
   }
 
-  async #repeat(operation: string, statementOf: (i: number) => string): Promise<void> {
-    const statements = Array.from({ length: REPEAT_COUNT }, (_, i) => statementOf(i))
-    const cost = await this.#measure(`${REPEAT_COUNT} ${operation}`, () => this.#askAll(statements))
+  async #repeat(operation: string, statementOf: (i: number) => string, count = REPEAT_COUNT): Promise<void> {
+    const statements = Array.from({ length: count }, (_, i) => statementOf(i))
+    const cost = await this.#measure(`${count} ${operation}`, () => this.#askAll(statements))
     cost.isFixed = true
   }
 
