@@ -65,6 +65,10 @@ export class BenchServer {
     this.#usageTimer.unref()
   }
 
+  get pid(): number {
+    return this.#child.pid!
+  }
+
   get dataDir(): string {
     return join(this.folder, 'data')
   }

@@ -53,18 +53,43 @@ export function* generateStatements(
     const drawn = printPhrase(
       random.chance(0.2) ? generateShow(random, { ...shape, timesNs: allNs }) : generateSelect(random, shape),
     )
-    const text = withLimit(isBounded ? withBound(drawn, timesNs[0]!) : drawn, random.pick(LIMITS))
+    const text = withLimit(isBounded ? withBound(drawn, `time >= ${timesNs[0]}`) : drawn, random.pick(LIMITS))
     if (isAskable(text)) yield text
   }
 }
 
+/** Only SELECTs. Each is about a thousandth or a hundredth of the load's time, at a random place. */
+export function* generateShortStatements(
+  measurements: readonly MeasurementShape[],
+  scale: LoadScale,
+): Generator<string, never> {
+  const random = new Random(scale.seed)
+  const loadS = scale.endS - startOf(scale)
+  const starts = Array.from({ length: 990 }, (_, i) => startOf(scale) + (i * loadS) / 1000)
+  for (;;) {
+    const [startS, stepS] = [random.pick(starts), loadS / random.pick([100, 1000]) / TIME_COUNT]
+    const timesNs = Array.from({ length: TIME_COUNT }, (_, i) => BigInt(Math.round(startS + i * stepS)) * 10n ** 9n)
+    const shape = {
+      traits: [],
+      measurements: [random.pick(measurements)],
+      policies: ['autogen'],
+      timesNs,
+      timeZone: null,
+    }
+    const drawn = printPhrase(generateSelect(random, shape))
+    const bounded = withBound(drawn, `time >= ${timesNs[0]} AND time <= ${timesNs.at(-1)}`)
+    const text = withLimit(bounded, random.pick(LIMITS))
+    if (bounded !== drawn && isAskable(text)) yield text
+  }
+}
+
 /** Bounds the outermost statement. Buckets in a subquery have bounds already, and influxd returns nothing when an outer bound cuts one. */
-function withBound(text: string, startNs: bigint): string {
+function withBound(text: string, bound: string): string {
   if (/\(SELECT .*\btime\(/.test(text)) return text
   if (!/^(SELECT|SHOW (SERIES|TAG KEYS|TAG VALUES)(?! EXACT))/.test(text)) return text
   const outer = blankBrackets(text)
   const at = outer.search(/ (GROUP BY|fill\(|ORDER BY|S?LIMIT|S?OFFSET|tz\()|$/)
-  return `${text.slice(0, at)} ${outer.includes(' WHERE ') ? 'AND' : 'WHERE'} time >= ${startNs}${text.slice(at)}`
+  return `${text.slice(0, at)} ${outer.includes(' WHERE ') ? 'AND' : 'WHERE'} ${bound}${text.slice(at)}`
 }
 
 function withLimit(text: string, limit: number): string {

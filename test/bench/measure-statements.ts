@@ -84,7 +84,8 @@ export async function measureStatements(
       samples[i]!.push((await time(server, NEWEST_VALUE[load])).ms)
   }
   await remove(short!)
-  const statements = await timeStatements(servers, load, options)
+  const measurements = await readMeasurements(servers.at(-1)!)
+  const statements = await timeStatements(servers, generateStatements(measurements, scale), measurements, options)
   const differing = statements.filter((each) => each.difference !== undefined && !each.isUnanswered)
   const explained = await explainDifferences(
     differing.map(({ text }) => text),
@@ -108,7 +109,7 @@ export async function measureStatements(
   }
 }
 
-function withTimeout(kind: ServerKind): ServerKind {
+export function withTimeout(kind: ServerKind): ServerKind {
   const timeout = `${TIMEOUT_MS}ms`
   const env = { INFLUXDB_COORDINATOR_QUERY_TIMEOUT: timeout, HYPERBYTE_COORDINATOR_QUERY_TIMEOUT: timeout }
   return {
@@ -158,16 +159,16 @@ async function remove(server: BenchServer): Promise<void> {
 }
 
 /** A statement's time is the best of its runs. Statements that all servers refuse as invalid do not count. */
-async function timeStatements(
+export async function timeStatements(
   servers: readonly BenchServer[],
-  load: StatementLoad,
+  texts: Iterable<string>,
+  measurements: Parameters<typeof kindOf>[1],
   options: Options,
 ): Promise<TimedStatement[]> {
   const { statementCount, statementSeconds } = options
-  const measurements = await readMeasurements(servers.at(-1)!)
   const endMs = performance.now() + 1000 * statementSeconds
   const timed: TimedStatement[] = []
-  for (const text of generateStatements(measurements, scaleOf(load, options))) {
+  for (const text of texts) {
     if (timed.length >= statementCount || performance.now() > endMs) break
     const ours = await time(servers.at(-1)!, text)
     const isUnanswered = hasError(ours)

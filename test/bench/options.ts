@@ -10,6 +10,8 @@ const PARTS = [
   ...DEFAULT_PARTS,
   'memory',
   'statements',
+  'large-fleet',
+  'large-items',
   'history',
   'trickle',
   'small',
@@ -82,6 +84,7 @@ export type BenchOptions = {
   isSelfComparison: boolean
   /** Another checkout of this program, built: takes influxd's place. */
   otherDir: string | undefined
+  keptDir: string | undefined
   profileDir: string | undefined
 }
 
@@ -104,6 +107,8 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          repeated (queries); disk; restart; slow-reader (memory for a large result);
                          victoria (queries beside VictoriaMetrics)
                        on request, with data of their own:
+                         large-fleet, large-items (panels and generated statements over 37 million rows, or five years
+                         of 200 items, with memory.limit = "512m"; --scale multiplies the days);
                          growth (of reads, with rows and fields); forms (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
@@ -146,6 +151,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --skip-influxd       measure only ours
   --self               influxd against influxd
   --beside DIR         another built checkout of ours instead of influxd
+  --keep DIR           keep the data of large-fleet and large-items in DIR, for the next run
   --profile DIR        leave processor profiles of our server in DIR
 `
 
@@ -182,6 +188,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       'skip-influxd': { type: 'boolean', default: false },
       self: { type: 'boolean', default: false },
       beside: { type: 'string' },
+      keep: { type: 'string' },
       profile: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
@@ -223,6 +230,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     isReferenceSkipped: values['skip-influxd'],
     isSelfComparison: values.self,
     otherDir: values.beside,
+    keptDir: values.keep,
     profileDir: values.profile,
   }
 }

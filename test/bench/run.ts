@@ -27,6 +27,7 @@ import { measureImport } from './measure-import.js'
 import { measureInfluxFiles } from './measure-influx-files.js'
 import { measureIngest } from './measure-ingest.js'
 import { measureInputs } from './measure-inputs.js'
+import { measureLarge } from './measure-large.js'
 import { measureLoad } from './measure-load.js'
 import { measureMemory } from './measure-memory.js'
 import { measurePoints, measureVisible } from './measure-points.js'
@@ -161,6 +162,11 @@ async function measureRealLoads(run: Run, measured: Measurements): Promise<void>
   for (const name of STATEMENT_LOADS.filter((each) => has('statements') && run.loads.includes(each))) {
     announce(`generated statements on ${name}`)
     measured.statements = [...(measured.statements ?? []), await measureStatements(kinds, name, run)]
+  }
+  for (const name of ['fleet', 'items'] as const) {
+    if (!has(`large-${name}`)) continue
+    announce(`${name}, larger than the cache`)
+    measured.large = [...(measured.large ?? []), await measureLarge(kinds, name, run)]
   }
   if (has('history')) {
     announce('home with one year and with ten')

@@ -19,6 +19,7 @@ import {
 } from './load.js'
 
 const HOST_COUNT = 40
+const HOST_SERIES = 14
 const INTERVAL_S = 30
 const ROUNDS_PER_REQUEST = 10
 const ROLES = ['web', 'db', 'cache', 'worker']
@@ -57,18 +58,44 @@ const NET_COUNTERS = {
 }
 
 export function fleet(scale: LoadScale): Load {
-  return { connectionCount: 4, requests: () => generateRequests(scale), panels: panelsOf(scale) }
+  return {
+    connectionCount: 4,
+    requests: () => generateRequests(scale, HOST_COUNT, 0),
+    panels: panelsOf(scale, HOST_COUNT),
+  }
 }
 
-function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
+/** Five times the hosts, and further panels. Series are a microsecond apart, because the order of rows with equal times is undefined. */
+export function largeFleet(scale: LoadScale): Load {
+  const hostCount = 5 * HOST_COUNT
+  const queries: Record<string, Panel['query']> = {
+    'one field of a host': (r) =>
+      `SELECT mean("usage_user") FROM "cpu" WHERE "host" = '${hostName(r.below(hostCount))}' AND ${timeFilter(scale, r, 4 * DAY_S)} GROUP BY time(1h)`,
+    'an alert': (r) =>
+      `SELECT mean("usage_idle") FROM "cpu" WHERE "cpu" = 'cpu-total' AND ${timeFilter(scale, r, 300)} GROUP BY "host"`,
+    'last values of all disks': () => 'SELECT last("read_bytes"), last("write_bytes") FROM "diskio" GROUP BY *',
+    'the newest rows': () => 'SELECT * FROM "cpu" ORDER BY time DESC LIMIT 10',
+    'a percentile of all hosts': (r) =>
+      `SELECT percentile("usage_user", 95) FROM "cpu" WHERE ${timeFilter(scale, r, DAY_S)} GROUP BY time(10m)`,
+  }
+  const panels = [...Object.entries(queries).map(([name, query]) => ({ name, query })), ...panelsOf(scale, hostCount)]
+  return { connectionCount: 4, requests: () => generateRequests(scale, hostCount, 1000), panels }
+}
+
+function* generateRequests(scale: LoadScale, hostCount: number, apartNs: number): Generator<WriteRequest> {
   const random = new SeededRandom(scale.seed)
-  const hosts = Array.from({ length: HOST_COUNT }, (_, index) => new Host(hostName(index), random))
+  const hosts = Array.from({ length: hostCount }, (_, index) => new Host(hostName(index), random))
   const requestS = ROUNDS_PER_REQUEST * INTERVAL_S
   for (let firstS = startOf(scale); firstS < scale.endS; firstS += requestS) {
-    for (const host of hosts) {
+    for (const [index, host] of hosts.entries()) {
       const lines: string[] = []
       const endS = Math.min(firstS + requestS, scale.endS)
-      for (let timeS = firstS; timeS < endS; timeS += INTERVAL_S) lines.push(...host.gather(timeS))
+      for (let timeS = firstS; timeS < endS; timeS += INTERVAL_S) {
+        for (const [i, line] of host.gather().entries()) {
+          // The last three lines are one series.
+          lines.push(`${line} ${timestampOf(timeS, apartNs * (index * HOST_SERIES + Math.min(i, HOST_SERIES - 1)))}`)
+        }
+      }
       yield requestOf(lines)
     }
   }
@@ -93,11 +120,10 @@ class Host {
     this.#busy = 0.05 + 0.5 * random.float()
   }
 
-  gather(timeS: number): string[] {
+  gather(): string[] {
     this.#uptimeS += INTERVAL_S
     this.#busy = Math.min(0.8, Math.max(0.02, this.#busy + 0.01 * this.#random.normal()))
     const host = `host=${this.#name}`
-    const time = timestampOf(timeS)
     return [
       ...CPUS.map((cpu) => `cpu,cpu=${cpu},${host} ${this.#cpu()}`),
       `mem,${host} ${this.#memory()}`,
@@ -110,7 +136,7 @@ class Host {
       `system,${host} ${this.#load()}`,
       `system,${host} uptime=${this.#uptimeS}i`,
       `system,${host} uptime_format="${uptimeText(this.#uptimeS)}"`,
-    ].map((line) => `${line} ${time}`)
+    ]
   }
 
   /** Telegraf divides differences of large floats, which leaves noise in all digits. */
@@ -175,9 +201,9 @@ function uptimeText(seconds: number): string {
   return `${Math.floor(seconds / DAY_S)} days, ${hours}:${minutes}`
 }
 
-function panelsOf(scale: LoadScale): Panel[] {
-  const host = (random: SeededRandom) => `"host" =~ /^${hostName(random.below(HOST_COUNT))}$/`
-  const hosts = (random: SeededRandom) => `"host" =~ /^(${random.sample(8, HOST_COUNT).map(hostName).join('|')})$/`
+function panelsOf(scale: LoadScale, hostCount: number): Panel[] {
+  const host = (random: SeededRandom) => `"host" =~ /^${hostName(random.below(hostCount))}$/`
+  const hosts = (random: SeededRandom) => `"host" =~ /^(${random.sample(8, hostCount).map(hostName).join('|')})$/`
   const hours = (random: SeededRandom, count: number) => timeFilter(scale, random, count * HOUR_S)
   const queries: Record<string, Panel['query']> = {
     'cpu of a host': (r) =>

@@ -16,6 +16,7 @@ import type { ImportResult } from '../measure-import.js'
 import type { InfluxFilesResult } from '../measure-influx-files.js'
 import type { IngestResult } from '../measure-ingest.js'
 import type { InputResult } from '../measure-inputs.js'
+import type { LargeResult } from '../measure-large.js'
 import type { LoadResult } from '../measure-load.js'
 import type { MemoryResult } from '../measure-memory.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
@@ -35,6 +36,7 @@ import { archiveRows } from './archive-rows.js'
 import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
+import { largeRows } from './large-rows.js'
 import { historyRows, loadRows, memoryRows, smallMachineRows, trickleRows } from './load-rows.js'
 import { repairRows } from './repair-rows.js'
 import {
@@ -66,6 +68,7 @@ export type Measurements = {
   victoria?: VictoriaResult
   loads?: LoadResult[]
   statements?: StatementsResult[]
+  large?: LargeResult[]
   history?: HistoryResult[]
   trickle?: TrickleResult[]
   smallMachine?: LoadResult
@@ -106,6 +109,7 @@ export function renderReport(measured: Measurements): string {
     ...(measured.loads ?? []).flatMap(loadRows),
     ...memoryRows(measured.memory),
     ...(measured.statements ?? []).flatMap(statementRows),
+    ...(measured.large ?? []).flatMap(largeRows),
     ...historyRows(measured.history),
     ...trickleRows(measured.trickle),
     ...smallMachineRows(measured.smallMachine),
@@ -153,6 +157,7 @@ export function listFailures(measured: Measurements): string[] {
     ...(load?.warm ?? []),
     ...(load?.fresh ?? []),
   ])
+  for (const { warm } of measured.large ?? []) panels.push(...warm)
   return [
     ...panels
       .filter(({ hasRows }) => !hasRows)
@@ -160,7 +165,7 @@ export function listFailures(measured: Measurements): string[] {
     ...[...families, ...panels].flatMap(({ family, differences }) =>
       differences.map((difference) => `${family}: the answers differ\n    ${difference}`),
     ),
-    ...(measured.statements ?? [])
+    ...[...(measured.statements ?? []), ...(measured.large ?? [])]
       .flatMap(({ statements }) => statements)
       .filter(({ difference, isExplained }) => difference !== undefined && !isExplained)
       .map(({ text, difference }) => `${text}: the answers differ\n    ${difference}`),

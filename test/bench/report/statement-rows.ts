@@ -13,6 +13,16 @@ export function statementRows({
   newestValueMs: [shortMs, longMs],
 }: StatementsResult): Row[] {
   const count = statements.length
+  return [
+    { ...limited(`${load}, generated statements`, [count], whole), asked: askRate(count, wantedCount) },
+    limited('  the newest value under a condition: ms', [longMs], hundredth),
+    atMost('  the same, as a multiple of its time with a tenth of the history', longMs / shortMs, 1.5, hundredth),
+    ...timedRows(statements),
+  ]
+}
+
+export function timedRows(statements: readonly TimedStatement[]): Row[] {
+  const count = statements.length
   const differing = statements.filter(({ difference }) => difference !== undefined)
   const explainedCount = differing.filter(({ isExplained }) => isExplained).length
   const kinds = [...new Set(statements.map(({ kind }) => kind))].map((kind) => {
@@ -20,7 +30,6 @@ export function statementRows({
     return meanRow(`    ${kind} (${countAbove(own, 1.25)} of ${own.length} slow): ms`, own)
   })
   return [
-    { ...limited(`${load}, generated statements`, [count], whole), asked: askRate(count, wantedCount) },
     atMost(
       "  slow ones, above 1.25 x influxd's time + 3 ms: %",
       (100 * countAbove(statements, 1.25)) / count,
@@ -32,15 +41,17 @@ export function statementRows({
     limited('  not compared, because influxd was stopped', [statements.filter(({ isCut }) => isCut).length], whole),
     atMost('  answers that differ', differing.length - explainedCount, 0),
     limited('  answers that differ, but are equal without ties or older points', [explainedCount], whole),
-    limited('  the newest value under a condition: ms', [longMs], hundredth),
-    atMost('  the same, as a multiple of its time with a tenth of the history', longMs / shortMs, 1.5, hundredth),
     meanRow('  geometric mean of all, and of the slowest kinds: ms', statements),
     ...kinds.sort((a, b) => (a.ratio ?? 0) - (b.ratio ?? 0)).slice(0, KINDS_SHOWN),
   ]
 }
 
+export function isSlow(ms: readonly number[], factor: number): boolean {
+  return ms.at(-1)! > factor * ms[0]! + MARGIN_MS
+}
+
 function countAbove(statements: readonly TimedStatement[], factor: number): number {
-  return statements.filter(({ ms, isUnanswered }) => isUnanswered || ms.at(-1)! > factor * ms[0]! + MARGIN_MS).length
+  return statements.filter(({ ms, isUnanswered }) => isUnanswered || isSlow(ms, factor)).length
 }
 
 function meanRow(what: string, statements: readonly TimedStatement[]): Row {
