@@ -40,8 +40,10 @@ import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
 import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
 import { NO_WAIT } from './pacer.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
+import { planLargeScan } from './plan/plan-large-scan.js'
 import {
   isWorthAggregating,
+  mayFitInSpans,
   needsFooters,
   needsPlaces,
   planAggregate,
@@ -436,8 +438,24 @@ export class TableReader implements Scanner {
       const blocks = await estimateBlocks(context, set, request)
       plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
     }
+    if (mayFitInSpans(request, plan, facts) && context.places === null)
+      plan = ((await this.#planInSpans(request, set, facts, context)) as P | null) ?? plan
     onPlan?.({ table: request.table, kind: plan.kind, reason: plan.reason })
     return { plan, context }
+  }
+
+  #planInSpans(
+    request: ScanRequest,
+    set: SourceSet,
+    { groups, sources }: ReadFacts,
+    context: BlockContext,
+  ): Promise<ReadPlan | null> {
+    return planLargeScan(sources.storedRange, async (range) => {
+      const [part, touched] = [{ ...request, range }, selectSources(set.sources, range)]
+      const blocks = await estimateBlocks(context, touched, part)
+      const facts = { ...this.#factsOf(part, touched, groups), blocks }
+      return { plan: planScan(part, facts, this.#parts.options.readLimits), groupBytes: blocks.groupBytesMax }
+    })
   }
 
   #factsOf(request: ScanRequest, set: SourceSet, groups: GroupSurvey): ReadFacts {

@@ -68,8 +68,9 @@ function sliceSegment({ times, columns }: SeriesSegment, from: number, to: numbe
   }
 }
 
-/** Counts the rows that have a value in an output field. Stops at `enough`. */
+/** Counts the rows that have a value in an output field. Without such fields, all rows count. Stops at `enough`. */
 export function countPresent({ times, columns }: SeriesSegment, outputFieldCount: number, enough: number): number {
+  if (outputFieldCount === 0) return Math.min(times.length, enough)
   const outputs = columns.slice(0, outputFieldCount)
   let count = 0
   for (let row = 0; row < times.length && count < enough; row++) if (isAnyValid(outputs, row)) count++

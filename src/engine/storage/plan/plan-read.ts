@@ -5,7 +5,7 @@
  * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
  */
 
-import { floorToInterval, TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
+import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
@@ -34,6 +34,8 @@ export interface BlocksPlan {
   readonly reservedBytes: number
   /** The scan holds at most this many bytes of blocks. */
   readonly heldBytes: number
+  /** Ascending. Each group is read in these parts of the range. Absent: at once. */
+  readonly spans?: readonly TimeRange[]
 }
 
 export interface SparsePlan {
@@ -73,6 +75,7 @@ type Objection = string | null
 
 const MIXED_TYPES = 'a file or memtable has a field in two types'
 const LARGE_FETCH = 'the blocks of cold files would take more than half of their cache'
+const LARGE_GROUP = 'the largest group does not fit into memory'
 const MANY_LOOKUPS = 'there are many series with few rows each'
 const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
 /** The time of a row, and at worst a series of its own. */
@@ -87,6 +90,15 @@ export function needsFooters({ kind }: ReadPlan): boolean {
 /** Whether the read begins with `locateSeries`. */
 export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits): boolean {
   return plan.kind === 'ends' ? hasShortSeries(facts, limits) : needsFooters(plan) && canLocate(facts, limits)
+}
+
+/** Whether `planLargeScan` may do better than this plan. */
+export function mayFitInSpans(
+  { rowLimitPerGroup, peak }: ScanRequest,
+  { reason }: ReadPlan,
+  { sources }: ReadFacts,
+): boolean {
+  return reason === LARGE_GROUP && rowLimitPerGroup === 0 && peak === undefined && !sources.hasColdFiles
 }
 
 export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
@@ -179,7 +191,7 @@ function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimi
   // Without the footers, a row counts as one byte.
   const groupBytes = blocks?.groupBytesMax ?? (sources.rowCount / groups.seriesCount) * groups.groupSeriesMax
   if (ownBytes + groupBytes > heldBytes) {
-    return { kind: 'sql', reason: 'the largest group does not fit into memory' }
+    return { kind: 'sql', reason: LARGE_GROUP }
   }
   if (decodesTooOften(heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
   const reservedBytes = Math.min(heldBytes, ownBytes + (blocks?.byteCount ?? 0))

@@ -116,3 +116,32 @@ test('a flipped bit gives the right answer or an error, and a query that does no
   }
   expect([...outcomes].sort()).toEqual(['answer', 'error'])
 })
+
+test('a percentile over a group that is too large for memory reads it span by span', async () => {
+  let db = await openTestEngine({ readLimits: BY_SQL, durability: 'os_default' })
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 400_000 }, (_, i) => `m,host=${i % 8} v=${(i * 7919) % 1000} ${i}`).join('\n'))
+  await db.engine.flush()
+  const questions = ['ASC', 'DESC'].map(
+    (order) =>
+      `SELECT percentile(v, 95), median(v), mode(v), count(v) FROM m WHERE time < 400000 GROUP BY time(7u) ORDER BY time ${order}`,
+  )
+  const expected = [await db.ask(questions[0]), await db.ask(questions[1])]
+  db = await db.reopen({ readLimits: {}, queryMemoryBytesMax: 4 * 2 ** 20 })
+  expect(String(await db.ask(`EXPLAIN ANALYZE ${questions[0]}`))).toMatch(/in \d+ spans of time/)
+  expect([await db.ask(questions[0]), await db.ask(questions[1])]).toEqual(expected)
+})
+
+test('the newest rows of many series are right when the very newest lack the requested fields', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 20 }, (_, i) => `m,host=${i} a=${i},b=1 ${i}`).join('\n'))
+  for (const line of ['m,host=0 c=1 0', 'm,host=0 c=1 99']) {
+    await db.write(line)
+    await db.engine.flush()
+    expect(await db.ask('SELECT a, b FROM m ORDER BY time DESC LIMIT 2')).toEqual([
+      'm | time=19 a=19 b=1',
+      'm | time=18 a=18 b=1',
+    ])
+  }
+})
