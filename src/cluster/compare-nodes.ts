@@ -105,10 +105,12 @@ export class NodeComparison {
   }
 
   async #run(): Promise<void> {
-    const { condition, intervalMs, log } = this.#parts
+    const { id, voters, adoption, condition, intervalMs, log } = this.#parts
     while (!this.#isClosed) {
       await condition.wait(() => false, intervalMs)
       if (this.#isClosed) return
+      // A node that is still copying differs everywhere.
+      if (!voters().includes(id) || adoption.percent !== null) continue
       await this.#turns
         .run(() => this.#compare(false, null))
         .catch((error: Error) => log.warn('could not compare this node with the others', { error: error.message }))

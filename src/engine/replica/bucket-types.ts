@@ -13,18 +13,23 @@ export class BucketTypesPool {
   readonly #fields: Field[] = []
   readonly #numbers = new Map<string, Partial<Record<FieldType, number>>>()
   readonly #sets = new Map<string, BucketTypes>()
+  /** Most scopes share their schema, which then need not be read again. */
+  readonly #bySchema = new WeakMap<object, BucketTypes>()
 
   /** Returns a copy that never changes, and the same one for equal types. */
   share({ startNs, endNs, isDormant = false, fields }: TypesOfScope): BucketTypes {
+    const groupNs = endNs - startNs
+    const known = this.#bySchema.get(fields)
+    if (known?.groupNs === groupNs && known.isDormant === isDormant) return known
     const numbers: number[] = []
     for (const [name, type] of fields) {
       let ofName = this.#numbers.get(name)
       if (ofName === undefined) this.#numbers.set(name, (ofName = {}))
       numbers.push((ofName[type] ??= this.#fields.push({ name, type }) - 1))
     }
-    const groupNs = endNs - startNs
     const key = `${groupNs} ${isDormant} ${numbers}`
     if (!this.#sets.has(key)) this.#sets.set(key, { groupNs, isDormant, fields: numbers.map((i) => this.#fields[i]) })
+    this.#bySchema.set(fields, this.#sets.get(key)!)
     return this.#sets.get(key)!
   }
 }

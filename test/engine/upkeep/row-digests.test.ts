@@ -2,9 +2,11 @@ import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
+import { Registry } from '../../../src/engine/registry/registry.js'
 import { TableReader } from '../../../src/engine/storage/table-reader.js'
 import type { DayDigests } from '../../../src/engine/upkeep/digests/digest-tree.js'
-import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { moveAll, Tiered } from '../tier/open-tiered.js'
 
 const DAY_NS = 86_400_000_000_000n
 
@@ -113,4 +115,27 @@ test('a restart reads no rows, a write only those of its table and day, and chan
   expect(await node.engine.replica.buckets.digestSums(true)).toMatchObject([{ sum: 'partial' }])
   expect((await digestsOf(node)).days).toEqual([])
   expect(node.engine.replica.buckets.damaged()).toHaveLength(2)
+})
+
+test.each([
+  ['this release', 3_600_000],
+  ['an earlier release', 0],
+])('cold files that %s has digested are not read again', async (_, digestRestMs) => {
+  const tiered = await Tiered.open({}, { digestRestMs })
+  const { engine, dataDir, write } = tiered.db
+  await write(`m,host=a v=3 ${DAY_NS}`)
+  await moveAll(engine)
+  const [{ file }] = engine.observe.inspection.files()
+  await engine.close()
+  const digest = '1-8b244431897fa42'
+  if (digestRestMs === 0) {
+    const registry = await Registry.open(join(dataDir, 'meta'))
+    const text = JSON.stringify({ content: `1 ${file.id}-${file.sha256.slice(0, 16)}`, digest })
+    await registry.apply([{ kind: 'set-digest', key: `["db","autogen","m"] ${file.bucketStartNs} ${DAY_NS}`, text }])
+    await registry.close()
+  }
+  const takeQueries = watchQueries()
+  tiered.db = await openAt(dataDir, tiered.optionsWith({}))
+  expect((await digestsOf(tiered.db)).days).toMatchObject([{ digest }])
+  expect(takeQueries()).toEqual([])
 })

@@ -43,7 +43,10 @@ export class DigestStore {
   }
 
   async batchesOf({ key }: Day): Promise<BatchDigests> {
-    const stored: StoredBatch[] = JSON.parse((await this.#read(`tables\0${key}`)) ?? '[]')
+    const text = await this.#read(`tables\0${key}`)
+    // A repaired registry may have only one of the two entries. The day is then digested again.
+    if (text === null) this.#sums.delete(key)
+    const stored: StoredBatch[] = JSON.parse(text ?? '[]')
     return new Map(stored.map(([content, digests]) => [content, digests === 'failed' ? digests : new Map(digests)]))
   }
 
