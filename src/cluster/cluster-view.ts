@@ -1,6 +1,5 @@
 /** Builds the cluster status for operators, from this node's state and each peer's own report. */
 
-import { statfsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type {
   Cancellation,
@@ -10,7 +9,7 @@ import type {
   NodeServer,
   RaftEntryDocument,
 } from '../client/documents/cluster-documents.js'
-import { HyperbyteError, type Replica } from '../engine/index.js'
+import { HyperbyteError, type Replica, readDiskSpace } from '../engine/index.js'
 import { type ClusterFacts, describeCluster, describeReaders } from './node/describe-cluster.js'
 import { describeEntry } from './node/describe-entries.js'
 import { sourcesOf } from './node/pull-plan.js'
@@ -43,7 +42,7 @@ export interface ClusterViewParts {
   readonly server: () => NodeServer | null
 }
 
-type QuickView = Omit<ClusterNodeView, 'server'>
+type QuickView = Omit<ClusterNodeView, 'server' | 'disk_free_bytes'>
 
 export class ClusterView {
   readonly #parts: ClusterViewParts
@@ -69,16 +68,14 @@ export class ClusterView {
   }
 
   quickView(): QuickView {
-    const { raft, replica, facts, copiedPercent, fault, differences, version, dataDir } = this.#parts
+    const { raft, replica, facts, copiedPercent, fault, differences, version } = this.#parts
     const { lastIndex, commitIndex, snapshotIndex } = raft.core
-    const { bavail, bsize } = statfsSync(dataDir)
     const known = facts()
     const [copied, reason] = [copiedPercent(), fault()]
     return {
       node: known.node,
       version,
       clock_ms: Date.now(),
-      disk_free_bytes: bavail * bsize,
       log_kept_bytes: replica.keptLogByteCount,
       ...(copied === null ? {} : { copied_percent: copied }),
       ...(reason === null ? {} : { fault: reason }),
@@ -97,7 +94,10 @@ export class ClusterView {
   }
 
   async view(isWorkWanted = false): Promise<ClusterNodeView> {
-    return { ...this.quickView(), server: (await this.#parts.server()?.describe(isWorkWanted)) ?? null }
+    const { dataDir, server } = this.#parts
+    const quick = this.quickView()
+    const [{ bavail, bsize }, described] = await Promise.all([readDiskSpace(dataDir), server()?.describe(isWorkWanted)])
+    return { ...quick, disk_free_bytes: bavail * bsize, server: described ?? null }
   }
 
   overview(): Omit<ClusterDocument, 'views'> {

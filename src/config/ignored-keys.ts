@@ -24,7 +24,6 @@ export const IGNORED_KEYS: readonly string[] = [
   'data.series-file-max-concurrent-snapshot-compactions',
   'data.trace-logging-enabled',
   'data.tsm-use-madv-willneed',
-  'coordinator.write-timeout',
   'coordinator.log-timedout-queries',
   'coordinator.termination-query-log',
   'retention.*',

@@ -461,6 +461,12 @@ export const OPTIONS = {
     text: 'Maximum values per tag and measurement; points with further values are rejected. 0: no limit.',
   }),
 
+  'coordinator.write-timeout': option<number>({
+    parser: duration({ min: 0, max: 365 * DAY_MS }),
+    default: 10_000,
+    scope: 'start',
+    text: 'How long a request to the disk may take, rounded up to seconds. Then waiting writes get status 504, and new ones 503, until the disk responds. 0: no limit.',
+  }),
   'coordinator.query-timeout': option<number>({
     parser: duration({ min: 0, max: 7 * DAY_MS }),
     default: 30_000,

@@ -47,6 +47,7 @@ export function toEngineOptions(
     ...(values['data.layout'] !== 'auto' && { layout: values['data.layout'] }),
     bootId: readBootId(),
     flushBytesMax: values['data.cache-snapshot-memory-size'],
+    writeTimeoutMs: values['coordinator.write-timeout'],
     scrubIntervalMs: values['data.scrub-interval'],
     flushAgeMsMax: values['data.flush-age-max'],
     walBytesMax: values['data.wal-max-size'],

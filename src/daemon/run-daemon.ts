@@ -286,7 +286,7 @@ async function serveClients(
     }
     await Promise.all(servers.map((server) => server.close()))
     if (accessLog !== null) reloads.delete(accessLog.reopen)
-    accessLog?.close()
+    await accessLog?.close()
   }
 }
 

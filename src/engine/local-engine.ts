@@ -266,11 +266,12 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   write(request: WriteRequest): Promise<WriteOutcome> {
-    return this.#confirmed(() => this.#smallWrites.write(request).then(this.#count), request.consistency)
+    const write = () => this.#smallWrites.write(request).then(this.#count)
+    return this.#state.reserve.stalls.guard(() => this.#confirmed(write, request.consistency))
   }
 
   writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {
-    return this.#confirmed(() => writeColumns(this, request).then(this.#count))
+    return this.#state.reserve.stalls.guard(() => this.#confirmed(() => writeColumns(this, request).then(this.#count)))
   }
 
   #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {

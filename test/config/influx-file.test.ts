@@ -26,7 +26,7 @@ test('keys of older versions are listed in warnings', () => {
     enabled = true
     max-points-per-block = 0
     [cluster]
-    write-timeout = "5s"
+    log-timedout-queries = true
     [hinted-handoff]
     enabled = true
     [admin]
@@ -36,7 +36,7 @@ test('keys of older versions are listed in warnings', () => {
     enabled = true`
   expect(load(text).warnings).toEqual([
     expect.stringMatching(/unknown keys .*: data.enabled, data.max-points-per-block, subsciber.enabled$/),
-    expect.stringMatching(/are ignored: meta.dir, coordinator.write-timeout, hinted-handoff.enabled, admin/),
+    expect.stringMatching(/are ignored: meta.dir, coordinator.log-timedout-queries, hinted-handoff.enabled, admin/),
   ])
 })
 

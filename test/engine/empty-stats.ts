@@ -4,4 +4,4 @@ import { ENGINE_COUNTERS, type EngineStats } from '../../src/engine/index.js'
 
 const zeros = Object.keys(ENGINE_COUNTERS).map((key) => [key, 0])
 
-export const EMPTY_STATS = { ...Object.fromEntries(zeros), isReadOnly: false } as EngineStats
+export const EMPTY_STATS = { ...Object.fromEntries(zeros), isReadOnly: false, isDiskStalled: false } as EngineStats

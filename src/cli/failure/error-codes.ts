@@ -111,8 +111,8 @@ export const FAILURE_CODES = {
   },
   'write-timeout': {
     exit: 'unreachable',
-    meaning: 'too few nodes of the cluster have confirmed a write',
-    next: 'check the other nodes; writing the same points again does no harm',
+    meaning: 'too few nodes of the cluster have confirmed a write, or the disk is stalled',
+    next: 'check the other nodes and the disk; writing the same points again does no harm',
   },
   'query-interrupted': { exit: 'failed', meaning: 'the query was killed', next: SAME_AGAIN },
   'limit-exceeded': {

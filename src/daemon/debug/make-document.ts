@@ -3,7 +3,6 @@
  * that open a data directory. Parameters are texts from a URL.
  */
 
-import { statfsSync } from 'node:fs'
 import { release } from 'node:os'
 import type {
   DebugDocuments,
@@ -18,6 +17,7 @@ import {
   type FileFacts,
   formatTime,
   type HeldShardGroup,
+  readDiskSpace,
   shownHeadOf,
   splitRecords,
 } from '../../engine/index.js'
@@ -105,7 +105,7 @@ export function printDocument(document: unknown): string {
 async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContext): Promise<DebugDocuments['server']> {
   const { inspection } = engine.observe
   const { dataDir } = inspection
-  const disk = diskFactsOf(statfsSync(dataDir))
+  const disk = diskFactsOf(await readDiskSpace(dataDir))
   const running = (await server?.runningFacts(disk)) ?? null
   const log = await inspection.log()
   const files = inspection.files()

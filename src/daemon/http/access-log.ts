@@ -3,8 +3,9 @@
  * request is served all the same.
  */
 
-import { appendFileSync, closeSync, openSync } from 'node:fs'
+import { appendFile, close, openSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
+import { promisify } from 'node:util'
 import type { EngineLog } from '../../engine/index.js'
 import { readCredentials } from '../auth/read-credentials.js'
 import type { Use } from '../clients/refusal.js'
@@ -24,6 +25,8 @@ export interface AccessLogSettings {
 
 /** nginx's status for a request whose client has left before the answer. */
 const CLIENT_LEFT = 499
+/** So many characters may wait for a slow disk. */
+const WAITING_CHARACTERS_MAX = 2 ** 24
 
 export class AccessLog {
   readonly #settings: AccessLogSettings
@@ -32,6 +35,9 @@ export class AccessLog {
   readonly #failures = new OnceAMinute()
   /** Null: the lines go to stderr. */
   #file: number | null = null
+  /** The lines for the next write to the file. */
+  #batch: { text: string } | null = null
+  #lastTurn = Promise.resolve()
 
   constructor(settings: AccessLogSettings, log: EngineLog) {
     this.#settings = settings
@@ -71,7 +77,7 @@ export class AccessLog {
 
   /** Opens the file again, which logrotate may have renamed. As in InfluxDB, the lines go to stderr when that fails. */
   readonly reopen = (): void => {
-    this.close()
+    void this.close()
     const { path } = this.#settings
     if (path === '') return
     try {
@@ -81,9 +87,12 @@ export class AccessLog {
     }
   }
 
-  close(): void {
-    if (this.#file !== null) closeSync(this.#file)
-    this.#file = null
+  /** Resolves when the waiting lines are written. */
+  close(): Promise<void> {
+    const file = this.#file
+    this.#file = this.#batch = null
+    if (file !== null) this.#takeTurn(() => promisify(close)(file))
+    return this.#lastTurn
   }
 
   #isWanted(status: number): boolean {
@@ -94,12 +103,27 @@ export class AccessLog {
 
   #write(line: string): void {
     if (this.#file === null) return void this.#stderr.write(`[httpd] ${line}\n`)
-    try {
-      appendFileSync(this.#file, `${line}\n`)
-    } catch (error) {
-      const fields = { path: this.#settings.path, reason: (error as Error).message }
-      this.#failures.ask('write', () => this.#log.warn('lines of the access log are lost', fields))
-    }
+    const batch = (this.#batch ??= this.#beginBatch(this.#file))
+    if (batch.text.length < WAITING_CHARACTERS_MAX) batch.text += `${line}\n`
+    else this.#warn('the disk is too slow')
+  }
+
+  #beginBatch(file: number): { text: string } {
+    const batch = { text: '' }
+    this.#takeTurn(() => {
+      if (this.#batch === batch) this.#batch = null
+      return promisify(appendFile)(file, batch.text)
+    })
+    return batch
+  }
+
+  #takeTurn(work: () => Promise<void>): void {
+    this.#lastTurn = this.#lastTurn.then(work).catch((error) => this.#warn(error.message))
+  }
+
+  #warn(reason: string): void {
+    const fields = { path: this.#settings.path, reason }
+    this.#failures.ask('write', () => this.#log.warn('lines of the access log are lost', fields))
   }
 }
 

@@ -24,7 +24,7 @@ export interface ClusterControl {
   /** What the node knows of the cluster; null while it joins. */
   readonly view: {
     overview(): Omit<ClusterDocument, 'views'>
-    quickView(): Omit<ClusterNodeView, 'server'>
+    quickView(): Omit<ClusterNodeView, 'server' | 'disk_free_bytes'>
     document(): Promise<ClusterDocument>
     dashboard(): Promise<ClusterDocument>
     cancel(cancellation: Cancellation): Promise<void>

@@ -84,7 +84,7 @@ function coordinatorFacts(values: ConfigValues): Diagnostic['facts'] {
     'max-select-point': values['coordinator.max-select-point'],
     'max-select-series': values['coordinator.max-select-series'],
     'query-timeout': span(values['coordinator.query-timeout']),
-    'write-timeout': '0s',
+    'write-timeout': span(values['coordinator.write-timeout']),
   }
 }
 

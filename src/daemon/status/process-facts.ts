@@ -3,8 +3,9 @@
  */
 
 import type { StatsFs } from 'node:fs'
-import { readdir, statfs } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
+import { readDiskSpace } from '../../engine/index.js'
 
 export interface DiskFacts {
   readonly totalBytes: number
@@ -67,7 +68,7 @@ export class ProcessFacts {
 /** Never rejects: all numbers are 0 when the disk cannot be read. */
 export async function readDisk(path: string): Promise<DiskFacts> {
   try {
-    return diskFactsOf(await statfs(path))
+    return diskFactsOf(await readDiskSpace(path))
   } catch {
     return { totalBytes: 0, freeBytes: 0, usedBytes: 0 }
   }

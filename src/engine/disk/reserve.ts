@@ -17,6 +17,7 @@ import { open, readdir, rm, stat, statfs, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkNotReadOnly, type DiskRefusal, refusalOf } from './disk-refusal.js'
+import { StallWatch } from './stall-watch.js'
 
 const STEP_BYTES = 2 ** 20
 /** Space for the registry's next changes, and for other files that LevelDB writes. */
@@ -36,6 +37,8 @@ const INODE_MARGIN_MAX = 16
 const REGISTRY_STORES = ['meta', 'raft']
 
 export class Reserve {
+  /** The stores that share the reserve also report their requests to the disk here. */
+  readonly stalls = new StallWatch()
   /** The data directory, and the directory that has the WAL when that is another one. */
   readonly #homes: readonly string[]
   readonly #registries: readonly string[]

@@ -12,11 +12,12 @@
  */
 
 import { createHash } from 'node:crypto'
-import { closeSync, fdatasync, openSync, readFileSync, statSync, writeSync } from 'node:fs'
+import { closeSync, fdatasync, openSync, readFileSync, statSync, write } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
+import { SerialQueue } from '../domain/work/serial-queue.js'
 
 const NAME = 'witness'
 const BYTE_COUNT = 64
@@ -45,6 +46,10 @@ export class Witness {
   readonly #run: Buffer
   /** False when there was no witness, as in a directory of an older version. */
   readonly isKnown: boolean
+  readonly #writes = new SerialQueue()
+  /** The content of the file after the last write. */
+  #written: Buffer | null = null
+  #isRunHidden = false
   #timer: NodeJS.Timeout | null = null
   #syncing: Promise<void> | null = null
 
@@ -96,21 +101,24 @@ export class Witness {
   /** Resolves when it is on disk. */
   async noteStart(count: number): Promise<void> {
     this.#bytes.writeUIntLE(count, STARTS_AT, 3)
+    await this.#syncing
     await this.sync()
   }
 
-  noteLog({ acknowledged, synced }: WitnessedPosition): void {
+  /** Resolves when the file has it. Acknowledge the records only then. Never rejects. */
+  noteLog({ acknowledged, synced }: WitnessedPosition): Promise<void> {
     this.#bytes.writeBigUInt64LE(acknowledged, 8)
     this.#bytes.writeBigUInt64LE(synced, 16)
-    this.#run.copy(this.#bytes, RUN_AT)
-    this.#write()
+    // Synced records must exist in any run. Without a run, `sync` need not rewrite the file.
+    this.#bytes.set(acknowledged === synced ? NO_RUN : this.#run, RUN_AT)
     this.#syncSoon()
+    return this.#write()
   }
 
-  noteRegistry(revision: bigint): void {
+  noteRegistry(revision: bigint): Promise<void> {
     this.#bytes.writeBigUInt64LE(revision, 24)
-    this.#write()
     this.#syncSoon()
+    return this.#write()
   }
 
   /**
@@ -122,34 +130,40 @@ export class Witness {
     this.#timer = null
     this.#syncing ??= this.#sync().finally(() => {
       this.#syncing = null
-      this.#write()
     })
     return this.#syncing
   }
 
   async #sync(): Promise<void> {
-    // Wait until the caller has set `#syncing`, because `#write` depends on it.
-    await Promise.resolve()
-    this.#write()
+    this.#isRunHidden = true
+    await this.#write()
     if (this.#file !== null) await syncData(this.#file).catch(() => {})
+    this.#isRunHidden = false
+    await this.#write()
   }
 
   /** Call it once. */
   async close(): Promise<void> {
+    await this.#syncing
     await this.sync()
-    if (this.#file !== null) closeSync(this.#file)
-    this.#file = null
+    await this.#writes.run(async () => {
+      if (this.#file !== null) closeSync(this.#file)
+      this.#file = null
+    })
   }
 
   /** Ignores errors: then the older witness stays, and it is still true. */
-  #write(): void {
-    if (this.#file === null) return
-    const bytes = Buffer.from(this.#bytes)
-    if (this.#syncing !== null) NO_RUN.copy(bytes, RUN_AT)
-    bytes.writeUInt32LE(crc32(bytes.subarray(4)), 0)
-    try {
-      writeSync(this.#file, bytes, 0, BYTE_COUNT, 0)
-    } catch {}
+  #write(): Promise<void> {
+    return this.#writes.run(async () => {
+      const bytes = Buffer.from(this.#bytes)
+      if (this.#isRunHidden) NO_RUN.copy(bytes, RUN_AT)
+      bytes.writeUInt32LE(crc32(bytes.subarray(4)), 0)
+      if (this.#file === null || this.#written?.equals(bytes)) return
+      try {
+        await writeAt(this.#file, bytes, 0, BYTE_COUNT, 0)
+        this.#written = bytes
+      } catch {}
+    })
   }
 
   #syncSoon(): void {
@@ -157,6 +171,7 @@ export class Witness {
   }
 }
 
+const writeAt = promisify(write)
 const syncData = promisify(fdatasync)
 
 /** Reads the witness without changing it. Null when there is none. */

@@ -5,6 +5,7 @@
  */
 
 import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
+import { STALL_TEXT } from '../disk/stall-watch.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
@@ -128,7 +129,8 @@ export class LocalInsight implements EngineInsight {
   }
 
   writeRefusal(): string | null {
-    const { options, isReadOnly, refusalText } = this.#sources.state
+    const { options, isReadOnly, refusalText, reserve } = this.#sources.state
+    if (reserve.stalls.isStalled) return STALL_TEXT
     if (options.faults?.isDiskFull) return REFUSAL_TEXTS.full
     return isReadOnly ? refusalText : null
   }

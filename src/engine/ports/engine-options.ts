@@ -65,6 +65,8 @@ export interface EngineOptions {
   /** Absent: no query is stopped for the memory of the process. */
   readonly systemMemory?: SystemMemory
   readonly duckdbThreads: number
+  /** The disk is stalled while a request to it has taken longer than this; absent or 0: never. */
+  readonly writeTimeoutMs?: number
   /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */
   readonly scrubIntervalMs?: number
   /** The limits of a database, see metadata/series/series-limits.ts. 0 or absent: none. */

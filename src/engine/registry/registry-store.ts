@@ -98,10 +98,11 @@ export class RegistryStore {
         if (++count % OPERATIONS_PER_TURN === 0) await setImmediate()
       }
       const revision = this.#revision + 1n
-      await batch.put(REVISION_KEY, Buffer.from(String(revision))).write({ sync: true })
+      const { stalls } = this.#reserve
+      await stalls.watch(batch.put(REVISION_KEY, Buffer.from(String(revision))).write({ sync: true }))
       await flushDriveCache(this.#directory)
       this.#revision = revision
-      this.#witness?.noteRegistry(revision)
+      await stalls.watch(this.#witness?.noteRegistry(revision))
     } catch (cause) {
       this.#isBroken = true
       throw translateLevelError(cause, 'the registry cannot be written')

@@ -213,6 +213,7 @@ export class EngineState extends EngineMetadata implements FileState {
         mergeBytesMax: Math.min(MERGE_BYTES_MAX, this.options.duckdbMemoryBytesMax / 2),
         compression: this.options.compression ?? DEFAULT_COMPRESSION,
         monotonicMs,
+        isDiskSlow: () => this.reserve.stalls.isSlow,
         nowMs: this.nowMs,
         cold: this.#cold,
         log,

@@ -37,6 +37,8 @@ export interface StorageOptions {
   readonly mergeBytesMax: number
   readonly compression: Compression
   readonly monotonicMs: () => number
+  /** Whether a request to the disk has been waiting for a second or more. */
+  readonly isDiskSlow?: (() => boolean) | undefined
   /** The wall clock. */
   readonly nowMs: () => number
   /** Absent: no file is cold. */

@@ -398,6 +398,7 @@ export class Storage {
     const files: StoredFiles = new StoredFiles({
       dataDir,
       monotonicMs,
+      isDiskSlow: options.isDiskSlow,
       faults: fileFaults,
       isMember,
       onRemoved(file) {

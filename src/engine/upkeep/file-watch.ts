@@ -9,7 +9,10 @@ import type { FileState } from '../state/file-state.js'
 import { FileScrub, type ScrubProgress } from './file-scrub.js'
 
 const LOOK_MS = 1000
-/** Files per look. Each takes 5 µs, so all together take a thousandth of a core. */
+/** A pass over all files takes so many looks, within the limits below. */
+const LOOKS_PER_PASS = 60
+/** Files per look. Each takes about 50 µs of CPU time in the thread pool. */
+const LOOK_COUNT_MIN = 4
 const LOOK_COUNT_MAX = 200
 /** Missing and damaged files are checked this often, because an operator may restore them. */
 const FAULTY_LOOK_MS = 10_000
@@ -21,8 +24,10 @@ export class FileWatch {
   readonly #scrub: FileScrub
   readonly #takeLocalCopies: () => Promise<void>
   #timer: NodeJS.Timeout | null = null
-  /** Files that were checked since the current pass started with the first one. */
-  #position = 0
+  /** The files that the current pass has still to check. */
+  #unchecked: FileEntry[] = []
+  #lookCount = 0
+  #nextLook: Promise<void> | null = null
   #faultyLookMs = Number.NEGATIVE_INFINITY
   #faultyColdLookMs = Number.NEGATIVE_INFINITY
   #faultyLook: Promise<void> | null = null
@@ -57,6 +62,7 @@ export class FileWatch {
   async stop(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer)
     await this.#scrub.stop()
+    await this.#nextLook
     await this.#faultyLook
   }
 
@@ -66,7 +72,9 @@ export class FileWatch {
 
   #look(): void {
     const { options } = this.#state
-    this.#lookAtNext()
+    this.#nextLook ??= this.#lookAtNext().finally(() => {
+      this.#nextLook = null
+    })
     if (this.#faultyLook !== null || options.monotonicMs() - this.#faultyLookMs < FAULTY_LOOK_MS) return
     this.#faultyLookMs = options.monotonicMs()
     this.#faultyLook = this.#lookAtFaulty().finally(() => {
@@ -74,21 +82,16 @@ export class FileWatch {
     })
   }
 
-  #lookAtNext(): void {
+  async #lookAtNext(): Promise<void> {
     const { storage } = this.#state
-    let remainingCount = LOOK_COUNT_MAX
-    let passedCount = 0
-    for (const { files } of storage.tablesWithFiles()) {
-      const first = Math.max(0, this.#position - passedCount)
-      passedCount += files.length
-      for (const file of files.slice(first, first + remainingCount)) {
-        storage.files.checkForChange(file)
-        this.#position++
-        remainingCount--
-      }
-      if (remainingCount === 0) return
+    if (this.#unchecked.length === 0) {
+      this.#unchecked = this.#files().filter((file) => !isCold(file))
+      const share = Math.ceil(this.#unchecked.length / LOOKS_PER_PASS)
+      this.#lookCount = Math.min(LOOK_COUNT_MAX, Math.max(LOOK_COUNT_MIN, share))
     }
-    this.#position = 0
+    for (const file of this.#unchecked.splice(0, this.#lookCount)) {
+      if (storage.has(file)) await storage.files.checkForChange(file)
+    }
   }
 
   async #lookAtFaulty(): Promise<void> {

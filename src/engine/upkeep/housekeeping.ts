@@ -1,9 +1,10 @@
 /**
  * Background work of an open database. Once a second it checks for flushes that are due by age, for merges, for expired shard
- * groups, for unused series, and for room on a disk that was full.
+ * groups, for unused series, for a stalled disk, and for room on a disk that was full.
  */
 
 import type { CompactionVerdict } from '../compaction/explain-compaction.js'
+import { STALL_TEXT } from '../disk/stall-watch.js'
 import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
@@ -61,6 +62,9 @@ export class Housekeeping {
   #compacting: Promise<void> | null = null
   /** Work that has begun and that a stop must wait for. */
   readonly #chores = new Set<Promise<void>>()
+  /** The actions of `#beginAlone` that have not ended. */
+  readonly #runningActions = new Set<string>()
+  #wasStalled = false
   #retentionCheckedAtMs = 0
   /** The metadata at the last check: an altered policy applies at once. */
   #checkedMeta: MetaState | null = null
@@ -157,14 +161,15 @@ export class Housekeeping {
 
   #tick(): void {
     const { options, reserve, wal } = this.#state
+    if (this.#checkStall()) return
     this.#flusher.flushIfDue()
-    this.#begin('check the directories of the stores', this.#disk.checkPlaces())
+    this.#beginAlone('check the directories of the stores', () => this.#disk.checkPlaces())
     if (this.#state.isReadOnly) {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
-      this.#begin('check the free space', reserve.look())
-      this.#begin('look at the holds of backups', this.#state.redo.look())
-      this.#begin('truncate the WAL', wal.trim())
+      this.#beginAlone('check the free space', () => reserve.stalls.watch(reserve.look()))
+      this.#beginAlone('look at the holds of backups', () => this.#state.redo.look())
+      this.#beginAlone('truncate the WAL', () => wal.trim())
     }
     if (this.#isRetentionDue()) {
       this.#retentionCheckedAtMs = options.monotonicMs()
@@ -174,6 +179,20 @@ export class Housekeeping {
     this.#sweepSeries()
     // On a full disk, the room of the reserve is for drops and deletes.
     if (this.#compacting === null && !this.#flusher.isBusy && !this.#state.isReadOnly) this.#startCompaction()
+  }
+
+  /** Returns whether the disk is stalled, and logs each change. */
+  #checkStall(): boolean {
+    const { stalls } = this.#state.reserve
+    const { log, writeTimeoutMs } = this.#state.options
+    stalls.tick(Math.ceil((writeTimeoutMs || Number.POSITIVE_INFINITY) / TICK_MS))
+    if (stalls.isStalled && !this.#wasStalled) {
+      const wayOut = 'check the disk, for example with dmesg; if it is only slow, raise coordinator.write-timeout'
+      log.warn(`${STALL_TEXT}; the server refuses writes until it responds`, { wayOut })
+    }
+    if (!stalls.isStalled && this.#wasStalled) log.info('the disk responds again')
+    this.#wasStalled = stalls.isStalled
+    return stalls.isStalled
   }
 
   #sweepSeries(): void {
@@ -224,6 +243,14 @@ export class Housekeeping {
 
   #noteTime(): void {
     this.#begin('check the clock', this.retention.look())
+  }
+
+  /** Does nothing while the same action still runs. On a slow disk, its repetitions would occupy all threads of the pool. */
+  #beginAlone(action: string, work: () => Promise<unknown>): void {
+    if (this.#runningActions.has(action)) return
+    this.#runningActions.add(action)
+    const ended = work().finally(() => this.#runningActions.delete(action))
+    this.#begin(action, ended)
   }
 
   /** `action` is for the log, in case the work fails. */

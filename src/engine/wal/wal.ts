@@ -111,6 +111,8 @@ export class Wal {
   #pendingByteCount = 0
   #writing: Promise<void> | null = null
   #acknowledgedSequence = 0n
+  /** The last record of a group that is written, and waits for the witness. */
+  #witnessingSequence: bigint | null = null
   #syncedSequence = 0n
   #bytesBySequence: { sequence: bigint; byteCount: number }[] = []
   #truncatedSequence = 0n
@@ -122,6 +124,7 @@ export class Wal {
   #trimmedAtMs = Number.NEGATIVE_INFINITY
   #isBroken = false
   #reopening: Promise<boolean> | null = null
+  #runningSyncCount = 0
   #unsyncedTimer: NodeJS.Timeout | null = null
   /** Null when no other node reads them. */
   #recent: RecentRecords | null = null
@@ -321,7 +324,7 @@ export class Wal {
     this.#nextSequence = lastSequence + 1n
     if (this.#options.keptBytesMax) this.#recent = new RecentRecords(lastSequence)
     await this.#segments?.removeAfter(lastSequence).catch((cause) => this.#breakOff([], cause))
-    if (!this.#isBroken) this.#noteSynced(lastSequence)
+    if (!this.#isBroken) await this.#noteSynced(lastSequence)
     if (witness?.isKnown === false) await witness.sync()
   }
 
@@ -501,6 +504,7 @@ export class Wal {
 
   async #writePending(): Promise<void> {
     const { monotonicMs = () => 0 } = this.#options
+    const { stalls } = this.#reserve
     while (this.#pending.length > 0) {
       // Lets the event loop read its sockets, so that more writes join the group. Otherwise the first of 64 writers
       // would sync alone. Large records start at once, so that the disk works while the next requests are parsed.
@@ -512,20 +516,24 @@ export class Wal {
       const startedMs = monotonicMs()
       try {
         // Without a reserve the disk is full. Then these are records of changes that free space.
-        if (this.#reserve.isWhole && !this.#reserve.cover(byteCount)) await this.#reserve.grow(byteCount)
-        await this.#segments!.append(group, this.#syncedSequence)
+        if (this.#reserve.isWhole && !this.#reserve.cover(byteCount)) await stalls.watch(this.#reserve.grow(byteCount))
+        await stalls.watch(this.#segments!.append(group, this.#syncedSequence))
       } catch (cause) {
         this.#pendingByteCount = 0
         this.#breakOff([...group, ...this.#pending.splice(0)], cause)
         break
       }
+      this.#witnessingSequence = last
+      await this.#tellWitness(isSynced ? last : this.#syncedSequence)
+      // No pause follows, so the callers get their records in the turn in which these count as acknowledged.
+      this.#witnessingSequence = null
+      if (isSynced) this.#syncedSequence = last
       this.appendCount++
       this.appendMs += monotonicMs() - startedMs
       this.#noteWritten(last, byteCount)
       this.#recent?.add(group)
       if (isSynced) this.fsyncCount++
       else this.#syncLater()
-      this.#noteSynced(isSynced ? last : this.#syncedSequence)
       for (const { sequence, resolve } of group) resolve(sequence)
       this.onWritten?.()
     }
@@ -542,28 +550,38 @@ export class Wal {
     return this.#pending.splice(0, count)
   }
 
-  #noteSynced(sequence: bigint): void {
+  #noteSynced(sequence: bigint): Promise<void> {
     this.#syncedSequence = sequence
-    this.#options.witness?.noteLog({ acknowledged: this.#acknowledgedSequence, synced: sequence })
+    return this.#tellWitness(sequence)
+  }
+
+  #tellWitness(synced: bigint): Promise<void> {
+    const acknowledged = this.#witnessingSequence ?? this.#acknowledgedSequence
+    return this.#reserve.stalls.watch(this.#options.witness?.noteLog({ acknowledged, synced }))
   }
 
   #syncLater(): void {
     if (this.#options.durability !== 'periodic' || this.#unsyncedTimer !== null) return
     this.#unsyncedTimer = setTimeout(() => {
       this.#unsyncedTimer = null
-      void this.#sync()
+      // On a stalled disk, each further sync would occupy another thread of the pool.
+      if (this.#runningSyncCount > 0) this.#syncLater()
+      else void this.#sync()
     }, PERIODIC_SYNC_MS)
     this.#unsyncedTimer.unref()
   }
 
   async #sync(): Promise<void> {
     const sequence = this.#acknowledgedSequence
+    this.#runningSyncCount++
     try {
-      await (this.#segments?.sync() ?? syncFiles(this.#options.directory))
+      await this.#reserve.stalls.watch(this.#segments?.sync() ?? syncFiles(this.#options.directory))
       this.fsyncCount++
-      if (sequence > this.#syncedSequence) this.#noteSynced(sequence)
+      if (sequence > this.#syncedSequence) await this.#noteSynced(sequence)
     } catch (cause) {
       this.#breakOff([], cause)
+    } finally {
+      this.#runningSyncCount--
     }
   }
 

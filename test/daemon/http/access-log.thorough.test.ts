@@ -75,7 +75,7 @@ async function openLogged(settings: Partial<AccessLogSettings> = {}) {
   const { server, send } = await openServerFor(new FakeEngine(), { accessLog })
   onTestFinished(async () => {
     await server.close()
-    accessLog.close()
+    await accessLog.close()
     rmSync(folder, { recursive: true })
   })
   const requests = () => readFileSync(path, 'utf8').match(/"[A-Z]+ .*?" \d+ \d+/g) ?? []

@@ -5,7 +5,7 @@
  *   | rule, text up to a NUL: ERRNO CALLS PART-OF-PATH | at 2048: how many calls have met it, u32 |
  *
  * CALLS is one or more of w (write), s (sync), o (make a file), r (rename). ERRNO 0 is a disk that lies: the call reports success
- * and does nothing.
+ * and does nothing. ERRNO -1 is a disk that stalls: the call waits until the rule ends.
  */
 
 #define _GNU_SOURCE
@@ -46,6 +46,7 @@ static int verdict(char call, const char *path) {
   if (page == NULL || page[0] == 0 || sscanf(page, "%d %7s %255s", &number, calls, part) != 3) return -1;
   if (strchr(calls, call) == NULL || strstr(path, part) == NULL) return -1;
   __atomic_add_fetch((uint32_t *)(page + COUNT_AT), 1, __ATOMIC_RELAXED);
+  while (number < 0 && __atomic_load_n(page, __ATOMIC_RELAXED) != 0) usleep(10000);
   return number;
 }
 

@@ -9,8 +9,8 @@ const SOURCE = fileURLToPath(new URL('failing-disk.c', import.meta.url))
 const PAGE_BYTES = 4096
 const COUNT_AT = 2048
 
-/** `lies`: it reports success and does nothing. */
-export const ERRNO = { lies: 0, EIO: 5, ENOSPC: 28, EROFS: 30 } as const
+/** `lies`: it reports success and does nothing. `stalls`: it waits until `mend`. */
+export const ERRNO = { stalls: -1, lies: 0, EIO: 5, ENOSPC: 28, EROFS: 30 } as const
 
 export interface DiskRule {
   readonly error: keyof typeof ERRNO

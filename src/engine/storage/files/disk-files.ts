@@ -7,8 +7,8 @@
  */
 
 import { createHash } from 'node:crypto'
-import { createReadStream, statSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { readFile, rm, stat as statByPool } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { HyperbyteError } from '../../domain/errors.js'
@@ -31,6 +31,8 @@ const READ_BYTES = 2 ** 20
 export interface DiskFilesOptions {
   readonly dataDir: string
   readonly monotonicMs: () => number
+  /** Whether a request to the disk has been waiting for a second or more. */
+  readonly isDiskSlow?: (() => boolean) | undefined
   readonly onFault: ReportFault
   /** The file has the bytes that were written. */
   readonly onIntact: (file: FileEntry) => void
@@ -68,7 +70,7 @@ export class DiskFiles implements FileBytes {
   constructor(options: DiskFilesOptions) {
     this.#options = options
     this.#folder = path.join(options.dataDir, path.sep)
-    this.#reads = new QuickReads(options.monotonicMs)
+    this.#reads = new QuickReads(options.monotonicMs, options.isDiskSlow)
   }
 
   pathOf(file: Pick<FileEntry, 'path'>): string {
@@ -141,8 +143,8 @@ export class DiskFiles implements FileBytes {
     await rm(this.pathOf(file), { force: true })
   }
 
-  exists(file: FileEntry): boolean {
-    return this.#stat(file) !== null
+  async exists(file: FileEntry): Promise<boolean> {
+    return (await this.#stat(file)) !== null
   }
 
   wasChecked({ id }: FileEntry): boolean {
@@ -150,8 +152,8 @@ export class DiskFiles implements FileBytes {
   }
 
   /** Whether its size is not what was written, or it has changed since the last check. Reads no byte of it. */
-  hasChanged(file: FileEntry): boolean {
-    return this.#differs(file, this.#stat(file))
+  async hasChanged(file: FileEntry): Promise<boolean> {
+    return this.#differs(file, await this.#stat(file, statByPool))
   }
 
   #differs(file: FileEntry, stat: FileStat | null): boolean {
@@ -163,15 +165,15 @@ export class DiskFiles implements FileBytes {
   async findMissing(files: readonly FileEntry[]): Promise<FileEntry[]> {
     const missing: FileEntry[] = []
     for (const [i, file] of files.entries()) {
-      if (!this.exists(file)) missing.push(file)
+      if (!(await this.exists(file))) missing.push(file)
       if (i % STATS_PER_TURN === STATS_PER_TURN - 1) await nextTurn()
     }
     return missing
   }
 
   /** Marks files as intact without reading them, because this process has hashed their bytes already. */
-  trust(files: readonly FileEntry[]): void {
-    for (const file of files) this.#remember(file, this.#stat(file), INTACT)
+  async trust(files: readonly FileEntry[]): Promise<void> {
+    for (const file of files) this.#remember(file, await this.#stat(file), INTACT)
   }
 
   /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. */
@@ -183,7 +185,7 @@ export class DiskFiles implements FileBytes {
       if (!check?.result || check.checkedAtMs <= newestMs) {
         if (++statCount % STATS_PER_TURN === 0) await nextTurn()
         if (signal !== null) throwIfEnded(signal)
-        check = this.#checkAgain(file)
+        check = this.#checkAgain(file, await this.#stat(file))
       }
       await check.result
     }
@@ -194,8 +196,9 @@ export class DiskFiles implements FileBytes {
     const known = this.#checks.get(file.id)
     if (known?.result) return await this.verify([file], null, statAgeMsMax)
     if (known !== undefined && known.checkedAtMs > this.#options.monotonicMs() - statAgeMsMax) return
-    const stat = this.#stat(file)
-    if (this.#differs(file, stat)) await this.check(file)
+    const stat = await this.#stat(file)
+    // Another reader may have begun to hash the file meanwhile.
+    if (this.#differs(file, stat) || this.#checks.get(file.id)?.result) await this.check(file)
     else this.#remember(file, stat, null)
   }
 
@@ -204,7 +207,7 @@ export class DiskFiles implements FileBytes {
    * of `pause` ends the reading.
    */
   async rehash(file: FileEntry, pause?: () => Promise<void>): Promise<Uint8Array | null> {
-    const stat = this.#stat(file)
+    const stat = await this.#stat(file, pause && statByPool)
     try {
       const bytes = await this.#read(file, stat, pause)
       this.#remember(file, stat, INTACT)
@@ -217,8 +220,7 @@ export class DiskFiles implements FileBytes {
   }
 
   /** Returns the known result if the file has not changed. Else reads the file. */
-  #checkAgain(file: FileEntry): FileCheck {
-    const stat = this.#stat(file)
+  #checkAgain(file: FileEntry, stat: FileStat | null): FileCheck {
     const known = this.#checks.get(file.id)
     const isChanged = known !== undefined && known.stat?.text !== stat?.text
     if (known?.result && !isChanged) {
@@ -242,11 +244,10 @@ export class DiskFiles implements FileBytes {
     return check
   }
 
-  /** Null when there is no file. */
-  #stat(file: FileEntry): FileStat | null {
+  /** Null when there is no file. Background checks pass `statByPool`, because nobody waits for them. */
+  async #stat(file: FileEntry, stat = this.#reads.stat): Promise<FileStat | null> {
     try {
-      // Not `throwIfNoEntry`, which on Node 24 also takes ENOTDIR for a missing file.
-      const found = statSync(this.pathOf(file))
+      const found = await stat(this.pathOf(file))
       return { byteCount: found.size, text: `${found.size} ${found.mtimeMs} ${found.ino}` }
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
@@ -277,7 +278,7 @@ export class DiskFiles implements FileBytes {
       const path = this.pathOf(file)
       // With `pause`, no piece may hold the event loop for long.
       const isWhole = isSmall(file) || (pause === undefined && file.byteCount < DIRECT_BYTES_MAX)
-      const bytes = isWhole ? await this.#reads.whole(path, file.byteCount) : null
+      const bytes = isWhole ? await (pause ? readFile(path) : this.#reads.whole(path, file.byteCount)) : null
       if (bytes !== null) await pause?.()
       const sha256 = bytes === null ? await sha256OfFile(path, pause) : createHash('sha256').update(bytes).digest('hex')
       if (sha256 === file.sha256) return { fault: null, bytes }

@@ -1,10 +1,11 @@
 /**
  * Reads a few kilobytes of a file. From the system's cache this takes 5 µs, and the way through the thread pool 50 to 500. So the event
- * loop reads by itself as long as that is fast. When the disk makes it wait, the pool takes over for a while.
+ * loop reads by itself as long as that is fast. When the disk makes it wait, the pool takes over for a while, and after a stall for good.
+ * The pool also reads while other requests show that the disk is slow.
  */
 
-import { closeSync, openSync, readSync } from 'node:fs'
-import { type FileHandle, readFile } from 'node:fs/promises'
+import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs'
+import { type FileHandle, readFile, stat } from 'node:fs/promises'
 
 export const DIRECT_BYTES_MAX = 2 ** 20
 const SLOW_MS = 1
@@ -12,14 +13,17 @@ const SLOW_MS = 1
 const POOL_FACTOR = 50
 /** A read is also slow when the system runs another thread meanwhile. So slow reads may take this long before the pool takes over. */
 const GRACE_MS = 8
+const STALL_MS = 1000
 
 const scratch = new Uint8Array(DIRECT_BYTES_MAX)
 
 export class QuickReads {
   readonly #monotonicMs: () => number
+  readonly #isDiskSlow: () => boolean
   #directFromMs = Number.NEGATIVE_INFINITY
 
-  constructor(monotonicMs: () => number) {
+  constructor(monotonicMs: () => number, isDiskSlow = (): boolean => false) {
+    this.#isDiskSlow = isDiskSlow
     this.#monotonicMs = monotonicMs
   }
 
@@ -37,15 +41,21 @@ export class QuickReads {
     return this.#direct(() => readWholeNow(path, byteCount)) ?? (await readFile(path))
   }
 
-  #direct(read: () => Uint8Array): Uint8Array | null {
+  /** Not with `throwIfNoEntry`, which on Node 24 also takes ENOTDIR for a missing file. */
+  readonly stat = (path: string): Stats | Promise<Stats> => this.#direct(() => statSync(path)) ?? stat(path)
+
+  #direct<T>(read: () => T): T | null {
     const startMs = this.#monotonicMs()
-    if (startMs < this.#directFromMs) return null
-    const bytes = read()
-    const elapsedMs = this.#monotonicMs() - startMs
-    if (elapsedMs > SLOW_MS) {
-      this.#directFromMs = Math.max(this.#directFromMs, startMs - GRACE_MS * POOL_FACTOR) + elapsedMs * POOL_FACTOR
+    if (startMs < this.#directFromMs || this.#isDiskSlow()) return null
+    try {
+      return read()
+    } finally {
+      const elapsedMs = this.#monotonicMs() - startMs
+      if (elapsedMs > STALL_MS) this.#directFromMs = Number.POSITIVE_INFINITY
+      else if (elapsedMs > SLOW_MS) {
+        this.#directFromMs = Math.max(this.#directFromMs, startMs - GRACE_MS * POOL_FACTOR) + elapsedMs * POOL_FACTOR
+      }
     }
-    return bytes
   }
 }
 

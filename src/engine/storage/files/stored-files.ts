@@ -32,6 +32,8 @@ export interface FileFaults {
 export interface StoredFilesOptions {
   readonly dataDir: string
   readonly monotonicMs: () => number
+  /** Whether a request to the disk has been waiting for a second or more. */
+  readonly isDiskSlow?: (() => boolean) | undefined
   readonly faults: FileFaults
   /** A member of a cluster replaces faulty files by itself. */
   readonly isMember: boolean
@@ -61,10 +63,17 @@ export class StoredFiles {
 
   constructor(options: StoredFilesOptions) {
     this.#options = options
-    const { dataDir, monotonicMs } = options
+    const { dataDir, monotonicMs, isDiskSlow } = options
     const onFault = this.#report.bind(this)
     const onIntact = (file: FileEntry): void => this.#endFault(file)
-    this.disk = new DiskFiles({ dataDir, monotonicMs, onFault, onIntact, onChange: (file) => this.#forget(file) })
+    this.disk = new DiskFiles({
+      dataDir,
+      monotonicMs,
+      isDiskSlow,
+      onFault,
+      onIntact,
+      onChange: (file) => this.#forget(file),
+    })
     this.cold = options.cold ? new ColdFiles(options.cold, onFault) : null
   }
 
@@ -176,9 +185,11 @@ export class StoredFiles {
     if (ended !== null) throw ended
   }
 
-  /** Begins to read a local file that has changed. */
-  checkForChange(file: FileEntry): void {
-    if (!isCold(file) && this.disk.hasChanged(file)) this.check(file).catch(() => {})
+  /** Begins to read a local file that has changed. Never rejects. */
+  async checkForChange(file: FileEntry): Promise<void> {
+    await this.withPinned([file], async () => {
+      if (await this.disk.hasChanged(file)) this.check(file).catch(() => {})
+    })
   }
 
   /**
@@ -233,7 +244,7 @@ export class StoredFiles {
         this.#options.beforeRemoval(file)
         await this.bytesOf(file).remove(file)
         // A query or an upload may still read the local copy.
-        if (!isCold(file) || !this.disk.exists(file)) this.#options.onRemoved?.(file)
+        if (!isCold(file) || !(await this.disk.exists(file))) this.#options.onRemoved?.(file)
       } catch (error) {
         this.#options.log.error('could not remove a Parquet file', { error: (error as Error).message })
         this.#options.onFailedRemoval(file)

@@ -100,6 +100,7 @@ export async function flushMemtable(
   const added = await filesWriter.write({ records }, (context) =>
     withEncoder(context, memtable.byteCount, (encoder) => flushTables(context, encoder)),
   )
+  await files.disk.trust(added)
   const droppedIn = (some: readonly FileEntry[]): DroppedRows =>
     findDropped(tables, [...left.keys()].every(isAlive) ? [] : some, (table) => memtable.tables.has(tableKey(table)))
   const lost = new Set(droppedIn(added).files)
@@ -120,7 +121,6 @@ export async function flushMemtable(
     finish() {
       const dropped = addFiles(parts, alive, droppedIn(alive))
       tables.putTombstones(lateTombstones(memtable, alive, left))
-      files.disk.trust(alive.filter((file) => tables.has(file)))
       generations.forgetOldest(memtable)
       const replaced = recorded.map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
       return joinRemoved([dropped, { removed: [], tombstones: replaced }])

@@ -66,7 +66,7 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
       'merge',
     ),
   )
-  files.disk.trust(merged)
+  await files.disk.trust(merged)
   return mergeChange(parts, merge.plan, merge.table.measurement === '' ? asOnePacking(merged) : merged, members)
 }
 

@@ -17,3 +17,16 @@ test('the thread pool reads for a while after the disk has made the event loop w
     await file.close()
   }
 })
+
+test('the event loop leaves a slow disk to the thread pool, and never returns to one that has stalled', async () => {
+  const clock = [0, 0, 5000]
+  let isDiskSlow = true
+  const reads = new QuickReads(
+    () => clock.shift() ?? 1e9,
+    () => isDiskSlow,
+  )
+  const isByPool = () => reads.stat(import.meta.filename) instanceof Promise
+  expect(isByPool()).toBe(true)
+  isDiskSlow = false
+  expect([isByPool(), isByPool()]).toEqual([false, true])
+})
