@@ -116,3 +116,21 @@ test('that query takes a name that needs encoding, and ignores a field called _m
     [3, 'late', 3, 4],
   ])
 })
+
+const WEEK_S = 604_800
+
+test.each([
+  ['a tag of a later file', ['cpu v=9 0', `cpu on=true ${WEEK_S}\nfan,v=high on=true ${WEEK_S}`], [9, null]],
+  ['a tag of an earlier file', ['cpu on=true 0\nfan,v=high on=true 0', `cpu v=9 ${WEEK_S}`], [null, 9]],
+  ['opposite types', [`cpu v=1i 0\ncpu v=2.5 ${WEEK_S}\nb v=3.5 0\nb v=4i ${WEEK_S}`], [1, 2.5]],
+])('that query keeps the values of a field beside %s', async (_, batches, values) => {
+  const db = await openTestEngine({ layout: 'shared', hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  for (const lines of batches) {
+    await db.write(
+      lines.replace(/^(\S+) (.*)$/gm, (_, key, rest) => `${key},host=h,name=n,a"b=c late=4,value=0,${rest}000000000`),
+    )
+    await db.engine.requireFiles().compact()
+  }
+  expect(await rowsOf(OF_SHARED, db.dataDir)).toEqual(values.map((v, week) => [week * WEEK_S, 'h', v, 4]))
+})

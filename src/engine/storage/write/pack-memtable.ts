@@ -30,7 +30,7 @@ export function* packMemtable(options: StorageOptions, tables: readonly FlushedT
     for (const { table, rows } of ofPolicy) {
       const rowCount = countPeak(rows, options.shardGroupsOf(database, retentionPolicy), limits.tableRowsMax)
       const weight = weighRows(rowCount, (4 * rows.wordCount * rowCount) / rows.rowCount)
-      if (weight >= limits.tableRowsMax) packs.push([{ table, rows }])
+      if (weight >= limits.tableRowsMax || hasChangedType(rows.fields)) packs.push([{ table, rows }])
       else
         small.push({
           table,
@@ -51,6 +51,11 @@ export function columnsOf(tagKeys: readonly string[], fields: readonly Field[]):
     ...tagKeys.map((name) => ({ kind: 'tag', name, type: 'string' }) as const),
     ...fields.map(({ name, type }) => ({ kind: 'field', name, type }) as const),
   ]
+}
+
+/** The types are of different shard groups. In each of these, a table with the same fields may have the other type. */
+function hasChangedType(fields: readonly Field[]): boolean {
+  return new Set(fields.map(({ name }) => name)).size < fields.length
 }
 
 /** The most rows that the table has in one shard group. It stops counting at `countMax`. */
