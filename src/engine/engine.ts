@@ -20,6 +20,7 @@ import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { ViewStatus } from './query/show/show-views.js'
+import type { FileEntry } from './registry/file-entry.js'
 import type { RepairStatus } from './repairs/repair-status.js'
 import type { Replica } from './replica/replica.js'
 import type { SqlEngine } from './sql-query/sql.js'
@@ -76,11 +77,13 @@ export interface Damages {
 export interface FileStore {
   /** Merges files until no shard group needs a merge. */
   compact(): Promise<void>
+  /** Returns the wanted local files that would gain pages and checksums from a rewrite. Reads the end of each file. */
+  findOldFiles(isWanted: (file: FileEntry) => boolean): Promise<FileEntry[]>
   /**
    * Does one planned merge that `isWanted` accepts, even when clients still write to its shard group. Returns null when there
-   * is none. Does not flush memtables.
+   * is none. Does not flush memtables. It also rewrites each of the `oldFiles` that needs no merge.
    */
-  mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null>
+  mergeNext(isWanted: (merge: PlannedMerge) => boolean, oldFiles?: readonly FileEntry[]): Promise<DoneMerge | null>
   /**
    * The whole database as it is now, to be copied while writes go on. `silentNodes`: nodes of the cluster that may have rows which
    * this one lacks. `repository`: the id of the repository that gets all of it. The WAL then keeps the later records for its archive.

@@ -6,6 +6,7 @@ import { type ChangesPage, type ChangesRequest, readChanges } from './changes/re
 import type { FileStore } from './engine.js'
 import type { MetadataChanges } from './mutations/metadata-changes.js'
 import type { RunningQueries } from './query/running-queries.js'
+import { type FileEntry, isCold } from './registry/file-entry.js'
 import type { EngineState } from './state/engine-state.js'
 import { touchesAll } from './state/slice-locks.js'
 import { RowDigests } from './upkeep/digests/row-digests.js'
@@ -85,8 +86,18 @@ export class LocalFiles implements FileStore {
     while ((await this.mergeNext(() => true)) !== null);
   }
 
-  mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
-    return this.#parts.housekeeping.mergeNext(isWanted)
+  mergeNext(isWanted: (merge: PlannedMerge) => boolean, oldFiles?: readonly FileEntry[]): Promise<DoneMerge | null> {
+    return this.#parts.housekeeping.mergeNext(isWanted, oldFiles)
+  }
+
+  async findOldFiles(isWanted: (file: FileEntry) => boolean): Promise<FileEntry[]> {
+    const { storage } = this.#parts.state
+    const found: FileEntry[] = []
+    for (const file of [...storage.tablesWithFiles()].flatMap(({ files }) => files)) {
+      if (isCold(file) || !isWanted(file) || !storage.has(file)) continue
+      if (await storage.files.withPinned([file], () => storage.files.disk.lacksSums(file))) found.push(file)
+    }
+    return found
   }
 
   async checkpoint(silentNodes: readonly number[] = [], repository: string | null = null): Promise<Checkpoint> {

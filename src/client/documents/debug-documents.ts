@@ -54,7 +54,7 @@ export interface DebugMerge extends DebugTable {
   readonly files: readonly string[]
   readonly rows: number
   readonly bytes: number
-  readonly reason: 'level' | 'rest' | 'hidden'
+  readonly reason: 'level' | 'rest' | 'hidden' | 'old'
 }
 
 /** A finished merge; `bytes` is the size of the files that it read. */
@@ -346,6 +346,8 @@ export interface DebugDocuments {
     readonly running: readonly DebugRunningMerge[]
     /** Most merges that may run at the same time. */
     readonly jobs_max: number
+    /** With `rewrite_old=true`: how many chosen files lack pages. Versions up to 0.5.0 ignore that parameter. */
+    readonly old_files?: number
   }
   readonly buckets: { readonly buckets: readonly DebugBucket[] }
   readonly cardinality: {

@@ -24,11 +24,13 @@ import type {
   DebugParams,
   DebugTable,
 } from '../../client/documents/debug-documents.js'
+import { HyperbyteError } from '../../engine/client.js'
 
 const REASON = {
   level: 'several files of one level',
   rest: 'several files that fit into one',
   hidden: 'deleted rows are still in it',
+  old: 'it has no pages and checksums',
 } as const satisfies Record<DebugMerge['reason'], string>
 
 export default class DebugCompact extends BaseCommand {
@@ -42,6 +44,8 @@ A server merges in the background, as a job that \`hyperbyte top --view jobs\` s
 
 --explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file. Files of millions of rows that follow each other in time stay separate, because that makes queries faster.
 
+--rewrite-old also rewrites the files of versions up to 0.5.0, so that a short query reads only some of their pages. It skips cold files and files of up to 64 KiB. The next backup copies the rewritten files again. In a cluster, run it on each node.
+
 EXIT CODES
   0 done, or started without --wait   3 some merges failed   4 server unreachable   5 not an admin   6 no such database
   9 a server holds the data directory   11 disk full   130 stopped by Ctrl-C: finished merges stay`
@@ -50,6 +54,7 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %> --database telegraf --explain',
     '<%= config.bin %> <%= command.id %> --database telegraf --measurement cpu --until -7d --yes --wait --jobs 2',
     '<%= config.bin %> <%= command.id %> --wait',
+    '<%= config.bin %> <%= command.id %> --rewrite-old --yes --wait',
   ]
   static override flags = {
     ...targetFlags,
@@ -67,6 +72,10 @@ EXIT CODES
     wait: Flags.boolean({
       summary: 'Wait until the merges are done: with --yes the new ones, else those that run now.',
     }),
+    'rewrite-old': Flags.boolean({
+      summary: 'Also rewrite files that have no pages and checksums.',
+      exclusive: ['explain'],
+    }),
     explain: Flags.boolean({ summary: 'List every shard group and why its files are merged or not.' }),
     ...listFlags,
     ...progressFlags,
@@ -77,7 +86,10 @@ EXIT CODES
     return await withDebugSource(flags, async (source) => {
       const params = { ...tableParams(flags), ...timeRangeParams(flags) }
       const buckets = flags.explain ? (await source.ask('buckets', params)).buckets : null
-      const { merges, running, jobs_max: jobsMax } = await source.ask('merges', params)
+      const order = flags['rewrite-old'] ? { rewrite_old: 'true', ...params } : params
+      const { merges, running, jobs_max: jobsMax, old_files: oldCount } = await source.ask('merges', order)
+      if (flags['rewrite-old'] && oldCount === undefined)
+        throw new HyperbyteError('unsupported', `${source.name} cannot write pages; upgrade it to 0.6.0 or later`)
       if (buckets !== null) this.log(renderBuckets(buckets, flags))
       else
         this.log(
@@ -85,7 +97,7 @@ EXIT CODES
         )
       for (const merge of running) this.log(`merging now ${placeOf(merge)}: ${merge.files.length} files`)
       if (flags.jobs > jobsMax) this.note(`${source.name} allows only ${jobsMax} merges at a time`)
-      const job = flags.yes ? await this.#mergeAll(source, params, merges, flags) : null
+      const job = flags.yes ? await this.#mergeAll(source, order, merges, flags) : null
       if (!flags.yes && flags.wait) await this.#waitForRunning(source, params, flags)
       if (!flags.yes && !flags.wait && merges.length > 0) talk.surprise('nothing was changed; add --yes to merge')
       return { schema: 'hyperbyte.debug.compact/1', merges, running, jobs_max: jobsMax, buckets, job }

@@ -14,6 +14,7 @@ import type {
 } from '../../client/documents/debug-documents.js'
 import {
   type DoneMerge,
+  type Engine,
   type FileEntry,
   formatTime,
   HyperbyteError,
@@ -29,13 +30,15 @@ import { toTable } from './table-documents.js'
 /** Merges in one answer; `after` asks for the next ones. */
 const TOLD_COUNT_MAX = 1000
 
-export function makeMerges({ engine }: DocumentContext, params: DebugParams): DebugDocuments['merges'] {
+export async function makeMerges({ engine }: DocumentContext, params: DebugParams): Promise<DebugDocuments['merges']> {
   const { inspection } = engine.observe
   const isWanted = isWantedMerge(params)
+  const oldFiles = await findOldFiles(engine, params)
   return {
-    merges: inspection.plannedMerges().filter(isWanted).map(toMerge),
+    merges: inspection.plannedMerges(oldFiles).filter(isWanted).map(toMerge),
     running: inspection.runningMerges().filter(isWanted).map(toRunningMerge),
     jobs_max: inspection.mergePlaceCount,
+    ...(oldFiles && { old_files: oldFiles.length }),
   }
 }
 
@@ -45,7 +48,10 @@ export function makeBuckets({ engine }: DocumentContext, params: DebugParams): D
 }
 
 /** Starts a merge job. With `cancel` it stops one instead, which still finishes its running merges. */
-export function makeCompact({ mergeJobs }: DocumentContext, params: DebugParams): DebugDocuments['compact'] {
+export async function makeCompact(
+  { engine, mergeJobs }: DocumentContext,
+  params: DebugParams,
+): Promise<DebugDocuments['compact']> {
   const { cancel } = params
   if (cancel !== undefined) {
     const job = mergeJobs.cancel(cancel)
@@ -54,7 +60,9 @@ export function makeCompact({ mergeJobs }: DocumentContext, params: DebugParams)
   }
   const jobCount = Math.max(1, Number(numberParam(params, 'jobs')))
   const title = ['db', 'rp', 'measurement'].flatMap((name) => params[name] ?? []).join('.') || 'all databases'
-  return { job: toMergeJob(mergeJobs.start({ title, isWanted: isWantedMerge(params), jobCount, isFlushed: true })) }
+  const oldFiles = await findOldFiles(engine, params)
+  const order = { title, isWanted: isWantedMerge(params), oldFiles, jobCount, isFlushed: true }
+  return { job: toMergeJob(mergeJobs.start(order)) }
 }
 
 /** `id`: list only this job. `after`: skip this number of its merges. */
@@ -62,6 +70,12 @@ export function makeCompaction({ mergeJobs }: DocumentContext, params: DebugPara
   const after = Number(numberParam(params, 'after'))
   const jobs = mergeJobs.list().filter(({ id }) => params['id'] === undefined || params['id'] === id)
   return { jobs: jobs.map((job) => toMergeJob(job, after)) }
+}
+
+async function findOldFiles(engine: Engine, params: DebugParams): Promise<FileEntry[] | undefined> {
+  if (params['rewrite_old'] !== 'true') return undefined
+  const isWanted = isWantedMerge(params)
+  return await engine.requireFiles().findOldFiles((file) => isWanted({ files: [file] }))
 }
 
 /** Selects merges by table, and by time: those that read a file with rows in `[start, end)`. */

@@ -4,12 +4,14 @@
  * others unless the disk is full.
  */
 
-import { type DoneMerge, type Engine, HyperbyteError, type PlannedMerge } from '../../engine/index.js'
+import { type DoneMerge, type Engine, type FileEntry, HyperbyteError, type PlannedMerge } from '../../engine/index.js'
 import type { JobHandle, JobRegistry, JobState } from '../activity/job-registry.js'
 
 export interface MergeOrder {
   readonly title: string
   readonly isWanted: (merge: PlannedMerge) => boolean
+  /** Files to rewrite even if they need no merge. */
+  readonly oldFiles?: readonly FileEntry[] | undefined
   /** Merges at a time; the engine may allow fewer. */
   readonly jobCount: number
   /** Flush rows in memory to files first. */
@@ -101,7 +103,7 @@ class Job {
     this.#order = order
     this.#jobCount = Math.min(order.jobCount, engine.observe.inspection.mergePlaceCount)
     this.#startedMs = nowMs()
-    const planned = engine.observe.inspection.plannedMerges().filter(order.isWanted)
+    const planned = engine.observe.inspection.plannedMerges(order.oldFiles).filter(order.isWanted)
     const totalBytes = planned.reduce((sum, { files }) => sum + bytesOf(files), 0)
     this.#handle = registry.start({ kind: 'compaction', title: order.title, totalBytes, cancel: () => this.cancel() })
   }
@@ -155,7 +157,7 @@ class Job {
         return true
       }
       try {
-        const done = await this.#options.engine.requireFiles().mergeNext(isWanted)
+        const done = await this.#options.engine.requireFiles().mergeNext(isWanted, this.#order.oldFiles)
         if (done === null) return
         this.#done.push(done)
         this.#readBytes += bytesOf(done.files)

@@ -53,7 +53,7 @@ export interface Inspection {
   readonly dataDir: string
   files(): readonly FileFacts[]
   /** The next merge of each shard group that needs one, except where a merge is running. */
-  plannedMerges(): readonly PlannedMerge[]
+  plannedMerges(oldFiles?: readonly FileEntry[]): readonly PlannedMerge[]
   /** Oldest first. */
   runningMerges(): readonly RunningMerge[]
   /** How many merges may run at the same time. */
@@ -95,10 +95,12 @@ export class EngineInspection implements Inspection {
     )
   }
 
-  plannedMerges(): readonly PlannedMerge[] {
+  plannedMerges(oldFiles?: readonly FileEntry[]): readonly PlannedMerge[] {
     const running = this.runningMerges()
     const isRunning = (merge: PlannedMerge): boolean => running.some((each) => bucketKey(each) === bucketKey(merge))
-    return [...this.#state.storage.plannedMerges(() => true)].map(toPlannedMerge).filter((each) => !isRunning(each))
+    return [...this.#state.storage.plannedMerges(() => true, oldFiles)]
+      .map(toPlannedMerge)
+      .filter((each) => !isRunning(each))
   }
 
   runningMerges(): readonly RunningMerge[] {

@@ -245,13 +245,14 @@ export class Storage {
   compactOnce(
     isAtRest: IsShardGroupAtRest,
     isWanted?: (merge: ShardGroupMerge) => boolean,
+    oldFiles?: readonly FileEntry[],
   ): Promise<MergeChange | null> {
-    return mergeNext(this.#parts, isAtRest, isWanted)
+    return mergeNext(this.#parts, isAtRest, isWanted, oldFiles)
   }
 
   /** Returns the next merge of each shard group that needs one. */
-  plannedMerges(isAtRest: IsShardGroupAtRest): Iterable<ShardGroupMerge> {
-    return plannedMerges(this.#parts, isAtRest)
+  plannedMerges(isAtRest: IsShardGroupAtRest, oldFiles?: readonly FileEntry[]): Iterable<ShardGroupMerge> {
+    return plannedMerges(this.#parts, isAtRest, oldFiles)
   }
 
   /** See `explainMerge`. */

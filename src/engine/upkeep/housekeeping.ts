@@ -109,7 +109,7 @@ export class Housekeeping {
    * See `FileStore.mergeNext`. On a full disk it throws `no-space` instead of merging: the little room is for drops and
    * deletes.
    */
-  mergeNext(isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
+  mergeNext(isWanted: (merge: PlannedMerge) => boolean, oldFiles?: readonly FileEntry[]): Promise<DoneMerge | null> {
     const isWantedNow = (merge: PlannedMerge): boolean => {
       if (!isWanted(merge)) return false
       if (this.#state.isReadOnly) {
@@ -120,7 +120,7 @@ export class Housekeeping {
       }
       return true
     }
-    return this.#merges.mergeNext(() => true, isWantedNow)
+    return this.#merges.mergeNext(() => true, isWantedNow, oldFiles)
   }
 
   get merges(): Pick<MergeRunner, 'running' | 'placeCount' | 'compactionCount'> {

@@ -8,7 +8,7 @@ import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
-import type { IsShardGroupAtRest } from '../storage/write/plan-merges.js'
+import type { IsShardGroupAtRest, ShardGroupMerge } from '../storage/write/plan-merges.js'
 import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-merge.js'
 
 /** A failed merge is tried again after this time. */
@@ -60,7 +60,11 @@ export class MergeRunner {
   }
 
   /** Does one merge that `isWanted` accepts, as soon as there is a place for it. Returns null when there is none. */
-  async mergeNext(isAtRest: IsShardGroupAtRest, isWanted: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
+  async mergeNext(
+    isAtRest: IsShardGroupAtRest,
+    isWanted: (merge: PlannedMerge) => boolean,
+    oldFiles?: readonly FileEntry[],
+  ): Promise<DoneMerge | null> {
     while (!this.#isStopped) {
       if (this.#running.size >= this.placeCount) {
         await this.#nextEnd()
@@ -73,7 +77,7 @@ export class MergeRunner {
         isOneRunning ||= isTaken
         return !isTaken
       }
-      const done = await this.#mergeOnce(isAtRest, isFree)
+      const done = await this.#mergeOnce(isAtRest, isFree, oldFiles)
       if (done !== null || !isOneRunning) return done
       // The output of the running merge may need another merge.
       await this.#nextEnd()
@@ -89,19 +93,24 @@ export class MergeRunner {
     for (const wake of this.#endWaiters.splice(0)) wake()
   }
 
-  async #mergeOnce(isAtRest: IsShardGroupAtRest, isFree: (merge: PlannedMerge) => boolean): Promise<DoneMerge | null> {
+  async #mergeOnce(
+    isAtRest: IsShardGroupAtRest,
+    isFree: (merge: PlannedMerge) => boolean,
+    oldFiles?: readonly FileEntry[],
+  ): Promise<DoneMerge | null> {
     const { monotonicMs } = this.#state.options
     const startedMs = monotonicMs()
     let chosen: PlannedMerge | null = null
     try {
-      // `compactOnce` chooses before its first `await`, so that two calls cannot choose the same merge.
-      const made = await this.#state.storage.compactOnce(isAtRest, (merge) => {
+      const choose = (merge: ShardGroupMerge): boolean => {
         const planned = toPlannedMerge(merge)
         if (!isFree(planned)) return false
         chosen = planned
         this.#running.set(bucketKey(planned), { merge: planned, inputs: new Set(planned.files), startedMs })
         return true
-      })
+      }
+      // `compactOnce` chooses before its first `await`, so that two calls cannot choose the same merge.
+      const made = await this.#state.storage.compactOnce(isAtRest, choose, oldFiles)
       if (made === null) return null
       await this.#state.commits.applyChange(made.change, () => [])
       this.compactionCount++

@@ -11,9 +11,9 @@ export interface PlannedMerge {
   readonly files: readonly FileEntry[]
   /**
    * `level`: the files are neighbours of one level. `rest`: clients no longer write to the shard group. `hidden`: deletes
-   * have hidden rows of the file.
+   * have hidden rows of the file. `old`: the file has no pages and checksums, and a user has asked for them.
    */
-  readonly reason: 'level' | 'rest' | 'hidden'
+  readonly reason: 'level' | 'rest' | 'hidden' | 'old'
 }
 
 export interface DoneMerge extends PlannedMerge {
@@ -22,8 +22,8 @@ export interface DoneMerge extends PlannedMerge {
   readonly elapsedMs: number
 }
 
-export function toPlannedMerge({ table, bucketStartNs, plan }: ShardGroupMerge): PlannedMerge {
-  return { table, bucketStartNs, files: plan, reason: reasonOf(plan) }
+export function toPlannedMerge({ table, bucketStartNs, plan, isOld }: ShardGroupMerge): PlannedMerge {
+  return { table, bucketStartNs, files: plan, reason: isOld ? 'old' : reasonOf(plan) }
 }
 
 /** `plan`: the files of a merge. */

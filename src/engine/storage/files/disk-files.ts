@@ -87,6 +87,13 @@ export class DiskFiles implements FileBytes {
     return new FileLayout(await this.#readEnd(file, 0), false)
   }
 
+  /** Whether the file is large enough for checksums, but has none that can be read. */
+  async lacksSums(file: FileEntry): Promise<boolean> {
+    if (isSmall(file)) return false
+    const end = await this.#readEnd(file, SectorSums.bytesMax(file.byteCount)).catch(() => null)
+    return end === null || SectorSums.parse(end, file.byteCount) === null
+  }
+
   /** Reads from `leadBytes` before the footer to the end. */
   #readEnd(file: FileEntry, leadBytes: number): Promise<Uint8Array> {
     return this.withReader(file, async (read) => {

@@ -40,8 +40,9 @@ export async function mergeNext(
   parts: StorageParts,
   isAtRest: IsShardGroupAtRest,
   isWanted: (merge: ShardGroupMerge) => boolean = () => true,
+  oldFiles?: readonly FileEntry[],
 ): Promise<MergeChange | null> {
-  for (const merge of plannedMerges(parts, isAtRest)) {
+  for (const merge of plannedMerges(parts, isAtRest, oldFiles)) {
     if (isWanted(merge)) return { merge, change: await mergeShardGroup(parts, merge) }
   }
   return null

@@ -25,6 +25,8 @@ export interface ShardGroupFiles extends Bucket {
 export interface ShardGroupMerge extends Bucket {
   readonly plan: CompactionPlan
   readonly isAtRest: boolean
+  /** The plan is one file that is rewritten only for its old format. */
+  readonly isOld?: boolean
 }
 
 type PlanParts = Pick<StorageParts, 'tables' | 'options'>
@@ -38,12 +40,22 @@ const knownPlans = new WeakMap<
   { readonly key: string; readonly plans: Map<boolean, CompactionPlan | null> }
 >()
 
-/** The next merge of each shard group that needs one. */
-export function* plannedMerges(parts: PlanParts, isGroupAtRest: IsShardGroupAtRest): Generator<ShardGroupMerge> {
+/** The next merge of each shard group that needs one, and then a rewrite of each of the `oldFiles` that these merges leave. */
+export function* plannedMerges(
+  parts: PlanParts,
+  isGroupAtRest: IsShardGroupAtRest,
+  oldFiles: readonly FileEntry[] = [],
+): Generator<ShardGroupMerge> {
+  const inputs = new Set<FileEntry>()
   for (const candidate of mergeCandidates(parts)) {
     const isAtRest = isGroupAtRest(candidate)
     const plan = planMerge(parts, candidate, isAtRest)
     if (plan !== null) yield { table: candidate.table, bucketStartNs: candidate.bucketStartNs, plan, isAtRest }
+    for (const file of plan ?? []) inputs.add(file)
+  }
+  for (const file of oldFiles) {
+    if (inputs.has(file) || !parts.tables.has(file)) continue
+    yield { table: file.table, bucketStartNs: file.bucketStartNs, plan: [file], isAtRest: true, isOld: true }
   }
 }
 
