@@ -181,13 +181,13 @@ export const ENGINE_COUNTERS = {
     statsKey: 'readOnly',
     text: '1 while the server refuses writes because the disk is full, read-only, failing or stalled.',
     read: ({ state }) =>
-      state.isReadOnly || state.reserve.stalls.isStalled || state.options.faults?.isDiskFull === true,
+      state.isReadOnly || state.isStalled || state.options.faults?.isDiskFull === true,
   },
   isDiskStalled: {
     kind: 'gauge',
     metric: 'disk_stalled',
     text: '1 while a request to the disk has been waiting for longer than coordinator.write-timeout.',
-    read: ({ state }) => state.reserve.stalls.isStalled,
+    read: ({ state }) => state.isStalled,
   },
   columnCacheBytes: {
     kind: 'gauge',

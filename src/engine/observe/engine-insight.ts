@@ -129,8 +129,8 @@ export class LocalInsight implements EngineInsight {
   }
 
   writeRefusal(): string | null {
-    const { options, isReadOnly, refusalText, reserve } = this.#sources.state
-    if (reserve.stalls.isStalled) return STALL_TEXT
+    const { options, isReadOnly, isStalled, refusalText } = this.#sources.state
+    if (isStalled) return STALL_TEXT
     if (options.faults?.isDiskFull) return REFUSAL_TEXTS.full
     return isReadOnly ? refusalText : null
   }

@@ -104,6 +104,10 @@ export class EngineState extends EngineMetadata implements FileState {
     return this.wal.isReadOnly || this.registry.isBroken || this.registryPlace.fault !== null
   }
 
+  get isStalled(): boolean {
+    return this.reserve.stalls.isStalled
+  }
+
   /** Why a store is no longer at its path; null while both are there. */
   get placeFault(): string | null {
     return this.registryPlace.fault ?? this.wal.placeFault

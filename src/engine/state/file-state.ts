@@ -18,6 +18,8 @@ export interface FileState extends Metadata {
   readonly fileDamages: FileDamages
   /** Rows are refused, because the disk has refused a write. disk-recovery.ts ends that. */
   readonly isReadOnly: boolean
+  /** A request to the disk has been waiting for longer than the timeout of writes. */
+  readonly isStalled: boolean
   /** Why rows are refused, while `isReadOnly`. */
   readonly refusalText: string
 }

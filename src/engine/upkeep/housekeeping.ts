@@ -19,6 +19,10 @@ import type { Retention } from './retention.js'
 import { SeriesSweep } from './series-sweep.js'
 
 const TICK_MS = 1000
+/** The disk is checked at least this often. A check each second would be most of an idle server's work. */
+const DISK_CHECK_MS = 10_000
+/** The free space is also checked whenever the size of the WAL has changed by this much. */
+const SPACE_CHECK_BYTES = 2 ** 16
 /** A shard group is at rest when it got no flush for this long, and for two flush ages. */
 const REST_MS_MIN = 30_000
 const RETENTION_CHECK_MS = 10 * 60_000
@@ -65,6 +69,8 @@ export class Housekeeping {
   /** The actions of `#beginAlone` that have not ended. */
   readonly #runningActions = new Set<string>()
   #wasStalled = false
+  /** The time and the size of the WAL at the last checks of the disk. */
+  readonly #checked = { atMs: Number.NEGATIVE_INFINITY, byteCount: 0 }
   #retentionCheckedAtMs = 0
   /** The metadata at the last check: an altered policy applies at once. */
   #checkedMeta: MetaState | null = null
@@ -160,14 +166,13 @@ export class Housekeeping {
   }
 
   #tick(): void {
-    const { options, reserve, wal } = this.#state
+    const { options, wal } = this.#state
     if (this.#checkStall()) return
     this.#flusher.flushIfDue()
-    this.#beginAlone('check the directories of the stores', () => this.#disk.checkPlaces())
+    this.#checkDisk()
     if (this.#state.isReadOnly) {
       this.#disk.recover().catch((error) => this.#state.logFault('make the disk accept writes again', error))
     } else {
-      this.#beginAlone('check the free space', () => reserve.stalls.watch(reserve.look()))
       this.#beginAlone('look at the holds of backups', () => this.#state.redo.look())
       this.#beginAlone('truncate the WAL', () => wal.trim())
     }
@@ -179,6 +184,21 @@ export class Housekeeping {
     this.#sweepSeries()
     // On a full disk, the room of the reserve is for drops and deletes.
     if (this.#compacting === null && !this.#flusher.isBusy && !this.#state.isReadOnly) this.#startCompaction()
+  }
+
+  #checkDisk(): void {
+    const { options, reserve, wal, storage, isReadOnly } = this.#state
+    const checked = this.#checked
+    const isDue = isReadOnly || options.monotonicMs() - checked.atMs >= DISK_CHECK_MS
+    if (isDue) checked.atMs = options.monotonicMs()
+    // If the WAL is no longer at its path, its rows need a flush at once.
+    if (isDue || storage.memoryRowCount > 0) {
+      this.#beginAlone('check the directories of the stores', () => this.#disk.checkPlaces())
+    }
+    if (!isReadOnly && (isDue || Math.abs(wal.byteCount - checked.byteCount) >= SPACE_CHECK_BYTES)) {
+      checked.byteCount = wal.byteCount
+      this.#beginAlone('check the free space', () => reserve.stalls.watch(reserve.look()))
+    }
   }
 
   /** Returns whether the disk is stalled, and logs each change. */
