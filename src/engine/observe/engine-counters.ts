@@ -180,8 +180,7 @@ export const ENGINE_COUNTERS = {
     metric: 'read_only',
     statsKey: 'readOnly',
     text: '1 while the server refuses writes because the disk is full, read-only, failing or stalled.',
-    read: ({ state }) =>
-      state.isReadOnly || state.isStalled || state.options.faults?.isDiskFull === true,
+    read: ({ state }) => state.isReadOnly || state.isStalled || state.options.faults?.isDiskFull === true,
   },
   isDiskStalled: {
     kind: 'gauge',

@@ -31,7 +31,6 @@ export class FakeEngine implements Engine {
   readonly clickhouse = null
   readonly files: FileStore = {
     tier: null,
-    metadataShortage: () => null,
     checkpoint: () => Promise.reject(new Error('nothing to copy')),
     readChanges: () => Promise.reject(new Error('nothing to read')),
     warmUp: async () => {},
@@ -49,6 +48,7 @@ export class FakeEngine implements Engine {
     }),
   }
   readonly requireFiles = (): FileStore => this.files
+  readonly metadataShortage = () => null
   readonly failedChecks = () => []
   readonly writes: WriteRequest[] = []
   readonly queries: QueryRequest[] = []
