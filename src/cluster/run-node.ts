@@ -62,13 +62,13 @@ export class ClusterNode implements Agreement {
     this.#options = options
   }
 
-  /** Converts a single server's data for the first member. Call this before the engine opens, with a single server's options. */
-  async prepare(options: EngineOptions): Promise<void> {
+  /** Converts a single server's data for the first member. Call this before the engine opens, with a single server's options. Returns whether it did. */
+  async prepare(options: EngineOptions): Promise<boolean> {
     const { dataDir, join, log } = this.#options
-    if (join.length === 0 && isDataDirectory(dataDir) && !existsSync(raftDirectoryOf(dataDir))) {
-      log.info("converting a single server's data for the first node of a cluster")
-      await becomeMember(options)
-    }
+    if (join.length > 0 || !isDataDirectory(dataDir) || existsSync(raftDirectoryOf(dataDir))) return false
+    log.info("converting a single server's data for the first node of a cluster")
+    await becomeMember(options)
+    return true
   }
 
   /** Call this once the engine is open. Joining continues in the background. */

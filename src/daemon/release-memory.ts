@@ -60,8 +60,8 @@ export function releaseUnusedMemory(): () => Promise<void> {
   }
 }
 
-export async function releaseMemory(): Promise<void> {
-  if (getHeapStatistics().used_heap_size <= HEAP_BYTES_MAX) collectGarbage('major')
+export async function releaseMemory(heapBytesMax = HEAP_BYTES_MAX): Promise<void> {
+  if (getHeapStatistics().used_heap_size <= heapBytesMax) collectGarbage('major')
   await sleep(SWEEP_MS)
   await trimAllocators()
 }

@@ -37,7 +37,7 @@ import { paceCompiler } from './pace-compiler.js'
 import { limitYoungGeneration, paceGarbage } from './pace-garbage.js'
 import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
-import { releaseUnusedMemory } from './release-memory.js'
+import { releaseMemory, releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 
@@ -156,7 +156,8 @@ async function serve(
   // Only a server moves the WAL. Commands use it where it is.
   const engineOptions = { ...toEngineOptions(values, log, activity.record, faults), walPath: values['data.wal-path'] }
   if (options.isAdopting) engineOptions.clickhouse &&= { ...engineOptions.clickhouse, ifOwned: 'adopt' }
-  await cluster?.prepare(engineOptions)
+  // A conversion opens an engine of its own, and a small server has no memory for two.
+  if (await cluster?.prepare(engineOptions)) await releaseMemory(Number.POSITIVE_INFINITY)
   const shared = {
     keptLogBytesMax: values['cluster.log-size'],
     digestRestMs: values['cluster.compare-interval'],
