@@ -3,8 +3,9 @@
  * this process, which gets the signals. Nothing is awaited before it starts, because `bin/run.js` sizes the thread pool.
  */
 
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { makeDirectorySync } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 import { findProgram, runProgram } from './run-program.js'
 import { becomeOwner } from './volume.js'
@@ -70,7 +71,7 @@ function applyPidFile(args: readonly string[]): readonly string[] {
   const [, file] = words.splice(index, 2)
   if (file === undefined) throw new OperationError('-pidfile needs a file', { exit: 'usage' })
   if (file === '') return words
-  mkdirSync(dirname(file), { recursive: true })
+  makeDirectorySync(dirname(file))
   writeFileSync(file, String(process.pid))
   process.once('exit', () => {
     try {

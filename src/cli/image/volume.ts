@@ -1,7 +1,8 @@
 /** The image's volume: where it is, and who owns it. */
 
-import { chownSync, existsSync, mkdirSync, statSync } from 'node:fs'
+import { chownSync, existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { makeDirectorySync } from '../../engine/client.js'
 
 export function findVolume(): { readonly volume: string; readonly dataDir: string } {
   const volume = resolve(process.env['HYPERBYTE_FROM_INFLUXDB'] || '/var/lib/influxdb')
@@ -33,6 +34,6 @@ export function becomeOwner(): void {
 export function makeDataDirectory(): void {
   const { dataDir } = findVolume()
   const owner = otherOwner()
-  mkdirSync(dataDir, { recursive: true, mode: 0o700 })
+  makeDirectorySync(dataDir, 0o700)
   if (owner !== null) chownSync(dataDir, owner.uid, owner.gid)
 }

@@ -1,10 +1,10 @@
 /** Writes the files of `config init --inherit`. Only the owner and the group can read the copies, and a configuration with secrets. */
 
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { LoadedConfig } from '../../config/load-config.js'
 import { planHandOver } from '../../config/plan-hand-over.js'
-import { replaceFile } from '../../engine/client.js'
+import { makeDirectorySync, replaceFile } from '../../engine/client.js'
 
 /** Resolves with notes for the operator. The configuration is written last, so it never names a missing copy. */
 export async function writeHandOver(config: LoadedConfig, file: string): Promise<readonly string[]> {
@@ -21,7 +21,7 @@ export async function writeHandOver(config: LoadedConfig, file: string): Promise
 }
 
 async function copy(from: string, to: string): Promise<void> {
-  mkdirSync(dirname(to), { recursive: true })
+  makeDirectorySync(dirname(to))
   if (!statSync(from).isDirectory()) return await replaceFile(to, readFileSync(from))
   for (const name of readdirSync(from)) await copy(join(from, name), join(to, name))
 }

@@ -7,9 +7,10 @@
  */
 
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
+import { chmod, readdir, rename, rm, symlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { makeDirectory } from '../../engine/client.js'
 import { syncPath } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import type { Manifest } from './repository/manifest.js'
@@ -32,7 +33,7 @@ export async function writeFlatBackup<T>(
   mode: number,
   fill: (store: DirectoryStore) => Promise<T>,
 ): Promise<T> {
-  await mkdir(folder, { recursive: true, mode: 0o700 })
+  await makeDirectory(folder, 0o700)
   const prefix = await reservePrefix(folder)
   const store = new DirectoryStore(prefix + PARTIAL)
   const moved: string[] = []
@@ -60,7 +61,7 @@ async function reservePrefix(folder: string): Promise<string> {
   for (;;) {
     const prefix = join(folder, `${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.hyperbyte.`)
     const isFree = !existsSync(prefix + ROOT_KEY)
-    if (isFree && (await mkdir(prefix + PARTIAL, { recursive: true, mode: 0o700 })) !== undefined) return prefix
+    if (isFree && (await makeDirectory(prefix + PARTIAL, 0o700)).length > 0) return prefix
     await sleep(100)
   }
 }
@@ -81,7 +82,7 @@ export async function* readFlatBackups(
     const store = new DirectoryStore(join(scratch, stamp))
     for (const [name, , key] of own) {
       const link = store.fileOf(key.replaceAll('_', '/'))
-      await mkdir(dirname(link), { recursive: true })
+      await makeDirectory(dirname(link))
       await symlink(join(folder, name), link)
     }
     const repository = await Repository.openIfThere(store)

@@ -74,6 +74,7 @@ test('a backup reads its snapshot to the end while a WAL that the disk refused i
     giveUp: async () => false,
     refusal: 'full',
     noteRefusal: () => {},
+    stalls: { watch: (work: unknown) => work },
   } as unknown as Reserve
   const wal = await Wal.open({ directory, durability: 'every_write', nowNs: () => 0n, flushedSequence: 0n, reserve })
   for (let i = 0; i < 3; i++) await wal.append(noise())

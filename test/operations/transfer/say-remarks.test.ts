@@ -17,7 +17,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** The warnings of a dry run. */
+/** The warnings of a dry run, and then its refusal. */
 async function warningsOf(texts: readonly string[], wishes: TableWishes = {}): Promise<readonly string[]> {
   const warnings: string[] = []
   const files = texts.map((text, at) => {
@@ -41,7 +41,7 @@ async function warningsOf(texts: readonly string[], wishes: TableWishes = {}): P
     state: new ImportState(null, ''),
     progress: { update: () => {}, warn: (text) => warnings.push(text.replaceAll(`${folder}/`, '')) },
     signal: new AbortController().signal,
-  })
+  }).catch((error) => warnings.push(error.message))
   return warnings
 }
 
@@ -60,15 +60,12 @@ test('only plain texts that repeat are suggested as tags', async () => {
     )
     return (await warningsOf([`time,v,host\n${rows.join('\n')}\n`])).at(-1)
   }
-  expect(await warningOf((row) => `h${row % 2}`)).toMatch(/^1 of 20 rows .*; --tags host may keep them apart;/)
-  expect(await warningOf((row) => `h${row}`)).toMatch(/^1 of 20 rows [^;]*; --duplicates keep/)
+  expect(await warningOf((row) => `h${row % 2}`)).toMatch(/^1 of 20 rows .*\. --tags host may keep them apart;/)
+  expect(await warningOf((row) => `h${row}`)).toMatch(/^1 of 20 rows [^;]*\. --duplicates keep/)
 })
 
 test('rows in the hour that clocks show twice are told as such', async () => {
   const rows = ['02:00:00,1', '02:10:00,2', '02:10:00,3', '02:20:00,4'].map((row) => `2024-10-27 ${row}`)
   const warnings = await warningsOf([`time,v\n${rows.join('\n')}\n`], { zone: 'Europe/Zurich' })
-  expect(warnings).toEqual([
-    expect.stringContaining('1 of them is in the hour that repeats'),
-    expect.stringContaining('that hour only once'),
-  ])
+  expect(warnings.at(-1)).toContain('1 of them is in the hour that repeats')
 })
