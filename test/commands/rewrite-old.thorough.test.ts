@@ -25,6 +25,8 @@ test('--rewrite-old rewrites each chosen file without checksums once, and keeps 
     state: 'done',
     merges: [{ measurement: 'own', reason: 'old' }],
   })
+  const typo = await runBin(['debug', 'compact', '--data-dir', db.dataDir, '--rewrite-old', '--yes', '-m', 'typo'])
+  expect(typo).toMatchObject({ exit: 6, stdout: '', stderr: expect.stringContaining('measurement typo') })
   const { merges } = await compact()
   expect(merges.filter(({ reason }) => reason === 'old')).toMatchObject([{ measurement: '(shared)' }])
   db = await db.reopen()

@@ -102,7 +102,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (message.includes('create admin user first')) return HINT_OF_NO_USER
   if (status === 401 && message === 'user not found') return HINT_OF_TOKEN_USER
   if (status === 401 && REFUSED_TOKEN.test(message)) return HINT_OF_TOKEN
-  if (message.includes('requires admin privilege')) return 'this needs an admin: give the name of one with --username'
+  if (/requires admin privilege|admin privilege required/.test(message))
+    return 'this needs an admin: give the name of one with --username'
   if (message === NO_CLUSTER) return 'start a cluster with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'

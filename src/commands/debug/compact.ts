@@ -10,6 +10,7 @@ import { tableFlags, tableParams } from '../../cli/debug/table-flags.js'
 import { textColumns } from '../../cli/debug/text-columns.js'
 import { timeRangeFlags, timeRangeParams } from '../../cli/debug/time-range-flags.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
 import { formatBytes, formatSeconds } from '../../cli/progress/format-quantity.js'
@@ -47,7 +48,8 @@ A server merges in the background, as a job that \`hyperbyte top --view jobs\` s
 --rewrite-old also rewrites the files of versions up to 0.5.0, so that a short query reads only some of their pages. It skips cold files and files of up to 64 KiB. The next backup copies the rewritten files again. In a cluster, run it on each node.
 
 EXIT CODES
-  0 done, or started without --wait   3 some merges failed   4 server unreachable   5 not an admin   6 no such database
+  0 done, or started without --wait   3 some merges failed   4 server unreachable   5 not an admin
+  6 no such database, or with --rewrite-old no files of the measurement
   9 a server holds the data directory   11 disk full   130 stopped by Ctrl-C: finished merges stay`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --database telegraf',
@@ -90,6 +92,10 @@ EXIT CODES
       const { merges, running, jobs_max: jobsMax, old_files: oldCount } = await source.ask('merges', order)
       if (flags['rewrite-old'] && oldCount === undefined)
         throw new HyperbyteError('unsupported', `${source.name} cannot write pages; upgrade it to 0.6.0 or later`)
+      if (flags['rewrite-old']) {
+        if (merges.length === 0) await requireMeasurement(source, flags)
+        this.note('--rewrite-old skips cold files and files of up to 64 KiB')
+      }
       if (buckets !== null) this.log(renderBuckets(buckets, flags))
       else
         this.log(
@@ -163,6 +169,14 @@ EXIT CODES
 }
 
 type CompactFlags = Interfaces.InferredFlags<typeof DebugCompact.flags & typeof DebugCompact.baseFlags>
+
+async function requireMeasurement(source: DebugSource, flags: CompactFlags): Promise<void> {
+  if (flags.measurement === undefined || (await source.ask('buckets', tableParams(flags))).buckets.length > 0) return
+  throw new OperationError(`found no files of the measurement ${flags.measurement}`, {
+    exit: 'missing',
+    hint: 'check the name with SHOW MEASUREMENTS',
+  })
+}
 
 function renderMerges(merges: readonly DebugMerge[], options: ListOptions): string {
   const rows = merges.map((merge) => [

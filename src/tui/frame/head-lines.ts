@@ -50,8 +50,9 @@ function versionOf({ sample }: TopState): string {
 /** `prod · 3 nodes · leader n1 (term 12)`; for a single node its address. */
 function placeOf({ sample, connection }: TopState): string {
   const host = connection.host.replace(/^https?:\/\//, '')
-  if (sample === null || sample.nodes.length <= 1) {
-    const role = sample?.nodes[0]?.role ?? 'single'
+  if (sample === null) return clean(host)
+  if (sample.nodes.length <= 1) {
+    const role = sample.nodes[0]?.role ?? 'single'
     return clean(`${host} · ${role === 'single' ? 'single node' : `${role} in a cluster`}`)
   }
   const { raft } = sample

@@ -52,6 +52,7 @@ describe('any frame', () => {
     }
     const textOf = (state: typeof opened): string => buildFrame(state, 40).lines.map(plainText).join('\n')
     for (const view of VIEW_IDS) expect(textOf({ ...opened, sample, view })).not.toContain('single node')
+    expect(textOf({ ...opened, sample: null })).not.toContain('single node')
     expect(textOf({ ...opened, sample })).toContain('follower in a cluster')
   })
 })
