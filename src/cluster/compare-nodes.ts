@@ -19,6 +19,7 @@ import type { BucketAdoption } from './adopt-buckets.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { confirmDifferences, type Difference, nodesInTheRight } from './node/compare-digests.js'
+import { addCoverage } from './node/comparison-coverage.js'
 import { positionsOf } from './positions.js'
 import type { Members, NodeId } from './raft/messages.js'
 import { type Answers, type Survey, surveyNodes } from './survey-nodes.js'
@@ -26,6 +27,9 @@ import type { NodeClient } from './transport/node-client.js'
 import type { DigestAnswer, DigestRequest, Peer } from './transport/requests.js'
 
 const CATCH_UP_MS_MAX = 10_000
+/** Leaves time to ask a second and a third peer for a damaged file. */
+const HEAL_MS_MAX = 15_000
+const HEAL_LOOK_MS = 250
 /** A difference counts only if it is unchanged after a tenth of the interval. */
 const CONFIRM_SHARE = 10
 const CONFIRM_NOW_MS = 1000
@@ -59,6 +63,8 @@ export class NodeComparison {
   #isClosed = false
   /** This node's digests, before the repair, of the days that it repaired last. */
   #corrected: ReadonlySet<string> = new Set()
+  /** The damaged files that were still there after the last wait. */
+  #unhealed: ReadonlySet<number> = new Set()
   /** The differences that the last comparison did not repair. */
   differences: readonly ClusterDifference[] = []
 
@@ -83,9 +89,10 @@ export class NodeComparison {
     if (!(await condition.wait(hasAll, CATCH_UP_MS_MAX))) {
       throw new HyperbyteError('unavailable', `node ${id} does not have all records yet`)
     }
+    const isHealed = isNow && (part === undefined || part.kind === 'groups') && (await this.#waitForHealing())
     const applied = this.#parts.appliedIndex()
     const positions = await positionsOf(replica, id, members())
-    const head = { positions, appliedIndex: applied, version: DIGEST_VERSION }
+    const head = { positions, appliedIndex: applied, version: DIGEST_VERSION, isHealed }
     // Only the first request of a round brings the digests up to date.
     switch (part?.kind) {
       case 'groups':
@@ -97,6 +104,17 @@ export class NodeComparison {
       case undefined:
         return { ...head, digests: await replica.buckets.digests(isNow) }
     }
+  }
+
+  /** Gives `BucketAdoption` time to replace damaged files, once for each file. Returns whether it has replaced any. */
+  async #waitForHealing(): Promise<boolean> {
+    const { replica, condition } = this.#parts
+    const faulty = await replica.buckets.checkFiles()
+    if (faulty.every((file) => this.#unhealed.has(file))) return false
+    for (let ms = 0; ms < HEAL_MS_MAX && replica.buckets.damaged().length > 0; ms += HEAL_LOOK_MS)
+      await condition.wait(() => false, HEAL_LOOK_MS)
+    this.#unhealed = new Set(await replica.buckets.checkFiles())
+    return faulty.some((file) => !this.#unhealed.has(file))
   }
 
   /** If `from` is set, this node copies that node's data regardless of the majority. */
@@ -175,7 +193,9 @@ export class NodeComparison {
         hasTrees: replica.level >= DIGEST_TREE_LEVEL,
         counted,
       })
-      return earlier === undefined ? survey : { ...survey, found: confirmDifferences(earlier.found, survey.found) }
+      if (earlier === undefined) return survey
+      const coverage = addCoverage(survey.coverage, { healed_nodes: earlier.coverage.healed_nodes })
+      return { ...survey, coverage, found: confirmDifferences(earlier.found, survey.found) }
     }
     const first = await surveyAfter()
     if (first.found.length === 0) return first

@@ -45,7 +45,10 @@ export async function surveyNodes({ ask, hasTrees, counted }: SurveyPlan): Promi
   const collect = async (part?: DigestPart): Promise<[NodeId, DigestAnswer][]> => {
     const answers = await ask(part, nodes)
     nodes = [...answers.keys()]
-    count({ absent_nodes: counted?.filter((node) => !answers.has(node)) ?? [] })
+    count({
+      absent_nodes: counted?.filter((node) => !answers.has(node)) ?? [],
+      healed_nodes: nodes.filter((node) => answers.get(node)!.isHealed),
+    })
     for (const answer of answers.values()) noteProgress(survey, answer)
     return [...answers]
   }

@@ -8,6 +8,7 @@ import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
 import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { repetitions } from '../support/repetitions.js'
+import { runHere } from '../support/run-here.js'
 import { TestCluster } from './test-cluster.js'
 
 beforeAll(requireBuild)
@@ -68,4 +69,13 @@ test('a damaged file and a missing one are repaired while the node serves', asyn
   await expectHealed(cluster, 1, count - 1)
   await rm(await largestFileOf(cluster, 3))
   await expectHealed(cluster, 3, count - 1)
+
+  const repair = () => runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
+  // The first run loads the command and stores the digests, so that the second finds the damage before the node does.
+  await repair()
+  const { node } = (await (await fetch(`${cluster.urlOf(2)}/api/v1/cluster`)).json()) as { node: number }
+  await flipByte(await largestFileOf(cluster, 2))
+  const healed = await repair()
+  expect(healed.stdout).toMatch(new RegExp(`^node ${node} had damaged.*\nall nodes have the same points\n`))
+  expect(healed).toMatchObject({ exit: 0, stdout: expect.stringContaining(`compared ${count - 1} points`) })
 }, 600_000)

@@ -15,7 +15,10 @@ export function describeCoverage(
   const head = verdict === null || hasAnyGaps ? [] : [isWhole ? verdict : 'the compared days have no difference']
   const details =
     worst === undefined ? ['nodes before version 0.6.0 do not report how much they compare'] : detailsOf(worst)
-  return { lines: [...head, ...details], hasGaps: hasAnyGaps }
+  const healed = [...new Set(known.flatMap((report) => report.healed_nodes))].map(
+    (node) => `node ${node} had damaged or missing files, and has replaced them from another node`,
+  )
+  return { lines: [...healed, ...head, ...details], hasGaps: hasAnyGaps }
 }
 
 /** The current day of a busy cluster always changes. That is a gap only if nothing else was compared. */
@@ -41,8 +44,12 @@ function detailsOf({
   const counted = (count: number) => `${formatCounted(count, 'day')} of measurements`
   const omissions = [
     ...absent_nodes.map((node) => `node ${node}, which is unreachable or behind; see hyperbyte cluster status`),
-    ...(changing_days === 0 ? [] : [`${counted(changing_days)} with arriving or expiring points`]),
-    ...(failed_days === 0 ? [] : [`${counted(failed_days)} without a checksum; the node's log has the cause`]),
+    ...(changing_days === 0
+      ? []
+      : [`${counted(changing_days)} with ongoing writes, deletes, compaction or expiry; run the command again later`]),
+    ...(failed_days === 0
+      ? []
+      : [`${counted(failed_days)} without a checksum; see hyperbyte debug damage and the log of each node below`]),
     ...(remaining_shard_groups > 0
       ? [
           `${formatCounted(remaining_shard_groups, 'shard group')} after too many differences; repair these, and compare again`,

@@ -93,7 +93,7 @@ export interface ClusterDifference {
 export interface ComparisonCoverage {
   readonly days: number
   readonly points: number
-  /** Days that were skipped, because they were being written or about to expire. */
+  /** Days that were skipped, because they were being written, deleted or merged, or were about to expire. */
   readonly changing_days: number
   /** Days for which a node could not compute a digest, and the first of them. */
   readonly failed_days: number
@@ -102,6 +102,8 @@ export interface ComparisonCoverage {
   readonly remaining_shard_groups: number
   /** Nodes that have sent no digests. */
   readonly absent_nodes: readonly number[]
+  /** Nodes that have replaced missing or damaged files before they sent their digests. */
+  readonly healed_nodes: readonly number[]
 }
 
 export interface ClusterDiff {

@@ -3,10 +3,11 @@
 import type { ComparisonCoverage } from '../../client/documents/cluster-documents.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { floorToInterval } from '../../engine/client.js'
-import type { DayDigest, DayDigests } from '../../engine/index.js'
+import { type DayDigest, type DayDigests, groupBy } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import { DAY_NS, overlapsDay } from './compare-digests.js'
 
+/** For each node, so that the list names all affected nodes. */
 const LISTED_FAILURES_MAX = 20
 
 interface TableDays {
@@ -24,30 +25,26 @@ export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readon
       const causes = unsure.filter((range) => overlapsDay(range, dayNs))
       // An older node gives no cause. Its digest has failed, unless the day changes on a newer node too.
       const isChanging = causes.some(({ hasFailed }) => hasFailed === false)
-      const failed = causes.find(({ hasFailed = !isChanging }) => hasFailed)
+      const failed = new Set(causes.filter(({ hasFailed = !isChanging }) => hasFailed).map(({ node }) => node))
       if (causes.length === 0) {
         totals.days++
         totals.points += Math.max(...points)
-      } else if (failed === undefined) totals.changing_days++
-      else if (++totals.failed_days <= LISTED_FAILURES_MAX) {
-        const { database, retentionPolicy, measurement } = table
-        failures.push({
-          node: failed.node,
-          database,
-          retention_policy: retentionPolicy,
-          measurement,
-          day: formatDay(dayNs),
-        })
-      }
+      } else if (failed.size === 0) totals.changing_days++
+      else totals.failed_days++
+      const { database, retentionPolicy, measurement } = table
+      for (const node of failed)
+        failures.push({ node, database, retention_policy: retentionPolicy, measurement, day: formatDay(dayNs) })
     }
   }
-  return { ...totals, failures, absent_nodes: nodes.filter((node) => !known.has(node)) }
+  return { ...totals, failures, absent_nodes: nodes.filter((node) => !known.has(node)), healed_nodes: [] }
 }
 
 export function addCoverage(total: ComparisonCoverage, more: Partial<ComparisonCoverage>): ComparisonCoverage {
+  const byNode = groupBy(total.failures.concat(more.failures ?? []), ({ node }) => node)
   const sum = {
     ...total,
-    failures: total.failures.concat(more.failures ?? []).slice(0, LISTED_FAILURES_MAX),
+    failures: [...byNode.values()].flatMap((failures) => failures.slice(0, LISTED_FAILURES_MAX)),
+    healed_nodes: [...new Set(total.healed_nodes.concat(more.healed_nodes ?? []))],
     absent_nodes: [...new Set(total.absent_nodes.concat(more.absent_nodes ?? []))],
   }
   for (const key of ['days', 'points', 'changing_days', 'failed_days', 'remaining_shard_groups'] as const)

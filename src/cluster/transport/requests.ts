@@ -126,6 +126,8 @@ export interface DigestAnswer {
   readonly appliedIndex: number
   /** The version of the digest algorithm. */
   readonly version: string
+  /** Whether the responder has replaced damaged files first. Absent before 0.6.0. */
+  readonly isHealed?: boolean
   /** For a request of groups or days. */
   readonly sums?: readonly ScopeDigest[]
   /** For a request of tables. */

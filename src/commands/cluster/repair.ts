@@ -22,13 +22,16 @@ export default class ClusterRepair extends BaseCommand {
   static override summary = 'Compare the data of all nodes, and repair those that differ'
   static override description =
     `Nodes do this automatically every ten minutes (cluster.compare-interval), for files that no longer change. This command does it now
-and for all points. New points take about 0.4 s per million. A node that differs from the majority copies the majority's data.
+and includes new points. They take about 0.4 s per million. A node that differs from the majority copies the majority's data.
 If no majority agrees, as with two nodes, choose the correct node with --node and --from. Replaced files stay in DATA_DIR/replaced
 for a week.
 
+Each node first verifies its files, and waits up to 15 s for the replacement of damaged ones. Days that are changing, for example
+right after a write or a DELETE, are skipped and counted. Run the command again later to compare them.
+
 EXIT CODES
-  0 all nodes agree   3 some points could not be compared   4 server unreachable   5 not an admin   6 a single node
-  7 a node is unreachable   8 nodes still differ`
+  0 the nodes agree on all compared days   3 a checksum is missing, shard groups remain, or every day was skipped
+  4 server unreachable   5 not an admin   6 a single node   7 a node is unreachable   8 nodes still differ`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node 2 --from 1',

@@ -54,6 +54,10 @@ export class LocalBuckets implements ReplicaBuckets {
     return [...groupBy(buckets, bucketKey).values()].map(([first]) => first)
   }
 
+  async checkFiles(): Promise<readonly number[]> {
+    return (await this.#parts.digests?.checkFiles()) ?? []
+  }
+
   get hasLostRecords(): boolean {
     return this.#lossIds().length > 0
   }

@@ -78,6 +78,8 @@ export interface BucketSource {
 export interface ReplicaBuckets {
   /** Those with missing or damaged files. */
   damaged(): readonly Bucket[]
+  /** Verifies the local files, and returns the ids of the missing and damaged ones. */
+  checkFiles(): Promise<readonly number[]>
   /** Whether the WAL has lost records. Then any bucket may lack rows, whatever the positions say. */
   readonly hasLostRecords: boolean
   /** The rows of these records are back, as far as other nodes had them. */

@@ -79,16 +79,22 @@ export class RowDigests {
     return this.#hurry((pace) => this.#digestAll(pace))
   }
 
-  /** A stored digest is true only while its files have their bytes. This verifies all local files as a query does, which reports damage. */
-  async checkFiles(): Promise<void> {
+  /**
+   * A stored digest is true only while its files have their bytes. This verifies all local files as a query does, which reports damage.
+   * Returns the ids of the missing and damaged ones.
+   */
+  async checkFiles(): Promise<number[]> {
     const { storage, fileDamages } = this.#state
+    const faulty: number[] = []
     for (const file of [...storage.groups()].flatMap(({ files }) => [...files])) {
       if (this.#waits.isStopped || isCold(file) || !storage.has(file)) continue
       await storage.files.check(file).catch((error) => {
         if (storage.has(file) && !fileDamages.isFaulty(file)) throw error
       })
+      if (fileDamages.isFaulty(file)) faulty.push(file.id)
       await storage.pause()
     }
+    return faulty
   }
 
   /** Digests the days of files that are about to become cold. */
