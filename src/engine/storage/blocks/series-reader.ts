@@ -161,8 +161,9 @@ export class SeriesReader {
   }
 
   async #findPages(whole: BlockPlace, seriesId: bigint, range: TimeRange): Promise<BlockPlace[]> {
+    const { file, layout, block } = whole
     const index = await this.#context.reader.pageIndex(whole)
-    return index.pagesOf(seriesId, range).map((number) => ({ page: { index, number }, ...whole }))
+    return index.pagesOf(seriesId, range).map((number) => ({ file, layout, block, page: { index, number } }))
   }
 
   async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {

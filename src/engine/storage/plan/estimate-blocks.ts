@@ -57,15 +57,17 @@ export async function estimateBlocks(
     const ids = layout.column(SERIES_COLUMN).bounds
     const times = layout.column(TIME_COLUMN).bounds
     const lastGroupOf = new Map<number, number>()
-    const visit = (block: number, group: number): void => {
+    const visit = (block: number, group: number, seriesBlockCount = 1): void => {
       const groupRows = groupStarts[block + 1] - groupStarts[block]
       const isShared = ids !== null && ids.min[block] !== ids.max[block]
       const ownRows = isShared
         ? 0
         : groupRows * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
-      // Each series has pages of its own.
+      // Each series has pages of its own. It shares at most its first and its last row group.
       const rowCount =
-        pageRows === null ? groupRows : Math.min(groupRows, isShared ? pageRows : ownRows + PAGE_ROWS_MIN)
+        pageRows === null
+          ? groupRows
+          : Math.min(groupRows, isShared ? pageRows / Math.min(2, seriesBlockCount) : ownRows + PAGE_ROWS_MIN)
       if (!lastGroupOf.has(block)) {
         all.blockCount++
         all.decodedRowCount += rowCount
@@ -82,7 +84,8 @@ export async function estimateBlocks(
     for (let group = 0; group < groups.length; group++) {
       for (const { series } of groups[group].parts) {
         for (const ordinal of series) {
-          for (const block of blocksOf(layout, seriesTable.idOf(ordinal), range)) visit(block, group)
+          const blocks = blocksOf(layout, seriesTable.idOf(ordinal), range)
+          for (const block of blocks) visit(block, group, blocks.length)
           if (++lookupCount % LOOKUPS_PER_PAUSE === 0) await pause()
         }
       }

@@ -9,8 +9,8 @@ import type { BlocksPlan, ScanPlan } from './plan-read.js'
 /** `groupBytes` are the blocks of the largest group. */
 export type PlanSpan = (range: TimeRange) => Promise<{ readonly plan: ScanPlan; readonly groupBytes: number }>
 
-/** Halving stops paying when a span has about one page of each series, or its files have no pages. Two halvings must save this much. */
-const SHRUNK_SHARE_MAX = 0.75
+/** Halving stops paying when a span has about one page of each series, or its files have no pages. Three halvings must save this much. */
+const SHRUNK_SHARE_MAX = 0.8
 
 /** Returns null when some span cannot fit. */
 export async function planLargeScan(whole: TimeRange, planSpan: PlanSpan): Promise<(ScanPlan & BlocksPlan) | null> {
@@ -24,7 +24,7 @@ export async function planLargeScan(whole: TimeRange, planSpan: PlanSpan): Promi
       heldBytes = Math.min(heldBytes, plan.heldBytes)
       return groupBytes <= plan.heldBytes
     }
-    if (groupBytes >= SHRUNK_SHARE_MAX * (earlierBytes.at(-2) ?? Number.POSITIVE_INFINITY)) return false
+    if (groupBytes >= SHRUNK_SHARE_MAX * (earlierBytes.at(-3) ?? Number.POSITIVE_INFINITY)) return false
     const middleNs = (range.startNs + range.endNs) / 2n
     const bytes = [...earlierBytes, groupBytes]
     return (await add({ ...range, endNs: middleNs }, bytes)) && (await add({ ...range, startNs: middleNs }, bytes))
