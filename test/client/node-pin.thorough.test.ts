@@ -29,7 +29,12 @@ function serveNode(node: number): Promise<TestServer<Engine>> {
   const nodes = CLUSTER.nodes.map((each) => ({ ...each, state: 'active' }))
   const document = { ...CLUSTER, node, term: node, views: [], nodes }
   const cluster = {
-    view: { overview: () => document, document: async () => document, quickView: () => viewOf(node, [], 0) },
+    view: {
+      overview: () => document,
+      document: async () => document,
+      dashboard: async () => document,
+      quickView: () => viewOf(node, [], 0),
+    },
     describeServer: () => {},
     refusalOf: () => null,
     learnNames: async () => null,

@@ -64,6 +64,11 @@ export class PageIndex {
     return found
   }
 
+  /** Null when the key page has several series. */
+  onlySeriesOf(page: number): bigint | null {
+    return this.#series[page] === this.#series[this.pageCount + page] ? this.#series[page] : null
+  }
+
   /** Returns the page of the file's column at `position` that covers a key page. */
   locate(position: number, keyPage: number): PageLocation {
     const firstRowOf = (location: number): number => this.#locations[location * LOCATION_LENGTH + FIRST_ROW]

@@ -19,7 +19,7 @@ import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { CheckedReads, type OpenedFile } from './checked-reads.js'
 import { type CompactColumn, compactColumn, cutColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
-import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
+import { oneSeries, type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
   /** Its name in the file. */
@@ -43,6 +43,9 @@ export interface BlockPlace extends OpenedFile {
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 
 type Piece = CompactColumn | SeriesRuns | BlockTimes
+
+/** Returns undefined when it would have to wait. */
+type ReadAtOnce = <T>(offset: number, byteCount: number, use: (bytes: Uint8Array) => T) => T | undefined
 
 interface ColumnRead {
   readonly column: StoredColumn
@@ -119,20 +122,42 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    if (place.page !== undefined) return undefined
+    if (place.page !== undefined)
+      return this.#pageFrom(place, column, (offset, byteCount, use) =>
+        this.#reads.atOnce(place, offset, byteCount, use),
+      )
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
     const piece = chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
     if (piece !== undefined) this.decodedByteCount += 8 * rowCountOf(place)
     return piece
   }
 
+  /** Fetches each part for which the decoding stops: the dictionary, and then the page. */
   async #loadPage(place: BlockPlace, column: StoredColumn): Promise<Piece> {
+    this.#codecs ??= await openCodecs()
+    const fetched = new Map<number, Uint8Array>()
+    let lacking = { offset: 0, byteCount: 0 }
+    for (;;) {
+      const piece = this.#pageFrom(place, column, (offset, byteCount, use) => {
+        lacking = { offset, byteCount }
+        return fetched.has(offset) ? use(fetched.get(offset)!) : undefined
+      })
+      if (piece !== undefined) return piece
+      fetched.set(lacking.offset, await this.#reads.read(place, lacking.offset, lacking.byteCount, copyOf))
+    }
+  }
+
+  #pageFrom(place: BlockPlace, column: StoredColumn, read: ReadAtOnce): Piece | undefined {
     const { index, number } = place.page!
     const wanted = index.locate(0, number)
+    const onlyId = column === SERIES ? index.onlySeriesOf(number) : null
+    if (onlyId !== null) return oneSeries(onlyId, wanted.rowCount)
     const stored = index.locate(place.layout.column(column.column).position, number)
-    if (stored.rowCount === wanted.rowCount) return await this.#decodePage(place, column, stored)
+    if (stored.rowCount === wanted.rowCount) return this.#decodePage(place, column, stored, read)
     const key = `${place.file.sha256}/${stored.offset}`
-    const long = this.#longPages.get(key) ?? ((await this.#decodePage(place, column, stored)) as CompactColumn)
+    const long =
+      this.#longPages.get(key) ?? (this.#decodePage(place, column, stored, read) as CompactColumn | undefined)
+    if (long === undefined) return undefined
     if (long.byteCount <= LONG_PAGE_BYTES_MAX) this.#longPages.set(key, long)
     if (this.#longPages.size > LONG_PAGES_MAX) this.#longPages.delete(this.#longPages.keys().next().value!)
     const from = wanted.firstRow - stored.firstRow
@@ -140,23 +165,17 @@ export class BlockLoader {
   }
 
   /** With the dictionary before it, a page decodes like a chunk. */
-  async #decodePage(
-    place: BlockPlace,
-    column: StoredColumn,
-    { offset, byteCount, rowCount }: PageLocation,
-  ): Promise<Piece> {
-    const codecs = (this.#codecs ??= await openCodecs())
-    const chunk = planRead(column, 0, place, rowCount).chunk!
-    const dictionaryBytes =
-      place.page!.index.locate(place.layout.column(column.column).position, 0).offset - chunk.offset
+  #decodePage(place: BlockPlace, column: StoredColumn, page: PageLocation, read: ReadAtOnce): Piece | undefined {
+    const codecs = this.#codecs
+    const chunk = planRead(column, 0, place, page.rowCount).chunk!
+    const firstPage = place.page!.index.locate(place.layout.column(column.column).position, 0)
     const dictionary =
-      dictionaryBytes === 0
-        ? null
-        : await this.#reads.read(place, chunk.offset, dictionaryBytes, (bytes) => Buffer.from(bytes))
-    this.decodedByteCount += 8 * rowCount
-    return await this.#reads.read(place, offset, byteCount, (bytes) =>
-      chunk.decode(dictionary === null ? bytes : Buffer.concat([dictionary, bytes]), codecs),
-    )
+      firstPage.offset === chunk.offset ? null : read(chunk.offset, firstPage.offset - chunk.offset, copyOf)
+    if (codecs === null || dictionary === undefined) return undefined
+    return read(page.offset, page.byteCount, (bytes) => {
+      this.decodedByteCount += 8 * page.rowCount
+      return chunk.decode(dictionary === null ? bytes : Buffer.concat([dictionary, bytes]), codecs)
+    })
   }
 
   /** Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes. */
@@ -211,6 +230,10 @@ export class BlockLoader {
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
     return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
   }
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return Buffer.from(bytes)
 }
 
 function rowCountOf({ layout, block }: BlockPlace): number {

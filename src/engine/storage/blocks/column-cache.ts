@@ -11,6 +11,8 @@ import { type CachedFile, type CacheEntry, ENTRY_BYTES, NewestEntries } from './
 /** `index`: where the series of a file lie, and at what times. It is small and every query needs it, so it stays for many more files. */
 export type WarmPart = 'index' | 'fields'
 
+const EVICTED_SHARE_MIN = 1 / 256
+
 export class ColumnCache<T extends CacheEntry> {
   readonly byteCountMax: number
   readonly #warm: Record<WarmPart, NewestEntries<T>>
@@ -107,8 +109,10 @@ export class ColumnCache<T extends CacheEntry> {
 
   #makeRoom(): void {
     if (this.byteCount <= this.byteCountMax) return
+    // A new iterator of a Map first skips all entries that were deleted from its front. So a large cache evicts in batches.
+    const countMax = this.#entries.size - Math.floor(this.#entries.size * EVICTED_SHARE_MIN)
     for (const [key, { entry, isUsed }] of this.#entries) {
-      if (this.byteCount <= this.byteCountMax) return
+      if (this.byteCount <= this.byteCountMax && this.#entries.size <= countMax) return
       if (isUsed) {
         this.#entries.delete(key)
         this.#entries.set(key, { entry, isUsed: false })

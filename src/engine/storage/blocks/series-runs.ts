@@ -31,6 +31,10 @@ export function seriesRunsIn({ at, encoding, dictionary, rowCount, free }: Page)
   return count < 0 ? null : takeRuns(count, rowCount, free, startsAt)
 }
 
+export function oneSeries(id: bigint, rowCount: number): SeriesRuns {
+  return { byteCount: RUN_BYTES, ids: BigUint64Array.of(id), starts: Uint32Array.of(0, rowCount) }
+}
+
 function takeRuns(count: number, rowCount: number, runsAt: number, startsAt: number): SeriesRuns {
   const starts = new Uint32Array(count + 1)
   starts.set(new Uint32Array(kernel.memory.buffer, startsAt, count))
