@@ -44,7 +44,7 @@ const MERGING = {
 }
 const SETTLE_MS = 30_000
 const SMALL = { HYPERBYTE_MEMORY_LIMIT: '512m' }
-/** Background reads would count as those of a panel. */
+/** Background reads count as those of a panel, so they are kept low. */
 const QUIET = { HYPERBYTE_DATA_WARM_UP_MAX: '0s', HYPERBYTE_DATA_SCRUB_INTERVAL: '0s' }
 
 export async function measureLarge(
