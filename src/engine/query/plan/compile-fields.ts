@@ -219,13 +219,14 @@ class FieldCompiler {
   }
 
   #compileCall(call: Call): PlanExpr {
-    const text = printExpr(call)
-    this.#callTexts.add(text)
-    const known = this.#callIndexes.get(text)
-    if (known !== undefined) return { kind: 'column', index: known, type: this.#calls[known].type }
     const read = readCall(call, this.#options.bucketLength)
     const { reduce, transforms, field } = read
     const ref = this.#kinds.resolveArgument(field.name, field.type)
+    // InfluxDB resolves types first, so `first(v)` and `first(v::float)` of a float are one call.
+    const text = printExpr(ref?.kind === 'field' ? withFieldType(call, ref.type) : call)
+    this.#callTexts.add(text)
+    const known = this.#callIndexes.get(text)
+    if (known !== undefined) return { kind: 'column', index: known, type: this.#calls[known].type }
     if (ref === null) {
       const type = typeOfUnknown(read)
       return type === 'string' && field.type === null ? MISSING : unknownValue(this.#options.fill, type)
@@ -439,4 +440,10 @@ function placeRefs(expr: PlanExpr, place: (ref: number) => number): PlanExpr {
     default:
       return expr
   }
+}
+
+/** The field is the first argument of the innermost call. */
+function withFieldType(expr: Expr, type: FieldRef['type']): Expr {
+  if (expr.kind === 'call') return { ...expr, args: expr.args.with(0, withFieldType(expr.args[0], type)) }
+  return expr.kind === 'varref' ? { ...expr, type } : expr
 }
