@@ -25,13 +25,3 @@ build_images() {
     docker rm -f built
   done
 }
-
-stop_during_start() {
-  for image in "$IMAGE" hyperbyte:influxdb; do
-    step "$image stops right after its start, without being killed"
-    docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$image"
-    docker stop -t 45 early
-    has ' 0 143 ' " $(docker wait early) "
-    docker rm early
-  done
-}

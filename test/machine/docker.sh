@@ -11,3 +11,11 @@ load_image() {
   docker load --quiet --input "$MADE/images/$1.tar"
   cp $MADE/compose/env/bin/docker-compose /usr/local/bin
 }
+
+stop_during_start() {
+  step "$1 stops right after its start, without being killed"
+  docker run -d --name early --network none -e HYPERBYTE_HTTP_INSECURE=true "$1"
+  docker stop -t 45 early
+  has ' 0 143 ' " $(docker wait early) "
+  docker rm early
+}

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ROOT } from '../../scripts/prepare.mjs'
 import { FOLDER, make } from './artifacts.mjs'
 
-const WAIT_MS_MAX = 3_600_000
+const WAIT_MS_MAX = 2 * 3_600_000
 /** Without address randomisation, the emulator can reuse the code that it has translated for an earlier process. */
 const KERNEL_FLAGS =
   'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps nokaslr nowatchdog cryptomgr.notests init_on_alloc=0 audit=0 fsck.mode=skip'

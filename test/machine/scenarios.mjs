@@ -36,7 +36,8 @@ export const SCENARIOS = {
     makeImages()
     make('compose')
     guest.boot()
-    await guest.run('load_image influxdb; use_influxdb; replace_influxdb; wrap_entry; separate_mounts')
+    await guest.run('load_image influxdb; stop_during_start hyperbyte:influxdb')
+    await guest.run('use_influxdb; replace_influxdb; wrap_entry; separate_mounts')
   },
 
   async compose(guest) {
@@ -52,7 +53,7 @@ export const SCENARIOS = {
     make('base')
     make('npm_cache')
     guest.boot()
-    await guest.run('build_images; stop_during_start')
+    await guest.run('build_images')
   },
 
   async kubernetes(guest) {

@@ -148,6 +148,11 @@ export class ModelStorage implements StoragePart {
     return { createdMs, lastSequence, rowCount, byteCount: rowCount, hiddenCount: 0 } as Storage['current']
   }
 
+  /** The model's files take no memory. */
+  get fileCounts(): Storage['fileCounts'] {
+    return { fileCount: 0, memberCount: 0, listBytes: 0 }
+  }
+
   get frozenCount(): number {
     return this.#frozen.length
   }
