@@ -80,18 +80,23 @@ export class DiskFiles implements FileBytes {
   async readLayout(file: FileEntry): Promise<FileLayout> {
     if (isSmall(file)) return new FileLayout((await this.rehash(file))!, true)
     // If that fails, the hash tells why.
-    const end = await this.#readEnd(file, SectorSums.bytesMax(file.byteCount)).catch(() => null)
-    const sums = end && SectorSums.parse(end, file.byteCount)
-    if (sums !== null) return new FileLayout(end!, false, sums)
+    const checked = await this.#readCheckedEnd(file)
+    if (checked !== null) return new FileLayout(checked.end, false, checked.sums)
     await this.check(file)
     return new FileLayout(await this.#readEnd(file, 0), false)
   }
 
   /** Whether the file is large enough for checksums, but has none that can be read. */
   async lacksSums(file: FileEntry): Promise<boolean> {
-    if (isSmall(file)) return false
+    return !isSmall(file) && (await this.#readCheckedEnd(file)) === null
+  }
+
+  /** Null when the file has no checksums, or its end is damaged or unreadable. */
+  async #readCheckedEnd(file: FileEntry): Promise<{ readonly end: Uint8Array; readonly sums: SectorSums } | null> {
     const end = await this.#readEnd(file, SectorSums.bytesMax(file.byteCount)).catch(() => null)
-    return end === null || SectorSums.parse(end, file.byteCount) === null
+    if (end === null) return null
+    const sums = SectorSums.parse(end, file.byteCount)
+    return sums && { end, sums }
   }
 
   /** Reads from `leadBytes` before the footer to the end. */
