@@ -17,7 +17,7 @@ EXIT CODES
   7 changes after the position are no longer available`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --from now --follow',
-    '<%= config.bin %> <%= command.id %> -d telegraf --conditions --follow --state pos | <%= config.bin %> write --changes --state pos --host http://copy:8086 -',
+    '<%= config.bin %> <%= command.id %> -d telegraf --follow --state pos | <%= config.bin %> write --changes --state pos --host http://copy:8086 -',
   ]
   static override flags = {
     ...serverFlags,
@@ -37,9 +37,6 @@ EXIT CODES
       exclusive: ['follow'],
       summary: 'Print only the position at which the output would begin, to save it for --state.',
     }),
-    conditions: Flags.boolean({
-      summary: 'Also print the conditions of deletes, so that they reach series that only a copy still has.',
-    }),
     follow: Flags.boolean({ char: 'f', summary: 'Wait for new changes, and reconnect when the server restarts.' }),
   }
 
@@ -51,12 +48,7 @@ EXIT CODES
     ])
     const { state, database: db = '', rp = '', measurement = '', follow: isFollowing } = flags
     const saved = state === undefined ? null : await readPosition(state)
-    const options = {
-      from: saved ?? flags.from,
-      filter: { db, rp, measurement },
-      isFollowing,
-      hasConditions: flags.conditions,
-    }
+    const options = { from: saved ?? flags.from, filter: { db, rp, measurement }, isFollowing }
     await withClient(flags, async (client) => {
       let last = ''
       for await (const text of fetchChanges(client, { warn: (text) => this.trouble(text), ...options })) {

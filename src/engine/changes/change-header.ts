@@ -7,6 +7,10 @@
  *   # position=P db=D rp=R point series=S time=T field=F value=V…  a point that is unsafe as a line
  *   # position=P db=D [rp=R] delete [measurement=M] [start=T] [end=T] [series=S…] [where=C]
  *   # position=P db=D [rp=R] drop [measurement=M]
+ *   # position=P value=H                                           a delete of rows that only a copy can still have
+ *
+ * H is the rest of a `delete` header, encoded once more. To a reader that was written before 0.6.0, that line is only a position. Such a
+ * reader may not expect `where` from a single node, and would take an ordinary header for a delete of all series.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -32,6 +36,8 @@ export interface RemovalChange extends RemovedRows {
   readonly kind: 'removal'
   /** Canonical keys; empty = all series. */
   readonly series: readonly string[]
+  /** The rows have expired on the source. */
+  readonly isExpired?: boolean
 }
 
 export type Change = { readonly kind: 'end' } | ({ readonly kind: 'lines' } & Place) | PointChange | RemovalChange
@@ -40,7 +46,9 @@ const KEYS = ['position', 'db', 'rp', 'point', 'delete', 'drop', 'measurement', 
 const POINT_KEYS = ['time', 'field', 'value']
 
 export function printHeader(position: string, change: Change): string {
-  return `# position=${position}${change.kind === 'end' ? '' : printChange(change)}\n`
+  const words = change.kind === 'end' ? '' : printChange(change)
+  const isWrapped = change.kind === 'removal' && change.isExpired
+  return `# position=${position}${isWrapped ? ` value=${encodeURIComponent(words.trimStart())}` : words}\n`
 }
 
 function printChange(change: Exclude<Change, { kind: 'end' }>): string {
@@ -67,16 +75,10 @@ function pair(key: string, value: string): string {
 /** `line` has no line feed. Throws `invalid`, also for an unknown key: it may narrow a delete. */
 export function parseHeader(line: string): { readonly position: string; readonly change: Change } {
   try {
-    const values = new Map<string, string[]>([...KEYS, ...POINT_KEYS].map((key) => [key, []]))
-    for (const word of line.trimEnd().split(' ').slice(1)) {
-      const [key] = word.split('=', 1)
-      const known = values.get(key)
-      if (known === undefined) throw new Error(`unknown key ${key}`)
-      known.push(decodeURIComponent(word.slice(key.length + 1)))
-    }
-    const [position] = values.get('position')!
+    const all = parseWords(line.trimEnd().split(' ').slice(1))
+    const [position] = all('position')
     if (position === undefined) throw new Error('no position')
-    return { position, change: changeOf((key) => values.get(key)!) }
+    return { position, change: changeOf(all) }
   } catch (cause) {
     const text = `${JSON.stringify(line.slice(0, 80))} is no header of the change feed: ${(cause as Error).message}`
     throw new HyperbyteError('invalid', text, {
@@ -86,10 +88,21 @@ export function parseHeader(line: string): { readonly position: string; readonly
   }
 }
 
+function parseWords(words: readonly string[]): (key: string) => readonly string[] {
+  const values = new Map<string, string[]>([...KEYS, ...POINT_KEYS].map((key) => [key, []]))
+  for (const word of words) {
+    const [key] = word.split('=', 1)
+    const known = values.get(key)
+    if (known === undefined) throw new Error(`unknown key ${key}`)
+    known.push(decodeURIComponent(word.slice(key.length + 1)))
+  }
+  return (key) => values.get(key)!
+}
+
 function changeOf(all: (key: string) => readonly string[]): Change {
   const has = (key: string): boolean => all(key).length > 0
   const one = (key: string): string => all(key)[0] ?? ''
-  if (!has('db')) return { kind: 'end' }
+  if (!has('db')) return has('value') ? changeOf(parseWords(one('value').split(' '))) : { kind: 'end' }
   const place = { database: one('db'), retentionPolicy: one('rp') }
   if (has('point')) {
     const fields = all('field').map((name, i) => [name, all('value')[i]] as const)

@@ -10,7 +10,6 @@ import type { ColumnBatch } from '../domain/points/point-columns.js'
 import { spellField } from '../domain/points/spell-line.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { linePrinter } from '../line-protocol/print-lines.js'
-import type { RemovedRows } from '../metadata/removed-rows.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import { type RemovalNote, removalNoteOf } from '../state/feed/removal-note.js'
 import { listedKeys } from '../wal/series-keys.js'
@@ -23,8 +22,6 @@ export interface ChangeFilter {
   readonly database: string
   readonly retentionPolicy: string
   readonly measurement: string
-  /** Adds the deletes of rows that have expired here. */
-  readonly hasConditions?: boolean
 }
 
 interface Filter extends ChangeFilter {
@@ -110,7 +107,6 @@ type RemovalRecord = Exclude<WalRecord, { kind: 'points' }>
 
 function* printRemoval(record: RemovalRecord, keys: readonly Uint8Array[], request: PrintRequest): Generator<Piece> {
   const removed = removedBy(record)
-  if (removed?.isExpired && !request.filter.hasConditions) return
   const rows = removed && narrow(removed, request.filter)
   if (rows === null) return
   const count = record.kind === 'delete' && record.series !== null ? keys.length : 1
@@ -128,7 +124,7 @@ function removedBy(record: RemovalRecord): RemovalNote | null {
 }
 
 /** The part of the rows that passes the filter; null = none. */
-function narrow(rows: RemovedRows, filter: Filter): RemovedRows | null {
+function narrow(rows: RemovalNote, filter: Filter): RemovalNote | null {
   if (filter.database === '' && rows.database === filter.skipped) return null
   const names = ['database', 'retentionPolicy', 'measurement'] as const
   if (names.some((name) => rows[name] !== '' && filter[name] !== '' && rows[name] !== filter[name])) return null

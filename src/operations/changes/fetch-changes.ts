@@ -9,8 +9,6 @@ export interface FetchOptions {
   readonly from: string
   /** '' = all. */
   readonly filter: { readonly db: string; readonly rp: string; readonly measurement: string }
-  /** Also asks for the deletes of series that have expired on the server. */
-  readonly hasConditions?: boolean
   /** Waits for new changes, and for a server that is down. Otherwise the feed ends with the WAL. */
   readonly isFollowing: boolean
   readonly warn: (text: string) => void
@@ -23,7 +21,7 @@ export async function* fetchChanges(client: HttpClient, options: FetchOptions): 
   const { filter, isFollowing, warn } = options
   // The first request does not wait: a second `now` after a lost connection would skip changes.
   for (let { from } = options, waitMs = 0; ; waitMs = isFollowing ? WAIT_MS : 0) {
-    const search = { from, wait: `${waitMs}ms`, ...filter, ...(options.hasConditions && { conditions: 'true' }) }
+    const search = { from, wait: `${waitMs}ms`, ...filter }
     const ask = () => client.getText('/api/v1/changes', { search, timeoutMsMin: 2 * waitMs }).catch(explain)
     const { text, header } = await (isFollowing ? outlast(ask, warn) : ask())
     const next = header('x-hyperbyte-next')

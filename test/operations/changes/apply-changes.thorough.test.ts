@@ -192,7 +192,7 @@ test.each([
   await copy.apply([`# position=a db=db rp=autogen\n${lineOf('mem')}${lineOf('cpu,host=old')}# position=oldest\n`])
   await source.write(lineOf('cpu,host=new'))
   await source.ask(statement)
-  await copy.follow(source.engine, { hasConditions: true })
+  await copy.follow(source.engine)
   await expected.write(kept.map(lineOf).join(''))
   expect(await valuesOf(copy.target.engine)).toEqual(await valuesOf(expected.engine))
   expect((await readFeed(source.engine, 'oldest')).lines.join()).not.toContain('where=')

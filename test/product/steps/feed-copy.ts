@@ -57,7 +57,7 @@ export class FeedCopy {
 
   async #pipe(site: Site, state: string, from: readonly string[]): Promise<void> {
     const run = this.#run
-    const stdin = await run.command(['changes', '--conditions', '--host', run.site.urls[0], '-d', 'db', ...from])
+    const stdin = await run.command(['changes', '--host', run.site.urls[0], '-d', 'db', ...from])
     await run.command(['write', '--changes', '--state', state, '--host', site.urls[0], '-'], { stdin })
   }
 }

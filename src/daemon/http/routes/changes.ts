@@ -46,12 +46,7 @@ async function waitForPage(
 ): Promise<ChangesPage> {
   const database = exchange.param('db')
   const { waitMs, byteCountMax } = readLimits(exchange)
-  const request = {
-    database,
-    retentionPolicy: exchange.param('rp'),
-    measurement: exchange.param('measurement'),
-    hasConditions: exchange.param('conditions') === 'true',
-  }
+  const request = { database, retentionPolicy: exchange.param('rp'), measurement: exchange.param('measurement') }
   const endMs = performance.now() + waitMs
   for (let from = exchange.param('from'); ; ) {
     // Each time, because the user may lose the privilege while the request waits.
