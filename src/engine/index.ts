@@ -172,8 +172,8 @@ export type { LogPosition, Run } from './state/feed/position.js'
 export { parsePosition } from './state/feed/position.js'
 export { type Destruction, isMetadataNote, type RedoNote, redoNoteOf } from './state/redo/redo-note.js'
 export { cutBefore, cutFrom } from './state/views/bucket-cuts.js'
+export { DIGEST_VERSION } from './storage/digest/digest-rows.js'
 export { dataFolderOf } from './storage/files/data-folder.js'
-export { DIGEST_VERSION } from './storage/sql/digest-rows.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'
 export {
   type ObjectFault,

@@ -5,8 +5,10 @@
 
 import { closeSync, openSync, readSync } from 'node:fs'
 import type { ColumnType } from '../domain/columns/column.js'
+import type { TimeRange } from '../domain/time-range.js'
 import { decodeWords, type WordColumn } from './decode-sparse.js'
 import { FileLayout, footerBytesOf, TAIL_BYTES } from './file-layout.js'
+import { TIME_COLUMN } from './name-columns.js'
 import type { Codecs } from './open-codecs.js'
 
 /** A row group before decompression. */
@@ -16,12 +18,19 @@ export interface StoredRowGroup {
   decode(column: string, type: ColumnType): WordColumn
 }
 
-/** No file stays open between two row groups, because a merge may have thousands. */
-export function* readRowGroups(path: string, byteCount: number, { unpack }: Codecs): Generator<StoredRowGroup> {
+/** Skips row groups outside the range. No file stays open between two row groups, because a merge may have thousands. */
+export function* readRowGroups(
+  path: string,
+  byteCount: number,
+  { unpack }: Codecs,
+  range?: TimeRange,
+): Generator<StoredRowGroup> {
   const endBytes = TAIL_BYTES + footerBytesOf(readRange(path, byteCount - TAIL_BYTES, byteCount))
   const layout = new FileLayout(readRange(path, byteCount - endBytes, byteCount), false)
   const columns = Array.from(layout.names, (name) => layout.column(name))
+  const times = layout.column(TIME_COLUMN).bounds
   for (let group = 0; group < layout.groupStarts.length - 1; group++) {
+    if (range && times && (times.max[group] < range.startNs || times.min[group] >= range.endNs)) continue
     const rowCount = layout.groupStarts[group + 1] - layout.groupStarts[group]
     const start = columns.reduce((min, { offsets }) => Math.min(min, offsets[group]), byteCount)
     const end = columns.reduce((max, { offsets, byteCounts }) => Math.max(max, offsets[group] + byteCounts[group]), 0)

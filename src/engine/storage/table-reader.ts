@@ -37,6 +37,8 @@ import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { FileNeeds } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
+import { digestFiles } from './digest/digest-files.js'
+import type { DigestQuery } from './digest/digest-rows.js'
 import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
 import { NO_WAIT } from './pacer.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
@@ -66,7 +68,6 @@ import {
   selectSources,
 } from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
-import { type DigestQuery, digestRows } from './sql/digest-rows.js'
 import { findDisorder } from './sql/find-disorder.js'
 import { type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
@@ -196,15 +197,7 @@ export class TableReader implements Scanner {
 
   /** See `digestRows`. The tables must have the files, which are oldest first. `hidden` has the tombstones of each. */
   digest(files: readonly FileEntry[], hidden: readonly FileSource['hidden'][], query: DigestQuery): Promise<string[]> {
-    const { measurements, range } = query
-    const sources = files.map((file, i): FileSource => {
-      const member = file.members && measurements.length === 1 ? findMember(file.members, measurements[0]) : undefined
-      return { kind: 'file', file, member, path: this.#parts.files.pathOf(file), hidden: hidden[i] }
-    })
-    return this.#parts.files.withPinned(files, async () => {
-      const opened = await this.#openForSql(selectSources(sources, range), {})
-      return await digestRows(this.#parts.options.background, opened.set, query).finally(opened.release)
-    })
+    return digestFiles(this.#parts, files, hidden, query)
   }
 
   /** Returns the table's files that overlap the range, oldest first. */

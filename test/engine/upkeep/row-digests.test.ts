@@ -1,5 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DuckDBInstance } from '@duckdb/node-api'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
@@ -58,6 +59,31 @@ test('the digest of many fields is that of released nodes', async () => {
   const engine = await open()
   await engine.write(`m ${Array.from({ length: 37 }, (_, i) => `f${i}=${i}`)} 1\nm f5=1 2`)
   expect((await digestsOf(engine)).days).toMatchObject([{ digest: '2-8b265ed91c4f5233' }])
+})
+
+test('values of each type have the hash with which DuckDB digests them on released nodes', async () => {
+  const engine = await open()
+  const texts = Array.from(
+    { length: 27 },
+    (_, i) => `${'abcdefghijklmnopqrstuvwxyz'.slice(0, i)}${i % 5 === 4 ? 'ü' : ''}`,
+  )
+  const floats = ['-0', '0', '-1.5e300']
+  const lines = texts.map(
+    (s, i) => `m,h=${i % 3} s="${s}",f=${floats[i % 3]},i=${9 - i}i,b=${i % 2 === 0},größe_in_metern=${i} ${-1 - i}`,
+  )
+  await engine.write(lines.join('\n'))
+  const { days } = await digestsOf(engine)
+  const [{ file }] = engine.engine.observe.inspection.files()
+  const hashes = [...file.columns]
+    .filter(({ kind }) => kind === 'field')
+    .map(({ name, column }) => `hash(_series, "time", '${name}', "${column}")`)
+  const duckdb = await DuckDBInstance.create()
+  onTestFinished(() => duckdb.closeSync())
+  const sql = `SELECT sum(list_bit_xor([${hashes}])) % ${2n ** 64n} FROM read_parquet(?)`
+  const [[sum]] = (
+    await (await duckdb.connect()).runAndReadAll(sql, [join(engine.dataDir, 'data', file.path)])
+  ).getRows()
+  expect(days).toMatchObject([{ digest: `27-${(sum as bigint).toString(16)}` }])
 })
 
 test('a day whose file cannot be read is marked as failed', async () => {

@@ -1,6 +1,6 @@
 /**
  * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once. Scans, aggregates
- * and digests build on it. If a source has a field with another type, numbers are converted and other values are
+ * and users' SQL build on it. If a source has a field with another type, numbers are converted and other values are
  * null. Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
  * arrival, or by stamp. Before that, rows that a delete has hidden are left out of their source.
  *
@@ -58,9 +58,6 @@ export interface RelationTags {
 }
 
 const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
-
-/** Gives the rows of shared files their measurement as `t0`. */
-export const MEASUREMENT_AS_TAG: RelationTags = { keys: [MEASUREMENT_COLUMN.name], dictionary: '' }
 
 /** `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. */
 export function compileRelation(
@@ -136,7 +133,6 @@ function makeBranches(placed: readonly PlacedSource[], fields: readonly Relation
 }
 
 function compileTags(source: Source, tags: RelationTags): string {
-  if (tags === MEASUREMENT_AS_TAG) return `, ${MEASUREMENT_COLUMN.column} AS t0`
   const tagOf = (key: string, i: number): string => {
     if (source.kind === 'memtable') return `t${i}`
     const stored = source.file.columns.find(({ kind, name }) => kind === 'tag' && name === key)

@@ -2,6 +2,7 @@
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
+import type { TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges, type Tombstone } from '../../domain/tombstone.js'
 import type { WordColumn } from '../../parquet/decode-sparse.js'
 import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
@@ -26,6 +27,8 @@ export interface MergeRoom {
   readonly codecs: Codecs
   /** Of the new file. Inputs name a column by its index here. */
   readonly columns: readonly EncodedColumn[]
+  /** Rows at other times are skipped. */
+  readonly range?: TimeRange
   /** For decoded columns. Beyond it, a column is decoded again for each row group of the new file. */
   freeBytes: number
   /** By measurement, for the safety check. */
@@ -53,7 +56,7 @@ export class MergeInput {
     this.index = index
     this.#file = file
     this.#room = room
-    this.#groups = readRowGroups(file.path, file.byteCount, room.codecs)
+    this.#groups = readRowGroups(file.path, file.byteCount, room.codecs, room.range)
     const own = new Map(file.columns.map((column) => [keyOfColumn(column), column]))
     this.#columns = room.columns.map((column) => own.get(keyOfColumn(column)))
   }
@@ -104,6 +107,7 @@ export class InputGroup {
     this.#onlyName = isShared ? null : name
     this.isVisible =
       isShared || hidden.length > 0 ? findVisible(this, file, room) : new Uint8Array(this.rowCount).fill(1)
+    if (room.range !== undefined) hideOutside(this, room.range)
     this.textBytes = new Uint32Array(this.rowCount)
     for (const [index, column] of columns.entries()) {
       if (column?.type !== 'string') continue
@@ -176,6 +180,11 @@ function findVisible(group: InputGroup, { members }: MergedFile, { leftOut }: Me
       leftOut.get(measurement)!.deletedCount += countInside(timestamps.subarray(from, to), rangeSetOf(ranges))
   }
   return isVisible
+}
+
+function hideOutside({ times, rowCount, isVisible }: InputGroup, { startNs, endNs }: TimeRange): void {
+  const timestamps = new BigInt64Array(times.buffer, times.byteOffset, rowCount)
+  for (let row = 0; row < rowCount; row++) if (timestamps[row] < startNs || timestamps[row] >= endNs) isVisible[row] = 0
 }
 
 /** The times are ascending. */

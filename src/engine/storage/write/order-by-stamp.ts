@@ -50,7 +50,7 @@ export function orderByStamp(picks: Picks, stamp: number, fields: readonly numbe
 }
 
 /** Returns the stamp of each pick, or 0. */
-function readStamps({ groups, sources }: Picks, index: PickIndex, stamp: number): BigInt64Array {
+export function readStamps({ groups, sources }: Picks, index: PickIndex, stamp: number): BigInt64Array {
   const stamps = new BigInt64Array(sources.length)
   const target = halvesOf(stamps)
   const columns = groups.map((group) => group.column(stamp))

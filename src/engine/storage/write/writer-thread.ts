@@ -1,5 +1,5 @@
 /**
- * The program of a thread that encodes large flushes and merges. It answers its tasks in order. It decides nothing about files: the
+ * The program of a thread that encodes large flushes and merges, and computes digests. It answers its tasks in order. It decides nothing about files: the
  * rows of a flush go back as bytes, and a merge is written under a temporary name that the event loop has chosen.
  */
 
@@ -11,15 +11,16 @@ import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Compression } from '../../parquet/compression.js'
 import type { PackOptions } from '../../parquet/encode/pack-pages.js'
-import { openCodecs } from '../../parquet/open-codecs.js'
+import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
+import { type DigestJob, digestRows } from '../digest/digest-rows.js'
 import { type EncodedMerge, encodeMerge, type MergeJob } from './encode-merge.js'
 import { type EncodedRows, encodeRows, type TableRows } from './encode-rows.js'
 import type { RowChunk } from './row-keys.js'
 
-export type WriterTask = { readonly compression: Compression } & (
-  | { readonly kind: 'rows'; readonly rows: Omit<TableRows, 'chunks'> }
-  | { readonly kind: 'merge'; readonly job: MergeJob; readonly target: string }
-)
+export type WriterTask =
+  | { readonly kind: 'rows'; readonly rows: Omit<TableRows, 'chunks'>; readonly compression: Compression }
+  | { readonly kind: 'merge'; readonly job: MergeJob; readonly target: string; readonly compression: Compression }
+  | { readonly kind: 'digest'; readonly job: DigestJob }
 
 /** The chunks of a table come one by one before its task, because the sender copies each message without a pause. */
 export type WriterMessage = WriterTask | { readonly kind: 'chunk'; readonly chunk: RowChunk }
@@ -53,11 +54,8 @@ lowerPriority()
 void openCodecs().then((codecs) =>
   port.on('message', (message: WriterMessage) => {
     if (message.kind === 'chunk') return void chunks.push(message.chunk)
-    const options = { codecs, compression: message.compression, isHurried: () => Atomics.load(hurry, 0) === 1 }
     try {
-      const result =
-        message.kind === 'rows' ? flush(message.rows, options) : merge(message.job, options, message.target)
-      port.postMessage({ kind: 'result', result } satisfies WriterAnswer)
+      port.postMessage({ kind: 'result', result: runTask(message, codecs) } satisfies WriterAnswer)
     } catch (error) {
       port.postMessage({
         kind: 'failure',
@@ -76,6 +74,12 @@ function lowerPriority(): void {
   } catch {
     // A sandbox may forbid it.
   }
+}
+
+function runTask(task: WriterTask, codecs: Codecs): unknown {
+  if (task.kind === 'digest') return finish(digestRows(task.job, codecs))
+  const options = { codecs, compression: task.compression, isHurried: () => Atomics.load(hurry, 0) === 1 }
+  return task.kind === 'rows' ? flush(task.rows, options) : merge(task.job, options, task.target)
 }
 
 function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedRows {

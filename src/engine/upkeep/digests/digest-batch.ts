@@ -1,4 +1,4 @@
-/** Digests the tables of a batch. They share a query unless a field has different types in them. */
+/** Digests the tables of a batch. They share a pass over the files unless a field has different types in them. */
 
 import type { FieldType } from '../../domain/field-type.js'
 import type { FileState } from '../../state/file-state.js'
@@ -10,7 +10,7 @@ interface Pass {
   readonly types: Map<string, FieldType>
 }
 
-/** Returns the digests by measurement, or null if a file is gone. Calls `pause` after each query. */
+/** Returns the digests by measurement, or null if a file is gone. Calls `pause` after each pass. */
 export async function digestBatch(
   state: FileState,
   scope: DigestScope,
@@ -32,7 +32,8 @@ export async function digestBatch(
   for (const { measurements, types } of passes) {
     if (!files.every((file) => storage.has(file))) return null
     const fields = Array.from(types, ([name, type]) => ({ name, type }))
-    const found = await storage.reader.digest(files, hidden, { measurements, fields, range: scope, pause })
+    const found = await storage.reader.digest(files, hidden, { measurements, fields, range: scope })
+    await pause()
     for (const [i, measurement] of measurements.entries()) digests.set(measurement, found[i])
   }
   return digests

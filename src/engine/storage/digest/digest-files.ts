@@ -1,0 +1,36 @@
+/** Verifies files, and digests their rows in the thread of merges. */
+
+import type { Tombstone } from '../../domain/tombstone.js'
+import { finishWith } from '../../domain/work/steps.js'
+import { openCodecs } from '../../parquet/open-codecs.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { StorageParts } from '../storage-parts.js'
+import { canLeaseThread, leaseThread } from '../write/lease-thread.js'
+import { type DigestJob, type DigestQuery, digestRows } from './digest-rows.js'
+
+export function digestFiles(
+  parts: StorageParts,
+  files: readonly FileEntry[],
+  hidden: readonly (readonly Tombstone[])[],
+  query: DigestQuery,
+): Promise<string[]> {
+  return parts.files.withPinned(files, async () => {
+    const { pathOf, release } = await parts.files.open(files, {})
+    const inputs = files.map((file, i) => ({
+      path: pathOf(file),
+      byteCount: file.byteCount,
+      rowCount: file.rowCount,
+      columns: [...file.columns],
+      members: new Map(query.measurements.map((name) => [name, hidden[i]])),
+    }))
+    return await runJob({ ...query, files: inputs, decodedBytesMax: parts.options.mergeBytesMax }, parts).finally(
+      release,
+    )
+  })
+}
+
+async function runJob(job: DigestJob, { pause }: StorageParts): Promise<string[]> {
+  if (!canLeaseThread()) return await finishWith(digestRows(job, await openCodecs()), pause)
+  const watch = { kind: 'merge', isHurried: () => false, checkOpen: () => {} } as const
+  return await leaseThread(watch, (thread) => thread.run<string[]>({ kind: 'digest', job }))
+}
