@@ -12,9 +12,11 @@ import type { OpenShard } from './influx-files.js'
 import type { FoundShard } from './join-meta.js'
 import type { OpenFile, SourceDamage } from './shard.js'
 import { closeFiles, namesIn, openFile, statOf } from './source-disk.js'
+import { stateOfDeletes } from './tsi/index-files.js'
 
 const ATTEMPTS_MAX = 200
 const PAUSE_MS = 25
+const INDEX_MARK = ' index '
 
 interface ShardFolders {
   readonly data: string
@@ -45,7 +47,7 @@ export function directoryShard(folders: ShardFolders): Pick<FoundShard, 'path' |
     content: {
       byteCount: [...tsm.flat(), ...wal].reduce((sum, file) => sum + file.byteCount, 0),
       hasOnlyWal: tsm.length === 0 && wal.length > 0,
-      layers: statesOf([...tsm, wal]),
+      layers: layersOf(folders, [...tsm, wal]),
       open: ({ copied, signal }) => openShard(folders, copied, signal),
     },
   }
@@ -84,7 +86,7 @@ async function openShard(folders: ShardFolders, copied: readonly string[], signa
 function openOnce(folders: ShardFolders, copied: readonly string[], opened: (OpenFile | null)[]): OpenShard | null {
   const tsm = listTsm(folders)
   const wal = listWal(folders)
-  const layers = statesOf([...tsm, wal])
+  const layers = layersOf(folders, [...tsm, wal])
   const changedAt = layers.findIndex((layer, index) => layer !== copied[index])
   const open = ({ path }: { path: string }): OpenFile | null => opened[opened.push(openFile(path)) - 1]
   const segments = changedAt === -1 ? [] : wal.map(open)
@@ -93,8 +95,9 @@ function openOnce(folders: ShardFolders, copied: readonly string[], opened: (Ope
   const fieldsIndex = open({ path: join(folders.data, 'fields.idx') })
   if (statesOf(listTsm(folders)).join() !== statesOf(tsm).join()) return null
   const tsmFiles = pairs.map(([file, tombstones = null]) => ({ tombstones, ...file }))
+  const index = join(folders.data, 'index')
   return {
-    files: { tsmFiles, walSegments: segments, fieldsIndex },
+    files: { tsmFiles, walSegments: segments, fieldsIndex, indexFolder: statOf(index) === null ? undefined : index },
     layers,
     damages: [],
     close: () => closeFiles(opened.splice(0)),
@@ -134,6 +137,17 @@ function listFile(folder: string, name: string): ListedFile[] {
   const path = join(folder, name)
   const facts = statOf(path)
   return facts?.isFile() ? [{ path, byteCount: facts.size, state: `${name} ${facts.size} ${facts.mtimeMs}` }] : []
+}
+
+/** The index counts as part of the first layer: a write to a deleted series uncovers its points in all layers. */
+function layersOf({ data }: ShardFolders, layers: readonly Layer[]): string[] {
+  const deletes = stateOfDeletes(join(data, 'index'))
+  return statesOf(layers).map((state, at) => (at === 0 && deletes !== null ? state + INDEX_MARK + deletes : state))
+}
+
+/** The layers as 0.5.0 recorded them, which did not read the index. */
+export function withoutIndex(layers: readonly string[]): string[] {
+  return layers.map((layer) => layer.split(INDEX_MARK)[0])
 }
 
 function statesOf(layers: readonly Layer[]): string[] {

@@ -16,10 +16,6 @@ export const NO_WAL =
 const NO_FOLDER =
   'the folder is missing, so only the WAL of the shard is copied; put it back, or create it if it was empty'
 
-const DISK_INDEX =
-  'influxd uses the tsi1 index, which can hide deleted points that its files still have, and such points are copied. ' +
-  'If you have used DELETE or DROP, compare the running influxd and the copy with hyperbyte debug diff'
-
 export function listDirectory(place: InfluxPlace, layout: { data: string; homes: readonly string[] }): Found {
   const { data, homes } = layout
   if (statOf(data) === null) {
@@ -59,7 +55,6 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
     (kind === 'tsm' || kind === 'wal') && listed[kind].has(realPathOf(dirname(path)))
   const hasWal = wal !== null && paths.some((path) => statOf(join(wal, ...path)) !== null)
   const warnings = hasWal || paths.length === 0 ? [] : [NO_WAL]
-  if (paths.some((path) => statOf(join(data, ...path, 'index')) !== null)) warnings.push(DISK_INDEX)
   return { meta, shards, warnings, isListed }
 }
 

@@ -13,6 +13,7 @@ export function renamePaths(files: InfluxFiles, rename: (text: string) => string
         ...opened,
         damages: opened.damages.map(renamed),
         files: {
+          ...opened.files,
           tsmFiles: tsmFiles.map((file) => ({
             ...renamed(file),
             tombstones: file.tombstones && renamed(file.tombstones),

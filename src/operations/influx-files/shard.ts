@@ -21,6 +21,8 @@ export interface ShardFiles {
   readonly walSegments: readonly OpenFile[]
   /** `fields.idx`. A backup has none. */
   readonly fieldsIndex: OpenFile | null
+  /** Of the tsi1 index. It is read after the other files were opened, so it knows all their series. */
+  readonly indexFolder?: string | undefined
 }
 
 /** Points that cannot be read, or cannot be read unchanged. Times are nanoseconds as text, and include both ends. */
@@ -44,6 +46,10 @@ export interface ShardSurvey {
   readonly seriesSample: readonly number[]
   /** All points lie in this range, which includes both ends. Null without points. */
   readonly times: { readonly firstNs: string; readonly lastNs: string } | null
+  /** Series that have points in the files, but are deleted in the tsi1 index. Absent without any. */
+  readonly hidden?: { readonly count: number; readonly example: string }
+  /** The tsi1 index is damaged, or has fewer series than the files. */
+  readonly isIndexIncomplete?: true
   readonly damages: readonly SourceDamage[]
 }
 

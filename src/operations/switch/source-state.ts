@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ALL_TIME, type TimeRange } from '../../engine/index.js'
 import { ShardReaders } from '../backfill/files/shard-readers.js'
 import { type SurveyOptions, surveyOf } from '../backfill/files/shard-surveys.js'
+import { withoutIndex } from '../influx-files/directory-shard.js'
 import type { InfluxFiles, InfluxShard } from '../influx-files/influx-files.js'
 import type { ShardSurvey } from '../influx-files/shard.js'
 import { Digest } from '../rows/digest.js'
@@ -15,7 +16,14 @@ import { upsert } from '../upsert.js'
 import type { StepJournal, Task } from './step-journal.js'
 
 /** The files of each shard and the hash of its points, by `DATABASE/POLICY/ID`. */
-export type ShardStates = Record<string, { readonly layers: readonly string[]; readonly hash: string }>
+export type ShardStates = Record<string, ShardState>
+
+interface ShardState {
+  readonly layers: readonly string[]
+  readonly hash: string
+  /** Absent in a record of 0.5.0, whose hash includes the series that the tsi1 index hides. */
+  readonly isIndexRead?: true
+}
 
 /** The hashes of separate time ranges add up. */
 type FieldHash = readonly [field: string, low: number, high: number]
@@ -64,7 +72,10 @@ export async function readShardStates(
   }
   const hashes = await journal.run({ phase: 'checksum', jobCount: readers.jobCount }, tasks)
   return Object.fromEntries(
-    shards.map(([name, { layers }]) => [name, { layers, hash: joinHashes(hashes.get(name)!.flat()) }]),
+    shards.map(([name, { layers }]) => [
+      name,
+      { layers, hash: joinHashes(hashes.get(name)!.flat()), isIndexRead: true },
+    ]),
   )
 }
 
@@ -74,7 +85,9 @@ export function filledRangeOf({ times }: ShardSurvey): TimeRange {
 
 /** Yields the new shards, and then those with other points. It reads only shards with changed files, the smallest first. */
 export async function* writtenShards(files: InfluxFiles, states: ShardStates, signal: AbortSignal) {
-  const changed = namedShards(files).filter(([name, { layers }]) => !isDeepStrictEqual(layers, states[name]?.layers))
+  const changed = shardsAsRecorded(files, states).filter(
+    ([name, { layers }]) => !isDeepStrictEqual(layers, states[name]?.layers),
+  )
   yield* changed.filter(([name]) => states[name] === undefined)
   const readers = new ShardReaders(1)
   for (const [name, shard] of changed.sort(([, a], [, b]) => a.byteCount - b.byteCount)) {
@@ -85,8 +98,20 @@ export async function* writtenShards(files: InfluxFiles, states: ShardStates, si
 
 /** The states with the present files, for shards whose points are known to be unchanged. */
 export function withPresentFiles(states: ShardStates, files: InfluxFiles): ShardStates {
-  const present = namedShards(files).map(([name, { layers }]) => [name, { ...states[name], layers }])
+  const present = shardsAsRecorded(files, states).map(([name, { layers }]) => [name, { ...states[name], layers }])
   return { ...states, ...Object.fromEntries(present) }
+}
+
+/** A shard is compared without its index if it was recorded without it. Otherwise an upgrade would look like a delete. */
+function shardsAsRecorded(files: InfluxFiles, states: ShardStates): ReturnType<typeof namedShards> {
+  return namedShards(files).map(([name, shard]) => {
+    if (states[name] === undefined || states[name].isIndexRead) return [name, shard]
+    const open: InfluxShard['open'] = async (options) => {
+      const opened = await shard.open(options)
+      return { ...opened, files: { ...opened.files, indexFolder: undefined } }
+    }
+    return [name, { ...shard, layers: withoutIndex(shard.layers), open }]
+  })
 }
 
 async function hashFields(

@@ -96,7 +96,7 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
     }
   }
 
-  // The index is inmem. influxd records some deletes only in its index, so with tsi1 it answers less than its files hold.
+  // The index is inmem. influxd records some deletes only in its index, so with tsi1 it answers less than its backups hold.
   test.each(Array.from({ length: SERVER_COUNT }, (_, index) => index))(
     'random histories arrive from the directory and from a portable backup, with their users (server %i)',
     async (index) => {

@@ -5,6 +5,7 @@
 
 import type { PointColumns } from '../../../engine/index.js'
 import type { ShardFiles, ShardPiece, ShardScope } from '../shard.js'
+import { findHiddenSeries } from '../tsi/find-hidden-series.js'
 import { ColumnsBuilder } from './columns-builder.js'
 import { DamageLog } from './damage-log.js'
 import { CELLS_MAX, joinRuns } from './join-runs.js'
@@ -22,10 +23,8 @@ const KEY_WORK = 30
  */
 export function* readShard(files: ShardFiles, scope: ShardScope): Generator<ShardPiece> {
   const damages = new DamageLog()
-  const opening = openFields(files, damages)
-  let opened = opening.next()
-  for (; !opened.done; opened = opening.next()) yield { columns: [], damages: damages.take(), fractionDone: 0 }
-  const { fields, byteCount } = opened.value
+  const hidden = yield* withEmptyPieces(findHiddenSeries(files.indexFolder), damages)
+  const { fields, byteCount } = yield* withEmptyPieces(openFields(files, damages), damages)
 
   const columns: PointColumns[] = []
   let builder: ColumnsBuilder | null = null
@@ -41,7 +40,11 @@ export function* readShard(files: ShardFiles, scope: ShardScope): Generator<Shar
   }
   for (const group of groupBySeries(fields)) {
     work += KEY_WORK * Math.max(1, group.length)
-    if (group.length > 0 && scope.measurements.has(group[0].series.measurement)) {
+    if (
+      group.length > 0 &&
+      scope.measurements.has(group[0].series.measurement) &&
+      !hidden.keys.has(group[0].series.key)
+    ) {
       for (const step of readSeries(group, scope.window, damages)) {
         for (const rows of joinRuns(step.runs)) {
           if (builder?.fits(rows)) builder.add(rows)
@@ -61,6 +64,12 @@ export function* readShard(files: ShardFiles, scope: ShardScope): Generator<Shar
   }
   if (builder !== null) columns.push(builder.finish())
   yield { columns, damages: damages.finish(), fractionDone: 1 }
+}
+
+function* withEmptyPieces<T>(steps: Generator<void, T>, damages: DamageLog): Generator<ShardPiece, T> {
+  let step = steps.next()
+  for (; !step.done; step = steps.next()) yield { columns: [], damages: damages.take(), fractionDone: 0 }
+  return step.value
 }
 
 /** A group has fields of one series, with different names. It is empty for a key without values. */

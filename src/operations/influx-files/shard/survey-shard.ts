@@ -3,9 +3,10 @@
 import type { FieldType } from '../../../engine/index.js'
 import { hashText } from '../../hash-values.js'
 import { SAMPLE_STEP, type ShardFiles, type ShardSurvey, type SurveyedMeasurement } from '../shard.js'
+import { findHiddenSeries } from '../tsi/find-hidden-series.js'
 import { DamageLog } from './damage-log.js'
 import { type FieldsIndex, readFieldsIndex } from './fields-index.js'
-import type { Series } from './key-names.js'
+import { type Series, textOf } from './key-names.js'
 import { openFields } from './open-fields.js'
 import type { Span } from './run.js'
 import type { Source } from './source.js'
@@ -27,6 +28,9 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
   let span: Span | null = null
   let last: Series | null = null
   let work = 0
+  let shownCount = 0
+  const hidden = new Set<string>()
+  const index = yield* findHiddenSeries(files.indexFolder)
   for (const field of (yield* openFields(files, damages)).fields) {
     work += KEY_WORK
     if (work >= STEP_WORK) {
@@ -35,6 +39,10 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     }
     const sources = field?.sources.filter((source) => source.hasValues()) ?? []
     if (field === null || sources.length === 0) continue
+    if (index.keys.has(field.series.key)) {
+      hidden.add(field.series.key)
+      continue
+    }
     for (const source of sources) {
       span = widen(span, source)
       work += KEY_WORK + source.blockCount
@@ -44,6 +52,7 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     setOf(found.types, field.name).add(field.type)
     if (series === last) continue
     last = series
+    shownCount++
     measurements.set(series.measurement, found)
     sample(seriesSample, series.key)
     for (const [key, value] of series.tags) sample(setOf(found.valueSamples, key), value)
@@ -54,6 +63,8 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     measurements: Array.from(measurements, ([name, found]) => describe(name, found, listed)),
     seriesSample: [...seriesSample],
     times: span && { firstNs: String(span.firstNs), lastNs: String(span.lastNs) },
+    ...(hidden.size > 0 && { hidden: { count: hidden.size, example: textOf([...hidden][0]) } }),
+    ...(shownCount > index.shownCountMax && { isIndexIncomplete: true }),
     damages: damages.finish(),
   }
 }

@@ -145,10 +145,7 @@ needs('influxd').describe("a backfill from InfluxDB's files", () => {
 
   test('expired points are counted, and --keep-expired copies them later', async () => {
     const plan = await backfill('plan --source old -d aged')
-    expect(plan.warnings).toEqual([
-      expect.stringContaining('tsi1 index, which can hide deleted points'),
-      expect.stringMatching(/shards of aged\.short .* past the duration of 2h/),
-    ])
+    expect(plan.warnings).toEqual([expect.stringMatching(/shards of aged\.short .* past the duration of 2h/)])
     expect(faultsIn(plan)).toEqual([])
     const first = await backfill(`run --source old -d aged --to ${target.url} --state s-aged`)
     expect(first).toMatchObject({ code: 3, rejected: 0 })

@@ -18,7 +18,15 @@ function warningsOf(surveys: readonly ShardSurvey[]): readonly string[] {
   const files = { kind: 'directory' as const, databases: [database], users: [], warnings: [], damages: [] }
   const shards = surveys.map((survey) => ({ policy: POLICY, shard: SHARD, range: SHARD.range!, survey }))
   return planFromFiles(
-    { files, choices: { path: '/old', isExpiredKept: false }, database, policies: [POLICY], shards, nowNs: 0n },
+    {
+      files,
+      choices: { path: '/old', isExpiredKept: false },
+      database,
+      policies: [POLICY],
+      shards,
+      surveys: new Map(),
+      nowNs: 0n,
+    },
     { database: 'd', retentionPolicies: [], measurements: [], window: ALL_TIME, version: '', nowMs: 0 },
   ).warnings
 }

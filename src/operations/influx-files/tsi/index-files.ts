@@ -1,0 +1,148 @@
+/**
+ * Reads the series ids in the tsi1 index of a shard. Each partition has a MANIFEST, which lists its files from the newest.
+ * Numbers are big-endian. `text` is a varint length with its bytes, and `part` is `| offset u64 | size u64 |`.
+ *
+ *   entry of a .tsl   | flag u8 | id varint | measurement text | tag key text | tag value text | crc32 u32 |
+ *   end of a .tsi     | measurements part | added ids part | deleted ids part | 2 other parts | version u16 |
+ *   measurements      | 0 u8 | entries | other data | entries part | 3 other parts | version u16 |
+ *   their entry       | flag u8 | tags part | name text | id count varint | ids text |
+ */
+
+import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
+import { ByteReader, malformed, unlessMalformed } from '../shard/byte-reader.js'
+import { FileReader, PART_BYTES_MAX } from '../shard/file-reader.js'
+import type { OpenFile } from '../shard.js'
+import { closeFiles, foldersIn, openFile, readDocument } from '../source-disk.js'
+import { decodeRoaring } from './decode-roaring.js'
+import { IdSet } from './id-set.js'
+
+const LOG_FLAGS = { added: 0, deleted: 1 }
+const ROARING_FLAG = 2
+const TRAILER_BYTES = 82
+const MEASUREMENTS_TRAILER_BYTES = 66
+const PARTS = { measurements: 0, added: 16, deleted: 32 }
+
+export interface IndexedIds {
+  /** Deleted in this shard, and not added again. */
+  readonly deleted: IdSet
+  /** Queries start from these. A delete removes an id only from the log file that records the delete. */
+  readonly listed: IdSet
+}
+
+/** Null if the index is damaged. */
+export function readIndexedIds(folder: string): IndexedIds | null {
+  return withFiles(folder, (files) => {
+    const [deleted, listed] = [new IdSet(), new IdSet()]
+    for (const file of files) {
+      if (isLog(file)) {
+        readLog(file, true, (id, isDeleted) => deleted.set(id, isDeleted))
+        readLog(file, false, (id) => deleted.has(id) || listed.set(id))
+        continue
+      }
+      for (const id of decodeRoaring(readPart(file, 'deleted'))) deleted.set(id)
+      for (const id of decodeRoaring(readPart(file, 'added'))) deleted.set(id, false)
+      for (const id of idsOfMeasurements(readPart(file, 'measurements'))) listed.set(id)
+    }
+    return { deleted, listed }
+  })
+}
+
+/** Changes with the files of an index that records a delete. Null for other indexes, which hide nothing. */
+export function stateOfDeletes(folder: string): string | null {
+  return withFiles(folder, (files) =>
+    files.some(hasDeletes)
+      ? files.map(({ path, byteCount }) => `${path.slice(folder.length)} ${byteCount}`).join(' ')
+      : null,
+  )
+}
+
+function hasDeletes(file: OpenFile): boolean {
+  if (!isLog(file)) return !decodeRoaring(readPart(file, 'deleted')).next().done
+  let isFound = false
+  readLog(file, false, (_, isDeleted) => {
+    isFound ||= isDeleted
+  })
+  return isFound
+}
+
+/** Null if the files are damaged. It tries again, because a running influxd may be appending to a file or replacing it. */
+function withFiles<T>(folder: string, read: (files: readonly OpenFile[]) => T, retryCount = 2): T | null {
+  const files: OpenFile[] = []
+  try {
+    const outcome = unlessMalformed(() => {
+      for (const path of listFiles(folder)) {
+        const file = openFile(path)
+        if (file === null) throw malformed()
+        files.push(file)
+      }
+      return { value: read(files) }
+    })
+    if (outcome !== null) return outcome.value
+  } finally {
+    closeFiles(files)
+  }
+  return retryCount === 0 ? null : withFiles(folder, read, retryCount - 1)
+}
+
+/** Each partition's files from the oldest. */
+function listFiles(folder: string): string[] {
+  const partitions = foldersIn(folder).filter((name) => /^\d+$/.test(name))
+  return partitions.flatMap((partition) => {
+    const manifest = readDocument(join(folder, partition, 'MANIFEST')).toString()
+    try {
+      const names: string[] = JSON.parse(manifest).files
+      if (!names.every((name) => /^L\d+-\d+\.ts[il]$/.test(name))) throw malformed()
+      return names.map((name) => join(folder, partition, name)).reverse()
+    } catch {
+      throw malformed()
+    }
+  })
+}
+
+function isLog({ path }: OpenFile): boolean {
+  return path.endsWith('.tsl')
+}
+
+function readLog(file: OpenFile, isChecked: boolean, onSeries: (id: number, isDeleted: boolean) => void): void {
+  const reader = new ByteReader(readBytes(file, 0, file.byteCount))
+  while (reader.restCount > 0) {
+    const start = reader.pos
+    const flag = reader.unsigned(1)
+    const id = reader.varint()
+    for (let text = 0; text < 3; text++) reader.skip(reader.varint())
+    const checksum = reader.unsigned(4)
+    if (isChecked && checksum !== crc32(reader.bytes.subarray(start, reader.pos - 4))) throw malformed()
+    if (flag === LOG_FLAGS.added || flag === LOG_FLAGS.deleted) onSeries(id, flag === LOG_FLAGS.deleted)
+  }
+}
+
+function readPart(file: OpenFile, part: keyof typeof PARTS): Buffer {
+  const trailer = readBytes(file, file.byteCount - TRAILER_BYTES, TRAILER_BYTES)
+  if (trailer.readUInt16BE(TRAILER_BYTES - 2) !== 1) throw malformed()
+  return readBytes(file, ...placeAt(trailer, PARTS[part]))
+}
+
+function* idsOfMeasurements(block: Buffer): Generator<number> {
+  if (block.length < MEASUREMENTS_TRAILER_BYTES) throw malformed()
+  const [offset, byteCount] = placeAt(block, block.length - MEASUREMENTS_TRAILER_BYTES)
+  const reader = new ByteReader(block.subarray(offset, offset + byteCount))
+  for (reader.skip(1); reader.restCount > 0; ) {
+    const flag = reader.unsigned(1)
+    reader.skip(16)
+    reader.skip(reader.varint())
+    reader.varint()
+    const ids = new ByteReader(reader.bytes.subarray(reader.skip(reader.varint()), reader.pos))
+    if (flag & ROARING_FLAG) yield* decodeRoaring(ids.bytes)
+    else for (let id = 0; ids.restCount > 0; yield id) id += ids.varint()
+  }
+}
+
+function placeAt(bytes: Buffer, at: number): [offset: number, byteCount: number] {
+  return [Number(bytes.readBigUInt64BE(at)), Number(bytes.readBigUInt64BE(at + 8))]
+}
+
+function readBytes(file: OpenFile, offset: number, byteCount: number): Buffer {
+  if (offset < 0 || offset + byteCount > file.byteCount || byteCount > PART_BYTES_MAX) throw malformed()
+  return new FileReader(file).read(offset, byteCount)
+}

@@ -1,0 +1,119 @@
+/** A real influxd deletes `h=a` only in its tsi1 index when `h=a!` exists too. The copy must show what influxd shows. */
+
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ServerProcess } from '../../../conformance/harness/server-process.js'
+import { startHyperbyte } from '../../../conformance/hyperbyte.js'
+import { startInfluxd } from '../../../conformance/influxd.js'
+import { needs } from '../../../support/needs.js'
+import { pollUntil } from '../../../support/poll-until.js'
+import { runHere } from '../../../support/run-here.js'
+import { query, write } from '../from-influxd.js'
+
+const NEXT_SHARD_NS = 10 ** 15
+const SERIES = ['dropped', 'again', 'moved', 'part', 'here', 'emptied', 'late', 'é\\ \\,,a\\==\\ ']
+
+const cut = (bytes: Uint8Array) => bytes.subarray(0, 5)
+const flipEnd = (bytes: Uint8Array) => bytes.map((byte, at) => (at === bytes.length - 1 ? byte ^ 1 : byte))
+
+for (const [form, logSize, ending] of [
+  ['logs', '1m', '.tsl'],
+  ['compacted files', '1', '.tsi'],
+]) {
+  needs('influxd').describe(`deletes in an index of ${form}`, () => {
+    let folder: string
+    let source: ServerProcess
+    let target: ServerProcess
+
+    const filesIn = (path: string, end: string) =>
+      readdirSync(join(folder, path), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith(end))
+        .map((name) => join(folder, path, name))
+    const backfill = (words: string) => runHere(['backfill', ...words.split(' ')], { cwd: folder })
+    const copy = (name: string) =>
+      backfill(`run --source ${name} -d db --to ${target.url} --to-database ${name} --state s-${name}`)
+    const pointsOf = (server: ServerProcess, database: string) =>
+      query(server, 'SELECT v FROM /./ GROUP BY h', database)
+
+    async function restart(logSizeMax: string): Promise<void> {
+      await source?.stop()
+      source = await startInfluxd('tsi1', '', {
+        INFLUXDB_META_DIR: join(folder, 'old/meta'),
+        INFLUXDB_DATA_DIR: join(folder, 'old/data'),
+        INFLUXDB_DATA_WAL_DIR: join(folder, 'old/wal'),
+        INFLUXDB_DATA_CACHE_SNAPSHOT_MEMORY_SIZE: '1',
+        INFLUXDB_DATA_MAX_INDEX_LOG_FILE_SIZE: logSizeMax,
+      })
+    }
+
+    beforeAll(async () => {
+      folder = mkdtempSync(join(tmpdir(), 'hyperbyte-tsi-'))
+      ;[target] = await Promise.all([startHyperbyte(), restart(logSize)])
+      await query(source, 'CREATE DATABASE db')
+      await write(
+        source,
+        '',
+        SERIES.flatMap((start) => [`${start},h=a v=1 1`, `${start},h=a v=2 2`, `${start},h=a! v=3 1`]),
+        'db',
+      )
+      await write(source, '', [`here,h=a v=4 ${NEXT_SHARD_NS}`, `emptied,h=a v=4 ${NEXT_SHARD_NS}`], 'db')
+      await pollUntil(
+        () => filesIn('old/wal', '.wal').every((path) => !statSync(path, { throwIfNoEntry: false })?.size),
+        () => source.output(),
+      )
+      // influxd can deadlock if it compacts its index during a delete.
+      await restart('1m')
+      await query(source, "DROP SERIES FROM /dropped|again|moved|é/ WHERE h = 'a'", 'db')
+      await query(source, "DELETE FROM part WHERE h = 'a' AND time < 2", 'db')
+      await query(source, "DELETE FROM /here|emptied/ WHERE h = 'a' AND time < 9", 'db')
+      await query(source, "DELETE FROM emptied WHERE h = 'a!' AND time < 9", 'db')
+      await restart(logSize)
+      // New series make each partition compact a full log.
+      await write(
+        source,
+        '',
+        Array.from({ length: 64 }, (_, i) => `more,h=${i} v=1 1`),
+        'db',
+      )
+      await write(source, '', ['again,h=a v=5 3', `moved,h=a v=5 ${NEXT_SHARD_NS}`], 'db')
+      await restart('1m')
+    })
+
+    afterAll(async () => {
+      await Promise.all([source.stop(), target.stop()])
+      rmSync(folder, { recursive: true, force: true })
+    })
+
+    test('the copy equals influxd, and the run counts the series that it leaves out', async () => {
+      const { exit, stderr } = await copy('old')
+      expect(await pointsOf(target, 'old')).toEqual(await pointsOf(source, 'db'))
+      expect(exit).toBe(0)
+      expect(stderr).toContain(`left out ${form === 'logs' ? 6 : 5} series in shard 1 of db`)
+      expect(stderr).not.toContain('cannot check')
+      expect(await backfill('verify --state s-old')).toMatchObject({ exit: 0 })
+    })
+
+    test('a second run copies the old points that a write has uncovered, and verify finds a later delete', async () => {
+      await write(source, '', ['part,h=a v=6 3'], 'db')
+      await copy('old')
+      expect(await pointsOf(target, 'old')).toEqual(await pointsOf(source, 'db'))
+      await query(source, "DROP SERIES FROM late WHERE h = 'a'", 'db')
+      expect(await backfill('verify --state s-old')).toMatchObject({ exit: 8 })
+    })
+
+    test.each([
+      ['cut_index', ending, cut],
+      ['flipped_index', ending, flipEnd],
+      ['cut_manifest', 'MANIFEST', cut],
+      ['cut_series', '0000', cut],
+    ])('a damaged index hides nothing, and the run says so: %s', async (name, end, damage) => {
+      await source.stop()
+      cpSync(join(folder, 'old'), join(folder, name), { recursive: true })
+      for (const path of filesIn(name, end)) writeFileSync(path, damage(readFileSync(path)))
+      expect(await copy(name)).toMatchObject({ exit: 0, stderr: expect.stringContaining('cannot check these shards') })
+      expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
+    })
+  })
+}
