@@ -11,7 +11,9 @@ import {
   type EngineLog,
   groupBy,
   HyperbyteError,
+  hashSums,
   type Replica,
+  type ScopeDigest,
   SerialQueue,
   sharedTableOf,
 } from '../engine/index.js'
@@ -79,7 +81,7 @@ export class NodeComparison {
     await this.#running
   }
 
-  async answer({ least, appliedIndex, isNow, part }: DigestRequest): Promise<DigestAnswer> {
+  async answer({ least, appliedIndex, isNow, part, sumsHash }: DigestRequest): Promise<DigestAnswer> {
     const { id, replica, condition, members } = this.#parts
     // Two nodes with lost records would outvote the one that has the rows.
     if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
@@ -93,12 +95,14 @@ export class NodeComparison {
     const applied = this.#parts.appliedIndex()
     const positions = await positionsOf(replica, id, members())
     const head = { positions, appliedIndex: applied, version: DIGEST_VERSION, isHealed }
+    const withSums = (sums: readonly ScopeDigest[]) =>
+      sumsHash && hashSums(sums) === sumsHash ? head : { ...head, sums }
     // Only the first request of a round brings the digests up to date.
     switch (part?.kind) {
       case 'groups':
-        return { ...head, sums: await replica.buckets.digestSums(isNow) }
+        return withSums(await replica.buckets.digestSums(isNow))
       case 'days':
-        return { ...head, sums: await replica.buckets.digestSums(false, part.group) }
+        return withSums(await replica.buckets.digestSums(false, part.group))
       case 'tables':
         return { ...head, digests: await replica.buckets.digests(false, part.day) }
       case undefined:
@@ -236,9 +240,11 @@ export class NodeComparison {
     if (unknown !== undefined)
       throw new HyperbyteError('invalid', `there is no node ${unknown}, or it is still joining`)
     const answers = new Map([[id, await this.answer(request)]])
+    const { sums } = answers.get(id)!
+    const sumsHash = sums && hashSums(sums)
     const ask = async (peer: Peer | null): Promise<void> => {
-      const answer = peer && (await client.readDigests(peer, request).catch(() => null))
-      if (answer?.version === DIGEST_VERSION) answers.set(peer!.node, answer)
+      const answer = peer && (await client.readDigests(peer, { ...request, sumsHash }).catch(() => null))
+      if (answer?.version === DIGEST_VERSION) answers.set(peer!.node, sums ? { sums, ...answer } : answer)
     }
     await Promise.all(
       peers()

@@ -187,6 +187,7 @@ export {
 } from './tier/tier-options.js'
 export type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 export type { DayDigest, DayDigests, DigestScope, DigestSum, ScopeDigest } from './upkeep/digests/digest-tree.js'
+export { hashSums } from './upkeep/digests/digest-tree.js'
 export type { ScrubProgress } from './upkeep/file-scrub.js'
 export type { ShardGroupFacts } from './upkeep/housekeeping.js'
 export type { RunningMerge } from './upkeep/merge-runner.js'

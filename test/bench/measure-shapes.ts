@@ -127,7 +127,6 @@ class Operations {
   }
 
   async #operateCluster(cluster: BenchCluster): Promise<NonNullable<ShapeRun['cluster']>> {
-    await this.#compact()
     const first = await this.#measure('a first comparison', () => this.#compare())
     const peakBytes = this.#peakBytes
     await cluster.restart({ HYPERBYTE_CLUSTER_COMPARE_INTERVAL: '1s' })
@@ -192,6 +191,7 @@ class Operations {
       await server.execute(`CREATE ROLLUP ON ${DATABASE} EVERY 1h DURATION INF`)
       while ((await statusOf(server)).waitingCount > 0) await sleep(200)
     })
+    await this.#measure('its flush and merge', () => this.#compact())
   }
 
   /** Counts the CPU time of the command too. */

@@ -113,6 +113,8 @@ export interface DigestRequest {
   readonly isNow: boolean
   /** Absent below `DIGEST_TREE_LEVEL`: the tables of all days. */
   readonly part?: DigestPart | undefined
+  /** The hash of the asking node's sums. A responder with the same sums leaves them out. */
+  readonly sumsHash?: string | undefined
 }
 
 export type DigestPart =

@@ -4,7 +4,7 @@
  */
 
 import { hash } from 'node:crypto'
-import type { Bucket } from '../../domain/bucket.js'
+import { type Bucket, bucketKey } from '../../domain/bucket.js'
 import type { TableName } from '../../domain/table-name.js'
 import type { TimeRange } from '../../domain/time-range.js'
 
@@ -54,6 +54,14 @@ export function sumOfTables(digests: readonly string[]): DigestSum {
 export function sumOfDays(sums: readonly ScopeDigest['sum'][]): ScopeDigest['sum'] {
   if (sums.every((sum) => typeof sum === 'object')) return addUp(sums)
   return sums.every((sum) => sum === 'unknown') ? 'unknown' : 'partial'
+}
+
+/** The order of the list does not count. */
+export function hashSums(sums: readonly ScopeDigest[]): string {
+  const lines = sums.map(
+    ({ scope, sum }) => `${bucketKey(scope)} ${scope.startNs} ${scope.endNs} ${JSON.stringify(sum)}`,
+  )
+  return shortHash(lines.sort().join('\n'))
 }
 
 function addUp(sums: readonly DigestSum[]): DigestSum {
