@@ -8,12 +8,11 @@
  * could not be checked in time, the answer is 503, and clients try again.
  */
 
-import { DECOY_HASH, decoyOf, hasAdmin, type MetaState, type User } from '../../engine/index.js'
+import { DECOY_HASH, decoyOf, hasAdmin, type MetaState, Semaphore, type User } from '../../engine/index.js'
 import type { Params } from '../http/parse-target.js'
 import { CheckedPasswords } from './checked-passwords.js'
 import { FailureThrottle } from './failure-throttle.js'
 import { type Credentials, readCredentials } from './read-credentials.js'
-import { Turns } from './turns.js'
 import { SECRET_BYTES_MIN, verifyJwt } from './verify-jwt.js'
 
 export type Identity =
@@ -72,7 +71,7 @@ export class Authenticator {
    */
   readonly #wrong = new CheckedPasswords(CHECKED_COUNT_MAX)
   readonly #throttle = new FailureThrottle()
-  readonly #turns = new Turns(VERIFYING_COUNT_MAX)
+  readonly #verifying = new Semaphore(VERIFYING_COUNT_MAX)
 
   constructor(options: AuthenticatorOptions) {
     this.#options = options
@@ -143,7 +142,7 @@ export class Authenticator {
   async #verifyInTurn(credentials: Password, address: string): Promise<Authentication> {
     const startMs = performance.now()
     for (;;) {
-      await this.#turns.take()
+      await this.#verifying.acquire()
       let waitMs: number
       try {
         const known = this.#known(credentials)
@@ -151,7 +150,7 @@ export class Authenticator {
         waitMs = this.#throttle.waitMs(address, credentials.username, performance.now())
         if (waitMs === 0) return await this.#verify(credentials, address)
       } finally {
-        this.#turns.give()
+        this.#verifying.release()
       }
       if (!(await waitPatiently(waitMs, startMs))) return UNCHECKED
     }

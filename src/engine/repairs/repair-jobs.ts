@@ -10,7 +10,7 @@ import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } fro
 import { findRepair, hasCopies, hasJournals, repairsOf, runningUndoOf } from '../metadata/repair-changes.js'
 import { raftDirectoryOf } from '../ports/agreement.js'
 import { Pace, throwIfEnded } from '../query/pace.js'
-import { errorText } from '../views/run-step.js'
+import { errorText } from '../views/compute-runs.js'
 import { SliceFollower } from './follow-slices.js'
 import { PieceLength } from './read-pieces.js'
 import type { RepairParts } from './repair-parts.js'

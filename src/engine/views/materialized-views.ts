@@ -24,9 +24,10 @@ import { checkViewPolicies } from '../query/views/check-view.js'
 import { printView, viewQueryOf } from '../query/views/view-query.js'
 import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewChanges } from '../state/views/view-changes.js'
+import { errorText } from './compute-runs.js'
 import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
 import { isFloorAhead, planRewind } from './plan-rewind.js'
-import { advance, errorText, runStep, type ViewParts } from './run-step.js'
+import { advance, runStep, type ViewParts } from './run-step.js'
 
 const TURN_MS = 1000
 const POLL_MS = 50

@@ -3,20 +3,18 @@
  * the list only when their rows are durable. After a crash at any point, they are computed again.
  */
 
-import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
+import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
-import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
+import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import {
   addBuckets,
   type BucketList,
   type BucketRun,
   bucketListOf,
-  EACH_MEASUREMENT,
   NO_BUCKETS,
-  runsOf,
   subtractBuckets,
 } from '../metadata/bucket-list.js'
-import { addKept, keptByMeasurement, keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
+import { keptByMeasurement, keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
 import {
   type MissingRows,
   NOTHING_MISSING,
@@ -28,24 +26,13 @@ import type { MetaCommand } from '../metadata/meta-state.js'
 import type { CatalogWriter } from '../query/catalog.js'
 import { type RunQuery, runOwnQuery } from '../query/own-query.js'
 import type { SeriesFrame } from '../query/result.js'
-import { ROLLUP_VALUES } from '../query/rollups/rollup.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
-import { type ViewQuery, viewQueryOf } from '../query/views/view-query.js'
-import { findOtherWriter, hasSource, isForeign } from '../state/views/other-writers.js'
+import { viewQueryOf } from '../query/views/view-query.js'
 import { boundsOf, type PlacedView, type ViewBounds } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
-import { type ComputeContext, computeBuckets } from './compute-buckets.js'
-import { estimateRows } from './estimate-rows.js'
+import type { ComputeContext } from './compute-buckets.js'
+import { computeRuns, valueCounts } from './compute-runs.js'
 import { gapsFirst, planStep } from './plan-step.js'
-import { freeStaleTypes, type RetypeContext } from './rollup-types.js'
-import { splitByTypes } from './split-by-types.js'
-
-/** Each further query or write might wait for a timeout. */
-const OUTAGES: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
-/** An error may quote names and values of any length, and the metadata stores it. */
-const ERROR_CHARACTERS_MAX = 1000
-/** In a write, each field of each shard group takes as much memory as so many values. */
-const COLUMN_VALUES = 24
 
 export interface ViewParts {
   readonly state: ViewState
@@ -113,7 +100,7 @@ export async function runStep(
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
     const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs, knownGaps }
-    const { failures, ...lists } = await computeAll(runs, signal, context)
+    const { failures, ...lists } = await computeRuns(runs, signal, context)
     await parts.makeDurable()
     if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
     const outcome = { failed: bucketListOf(failures), failure: failures[0] ?? null }
@@ -138,60 +125,6 @@ export async function advance(
   await propose({ kind: 'advance-view', database, name: definition.name, createdNs: definition.createdNs, step })
 }
 
-export function errorText(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).slice(0, ERROR_CHARACTERS_MAX)
-}
-
-/** A measurement that fails does not stop the others. After an outage, the older buckets fail without a try. */
-async function computeAll(runs: readonly BucketRun[], signal: AbortSignal, context: RetypeContext) {
-  const { state, database, view } = context
-  const { fieldTypes } = state.runtime(database)
-  const failures: ViewFailure[] = []
-  const kept: BucketRun[] = []
-  const released: BucketRun[] = []
-  let outage: HyperbyteError | null = null
-  for (const run of runs) {
-    const parts = measurementsOf(state, database, view, run).flatMap((measurement) =>
-      splitByTypes({ ...run, measurement }, view, fieldTypes).map((range) => ({ measurement, range })),
-    )
-    for (const { measurement, range } of parts) {
-      try {
-        if (outage !== null) throw outage
-        if (!isWriter(context, measurement)) continue
-        await freeStaleTypes({ measurement, range }, context)
-        const listed = runsOf(context.missingIn(measurement).kept)
-        const found = await computeBuckets({ measurement, range }, run.measurement === EACH_MEASUREMENT, context)
-        for (const each of listed) released.push({ ...each, range: intersection(each.range, range) })
-        for (const each of runsOf(found)) kept.push(each)
-      } catch (error) {
-        if (signal.aborted) throw error
-        if (error instanceof HyperbyteError && OUTAGES.has(error.code)) outage = error
-        failures.push({ measurement, range, error: errorText(`${measurement}: ${errorText(error)}`) })
-      }
-    }
-  }
-  return { failures, kept: addKept(NO_BUCKETS, bucketListOf(kept)), released: bucketListOf(released) }
-}
-
-/** Those with raw points, and those with only rows in the target. */
-function measurementsOf(state: ViewState, database: string, view: ViewQuery, run: BucketRun): readonly string[] {
-  if (run.measurement !== EACH_MEASUREMENT) return [run.measurement]
-  const { fieldTypes } = state.runtime(database)
-  const sources = [...fieldTypes.measurementsIn(view.sourcePolicy, run.range)].filter(view.reads)
-  const targets = [...fieldTypes.measurementsIn(view.targetPolicy, run.range)]
-  return [...new Set([...sources, ...targets.flatMap((target) => view.sourceOf(target) ?? [])])]
-}
-
-/** Whether the view writes the rows of this measurement. If two views have a source for them, this throws for the younger. */
-function isWriter({ state, database, view }: ComputeContext, measurement: string): boolean {
-  const target = view.targetOf(measurement)
-  const other = findOtherWriter(state, database, view, target)
-  if (other === null) return true
-  if (other.isOlder && hasSource(state, database, view, target))
-    throw new HyperbyteError('conflict', `view ${other.name} writes the same measurement; drop one of the two views`)
-  return !isForeign(state, database, view, target)
-}
-
 function currentView(state: ViewState, { database, definition }: PlacedView): PlacedView | null {
   const view = state
     .database(database)
@@ -214,22 +147,4 @@ function checkDue(state: ViewState, placed: PlacedView, range: TimeRange, nowNs:
   const isSameSeam = currentView(state, placed)?.definition.rollup?.adoptedNs === placed.definition.rollup?.adoptedNs
   const isDue = bounds !== null && bounds.frozenNs <= range.startNs && isSameSeam
   if (!isDue) throw new HyperbyteError('unavailable', 'the view or its source has changed during a run')
-}
-
-/** Assumes that rows have all fields. */
-function valueCounts(state: ViewState, database: string, view: ViewQuery, run: BucketRun): number[] {
-  const countIn = (retentionPolicy: string, measurement: string): number => {
-    const table = { database, retentionPolicy, measurement }
-    return state.fieldTypes(table, run.range).size * estimateRows(state, table, run.range)
-  }
-  const columnCountOf = (measurement: string): number =>
-    state.runtime(database).fieldTypes.columnCountIn(view.sourcePolicy, measurement, run.range) *
-    (view.rollup === undefined ? 1 : ROLLUP_VALUES.length)
-  return measurementsOf(state, database, view, run).map((measurement) =>
-    Math.max(
-      countIn(view.sourcePolicy, measurement),
-      countIn(view.targetPolicy, view.targetOf(measurement)),
-      COLUMN_VALUES * columnCountOf(measurement),
-    ),
-  )
 }

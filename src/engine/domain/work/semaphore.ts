@@ -1,5 +1,5 @@
 /** Lets `count` callers work at a time; the others wait in the order in which they came. */
-export class Turns {
+export class Semaphore {
   #freeCount: number
   readonly #waiters: (() => void)[] = []
 
@@ -7,13 +7,13 @@ export class Turns {
     this.#freeCount = count
   }
 
-  /** Resolves when it is the caller's turn. `give` ends the turn. */
-  async take(): Promise<void> {
+  /** Resolves when it is the caller's turn. `release` ends the turn. */
+  async acquire(): Promise<void> {
     if (this.#freeCount > 0) this.#freeCount--
     else await new Promise<void>((resolve) => this.#waiters.push(resolve))
   }
 
-  give(): void {
+  release(): void {
     const next = this.#waiters.shift()
     if (next === undefined) this.#freeCount++
     else next()
