@@ -37,7 +37,7 @@
  */
 
 import { FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
-import { parseJson, printJson } from './json-with-bigint.js'
+import { parseJson, printJson, printState } from './json-with-bigint.js'
 import type { MetaChange } from './meta-change.js'
 import type { Operation } from './registry-store.js'
 import type { TombstoneEntry } from './tombstone-entry.js'
@@ -46,7 +46,10 @@ import { printTypes, typesKey } from './types-entry.js'
 const SEPARATOR = '\0'
 
 export function* operationsOf(changes: readonly MetaChange[]): Generator<Operation> {
-  for (const change of changes) {
+  // A change of thousands of tables has this one for each, and each would store the lists of all.
+  const lastOfViews = changes.findLastIndex(({ kind }) => kind === 'set-changed-buckets')
+  for (const [i, change] of changes.entries()) {
+    if (change.kind === 'set-changed-buckets' && i < lastOfViews) continue
     if (change.kind === 'put-series') {
       for (const key of seriesKeys(change.database, change.keys)) yield { type: 'put', key, value: NOTHING }
     } else if (change.kind === 'remove-series') {
@@ -100,7 +103,7 @@ function operationOf(
     case 'set-starts':
       return { type: 'put', key: keyBytes('starts'), value: textBytes(String(change.count)) }
     case 'set-meta':
-      return { type: 'put', key: keyBytes('meta'), value: textBytes(printJson(change.state)) }
+      return { type: 'put', key: keyBytes('meta'), value: textBytes(printState(change.state)) }
     case 'set-positions':
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
     case 'set-applied':

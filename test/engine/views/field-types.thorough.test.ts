@@ -88,13 +88,13 @@ test('a cluster frees the types of a view once all nodes can', async () => {
   expect(await other.ask('SELECT v FROM years.mem')).toEqual([`mem | time=${day(2)} v=1`])
 })
 
-test('a copy keeps a series that has expired on its source before DROP SERIES', async () => {
+test('a copy deletes a series that has expired on its source before DROP SERIES', async () => {
   const source = await ViewUnderTest.open(`cpu,host=a v=1 ${day(50)}\ncpu,host=b v=2 ${day(2)}`, '', FEED)
   const copy = await openCopy()
   await source.keepDays(30)
   await source.db.ask("DROP SERIES FROM cpu WHERE host = 'a'")
   await copy.follow(source.db.engine)
-  expect([(await valuesOf(source.db.engine)).length, (await valuesOf(copy.target.engine)).length]).toEqual([1, 2])
+  expect([(await valuesOf(source.db.engine)).length, (await valuesOf(copy.target.engine)).length]).toEqual([1, 1])
 })
 
 const LOCAL_DAYS = "GROUP BY time(1d), * tz('Europe/Berlin') KEEP NAMES"
