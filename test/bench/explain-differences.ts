@@ -43,6 +43,17 @@ export async function explainDifferences(texts: readonly string[], experiment: E
   return explained
 }
 
+/**
+ * Asks again without two causes in the statement itself. A periodic function magnifies the last digit of a large sum. A percentile below
+ * 50 has no rank in a bucket with few values, and influxd then repeats or omits buckets.
+ */
+export async function isEqualWithoutCause(text: string, reference: Server, ours: Server): Promise<boolean> {
+  const plain = text
+    .replace(/\b(?:sin|cos|tan)(?=\(sum\()/g, '')
+    .replace(/(?<=\bpercentile\([^()]*, )[\d.]+(?=\).*\btime\()/g, (share) => String(Math.max(50, Number(share))))
+  return plain !== text && compare(plain, await reference.query(plain), await ours.query(plain)) === undefined
+}
+
 function boundOfShow(text: string): bigint | undefined {
   const digits = /^SHOW .*\btime >= (\d+)\b/.exec(text)?.[1]
   return digits === undefined ? undefined : BigInt(digits)

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BenchServer } from './bench-server.js'
-import { compare, explainDifferences, type Retime, retimeRequests } from './explain-differences.js'
+import { compare, explainDifferences, isEqualWithoutCause, type Retime, retimeRequests } from './explain-differences.js'
 import { generateStatements, kindOf, readMeasurements, type Server } from './generate-statements.js'
 import type { HttpAnswer } from './http-connection.js'
 import { writeRequests } from './load-file.js'
@@ -99,7 +99,7 @@ export async function measureStatements(
       },
     },
   )
-  for (const each of differing) each.isExplained = explained.has(each.text)
+  for (const each of differing) each.isExplained ||= explained.has(each.text)
   for (const server of servers) await remove(server)
   return {
     load,
@@ -187,7 +187,9 @@ export async function timeStatements(
       for (const [i, server] of servers.entries()) ms[i] = Math.min(ms[i]!, (await time(server, text)).ms)
     }
     const difference = isCut ? undefined : compare(text, reference, ours)
-    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isExplained: false, isCut, isUnanswered })
+    const isExplained =
+      difference !== undefined && !isUnanswered && (await isEqualWithoutCause(text, servers[0]!, servers.at(-1)!))
+    timed.push({ text, kind: kindOf(text, measurements), ms, difference, isExplained, isCut, isUnanswered })
   }
   return timed
 }

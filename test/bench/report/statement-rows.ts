@@ -40,7 +40,7 @@ export function timedRows(statements: readonly TimedStatement[]): Row[] {
     limited('  of these, without an answer from us', [statements.filter((each) => each.isUnanswered).length], whole),
     limited('  not compared, because influxd was stopped', [statements.filter(({ isCut }) => isCut).length], whole),
     atMost('  answers that differ', differing.length - explainedCount, 0),
-    limited('  answers that differ, but are equal without ties or older points', [explainedCount], whole),
+    limited('  answers that differ, but are equal without a documented cause', [explainedCount], whole),
     meanRow('  geometric mean of all, and of the slowest kinds: ms', statements),
     ...kinds.sort((a, b) => (a.ratio ?? 0) - (b.ratio ?? 0)).slice(0, KINDS_SHOWN),
   ]
