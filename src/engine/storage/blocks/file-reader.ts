@@ -30,6 +30,8 @@ import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
 import type { SeriesRuns } from './series-runs.js'
 
+/** A read that has waited for the disk asks for so many further parts at once. The WAL's syncs need the rest of the thread pool. */
+export const AHEAD_READS_MAX = 8
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
@@ -102,6 +104,11 @@ export class FileReader {
 
   get decodedByteCount(): number {
     return this.#loader.decodedByteCount
+  }
+
+  /** How often any read has had to wait for the disk. */
+  get waitCount(): number {
+    return this.#access.files.disk.openFiles.useCount
   }
 
   /** The file must have one. */

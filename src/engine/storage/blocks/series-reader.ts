@@ -22,7 +22,7 @@ import {
 import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
-import { type Block, blocksOf, type FileReader } from './file-reader.js'
+import { AHEAD_READS_MAX, type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
 import {
   countPresent,
@@ -33,6 +33,7 @@ import {
   sortByNearEnd,
 } from './first-rows.js'
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
+import { type Lookup, LookupOrder } from './lookup-order.js'
 import { orderSlices } from './order-slices.js'
 import { copyMemtableRows, readMemtableSeries } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
@@ -56,6 +57,7 @@ const SERIES_PER_PAUSE = 32
 /** A search that has passed n files opens the next cold ones together: this many times n. */
 const COLD_AHEAD_FACTOR = 15
 const COLD_AHEAD_MAX = 128
+const AHEAD_BYTES_MAX = 2 * 2 ** 20
 
 type BlockRows = Pick<RowSlice, 'times' | 'columns'>
 
@@ -87,6 +89,7 @@ export class SeriesReader {
   readonly #held = new Set<{ readonly file: OpenFile; readonly number: number }>()
   /** By age, the block of a memtable that was copied last. The series come in the order of these blocks. */
   readonly #copied: ({ readonly block: number; readonly rows: BlockRows } | undefined)[] = []
+  #lookups: LookupOrder | undefined
   #heldByteCount = 0
   #readByteCount = 0
   #readCount = 0
@@ -129,25 +132,49 @@ export class SeriesReader {
   }
 
   async #lookUp(ordinal: number, range: TimeRange): Promise<RowSlice[]> {
-    const seriesId = this.#context.seriesTable.idOf(ordinal)
+    const { reader } = this.#context
     const slices: RowSlice[] = []
-    for (const source of this.#sources) {
+    for (let age = 0; age < this.#sources.length; age++) {
+      const source = this.#sources[age]
       if (source.kind === 'memtable') {
         const read = await this.#readMemtable(source, ordinal, range, Number.POSITIVE_INFINITY)
         if (read !== null) slices.push(sliceOf(read.segment))
         continue
       }
-      for (const number of blocksOf(source.layout ?? (await this.#readLayout(source)), seriesId, range)) {
-        const whole = placeOf(source, number)
-        for (const place of this.#takesPages(source, whole, range)
-          ? await this.#findPages(whole, seriesId, range)
-          : [whole]) {
-          const block = source.blocks.get(numberOf(place)) ?? (await this.#readBlock(source, place))
-          for (const run of this.#visibleRuns(source, block, seriesId, range)) slices.push(cut(block, run))
-        }
-      }
+      const { waitCount } = reader
+      const bytesBefore = this.#readByteCount
+      await this.#searchFile(source, ordinal, range, slices)
+      const byteCount = this.#readByteCount - bytesBefore
+      if (byteCount > 0 && reader.waitCount > waitCount) await this.#readAhead({ ordinal, age }, range, byteCount)
     }
     return await this.#order(slices)
+  }
+
+  async #searchFile(file: OpenFile, ordinal: number, range: TimeRange, slices: RowSlice[]): Promise<void> {
+    const seriesId = this.#context.seriesTable.idOf(ordinal)
+    for (const number of blocksOf(file.layout ?? (await this.#readLayout(file)), seriesId, range)) {
+      const whole = placeOf(file, number)
+      const places = this.#takesPages(file, whole, range) ? await this.#findPages(whole, seriesId, range) : [whole]
+      for (const place of places) {
+        const block = file.blocks.get(numberOf(place)) ?? (await this.#readBlock(file, place))
+        for (const run of this.#visibleRuns(file, block, seriesId, range)) slices.push(cut(block, run))
+      }
+    }
+  }
+
+  /** `last` has waited for the disk, and has decoded so many bytes. The next lookups then wait together, and the read holds their blocks. */
+  async #readAhead(last: Lookup, range: TimeRange, byteCount: number): Promise<void> {
+    const count = Math.min(
+      AHEAD_READS_MAX,
+      Math.floor(Math.min(AHEAD_BYTES_MAX, this.#context.heldBytes / 4) / byteCount),
+    )
+    this.#lookups ??= new LookupOrder(this.#request.groups, this.#sources.length)
+    const searches = this.#lookups.after(last, count).map(({ ordinal, age }) => {
+      const file = this.#sources[age]
+      return file.kind === 'file' && !isCold(file.source.file) ? this.#searchFile(file, ordinal, range, []) : null
+    })
+    // A fault counts only when the read reaches it.
+    await Promise.allSettled(searches)
   }
 
   /** A row group that is decoded already serves any range. */
@@ -368,6 +395,8 @@ export class SeriesReader {
     // One large read must not push everything else out of the cache.
     const isCached = this.#readByteCount < reader.scanByteCountMax
     const block = await (isCached ? reader.block(place, file.columns) : reader.blockOnce(place, file.columns))
+    // Lookups that run together may need the same block.
+    if (file.blocks.has(number)) return file.blocks.get(number)!
     this.#readByteCount += byteCountOf(block)
     this.#heldByteCount += byteCountOf(block)
     for (const oldest of this.#held) {

@@ -1,8 +1,10 @@
-/** Keeps the files that were read last open, because opening and closing one takes as long as reading a row group of it. */
+/** Keeps some files open after a read, because opening and closing one takes as long as reading a row group of it. */
 
 import { type FileHandle, open } from 'node:fs/promises'
 
 const OPEN_FILES_MAX = 256
+/** It spreads the evictions over all entries, as random replacement would. */
+const EVICTION_STRIDE = 157
 
 interface OpenFile {
   readonly handle: Promise<FileHandle>
@@ -12,14 +14,15 @@ interface OpenFile {
 }
 
 export class OpenFiles {
-  /** By path, in order of the last `use`. */
+  useCount = 0
+  /** By path. */
   readonly #files = new Map<string, OpenFile>()
 
   async use<T>(path: string, read: (handle: FileHandle) => Promise<T>): Promise<T> {
     const file = this.#files.get(path) ?? { handle: open(path), opened: null, userCount: 0, isWanted: true }
-    this.#files.delete(path)
     this.#files.set(path, file)
     file.userCount++
+    this.useCount++
     try {
       file.opened = await file.handle
       return await read(file.opened)
@@ -30,10 +33,9 @@ export class OpenFiles {
     } finally {
       file.userCount--
       closeUnused(file)
-      for (const oldest of this.#files.keys()) {
-        if (this.#files.size <= OPEN_FILES_MAX) break
-        this.forget(oldest)
-      }
+      // A query over more files than these visits them in a cycle. Evicting the oldest would then close each just before its next use.
+      if (this.#files.size > OPEN_FILES_MAX)
+        this.forget([...this.#files.keys()][(this.useCount * EVICTION_STRIDE) % OPEN_FILES_MAX])
     }
   }
 

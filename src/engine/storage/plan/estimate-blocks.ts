@@ -7,7 +7,7 @@ import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { choosePages, countSeries } from '../blocks/choose-pages.js'
 import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
-import { blocksOf, type FileReader } from '../blocks/file-reader.js'
+import { AHEAD_READS_MAX, blocksOf, type FileReader } from '../blocks/file-reader.js'
 import type { SeriesPlaces } from '../blocks/locate-series.js'
 import type { BlockContext } from '../blocks/series-reader.js'
 import { coveredShare, type FileSource, type SourceSet } from '../source-set.js'
@@ -46,7 +46,9 @@ export async function estimateBlocks(
   const visitors: ((block: number, group: number) => void)[] = []
   for (const [age, source] of sources.entries()) {
     if (source.kind !== 'file') continue
+    const { waitCount } = reader
     const layout = await reader.layout(source.file)
+    if (reader.waitCount > waitCount) await openAhead(reader, sources.slice(age + 1, age + AHEAD_READS_MAX))
     await pause()
     const { groupStarts } = layout
     const columns = columnsOf(source, fields)
@@ -97,6 +99,11 @@ export async function estimateBlocks(
     if (group % LOOKUPS_PER_PAUSE === 0) await pause()
   }
   return { blockStringBytesMax, groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0), ...all }
+}
+
+/** A fault counts only when the estimate reaches its file. */
+function openAhead(reader: FileReader, sources: SourceSet['sources']): Promise<unknown> {
+  return Promise.allSettled(sources.map((source) => source.kind === 'file' && reader.layout(source.file)))
 }
 
 function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {

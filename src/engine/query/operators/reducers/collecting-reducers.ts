@@ -1,6 +1,7 @@
 /** Percentile and sample. They keep all values of the bucket, and the rows of these values. */
 
 import { isValid } from '../../../domain/columns/column.js'
+import { selectInSteps } from '../../../domain/work/select-in-steps.js'
 import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import type { Rows } from '../rows.js'
@@ -98,8 +99,8 @@ export class PercentileReducer extends CollectingReducer {
 }
 
 /**
- * Finds the values that are equal as floats to the one with this rank. Floats sort several times as fast, because they need no
- * comparison in JavaScript. Returns null when a value is NaN, which has no rank.
+ * Finds the values that are equal as floats to the one with this rank. Only these need a sort.
+ * Returns null when a value is NaN, which has no rank.
  */
 function* findTies(values: readonly Value[], rank: number): Steps<{ positions: Int32Array; firstRank: number } | null> {
   const floats = new Float64Array(values.length)
@@ -107,14 +108,17 @@ function* findTies(values: readonly Value[], rank: number): Steps<{ positions: I
     floats[i] = Number(values[i])
     if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
   }
-  yield* sortInSteps(floats)
-  if (Number.isNaN(floats.at(-1))) return null
+  if (floats.includes(Number.NaN)) return null
+  const chosen = yield* selectInSteps(floats, rank)
   const positions: number[] = []
+  let firstRank = 0
   for (let i = 0; i < values.length; i++) {
-    if (Number(values[i]) === floats[rank]) positions.push(i)
+    const value = Number(values[i])
+    if (value < chosen) firstRank++
+    else if (value === chosen) positions.push(i)
     if (i % PIECE_ROWS === PIECE_ROWS - 1) yield null
   }
-  return { positions: new Int32Array(positions), firstRank: floats.indexOf(floats[rank]) }
+  return { positions: new Int32Array(positions), firstRank }
 }
 
 /** Returns N points with their own times, evenly spread over the points of the bucket. The choice is not random. */
