@@ -73,7 +73,7 @@ export type MetaChange =
   | { readonly kind: 'set-flushed'; readonly sequence: bigint }
   | { readonly kind: 'set-deleted'; readonly done: DeletesDone }
   | { readonly kind: 'set-starts'; readonly count: number }
-  | { readonly kind: 'set-meta'; readonly state: unknown }
+  | { readonly kind: 'set-meta'; readonly state: object }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
   | { readonly kind: 'set-redo'; readonly name: RedoEntry; readonly value: unknown }

@@ -255,10 +255,14 @@ export class LocalReplica implements Replica {
     const storing: Promise<void>[] = []
     const faults: unknown[] = []
     let byteCount = 0
+    let turnBefore: Promise<void> | undefined
     try {
       for (const record of records) {
         byteCount += record.length
         if (byteCount > TURN_BYTES) {
+          // The records of one sync reach the memtable without a pause, so at most two turns share a sync.
+          await turnBefore
+          turnBefore = storing.at(-1)
           await this.#parts.turns.next()
           byteCount = record.length
         }
