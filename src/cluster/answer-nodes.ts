@@ -42,6 +42,8 @@ const PIECE_BYTES_MAX = 8 * 2 ** 20
 
 /** These Raft messages expect a response. */
 const ANSWERED: ReadonlySet<Message['kind']> = new Set(['pre-vote', 'vote', 'append'])
+/** Flushed rows take many times as many bytes in the WAL as in files. Beyond this size, a new node is told that the WAL is truncated. */
+const REPLAYED_BYTES_MAX = 4 * 2 ** 20
 
 export interface AnswerParts {
   readonly identity: NodeIdentity
@@ -138,7 +140,10 @@ export class NodeAnswers implements NodeRequests {
 
   async readLog(reader: NodeId, { origin, after, byteCountMax, waitMs }: LogRequest): Promise<LogAnswer | null> {
     const { identity, replica, raft, gate, acks, condition, puller, nowMs } = this.#parts
+    const isNew = after === 0n && raft.core.members.learners.includes(reader)
+    const prefersFiles = isNew && replica.keptLogByteCount > REPLAYED_BYTES_MAX
     if (origin !== identity.node) {
+      if (prefersFiles && replica.positionOf(origin) > 0n) return null
       const isFinal = puller.hasLeft(origin)
       const piece = await replica.readReceivedLog(origin, after, Math.min(byteCountMax, PIECE_BYTES_MAX))
       return piece && { ...piece, end: replica.positionOf(origin), settledIndex: 0, schema: raft.appliedIndex, isFinal }
@@ -153,7 +158,7 @@ export class NodeAnswers implements NodeRequests {
     condition.changed()
     await condition.wait(() => replica.sharedEnd > after, Math.min(waitMs, LOG_WAIT_MS_MAX))
     const [end, settled] = [replica.logEnd, replica.settledIndex()]
-    const piece = await replica.readLog(after, Math.min(byteCountMax, PIECE_BYTES_MAX))
+    const piece = prefersFiles ? null : await replica.readLog(after, Math.min(byteCountMax, PIECE_BYTES_MAX))
     acks.setStuck(reader, piece === null)
     const settledIndex = piece !== null && piece.through >= end ? settled : 0
     return piece && { ...piece, end: replica.sharedEnd, settledIndex, schema: raft.appliedIndex }

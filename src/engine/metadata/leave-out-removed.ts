@@ -16,22 +16,23 @@ export function leaveOutRemoved(
   removals: readonly RowRemoval[],
   seriesTable: SeriesTable,
 ): PointBatch {
+  // An index takes memory for all series of the database, so the measurements share one.
+  const index = new TagSeriesIndex(seriesTable)
   const measurements = batch.measurements.flatMap((part) => {
-    const kept = keptRows(part, removals, seriesTable)
+    const kept = keptRows(part, removals, index)
     if (kept.length === part.rowCount) return [part]
     return kept.length === 0 ? [] : [selectRows(part, Uint32Array.from(kept))]
   })
   return batchOf(measurements)
 }
 
-function keptRows(part: MeasurementBatch, removals: readonly RowRemoval[], seriesTable: SeriesTable): number[] {
+function keptRows(part: MeasurementBatch, removals: readonly RowRemoval[], index: TagSeriesIndex): number[] {
   const { measurement, rowCount, series, timestamps } = part
   const { minNs, maxNs } = timeBoundsOf(timestamps, rowCount)
-  const index = new TagSeriesIndex(seriesTable)
-  for (let row = 0; row < rowCount; row++) index.add(series[row])
   let kept = Array.from({ length: rowCount }, (_, row) => row)
   for (const { measurement: name, range, condition } of removals) {
     if ((name !== '' && name !== measurement) || range.startNs > maxNs || range.endNs <= minNs) continue
+    if (condition !== null) for (const row of kept) index.add(series[row])
     const meant = condition === null ? null : new Set(finish(seriesMeant(index, measurement, condition)))
     kept = kept.filter((row) => !isInside(range, timestamps[row]) || meant?.has(series[row]) === false)
   }
