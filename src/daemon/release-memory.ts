@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 import { trimAllocators } from '../engine/index.js'
-import { collectGarbage } from './pace-garbage.js'
+import { collectGarbage } from './tune-v8.js'
 
 /** Longer than the writer threads wait for work. */
 const LOOK_MS = 15_000
@@ -61,7 +61,7 @@ export function releaseUnusedMemory(): () => Promise<void> {
 }
 
 export async function releaseMemory(heapBytesMax = HEAP_BYTES_MAX): Promise<void> {
-  if (getHeapStatistics().used_heap_size <= heapBytesMax) collectGarbage('major')
+  if (getHeapStatistics().used_heap_size <= heapBytesMax) collectGarbage()
   await sleep(SWEEP_MS)
   await trimAllocators()
 }

@@ -33,13 +33,12 @@ import { type ListenerServices, makeListenerServices } from './listener-services
 import { NodeRefusalLog } from './node-refusal-log.js'
 import { notifyStarted } from './notify-systemd.js'
 import { type DaemonLog, openLog } from './open-log.js'
-import { paceCompiler } from './pace-compiler.js'
-import { limitYoungGeneration, paceGarbage } from './pace-garbage.js'
 import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
 import { releaseMemory, releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
+import { limitYoungGeneration, paceCompiler, paceGarbage } from './tune-v8.js'
 
 export interface RunningServer {
   /** `http://127.0.0.1:8086`, with the port that was really bound. */

@@ -10,7 +10,6 @@ import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
 import type { QueryEvent } from '../../engine/index.js'
 import { refusalOfStatement } from '../clients/refusal.js'
-import { COLLECT_BYTES, collectYoung } from '../pace-garbage.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
@@ -94,16 +93,10 @@ function openSink(exchange: Exchange, contentType: string): Sink {
 
 function streamSink(stream: Writable, res: Writable): Sink {
   let wake: () => void = () => undefined
-  let byteCount = 0
   stream.on('drain', () => wake())
   res.on('close', () => wake())
   return {
     write: async (piece) => {
-      byteCount += piece.length
-      if (byteCount >= COLLECT_BYTES) {
-        byteCount = 0
-        collectYoung()
-      }
       if (!res.closed && !stream.write(piece, (error) => error || reuse(piece))) {
         await new Promise<void>((resolve) => {
           wake = resolve

@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { collectGarbage } from '../../../src/daemon/pace-garbage.js'
+import { collectGarbage } from '../../../src/daemon/tune-v8.js'
 import { openTestServer } from './open-test-server.js'
 
 const CHANNEL = 'http.server.request.start'
@@ -36,7 +36,7 @@ test.each([
   const kept = () => {
     // The fake engine's records would keep a query's callbacks.
     engine.queries.length = 0
-    collectGarbage('major')
+    collectGarbage()
     return messages.flatMap((message) => message.deref()?.constructor.name ?? [])
   }
   await expect.poll(kept).toEqual([])

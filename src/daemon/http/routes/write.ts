@@ -13,7 +13,6 @@ import {
 import type { Identity } from '../../auth/authenticator.js'
 import { checkWrite } from '../../auth/check-write.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
-import { writeGarbage } from '../../write-garbage.js'
 import { createOnWrite } from '../create-on-write.js'
 import type { Exchange } from '../exchange.js'
 import { type BodyOutcome, INCOMPLETE_BODY, readBody } from '../read-body.js'
@@ -147,7 +146,6 @@ export async function serveWrite(
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
-    writeGarbage.noteBody(body.body.length)
   }
 }
 

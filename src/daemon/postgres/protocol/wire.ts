@@ -7,7 +7,6 @@
 import type { Socket } from 'node:net'
 import { type SecureContext, TLSSocket } from 'node:tls'
 import { ByteWriter, reuse } from '../../http/encode/byte-writer.js'
-import { COLLECT_BYTES, collectYoung } from '../../pace-garbage.js'
 import { FatalError, protocolViolation } from '../sql-state.js'
 import { MessageBody } from './message-body.js'
 
@@ -33,7 +32,6 @@ export class Wire {
   #in = new ByteWriter()
   #readAt = 0
   #isInputOver = false
-  #uncollectedBytes = 0
   #wake = (): void => {}
   #onClosed = (_error: Error | null): void => {}
 
@@ -81,11 +79,6 @@ export class Wire {
     if (error) return
     this.#onSent(piece.length)
     reuse(piece)
-    this.#uncollectedBytes += piece.length
-    if (this.#uncollectedBytes >= COLLECT_BYTES) {
-      this.#uncollectedBytes = 0
-      collectYoung()
-    }
     // A write that ends at once gives no other client a turn.
     if (piece.length > this.#socket.writableHighWaterMark) await new Promise(setImmediate)
   }

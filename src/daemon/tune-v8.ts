@@ -1,8 +1,4 @@
-/**
- * Tells V8 how far the heap may grow between two full collections. V8 allows a share of the heap in use, and counts new buffers
- * against it. Our heap is small and writes bring many buffers: left alone, V8 collects everything five times a second, which takes a
- * quarter of the processor time. With more room, the buffers go in the cheap collections of young objects.
- */
+/** The settings of V8 that the server changes. docs/internals/decisions/v8-tuning.md has what each of them gains. */
 
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -22,9 +18,12 @@ const YOUNG_BYTES_MIN = 32 * 2 ** 20
 /** Thousands of small writes at once are a tenth faster with 128 MiB, so a large server may take them. */
 const YOUNG_SHARE_OF_MEMORY = 1 / 32
 /** The last major version of V8 that is known to have `--semi-space-growth-factor`. */
-const V8_VERSION_MAX = 13
+const V8_VERSION_MAX = 14
 
-/** Begins with the first full collection: once a flag has changed, V8 refuses the compiled code of the files that a start loads. */
+/**
+ * Tells V8 how far the heap may grow between two full collections. V8 allows a share of the heap in use, and counts new buffers against it.
+ * It begins with the first full collection: once a flag has changed, V8 refuses the compiled code of the files that a start loads.
+ */
 export function paceGarbage(memoryBytes: number): void {
   new PerformanceObserver((list) => {
     const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
@@ -47,35 +46,32 @@ export function limitYoungGeneration(memoryBytes: number): void {
   }).observe({ entryTypes: ['gc'] })
 }
 
-/** The columns of sent rows are freed after so many bytes of an answer. V8 would let 32 MiB of them pile up. */
-export const COLLECT_BYTES = 2 ** 20
+let collect: (() => void) | null = null
 
-/** More collections would move the buffers of other requests among the old objects. */
-const COLLECT_GAP_MS = 500
-/** The buffers of a connection take the first megabytes of an answer at once, also for a slow reader. */
-const COLLECTS_AT_ONCE = 8
-
-let collectFromMs = Number.NEGATIVE_INFINITY
-let collect: ((options?: { type: 'minor' }) => void) | null = null
-
-/** Frees young buffers now, unless it has done so too often. Takes about a millisecond. */
-export function collectYoung(): void {
-  const nowMs = performance.now()
-  if (nowMs < collectFromMs) return
-  collectFromMs = Math.max(collectFromMs, nowMs - COLLECTS_AT_ONCE * COLLECT_GAP_MS) + COLLECT_GAP_MS
-  collectGarbage('minor')
-}
-
-export function collectGarbage(type: 'minor' | 'major'): void {
+/** A full collection. It drops the hidden classes that have no live object, and so deoptimises code: call it only when the server is quiet. */
+export function collectGarbage(): void {
   if (collect === null) setFlagsFromString('--expose-gc')
   collect ??= runInNewContext('gc') as () => void
-  // Node 20 takes any argument for a minor collection.
-  if (type === 'minor') collect({ type })
-  else collect()
+  collect()
 }
 
 export function growthPercentOf(heapBytes: number, memoryBytes: number): number {
   const roomBytes = Math.min(ROOM_BYTES_MAX, memoryBytes * ROOM_SHARE_OF_MEMORY)
   const percentMin = memoryBytes < SMALL_MEMORY_BYTES ? SMALL_GROWTH_PERCENT : GROWTH_PERCENT
   return Math.max(percentMin, Math.round((100 * roomBytes) / heapBytes))
+}
+
+/**
+ * Tunes V8 for the first queries after a start. A query passes some hundred short functions, each of them once, so Node 20 would interpret
+ * them for hundreds of queries. Optimising them sooner does not help: on two cores, the optimiser then takes more from a query than it gives.
+ */
+export function paceCompiler(): void {
+  // Other versions of V8 have other flags.
+  if (!process.versions.v8.startsWith('11.3.')) return
+  // The baseline compiler takes a function when it first returns. `--always-sparkplug` does not apply to bytecode from a cache.
+  setFlagsFromString('--no-baseline-batch-compilation --interrupt-budget-factor-for-feedback-allocation=0')
+  // With the default of 920, optimising takes longer. With 200, large writes are a tenth slower.
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=400')
+  // V8 would throw away the code of queries during a long load, and the next query would have to compile it again.
+  setFlagsFromString('--no-flush-bytecode')
 }
