@@ -8,6 +8,7 @@ import { ClientError } from './client-error.js'
 import { listDatabases, listFields, listPolicies, type Policy } from './list-schema.js'
 import { runStatement } from './run-statement.js'
 import type { Target } from './target.js'
+import { toDuration } from './text/parse-go-duration.js'
 
 /** A server creates it with each database, to keep points for ever. */
 export const USUAL_POLICY = 'autogen'
@@ -75,10 +76,4 @@ export function toNamedPolicy(policy: Omit<Policy, 'futureLimit' | 'pastLimit'>)
   const { name, duration, shardGroupDuration, isDefault } = policy
   const shardDuration = shardGroupDuration === '0s' ? '' : toDuration(shardGroupDuration)
   return { name, duration: toDuration(duration), shardDuration, isDefault }
-}
-
-/** Go's `168h0m0s` → InfluxQL's `168h`; `0s`, which means for ever, → `INF`. */
-export function toDuration(text: string): string {
-  const parts = [...text.matchAll(/(\d+)(h|m(?!s)|s|ms|µs|ns)/g)].filter(([, count]) => Number(count) !== 0)
-  return parts.length === 0 ? 'INF' : parts.map(([part]) => part.replace('µs', 'u')).join('')
 }

@@ -15,7 +15,7 @@ export function retryBusy<T>(request: () => Promise<T>, signal: AbortSignal): Pr
 }
 
 /** Repeats a request until its server is back, and has disk space. Warns once for each new cause. */
-export function outlast<T>(request: () => Promise<T>, warn: (text: string) => void): Promise<T> {
+export function retryUntilAvailable<T>(request: () => Promise<T>, warn: (text: string) => void): Promise<T> {
   let told = ''
   return retry(request, new AbortController().signal, (error, count) => {
     // A proxy responds with 502 while its server is down.
@@ -50,7 +50,7 @@ function isBusy(error: unknown): boolean {
 }
 
 /** A query ran into a limit of time or memory. One over a shorter time may succeed. */
-export function isTooMuch(error: unknown): boolean {
+export function isResourceLimit(error: unknown): boolean {
   if (error instanceof HyperbyteError) return error.code === 'query-timeout' || error.code === 'limit-exceeded'
   const words = /timeout|timed out|time limit|memory|max-select|limit exceeded|interrupted/i
   return error instanceof ClientError && words.test(error.message)
@@ -58,7 +58,7 @@ export function isTooMuch(error: unknown): boolean {
 
 /** A read is worth another try in halves. A server that runs out of memory may also break off its answer. */
 export function isWorthHalving(error: unknown): boolean {
-  return error instanceof ClientError && (isBusy(error) || error.kind === 'unexpected' || isTooMuch(error))
+  return error instanceof ClientError && (isBusy(error) || error.kind === 'unexpected' || isResourceLimit(error))
 }
 
 /** The target has answered, and does not run the statement. */

@@ -8,6 +8,7 @@ import { withClient } from '../../cli/open-client.js'
 import { type ListOptions, listShapeFlags, listShapeOf } from '../../cli/output/list-table.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
+import { parseGoDuration } from '../../client/text/parse-go-duration.js'
 
 const SORTS = {
   p99: (a, b) => b.p99_s - a.p99_s,
@@ -95,7 +96,7 @@ async function readRunning(client: HttpClient) {
       id: Number(id),
       text: String(text),
       database: String(database ?? ''),
-      duration_s: parseGoDuration(String(duration)),
+      duration_s: Number(parseGoDuration(String(duration))) / 1e9,
     }))
     .sort((a, b) => b.duration_s - a.duration_s)
 }
@@ -135,15 +136,4 @@ function renderShapes(shapes: readonly Shape[], options: ListOptions): string {
     shape.text,
   ])
   return textColumns(['#CALLS', '#ERRORS', '#P99 S', '#MAX S', '#TOTAL S', 'DATABASE', '~STATEMENT'], rows, options)
-}
-
-const UNIT_S = { h: 3600, m: 60, s: 1, ms: 1e-3, u: 1e-6, µs: 1e-6, us: 1e-6, ns: 1e-9 } as const
-
-/** `1m2.5s`, `57µs` → seconds. */
-function parseGoDuration(text: string): number {
-  let seconds = 0
-  for (const [, number, unit] of text.matchAll(/([\d.]+)(ms|µs|us|ns|[hmsu])/g)) {
-    seconds += Number(number) * UNIT_S[unit as keyof typeof UNIT_S]
-  }
-  return seconds
 }

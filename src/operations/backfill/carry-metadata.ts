@@ -9,12 +9,12 @@ import {
   ensureDatabase,
   ensurePolicy,
   printPolicy,
-  toDuration,
   toNamedPolicy,
 } from '../../client/ensure-policy.js'
 import { listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
 import { quoteName, quoteText } from '../../engine/client.js'
 import { isRefused } from '../retry.js'
 import {
@@ -157,16 +157,6 @@ export async function missingUsers(target: Target, { users }: BackfillPlan): Pro
 export function limitsText({ futureLimit, pastLimit }: PlannedPolicy): string {
   const future = futureLimit === undefined ? [] : [`FUTURE LIMIT ${toDuration(futureLimit)}`]
   return [...future, ...(pastLimit === undefined ? [] : [`PAST LIMIT ${toDuration(pastLimit)}`])].join(' ')
-}
-
-const MS_OF_UNIT: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000 }
-
-/** Go's `168h0m0s` in milliseconds, to the second; 0 for ever. */
-export function toDurationMs(text: string): number {
-  return [...text.matchAll(/(\d+)(h|m(?!s)|s)/g)].reduce(
-    (ms, [, count, unit]) => ms + Number(count) * MS_OF_UNIT[unit],
-    0,
-  )
 }
 
 /** Puts the new name of the database into the text of a continuous query. */

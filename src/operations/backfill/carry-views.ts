@@ -8,16 +8,16 @@
  * If a view is left out, the policy that it reads stays infinite, because its points would expire without an aggregate.
  */
 
-import { toDuration } from '../../client/ensure-policy.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { listDatabases, listPolicies } from '../../client/list-schema.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
 import { ALL_TIME, quoteName } from '../../engine/client.js'
 import { printStatement } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
-import { carryPolicies, isLonger, toDurationMs } from './carry-metadata.js'
+import { carryPolicies, isLonger } from './carry-metadata.js'
 import { askOf, checkExpiredPoints, checkOwnPoints } from './check-history.js'
 import { listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
 import type { StateDirectory } from './state-directory.js'

@@ -7,13 +7,13 @@
  */
 
 import type { Target } from '../../client/target.js'
+import { toDurationMs } from '../../client/text/parse-go-duration.js'
 import { rangeSetOf } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
-import { isTooMuch } from '../retry.js'
+import { isResourceLimit } from '../retry.js'
 import { countValues } from '../rows/read-rows.js'
 import { subtractRanges } from '../rows/time-ranges.js'
 import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
-import { toDurationMs } from './carry-metadata.js'
 import { copyRange } from './copy-slice.js'
 import { doneSlices } from './journal.js'
 import { outputsOf, type Place } from './query-outputs.js'
@@ -120,7 +120,7 @@ class Search implements CopiedCounts {
       return Math.max(1, sum(expected))
     } catch (error) {
       // The span is too large to count at once; its halves may not be.
-      if (!isTooMuch(error) || span.endNs - span.startNs <= COPIED_NS_MIN) throw error
+      if (!isResourceLimit(error) || span.endNs - span.startNs <= COPIED_NS_MIN) throw error
       return Number.POSITIVE_INFINITY
     }
   }

@@ -192,8 +192,8 @@ interface Compared {
   /** Fields that only the target has. */
   readonly extraFields: PlannedMeasurement['fields']
   /** Which side has the measurement. The other side is not asked, because it may lack even the policy. */
-  readonly isHere: boolean
-  readonly isThere: boolean
+  readonly isInSource: boolean
+  readonly isInTarget: boolean
 }
 
 /** Slices for the shard groups of the source, and for times that only shard groups of the target cover. */
@@ -218,7 +218,7 @@ function* slicesOf(plan: BackfillPlan, there: BackfillPlan, nowMs: number): Gene
     const inside = isMixed ? ranges.flatMap((range) => splitAt(range, groups)) : ranges
     for (const range of [...inside, ...subtractRanges(groups, ranges)]) {
       const slice = { retentionPolicy: found.retentionPolicy, measurement: found.name, ...range }
-      yield { slice, measurement, extraFields, isHere: here.has(key), isThere: others.has(key) }
+      yield { slice, measurement, extraFields, isInSource: here.has(key), isInTarget: others.has(key) }
     }
   }
 }
@@ -234,14 +234,14 @@ function needsReading({ fields }: PlannedMeasurement, choice: TypeChoice): boole
 }
 
 async function compareCounts(
-  { slice, measurement, extraFields, isHere, isThere }: Compared,
+  { slice, measurement, extraFields, isInSource, isInTarget }: Compared,
   { source, target, plan, targetDatabase, choice, signal }: VerifyOptions,
 ): Promise<Comparison> {
   const names = [...measurement.fields, ...extraFields].map(({ name }) => name)
   const none = names.map(() => 0)
   const [expected, actual] = await Promise.all([
-    isHere ? source.count({ plan, measurement, slice, choice, signal }, names) : none,
-    isThere ? countValues({ range: slice, signal, ...tableOf(target, targetDatabase, measurement) }, names) : none,
+    isInSource ? source.count({ plan, measurement, slice, choice, signal }, names) : none,
+    isInTarget ? countValues({ range: slice, signal, ...tableOf(target, targetDatabase, measurement) }, names) : none,
   ])
   const differences: Difference[] = []
   for (const [i, field] of names.entries()) {
@@ -252,18 +252,18 @@ async function compareCounts(
 }
 
 async function compareRows(
-  { slice, measurement, extraFields, isHere, isThere }: Compared,
+  { slice, measurement, extraFields, isInSource, isInTarget }: Compared,
   options: VerifyOptions,
 ): Promise<Comparison> {
   const { source, target, plan, targetDatabase, choice, signal } = options
-  const digests = isHere
+  const digests = isInSource
     ? await source.digest({ plan, measurement, slice, choice, signal })
     : new Map<string, FieldDigest>()
   const settled = settledMeasurement(measurement, choice)
   const names = new Set(settled.fields.map(({ name }) => name))
   const fields = [...settled.fields, ...extraFields.filter(({ name }) => !names.has(name))]
   const there = { range: slice, signal, ...tableOf(target, targetDatabase, { ...settled, fields }) }
-  const actual = isThere ? (await digestOf(readRows(there))).fields() : new Map()
+  const actual = isInTarget ? (await digestOf(readRows(there))).fields() : new Map()
   let pointCount = 0
   for (const { count } of digests.values()) pointCount += count
   return { pointCount, differences: compareDigests(digests, actual) }

@@ -11,7 +11,7 @@ import type { Target } from '../../client/target.js'
 import { BatchWriter, type BatchWriterOptions, type WriteTotals } from '../../client/write-batches.js'
 import { quoteName } from '../../engine/client.js'
 import { decodeSeriesKey, type FieldColumn, type PointChange, type PointColumns } from '../../engine/index.js'
-import { outlast } from '../retry.js'
+import { retryUntilAvailable } from '../retry.js'
 import { applyRemoval } from './apply-removal.js'
 import type { Section } from './split-changes.js'
 import { ViewGuard } from './view-guard.js'
@@ -47,7 +47,7 @@ export async function applyChanges(sections: AsyncIterable<Section>, options: Ap
       saved = position
     }
     if (change.kind === 'point') await points.writePoint(change)
-    if (change.kind === 'removal') await outlast(() => applyRemoval(target, change), warn)
+    if (change.kind === 'removal') await retryUntilAvailable(() => applyRemoval(target, change), warn)
     place = change.kind === 'lines' ? change : null
     isAfterRemoval = change.kind === 'removal'
   }
@@ -108,7 +108,7 @@ class PointWriter {
     const { checkLimit, warn } = this.#options
     const writer = new BatchWriter({
       ...this.#options,
-      send: (some) => outlast(() => this.#inPlace(place, () => send(some)), warn),
+      send: (some) => retryUntilAvailable(() => this.#inPlace(place, () => send(some)), warn),
     })
     await writer.add(lines)
     await writer.flush()

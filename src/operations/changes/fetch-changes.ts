@@ -2,7 +2,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { outlast } from '../retry.js'
+import { retryUntilAvailable } from '../retry.js'
 
 export interface FetchOptions {
   /** A position, `oldest` or `now`. */
@@ -23,7 +23,7 @@ export async function* fetchChanges(client: HttpClient, options: FetchOptions): 
   for (let { from } = options, waitMs = 0; ; waitMs = isFollowing ? WAIT_MS : 0) {
     const search = { from, wait: `${waitMs}ms`, ...filter }
     const ask = () => client.getText('/api/v1/changes', { search, timeoutMsMin: 2 * waitMs }).catch(explain)
-    const { text, header } = await (isFollowing ? outlast(ask, warn) : ask())
+    const { text, header } = await (isFollowing ? retryUntilAvailable(ask, warn) : ask())
     const next = header('x-hyperbyte-next')
     if (next === null) throw new ClientError('unexpected', `${client.name} responds, but not with a change feed`)
     if (header('x-hyperbyte-expired') === 'true') {

@@ -5,7 +5,7 @@ import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
 import { compileRegex, decodeSeriesKey } from '../../engine/index.js'
 import { listViews, parseView, type View } from '../backfill/list-views.js'
-import { outlast } from '../retry.js'
+import { retryUntilAvailable } from '../retry.js'
 
 /** A view may be created while the copy follows. */
 const REFRESH_MS = 10_000
@@ -39,7 +39,7 @@ export class ViewGuard {
     const known = this.#known.get(database)
     if (known !== undefined && performance.now() < known.untilMs) return known.views
     try {
-      const views = (await outlast(() => listViews(this.#target, database), this.#warn)).map(parseView)
+      const views = (await retryUntilAvailable(() => listViews(this.#target, database), this.#warn)).map(parseView)
       this.#known.set(database, { views, untilMs: performance.now() + REFRESH_MS })
       return views
     } catch (error) {

@@ -3,8 +3,9 @@
  * long a policy keeps points, so it then keeps them for ever, and the user is told.
  */
 
-import { ENDLESS, ensureDatabase, ensurePolicy, toDuration, USUAL_POLICY } from '../../client/ensure-policy.js'
+import { ENDLESS, ensureDatabase, ensurePolicy, USUAL_POLICY } from '../../client/ensure-policy.js'
 import type { Target } from '../../client/target.js'
+import { toDuration } from '../../client/text/parse-go-duration.js'
 import { quoteName } from '../../engine/client.js'
 import type { ExportContext } from './export-sections.js'
 import { parsePolicySettings } from './policy-settings.js'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { toDuration } from '../../../src/client/ensure-policy.js'
+import { toDuration } from '../../../src/client/text/parse-go-duration.js'
 import { quoteName, quoteText } from '../../../src/engine/client.js'
 import { parseTime } from '../../../src/operations/rows/list-tables.js'
 import { selectCounts, selectStored, selectText } from '../../../src/operations/rows/select-text.js'
@@ -31,6 +31,7 @@ test.each([
   ['168h0m0s', '168h'],
   ['1h30m0s', '1h30m'],
   ['0s', 'INF'],
+  ['1h0m0.5s', '1h500ms'],
   ['500ms', '500ms'],
 ])('the duration %s is %s in a statement', (shown, text) => {
   expect(toDuration(shown)).toBe(text)

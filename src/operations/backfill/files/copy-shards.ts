@@ -3,9 +3,9 @@
  * copies what has changed in the files since, and the measurements of which the target rejected points.
  */
 
+import { toDurationMs } from '../../../client/text/parse-go-duration.js'
 import { runParallel } from '../../run-parallel.js'
 import { type BackfillPlan, windowOfPlan } from '../backfill-plan.js'
-import { toDurationMs } from '../carry-metadata.js'
 import type { DonePass } from '../journal.js'
 import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
 import { fieldTypesOf } from '../settle-types.js'

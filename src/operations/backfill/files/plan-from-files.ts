@@ -1,8 +1,8 @@
 /** Makes the plan of a database from its metadata and the surveys of its shards. Pure. */
 
 import { createHash } from 'node:crypto'
-import { toDuration } from '../../../client/ensure-policy.js'
 import { formatBytes, formatCount } from '../../../client/text/format-number.js'
+import { toDuration } from '../../../client/text/parse-go-duration.js'
 import { SERIES_LIMITS } from '../../../config/option-table.js'
 import { type FieldType, formatGoDuration, type TimeRange } from '../../../engine/index.js'
 import type { InfluxDatabase, InfluxFiles, InfluxPolicy, InfluxShard } from '../../influx-files/influx-files.js'

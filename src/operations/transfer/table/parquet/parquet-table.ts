@@ -158,7 +158,7 @@ export class ParquetTable implements PointTable {
         }
       }
       if (isWhole) profile.isWrittenAsFloat = true
-      // Behind a mark there may be other negative numbers.
+      // A placeholder such as -999 can hide the real minimum.
       profile.addType(
         isWhole ? 'integer' : type,
         type === 'string' ? 0 : isMark?.(least) ? Math.sign(Number(least)) : Number(least),
