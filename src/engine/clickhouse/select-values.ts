@@ -36,7 +36,9 @@ export const READ_SETTINGS: Settings = {
   // The same series, field and time are always in one partition.
   do_not_merge_across_partitions_select_final: 1,
   optimize_move_to_prewhere_if_final: 1,
-  optimize_skip_unused_shards: 1,
+  // The id of a series does not tell its shard: it may have another one in each partition.
+  optimize_skip_unused_shards: 0,
+  optimize_distributed_group_by_sharding_key: 0,
 }
 
 /** One measurement of one policy. */
