@@ -13,7 +13,7 @@ export interface ResumeChanges {
   readonly drop?: readonly string[]
 }
 
-const PASSWORD_FLAGS = ['--password', '-password']
+const SECRET_FLAGS = ['--password', '-password', '--token']
 
 /** Flags with the address of a server, and the one that reads its password from a file. */
 const PASSWORD_FILE_OF: ReadonlyMap<string, string> = new Map([
@@ -39,7 +39,7 @@ const CONNECTION_FLAGS = [
     '--unix-socket',
   ],
   ...['--source-username', '--source-password-file', '--source-ca-file', '--source-timeout'],
-  ...PASSWORD_FLAGS,
+  ...SECRET_FLAGS,
 ]
 
 /** `args`: the command line without node and script. */
@@ -49,8 +49,8 @@ export function resumeCommand(args: readonly string[], { add = [], drop = [] }: 
   for (let i = 0; i < args.length; i++) {
     const [flag] = args[i].split('=', 1)
     const isJoined = flag !== args[i]
-    if (PASSWORD_FLAGS.includes(flag)) missing.push('--password-file', 'FILE')
-    if (PASSWORD_FLAGS.includes(flag) || drop.includes(flag)) {
+    if (SECRET_FLAGS.includes(flag)) missing.push(flag === '--token' ? '--token-file' : '--password-file', 'FILE')
+    if (SECRET_FLAGS.includes(flag) || drop.includes(flag)) {
       if (!isJoined) i++
       continue
     }

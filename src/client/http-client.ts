@@ -103,6 +103,7 @@ interface Call {
 
 export interface DocumentOptions {
   readonly search?: Readonly<Record<string, string>>
+  readonly body?: string
   /** Return the document also when the status is an error, except for a refused login. */
   readonly isAnyStatus?: boolean
   readonly timeoutMsMin?: number
@@ -222,9 +223,15 @@ export class HttpClient implements Target {
   async #json(
     method: 'GET' | 'POST',
     path: string,
-    { search = {}, isAnyStatus = false, timeoutMsMin = 0 }: DocumentOptions,
+    { search = {}, body, isAnyStatus = false, timeoutMsMin = 0 }: DocumentOptions,
   ): Promise<unknown> {
-    const answer = await this.#call({ ...get(path), method, search: new URLSearchParams(search), timeoutMsMin })
+    const answer = await this.#call({
+      ...get(path),
+      method,
+      search: new URLSearchParams(search),
+      body: body ?? null,
+      timeoutMsMin,
+    })
     const text = await readText(answer)
     const isDocument = answer.statusCode === 200 || (isAnyStatus && answer.statusCode !== 401)
     if (!isDocument) throw this.#refusal(answer, text, this.#host + path)

@@ -44,7 +44,7 @@ export function openLog({ level, format, isColored, onLine = () => {} }: LogOpti
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
       serializers: { error: pino.stdSerializers.err },
-      redact: ['password', 'token', 'authorization', 'p'],
+      redact: ['password', 'authorization', 'p'],
     },
     destination,
   )

@@ -92,7 +92,16 @@ export { decodeBytes } from './line-protocol/decode-bytes.js'
 export { unescapeName } from './line-protocol/parse-fields.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
-export type { Database, MetaCommand, MetaState, RetentionPolicy, Subscription, User } from './metadata/meta-state.js'
+export type {
+  Database,
+  MetaCommand,
+  MetaState,
+  RetentionPolicy,
+  Scope,
+  Subscription,
+  Token,
+  User,
+} from './metadata/meta-state.js'
 export {
   AGREED_TYPES_LEVEL,
   DIGEST_TREE_LEVEL,
@@ -111,6 +120,7 @@ export {
   type ScramVerifier,
 } from './metadata/scram-verifier.js'
 export { decodeSeriesKey } from './metadata/series/series-key.js'
+export { findToken, hasToken } from './metadata/tokens.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
 export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'

@@ -395,6 +395,7 @@ export class LocalEngine implements Engine, WritePath {
     await this.views
       .dropFeature(wal.acknowledgedSequence)
       .then(() => this.repairs.dropFeature())
+      .then(() => this.#changes.dropFeature())
       .catch((error) => this.#state.logFault('update the format of the directory', error))
     await storage.close()
     for (const store of [duckdbs.background, duckdbs.duckdb, wal]) await store.close()

@@ -104,7 +104,11 @@ function connectionWords(url: string, flags: ReplayFlags, prefix: 'source-' | ''
     username: flags[`${prefix}username`] ?? loginOf((prefix === '' ? flags.host?.[0] : flags.source) ?? url).username,
     'password-file': flags[`${prefix}password-file`],
     'ca-file': flags[`${prefix}ca-file`],
-    ...(prefix === '' && { 'token-file': flags['token-file'], 'unix-socket': flags['unix-socket'] }),
+    ...(prefix === '' && {
+      token: flags.token,
+      'token-file': flags['token-file'],
+      'unix-socket': flags['unix-socket'],
+    }),
   }
   const words = Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))
   return flags[`${prefix}insecure`] ? [...words, '--insecure'] : words

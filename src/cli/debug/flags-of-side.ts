@@ -7,6 +7,7 @@ export const NO_LOGIN = {
   username: undefined,
   password: undefined,
   'password-file': undefined,
+  token: undefined,
   'token-file': undefined,
 }
 

@@ -101,6 +101,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (NO_QUORUM.test(message)) return `start the nodes that hyperbyte cluster status shows as away; ${WITHOUT_MAJORITY}`
   if (message.includes('create admin user first')) return HINT_OF_NO_USER
   if (status === 401 && message === 'user not found') return HINT_OF_TOKEN_USER
+  if (/^the token |" token is not authorized/.test(message))
+    return 'an admin sees the tokens with hyperbyte token list, and makes one with hyperbyte token create'
   if (status === 401 && REFUSED_TOKEN.test(message)) return HINT_OF_TOKEN
   if (/requires admin privilege|admin privilege required/.test(message))
     return 'this needs an admin: give the name of one with --username'

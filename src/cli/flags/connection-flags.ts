@@ -54,6 +54,7 @@ export const serverFlags = {
     helpValue: 'FILE',
     summary: 'File with the password [env: HYPERBYTE_PASSWORD_FILE, or the password in HYPERBYTE_PASSWORD].',
   }),
+  token: Flags.string({ hidden: true, summary: 'Token; visible to everyone on this machine.' }),
   'token-file': Flags.string({
     helpGroup: GROUP,
     helpValue: 'FILE',
@@ -110,6 +111,7 @@ export interface ServerFlagValues {
   readonly username?: string
   readonly password?: string
   readonly 'password-file'?: string
+  readonly token?: string
   readonly 'token-file'?: string
   readonly timeout: number
   readonly 'ca-file'?: string
@@ -132,6 +134,9 @@ export function toClientOptions(
     warn(
       'a password on the command line can be read by others on this machine; use HYPERBYTE_PASSWORD or --password-file',
     )
+  }
+  if (flags.token !== undefined) {
+    warn('a token on the command line can be read by others on this machine; use HYPERBYTE_TOKEN or --token-file')
   }
   return {
     hosts: hosts.map((host) => toBaseUrl(host, flags.port ?? null, flags.ssl)),
@@ -181,7 +186,7 @@ export function toBaseUrl(host: string, port: number | null, isSecure = false): 
 /** Flags win over the address, and the address over the environment, which may be meant for another server. */
 function readCredentials(flags: ServerFlagValues, address: AddressLogin, environment: Environment): Credentials {
   const isInAddress = flags.username === undefined && address.username !== undefined
-  const token = readSecret(flags['token-file'], isInAddress ? undefined : environment['HYPERBYTE_TOKEN'])
+  const token = flags.token ?? readSecret(flags['token-file'], isInAddress ? undefined : environment['HYPERBYTE_TOKEN'])
   if (token !== null) return { kind: 'token', token }
   const username = flags.username ?? address.username ?? environment['INFLUX_USERNAME'] ?? ''
   if (username === '') return { kind: 'none' }

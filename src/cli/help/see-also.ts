@@ -74,6 +74,9 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'tier purge': ['tier status', 'cluster remove'],
   'tier recall': ['tier status', 'help config'],
   'tier status': ['tier recall', 'debug manifest', 'doctor'],
+  'token create': ['token list', 'token revoke', 'user create'],
+  'token list': ['token create', 'token revoke', 'top'],
+  'token revoke': ['token list', 'token create'],
   top: ['debug status', 'debug slow'],
   'user create': ['user grant', 'user list'],
   'user drop': ['user list', 'user revoke'],
@@ -81,7 +84,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'user list': ['user create', 'user grant'],
   'user password': ['user create', 'user list'],
   'user revoke': ['user grant', 'user list'],
-  'user token': ['user create', 'user grant'],
+  'user token': ['token create', 'user create', 'user grant'],
   version: ['doctor', 'debug bundle'],
   write: ['import', 'query', ...CONNECTING],
 }

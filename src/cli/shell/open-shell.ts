@@ -101,7 +101,7 @@ function opener(connection: TargetFlagValues): ShellPorts['open'] {
     current = {
       ...current,
       ...(host !== undefined && host !== '' && { host: [host], port: undefined, 'unix-socket': undefined }),
-      ...(username !== undefined && { username, password, 'token-file': undefined }),
+      ...(username !== undefined && { username, password, token: undefined, 'token-file': undefined }),
     }
     if (host !== undefined && host !== '') toBaseUrl(host, null)
     const client = await HttpClient.open(toClientOptions(current, process.env, () => {}))

@@ -3,7 +3,7 @@
 import { withoutCredentials, withoutLogin } from '../../client/address-login.js'
 
 const HIDDEN = '(hidden)'
-const SECRET_FLAG = /^--?password$/
+const SECRET_FLAG = /^--?(password|token)$/
 const ADDRESS_FLAG = /^(-H|--(host|to|source))$/
 
 export function hideSecrets(args: readonly string[]): string[] {

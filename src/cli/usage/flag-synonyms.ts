@@ -41,7 +41,6 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   target: ['to', 'into', 'host'],
   threads: ['jobs'],
   to: ['end', 'until', 'out', 'host'],
-  token: ['token-file'],
   until: ['end'],
   uri: ['host'],
   url: ['host', 'source'],

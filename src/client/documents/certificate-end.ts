@@ -1,4 +1,4 @@
-/** Says when a certificate expires, from two weeks before. */
+/** Says when a certificate or a token expires, from two weeks before. */
 
 const WARNING_MS = 14 * 86_400_000
 

@@ -307,6 +307,8 @@ export interface VerdictFacts {
   readonly refusals?: readonly unknown[]
   /** Absent if there are none. */
   readonly switch_troubles?: readonly SwitchTrouble[]
+  /** Says which tokens expire soon, or have expired. Absent if there are none. */
+  readonly expiring_tokens?: string
 }
 
 export interface DebugServer extends VerdictFacts {

@@ -53,6 +53,11 @@ export function judgeServer(
         ...words,
       })),
     ],
-    notices: [...refusalNotices(refusals), ...ofSections, ...ofSwitch],
+    notices: [...refusalNotices(refusals), ...ofSections, ...ofSwitch, ...tokenNotices(server)],
   }
+}
+
+function tokenNotices({ expiring_tokens: text }: VerdictFacts): StatusNotice[] {
+  const hint = 'give the client a new one from hyperbyte token create, then revoke the old one'
+  return text ? [{ code: 'token_expires', node: 0, text, hint }] : []
 }

@@ -13,11 +13,11 @@ import { SECRET_BYTES_MIN } from '../../daemon/auth/verify-jwt.js'
 const LIFE_MS_MAX = 36_500 * 86_400_000
 
 export default class UserToken extends BaseCommand {
-  static override summary = 'Issue a bearer token for a user'
+  static override summary = 'Issue a JWT for a user'
   static override description =
     `Prints a JWT, signed with the server's http.shared-secret. Clients send it as "Authorization: Bearer TOKEN", or with --token-file.
 The command reads the secret from --secret-file, or from the same files and variables as \`serve\`. It contacts no server, so it does not
-check that the user exists.
+check that the user exists. Create the user first. For a token with narrower rights, see hyperbyte token create.
 
 A token has the user's current privileges, and stays valid after a password change. To revoke it, drop the user or change the secret.
 

@@ -1,30 +1,35 @@
 /**
  * Finds out who sent a request. While authentication is off or there is no admin, everybody passes; what they may do is
  * decided later (without an admin they may only create the first one). Otherwise the request needs a known user with
- * the right password, or a valid token, and gets one of InfluxDB's 401 texts when it has neither. A wrong name takes as
+ * the right password, a JWT or a stored token, and gets a 401 text without one. A wrong name takes as
  * long as a wrong password.
  *
  * A 401 says that the password was checked and is wrong, and clients then throw their points away. When a password
  * could not be checked in time, the answer is 503, and clients try again.
  */
 
-import { DECOY_HASH, decoyOf, hasAdmin, type MetaState, Semaphore, type User } from '../../engine/index.js'
+import {
+  DECOY_HASH,
+  decoyOf,
+  findToken,
+  hasAdmin,
+  type MetaState,
+  Semaphore,
+  type Token,
+  type User,
+} from '../../engine/index.js'
 import type { Params } from '../http/parse-target.js'
 import { CheckedPasswords } from './checked-passwords.js'
 import { FailureThrottle } from './failure-throttle.js'
+import { type Identity, isExpired } from './identity.js'
 import { type Credentials, readCredentials } from './read-credentials.js'
+import { hashTokenValue, isTokenValue } from './token-value.js'
 import { SECRET_BYTES_MIN, verifyJwt } from './verify-jwt.js'
-
-export type Identity =
-  /** Authentication is off: everything is allowed. */
-  | { readonly kind: 'unrestricted' }
-  /** Authentication is on, but there is no admin yet. */
-  | { readonly kind: 'anonymous' }
-  | { readonly kind: 'user'; readonly user: User }
 
 export type Authentication =
   | Identity
-  | { readonly kind: 'refused'; readonly text: string }
+  /** `name` is that of an expired token. */
+  | { readonly kind: 'refused'; readonly text: string; readonly name?: string }
   /** The password could not be checked in time. */
   | { readonly kind: 'unchecked'; readonly text: string }
 
@@ -46,6 +51,7 @@ export interface AuthenticationRequest {
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }
 const FAILED: Authentication = { kind: 'refused', text: 'authorization failed' }
+const UNKNOWN_TOKEN: Authentication = { kind: 'refused', text: 'the token is unknown or revoked' }
 const UNCHECKED: Authentication = {
   kind: 'unchecked',
   text: 'too many wrong passwords come from this address, and this one was not checked: try again',
@@ -77,6 +83,10 @@ export class Authenticator {
     this.#options = options
   }
 
+  get isEnabled(): boolean {
+    return this.#options.isEnabled
+  }
+
   /** Answers without a promise when no password has to be hashed. */
   authenticate(request: AuthenticationRequest): Authentication | Promise<Authentication> {
     if (!this.#options.isEnabled) return UNRESTRICTED
@@ -87,7 +97,8 @@ export class Authenticator {
       case 'none':
         return { kind: 'refused', text: 'unable to parse authentication credentials' }
       case 'bearer':
-        return this.#checkToken(credentials.token, meta)
+      case 'token':
+        return this.#checkToken(credentials, request.address, meta)
       case 'password':
         return this.#checkPassword(credentials, request.address)
     }
@@ -114,17 +125,37 @@ export class Authenticator {
     return FAILED
   }
 
-  #checkToken(token: string, meta: MetaState): Authentication {
+  /** A right token never waits for the throttle: it cannot be guessed, and a whole fleet may share one address. */
+  #checkToken({ kind, token: value }: Extract<Credentials, { token: string }>, address: string, meta: MetaState) {
+    const token = findToken(meta, hashTokenValue(value))
+    if (token !== undefined) return admitToken(token)
+    if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value, meta)
+    return this.#wrong.has('', value, '') ? UNKNOWN_TOKEN : this.#refuseToken(value, address)
+  }
+
+  async #refuseToken(value: string, address: string): Promise<Authentication> {
+    if ((await this.checkProof('', address, () => false)) === UNCHECKED) return UNCHECKED
+    this.#wrong.add('', value, '')
+    return UNKNOWN_TOKEN
+  }
+
+  #checkJwt(token: string, meta: MetaState): Authentication {
     const secret = this.#options.sharedSecret
     if (Buffer.byteLength(secret) < SECRET_BYTES_MIN) return { kind: 'refused', text: 'bearer auth disabled' }
     const outcome = verifyJwt(token, secret, Date.now() / 1000)
     if (outcome.kind === 'refused') return outcome
     const user = meta.users.get(outcome.username)
-    return user === undefined ? { kind: 'refused', text: 'user not found' } : { kind: 'user', user }
+    if (user === undefined) return { kind: 'refused', text: 'user not found' }
+    const isOlder = outcome.issuedMs !== undefined && outcome.issuedMs <= (user.jwtsAfterMs ?? 0)
+    return isOlder ? { kind: 'refused', text: 'token was issued before its user was created' } : { kind: 'user', user }
   }
 
   #checkPassword(credentials: Password, address: string): Authentication | Promise<Authentication> {
     if (credentials.username === '') return { kind: 'refused', text: 'username required' }
+    if (this.#userOf(credentials.username) === undefined) {
+      const token = findToken(this.#options.meta(), hashTokenValue(credentials.password))
+      if (token?.name === credentials.username) return admitToken(token)
+    }
     return this.#known(credentials) ?? this.#verifyInTurn(credentials, address)
   }
 
@@ -180,10 +211,10 @@ export class Authenticator {
   }
 }
 
-/** The user with the privileges of `meta`; undefined when the login no longer holds. */
-export function currentUser({ name, passwordHash }: User, meta: MetaState): User | undefined {
-  const user = meta.users.get(name)
-  return user?.passwordHash === passwordHash ? user : undefined
+function admitToken(token: Token): Authentication {
+  return isExpired(token)
+    ? { kind: 'refused', text: 'the token has expired', name: token.name }
+    : { kind: 'token', token }
 }
 
 /** Returns false at once when the login that began at `startMs` would take too long. */

@@ -10,14 +10,12 @@ import {
   type MetaState,
   printStatement,
   type QueryAuthorizer,
-  type RequiredPrivilege,
   requiredPrivileges,
   type SqlAuthorizer,
   type Statement,
-  type User,
 } from '../../engine/index.js'
-import { currentUser, type Identity } from './authenticator.js'
-import { mayUse } from './may-use.js'
+import { currentIdentity, type Identity, nameOf } from './identity.js'
+import { may } from './may.js'
 
 /** null when everything is allowed. */
 export function authorizerOf(identity: Identity, users: { readonly meta: MetaState }): QueryAuthorizer | null {
@@ -25,7 +23,8 @@ export function authorizerOf(identity: Identity, users: { readonly meta: MetaSta
     case 'unrestricted':
       return null
     case 'user':
-      return userAuthorizer(identity.user, users)
+    case 'token':
+      return loginAuthorizer(identity, users)
     case 'anonymous':
       return bootstrapAuthorizer(users)
   }
@@ -33,30 +32,29 @@ export function authorizerOf(identity: Identity, users: { readonly meta: MetaSta
 
 /** Says which databases the identity may know of. Before there is an admin, nobody may know any. */
 export function visibilityOf(identity: Identity, users: { readonly meta: MetaState }): (database: string) => boolean {
-  if (identity.kind === 'anonymous') return () => false
-  const authorizer = authorizerOf(identity, users)
-  return (database) => authorizer?.isDatabaseVisible(database) ?? true
+  return (database) => may(identity, 'see', database, users.meta)
 }
 
 /** As `authorizerOf`, for SQL. */
 export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): SqlAuthorizer | null {
   if (identity.kind === 'unrestricted') return null
-  const current = (): User => {
+  const current = (): Identity => {
     if (identity.kind === 'anonymous') throw forbidden(NO_ADMIN)
-    return requireUser(identity.user, users.meta)
+    return requireCurrent(identity, users.meta)
   }
   return {
     checkLogin: current,
-    mayRead: (database) => mayUse(current(), 'READ', database, users.meta),
+    mayRead: (database) => may(current(), 'read', database, users.meta),
   }
 }
 
 const NO_ADMIN = 'create admin user first or disable authentication'
 
-function requireUser(loggedIn: User, meta: MetaState): User {
-  const user = currentUser(loggedIn, meta)
-  if (user === undefined) throw forbidden(`${loggedIn.name} was dropped or has another password`)
-  return user
+function requireCurrent(login: Identity, meta: MetaState): Identity {
+  const current = currentIdentity(login, meta)
+  if (current !== null) return current
+  const reason = login.kind === 'token' ? 'was revoked or has expired' : 'was dropped or has another password'
+  throw forbidden(`${nameOf(login)} ${reason}`)
 }
 
 /** While there is no admin, only a request that begins by creating one may run. */
@@ -72,38 +70,37 @@ function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthoriz
   }
 }
 
-function userAuthorizer(loggedIn: User, users: { readonly meta: MetaState }): QueryAuthorizer {
-  let user = loggedIn
+function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): QueryAuthorizer {
+  let identity = login
   return {
     checkStatements: (statements, database) => {
-      user = requireUser(loggedIn, users.meta)
-      if (!user.isAdmin) for (const statement of statements) checkStatement(user, statement, database, users.meta)
+      identity = requireCurrent(login, users.meta)
+      if (may(identity, 'admin')) return
+      for (const statement of statements) {
+        const missing = missingPrivilege(identity, statement, database, users.meta)
+        if (missing === null) continue
+        throw forbidden(
+          `${nameOf(identity)} not authorized to execute statement '${printStatement(statement)}', requires ${missing}`,
+        )
+      }
     },
-    isDatabaseVisible: (database) =>
-      mayUse(user, 'READ', database, users.meta) || mayUse(user, 'WRITE', database, users.meta),
-  }
-}
-
-function checkStatement(user: User, statement: Statement, defaultDatabase: string, meta: MetaState): void {
-  for (const needed of requiredPrivileges(statement)) {
-    const missing = missingPrivilege(user, needed, defaultDatabase, meta)
-    if (missing === null) continue
-    throw forbidden(
-      `${user.name} not authorized to execute statement '${printStatement(statement)}', requires ${missing}`,
-    )
+    isDatabaseVisible: (database) => may(identity, 'see', database, users.meta),
   }
 }
 
 function missingPrivilege(
-  user: User,
-  needed: RequiredPrivilege,
+  identity: Identity,
+  statement: Statement,
   defaultDatabase: string,
   meta: MetaState,
 ): string | null {
-  if (needed.kind === 'admin') return 'admin privilege'
-  const database = needed.database || defaultDatabase || (needed.fallback ?? '')
-  if (mayUse(user, needed.privilege, database, meta)) return null
-  return hasCopies(meta, database) ? 'admin privilege' : `${needed.privilege} on ${database}`
+  for (const needed of requiredPrivileges(statement)) {
+    if (needed.kind === 'admin') return 'admin privilege'
+    const database = needed.database || defaultDatabase || (needed.fallback ?? '')
+    if (may(identity, needed.privilege === 'READ' ? 'read' : 'write', database, meta)) continue
+    return hasCopies(meta, database) ? 'admin privilege' : `${needed.privilege} on ${database}`
+  }
+  return may(identity, statement.kind === 'show-databases' ? 'collect' : 'query') ? null : 'READ or WRITE'
 }
 
 function forbidden(reason: string): HyperbyteError {

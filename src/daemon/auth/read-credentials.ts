@@ -5,10 +5,12 @@
 
 import { decodeLogin } from '../../client/decode-login.js'
 import type { Params } from '../http/parse-target.js'
+import { isTokenValue } from './token-value.js'
 
 export type Credentials =
   | { readonly kind: 'password'; readonly username: string; readonly password: string }
-  | { readonly kind: 'bearer'; readonly token: string }
+  /** `token` is a stored token. `bearer` may also be a JWT. */
+  | { readonly kind: 'bearer' | 'token'; readonly token: string }
   | { readonly kind: 'none' }
 
 export function readCredentials(authorization: string | undefined, params: Params): Credentials {
@@ -23,6 +25,7 @@ export function readCredentials(authorization: string | undefined, params: Param
     case 'Bearer':
       return value === '' || value.includes(' ') ? { kind: 'none' } : { kind: 'bearer', token: value }
     case 'Token':
+      if (isTokenValue(value.trimStart())) return { kind: 'token', token: value.trimStart() }
       // Node gives a header as one character for each byte.
       return splitPair(Buffer.from(value.replace(/^[ \t]+/, ''), 'latin1'))
     default:

@@ -6,7 +6,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 
 export type JwtOutcome =
-  | { readonly kind: 'user'; readonly username: string }
+  | { readonly kind: 'user'; readonly username: string; readonly issuedMs?: number }
   | { readonly kind: 'refused'; readonly text: string }
 
 /** A shorter key can be guessed offline from one token. */
@@ -45,7 +45,8 @@ function checkClaims(claims: Readonly<Record<string, unknown>>, nowSeconds: numb
   const username = claims['username']
   if (typeof username !== 'string') return refuse('username in token must be a string')
   if (username === '') return refuse('token must contain a username')
-  return { kind: 'user', username }
+  const issuedMs = claims['hb_issued_ms']
+  return { kind: 'user', username, ...(typeof issuedMs === 'number' && { issuedMs }) }
 }
 
 function parseSegment(segment: string): Readonly<Record<string, unknown>> | null {

@@ -4,6 +4,7 @@
  */
 
 import { maskControls } from '../../client/text/mask-controls.js'
+import { hideTokenValues } from '../auth/token-value.js'
 
 export const NAME_CHARACTERS_MAX = 100
 const REASON_CHARACTERS_MAX = 300
@@ -36,7 +37,7 @@ export function hideUrlPasswords(text: string): string {
 
 function harmless(text: string, characterCountMax: number): string {
   const line = maskControls(hideUrlPasswords(cut(text, characterCountMax))).replace(/[\t\n\u2028\u2029]/g, ' ')
-  return Buffer.from(line).toString()
+  return Buffer.from(hideTokenValues(line)).toString()
 }
 
 function cut(text: string, characterCountMax: number): string {

@@ -4,6 +4,7 @@
  * A line never has a password. Pure.
  */
 
+import { hideTokenValues } from '../auth/token-value.js'
 import { hideUrlPasswords, REDACTED } from '../clients/harmless-text.js'
 import { parseForm } from './parse-target.js'
 
@@ -53,7 +54,10 @@ export function formatAccessLine(facts: AccessFacts): string {
 function escaped(text: string, unsafe: RegExp): string {
   if (text === '') return '-'
   const shown = text.length > FIELD_CHARACTERS_MAX ? `${text.slice(0, FIELD_CHARACTERS_MAX)}...` : text
-  return shown.replace(unsafe, (byte) => `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`)
+  return hideTokenValues(shown).replace(
+    unsafe,
+    (byte) => `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
+  )
 }
 
 /** `26/Dec/2026:07:13:34 +0100`, in local time. */

@@ -33,8 +33,9 @@ export class Exchange {
   isLastOnConnection = false
   /** True when the rest of a refused body is still arriving. It is discarded, and the connection closes. */
   isBodyUnread = false
-  /** The user that the client is, or claims to be; '' = none. */
+  /** The user or token that the client is, or claims to be; '' = none. */
   user = ''
+  isToken = false
   /** The database that the request names; '' = none. */
   database: string
   storedPointCount = 0

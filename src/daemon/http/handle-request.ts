@@ -3,8 +3,10 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { HyperbyteError } from '../../engine/index.js'
-import type { Authentication, Identity } from '../auth/authenticator.js'
+import { HyperbyteError, hasToken } from '../../engine/index.js'
+import type { Authentication } from '../auth/authenticator.js'
+import { type Identity, nameOf } from '../auth/identity.js'
+import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { readCredentials } from '../auth/read-credentials.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
@@ -132,8 +134,17 @@ function serveIdentified(context: ServerContext, exchange: Exchange, route: Rout
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const identity = await identify(context, exchange)
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
-  if (identity.kind === 'user') exchange.user = identity.user.name
-  await serveKnown(context, exchange, route, identity)
+  exchange.user = nameOf(identity)
+  exchange.isToken = identity.kind === 'token'
+  const action = typeof route.action === 'string' ? route.action : route.action(exchange, context.settings)
+  if (may(identity, action)) await serveKnown(context, exchange, route, identity)
+  else refuseUnread(exchange, 403, describeRefusal(exchange, route, action))
+}
+
+function describeRefusal({ user, isToken }: Exchange, route: Route, action: ServerAction): string {
+  const { scopes } = SERVER_ACTIONS[action]
+  if (isToken && scopes.length > 0) return `the token ${user} lacks the scope ${scopes.join(' or ')}`
+  return route.refusal ?? 'admin privilege required'
 }
 
 function serveKnown(
@@ -148,14 +159,11 @@ function serveKnown(
   return limitRate(context, exchange, use, () => route.serve(context, exchange, identity))
 }
 
-const UNREADABLE_HEADER = 'the Authorization header is not Basic, Bearer JWT or Token USER:PASSWORD'
+const UNREADABLE_HEADER = 'the Authorization header is not Basic, Bearer TOKEN, Token TOKEN or Token USER:PASSWORD'
 
 /** The client does not learn whether the user exists. The record of clients, which only admins see, says it. */
-function refuseLogin(
-  context: ServerContext,
-  exchange: Exchange,
-  { kind, text }: Exclude<Authentication, Identity>,
-): void {
+function refuseLogin(context: ServerContext, exchange: Exchange, failure: Exclude<Authentication, Identity>): void {
+  const { kind, text } = failure
   const { authorization } = exchange.req.headers
   const credentials = readCredentials(authorization, exchange.params)
   if (credentials.kind === 'password') exchange.user = credentials.username
@@ -164,12 +172,15 @@ function refuseLogin(
     return
   }
   context.metrics.counts.authFailureCount++
+  const { meta } = context.engine.catalog
+  exchange.user = failure.name ?? exchange.user
   const reasons = {
     none: authorization === undefined ? 'no credentials' : UNREADABLE_HEADER,
     bearer: text,
-    password: context.engine.catalog.meta.users.has(exchange.user) ? 'wrong password' : 'unknown user',
+    token: text,
+    password: meta.users.has(exchange.user) || hasToken(meta, exchange.user) ? 'wrong password' : 'unknown user',
   }
-  exchange.refusal = { cause: 'login', reason: reasons[credentials.kind] }
+  exchange.refusal = { cause: 'login', reason: failure.name ? text : reasons[credentials.kind] }
   refuseUnread(exchange, 401, text)
 }
 

@@ -3,8 +3,11 @@
  * says when credentials are required: never, always, or only when monitoring or pings are protected.
  */
 
-import type { Identity } from '../auth/authenticator.js'
+import { TOKENS_PATH } from '../../client/documents/token-documents.js'
+import type { Identity } from '../auth/identity.js'
+import type { ServerAction } from '../auth/may.js'
 import type { Exchange } from './exchange.js'
+import type { HttpSettings } from './http-settings.js'
 import { serveBackups } from './routes/backups.js'
 import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { serveChanges } from './routes/changes.js'
@@ -23,7 +26,6 @@ import { servePromRead, servePromWrite } from './routes/prometheus.js'
 import { serveQuery } from './routes/query.js'
 import { serveSql } from './routes/sql.js'
 import {
-  forAdmins,
   serveCancelJob,
   serveCancelOnNode,
   serveColumns,
@@ -35,6 +37,7 @@ import {
   serveSample,
   serveStatements,
 } from './routes/status.js'
+import { serveTokens } from './routes/tokens.js'
 import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
 import type { ServerContext } from './server-context.js'
 import { logChangeByRoute } from './statement-log.js'
@@ -42,6 +45,10 @@ import { logChangeByRoute } from './statement-log.js'
 export interface Route {
   readonly methods: readonly string[]
   readonly access: 'public' | 'credentials' | 'monitoring' | 'ping'
+  /** A client must be allowed this action before `serve` runs. */
+  readonly action: ServerAction | ((exchange: Exchange, settings: HttpSettings) => ServerAction)
+  /** Replaces the usual message for a user who is no admin. */
+  readonly refusal?: string
   /** Decides which counters and limits apply. `statement` has the rate limit of queries, and is `other` for the rest. */
   readonly kind: 'write' | 'throttled-write' | 'query' | 'statement' | 'ping' | 'other'
   readonly serve: (context: ServerContext, exchange: Exchange, identity: Identity) => void | Promise<void>
@@ -53,6 +60,7 @@ const NO_FLUX = 'Flux query service disabled. This server has no Flux: use Influ
 const PING: Route = {
   methods: ['GET', 'HEAD'],
   access: 'ping',
+  action: 'ping',
   kind: 'ping',
   serve: (context, exchange) => {
     context.metrics.counts.pingCount++
@@ -69,39 +77,47 @@ const STATUS: Route = {
 }
 
 function monitoring(serve: Route['serve']): Route {
-  return { methods: ['GET'], access: 'monitoring', kind: 'other', serve }
+  return { methods: ['GET'], access: 'monitoring', action: 'statistics', kind: 'other', serve }
 }
 
 function debugCounters(serve: Route['serve']): Route {
-  return monitoring((context, exchange, identity) => {
-    const serveAll = () => serve(context, exchange, identity)
-    return context.settings.isDebugForAdmins ? forAdmins(serveAll)(context, exchange, identity) : serveAll()
-  })
+  return {
+    ...monitoring(serve),
+    action: (_exchange, settings) => (settings.isDebugForAdmins ? 'monitor' : 'statistics'),
+  }
 }
 
-function status(methods: readonly string[], serve: Parameters<typeof forAdmins>[0]): Route {
-  return { methods, access: 'credentials', kind: 'other', serve: forAdmins(serve) }
+function api(action: Route['action'], methods: readonly string[], serve: Route['serve']): Route {
+  return { methods, access: 'credentials', action, kind: 'other', serve }
 }
 
 /** For admins. Its methods other than GET change something. */
-function control(methods: readonly string[], serve: Parameters<typeof forAdmins>[0]): Route {
-  return status(methods, (context, exchange) => {
+function control(methods: readonly string[], serve: Route['serve']): Route {
+  return api('admin', methods, (context, exchange, identity) => {
     if (exchange.req.method !== 'GET') logChangeByRoute(context, exchange)
-    return serve(context, exchange)
+    return serve(context, exchange, identity)
   })
 }
 
 const CHECKPOINTS: Route = {
-  methods: ['GET', 'POST', 'DELETE'],
-  access: 'credentials',
-  kind: 'other',
-  serve: serveCheckpoints,
+  ...api('backup', ['GET', 'POST', 'DELETE'], serveCheckpoints),
+  refusal: 'a checkpoint is the whole database: only an admin may have one',
 }
 
-const READY: Route = { methods: ['GET', 'HEAD'], access: 'public', kind: 'other', serve: serveReady }
+const DEBUG: Route = {
+  ...api(({ path }) => (path === `${DEBUG_PATH}server` ? 'monitor' : 'admin'), ['GET', 'POST'], serveDebug),
+  refusal: 'only an admin may inspect the server',
+}
+
+const CLUSTER: Route = {
+  ...control(['GET', 'POST'], serveCluster),
+  action: ({ req, params }) => (req.method === 'GET' && !params.get('diff') ? 'list-nodes' : 'admin'),
+}
+
+const READY: Route = { methods: ['GET', 'HEAD'], access: 'public', action: 'ping', kind: 'other', serve: serveReady }
 
 function statement(methods: readonly string[], serve: Route['serve']): Route {
-  return { methods: [...methods, 'OPTIONS'], access: 'credentials', kind: 'statement', serve }
+  return { methods: [...methods, 'OPTIONS'], access: 'credentials', action: 'query', kind: 'statement', serve }
 }
 
 /** undefined = 404. */
@@ -114,7 +130,7 @@ export function findRoute(path: string): Route | undefined {
 
 /** For all paths that begin with the key. */
 export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
-  [DEBUG_PATH, { methods: ['GET', 'POST'], access: 'credentials', kind: 'other', serve: serveDebug }],
+  [DEBUG_PATH, DEBUG],
   [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
   [`${BUCKETS_PATH}/`, statement(['GET', 'PATCH', 'DELETE'], serveBucket)],
 ])
@@ -125,6 +141,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
     {
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
+      action: 'collect',
       kind: 'throttled-write',
       serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV1Target),
     },
@@ -134,21 +151,35 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
     {
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
+      action: 'collect',
       kind: 'write',
       serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV2Target),
     },
   ],
-  ['/api/v1/prom/write', { methods: ['POST'], access: 'credentials', kind: 'throttled-write', serve: servePromWrite }],
-  ['/api/v1/prom/read', { methods: ['POST'], access: 'credentials', kind: 'query', serve: servePromRead }],
+  [
+    '/api/v1/prom/write',
+    { methods: ['POST'], access: 'credentials', action: 'collect', kind: 'throttled-write', serve: servePromWrite },
+  ],
+  [
+    '/api/v1/prom/read',
+    { methods: ['POST'], access: 'credentials', action: 'query', kind: 'query', serve: servePromRead },
+  ],
   ['/api/v2/delete', statement(['POST'], serveDelete)],
   [BUCKETS_PATH, statement(['GET', 'POST'], serveBuckets)],
-  ['/query', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveQuery }],
-  ['/sql', { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', kind: 'query', serve: serveSql }],
+  [
+    '/query',
+    { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', action: 'collect', kind: 'query', serve: serveQuery },
+  ],
+  [
+    '/sql',
+    { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', action: 'query', kind: 'query', serve: serveSql },
+  ],
   [
     '/api/v2/query',
     {
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
+      action: 'query',
       kind: 'other',
       serve: (_context, exchange) => {
         exchange.refusal = { cause: 'unsupported', reason: 'Flux is not supported: use InfluxQL or SQL' }
@@ -156,7 +187,10 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
-  ['/api/v1/changes', { methods: ['GET'], access: 'credentials', kind: 'statement', serve: serveChanges }],
+  [
+    '/api/v1/changes',
+    { methods: ['GET'], access: 'credentials', action: 'query', kind: 'statement', serve: serveChanges },
+  ],
   ['/ping', PING],
   ['/status', STATUS],
   ['/metrics', monitoring(serveMetrics)],
@@ -165,22 +199,23 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/continuous-queries', monitoring(serveContinuousQueries)],
   ['/debug/requests', debugCounters(serveDebugRequests)],
   [CHECKPOINTS_PATH, CHECKPOINTS],
-  ['/api/v1/top', status(['GET'], serveSample)],
-  ['/api/v1/cluster', control(['GET', 'POST'], serveCluster)],
+  ['/api/v1/top', api('monitor', ['GET'], serveSample)],
+  ['/api/v1/cluster', CLUSTER],
   ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
-  ['/api/v1/log', status(['GET', 'POST'], serveLog)],
-  ['/api/v1/backups', status(['GET', 'POST'], serveBackups)],
-  ['/api/v1/clickhouse/backup', status(['GET', 'POST'], serveClickHouseBackup)],
-  ['/api/v1/events', status(['GET'], serveEvents)],
-  ['/api/v1/jobs', status(['GET'], serveJobs)],
+  [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
+  ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
+  ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
+  ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
+  ['/api/v1/events', api('monitor', ['GET'], serveEvents)],
+  ['/api/v1/jobs', api('monitor', ['GET'], serveJobs)],
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],
-  ['/api/v1/statements', status(['GET'], serveStatements)],
+  ['/api/v1/statements', api('monitor', ['GET'], serveStatements)],
   ['/api/v1/statements/forget', control(['POST'], serveForgetStatements)],
-  ['/api/v1/measurements', status(['GET'], serveMeasurements)],
-  ['/api/v1/columns', status(['GET'], serveColumns)],
+  ['/api/v1/measurements', api('monitor', ['GET'], serveMeasurements)],
+  ['/api/v1/columns', api('monitor', ['GET'], serveColumns)],
   ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', control(['POST'], serveCompact)],
-  ['/health', { methods: ['GET'], access: 'ping', kind: 'other', serve: serveHealth }],
+  ['/health', { methods: ['GET'], access: 'ping', action: 'ping', kind: 'other', serve: serveHealth }],
   ['/health/ready', READY],
   ['/ready', READY],
 ])

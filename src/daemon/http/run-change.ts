@@ -1,7 +1,7 @@
 /** Runs the InfluxQL statement that a route of `/api/v2` stands for, with the privileges of the request's user. */
 
 import { Ending, HyperbyteError } from '../../engine/index.js'
-import type { Identity } from '../auth/authenticator.js'
+import type { Identity } from '../auth/identity.js'
 import { authorizerOf } from '../auth/query-authorizer.js'
 import type { Exchange } from './exchange.js'
 import type { ServerContext } from './server-context.js'
@@ -27,7 +27,7 @@ export async function runChange(
       nowNs: nowNs(),
       limits: settings.limits,
       authorizer: authorizerOf(identity, engine.catalog),
-      user: identity.kind === 'user' ? identity.user.name : '',
+      user: exchange.user,
       observer: new StatementLog(context, exchange, database),
       signal: ending,
     })

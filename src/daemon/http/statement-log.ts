@@ -41,7 +41,8 @@ export class StatementLog implements QueryObserver {
   onChange(text: string, timeNs: bigint): (error: string) => void {
     const { log, activity } = this.#context
     const fields = { ...this.#sender(), statement: harmlessStatement(text), at: formatTime(timeNs) }
-    const { user, client, database, statement } = fields
+    const { token, client, database, statement } = fields
+    const user = token ? `token ${token}` : fields.user
     const sender = `${user && `${user} from `}${client}${database && ` on ${database}`}`
     log.info('change', fields)
     activity.events.add('info', 'change', `${sender}: ${statement}`)
@@ -53,9 +54,10 @@ export class StatementLog implements QueryObserver {
   }
 
   #sender() {
-    const { user, requestId } = this.#exchange
+    const { user, isToken, requestId } = this.#exchange
     return {
-      user: harmlessName(user),
+      user: isToken ? '' : harmlessName(user),
+      ...(isToken && { token: user }),
       client: this.#client,
       database: harmlessName(this.#database),
       request: harmlessName(requestId),
@@ -63,12 +65,12 @@ export class StatementLog implements QueryObserver {
   }
 }
 
-/** For a route that changes something without a statement. Its method and target stand for one. */
-export function logChangeByRoute(context: ServerContext, exchange: Exchange): void {
+/** For a route that changes something without a statement. Without `text`, its method and target stand for one. */
+export function logChangeByRoute(context: ServerContext, exchange: Exchange, text?: string): void {
   const { req, res, path, params } = exchange
   const query = String(new URLSearchParams([...params].filter(([name]) => !CREDENTIALS.includes(name))))
   const log = new StatementLog(context, exchange, exchange.param('db'))
-  const onFailure = log.onChange(`${req.method} ${path}${query && `?${query}`}`, context.nowNs())
+  const onFailure = log.onChange(text ?? `${req.method} ${path}${query && `?${query}`}`, context.nowNs())
   res.once('close', () => {
     if (res.statusCode >= 400) onFailure(exchange.refusal?.reason ?? `status ${res.statusCode}`)
   })

@@ -5,7 +5,7 @@
 
 import { isLoopback } from '../../config/option-parsers.js'
 import { hasAdmin, parseScramVerifier } from '../../engine/index.js'
-import type { Identity } from '../auth/authenticator.js'
+import type { Identity } from '../auth/identity.js'
 import { sqlAuthorizerOf } from '../auth/query-authorizer.js'
 import type { Client } from '../clients/refusal.js'
 import type { PostgresContext } from './postgres-context.js'

@@ -1,7 +1,7 @@
 /** The engine's SQL as one session sees it: with its user, database and settings. */
 
 import { type Ending, SqlError, type SqlParameter, type SqlRequest } from '../../engine/index.js'
-import type { Identity } from '../auth/authenticator.js'
+import type { Identity } from '../auth/identity.js'
 import { sqlAuthorizerOf } from '../auth/query-authorizer.js'
 import { type CatalogTable, numberTables, type SessionFacts } from './catalog/session-facts.js'
 import type { SessionResult } from './cursor.js'

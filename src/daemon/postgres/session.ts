@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from 'node:crypto'
-import type { Identity } from '../auth/authenticator.js'
+import type { Identity } from '../auth/identity.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
 import type { Startup } from './log-in.js'
 import type { PostgresContext } from './postgres-context.js'

@@ -1,11 +1,12 @@
 /** Collects the facts that the verdict needs, for the document of `debug status` and for the dashboard's sample. */
 
 import { resolve } from 'node:path'
+import { describeEnd } from '../../client/documents/certificate-end.js'
 import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 import type { SwitchTrouble, VerdictFacts } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, statesOf } from '../../client/sections/sections.js'
-import type { BackupNote, Engine } from '../../engine/index.js'
+import type { BackupNote, Engine, MetaState } from '../../engine/index.js'
 import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
@@ -59,9 +60,20 @@ export function verdictFactsOf({ engine, dataDir, disk, nowNs, running }: Verdic
       fault === null ? [] : [{ input: name, address, reason: fault }],
     ),
     ...(running?.switchTroubles.length ? { switch_troubles: running.switchTroubles } : {}),
+    ...expiringTokens(engine.catalog.meta, Number(nowNs / 1_000_000n)),
     refusals: refusals.map((refusal) => toSnakeNames(refusal)),
     ...toSnakeNames(statesOf(measureSections(engine))),
   }
+}
+
+/** The latest expiries come first, so that long expired tokens hide no new one. */
+function expiringTokens({ tokens = [] }: MetaState, nowMs: number): Pick<VerdictFacts, 'expiring_tokens'> {
+  const ending = tokens.filter(({ expiresMs = Infinity }) => describeEnd(expiresMs, nowMs) !== null)
+  if (ending.length === 0) return {}
+  const named = ending.sort((a, b) => b.expiresMs! - a.expiresMs!).slice(0, 3)
+  const texts = named.map(({ name, expiresMs }) => `the token ${name} ${describeEnd(expiresMs!, nowMs)}`)
+  if (ending.length > named.length) texts.push(`${ending.length - named.length} more expire no later`)
+  return { expiring_tokens: texts.join('; ') }
 }
 
 /** `notes`: newest first. */

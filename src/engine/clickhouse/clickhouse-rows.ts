@@ -41,6 +41,8 @@ const USER_COMMANDS: readonly MetaCommand['kind'][] = [
   'set-admin',
   'grant',
   'revoke',
+  'create-tokens',
+  'revoke-token',
 ]
 
 const REFUSALS: StoreRefusals = {
@@ -124,7 +126,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     for (const { creationFault } of this.#servers.states) {
       if (creationFault !== null) options.log.warn('a replica of ClickHouse is left out', { error: creationFault })
     }
-    const isNew = meta.databases.size === 0 && meta.users.size === 0
+    const isNew = meta.databases.size === 0 && meta.users.size === 0 && !meta.tokens
     if (ifOwned === 'adopt' && isNew) await this.#changes.begin(await this.#meta.adopt(this.#newId()), 'clickhouse')
     else if (meta.clickhouse === undefined) {
       const clickhouse = { owner: this.#newId(), revision: 0, renewals: [], droppedPolicies: [] }

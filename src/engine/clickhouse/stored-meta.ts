@@ -70,9 +70,15 @@ export class StoredMeta {
     const [row] = await this.#servers.use(FIRST_SHARD, (server) => server.rows<{ state: string }>(sql))
     if (row === undefined)
       throw new HyperbyteError('conflict', `${table} in ClickHouse is empty: there is nothing to adopt`)
-    const { databases, users, clickhouse, instance } = parseJson(row.state) as MetaState
+    const { databases, users, droppedUsers, tokens, clickhouse, instance } = parseJson(row.state) as MetaState
     const revision = clickhouse!.revision + ADOPTION_REVISIONS
-    const meta = { databases, users, ...(instance && { instance }), clickhouse: { ...clickhouse!, owner, revision } }
+    const logins = { users, ...(droppedUsers && { droppedUsers }), ...(tokens && { tokens }) }
+    const meta = {
+      databases,
+      ...logins,
+      ...(instance && { instance }),
+      clickhouse: { ...clickhouse!, owner, revision },
+    }
     await this.#insert(meta)
     return meta
   }

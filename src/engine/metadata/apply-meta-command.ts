@@ -12,6 +12,7 @@ import {
   FIRST_LEVEL,
   type GrantedPrivilege,
   hasAdmin,
+  JWT_TOLERANCE_MS,
   type MetaCommand,
   type MetaState,
   type Subscription,
@@ -21,6 +22,7 @@ import type { RepairCommand } from './repair.js'
 import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
+import { hasToken, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 
 /**
@@ -106,8 +108,13 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       databases.set(command.database, withChange(requireDatabase(databases, command.database), command))
       break
     }
+    case 'create-tokens':
+    case 'revoke-token':
+      return withTokenCommand(state, command)
+    case 'drop-user':
+      return { ...state, users: withUserChange(state, command), ...rememberDrop(state, command) }
     default:
-      users = withUserChange(users, command)
+      users = withUserChange(state, command)
   }
   return { ...state, databases, users, ...(shardNumbers && { shardNumbers }) }
 }
@@ -212,12 +219,22 @@ function withoutGrantsOn(users: Users, database: string): Users {
   return changed
 }
 
-function withUserChange(users: Users, command: UserCommand): Users {
+function rememberDrop({ droppedUsers = [] }: MetaState, { name, atMs }: Extract<UserCommand, { kind: 'drop-user' }>) {
+  if (atMs === undefined) return {}
+  const recent = droppedUsers.filter((drop) => drop.name !== name && drop.atMs > atMs - JWT_TOLERANCE_MS)
+  return { droppedUsers: [...recent, { name, atMs }] }
+}
+
+function withUserChange(state: MetaState, command: UserCommand): Users {
+  const { users, droppedUsers } = state
   const changed = new Map(users)
   if (command.kind === 'create-user') {
     if (users.has(command.name)) throw new HyperbyteError('conflict', 'user already exists')
-    const { name, passwordHash, scram, isAdmin } = command
-    return changed.set(name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map() })
+    const { name, passwordHash, scram, isAdmin, jwtsAfterMs } = command
+    if (hasToken(state, name)) throw new HyperbyteError('conflict', `a token already has the name ${name}`)
+    const droppedMs = droppedUsers?.find((drop) => drop.name === name)?.atMs ?? 0
+    const dated = jwtsAfterMs !== undefined && { jwtsAfterMs: Math.max(jwtsAfterMs, droppedMs) }
+    return changed.set(name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map(), ...dated })
   }
   const name = command.kind === 'grant' || command.kind === 'revoke' ? command.user : command.name
   const user = users.get(name)

@@ -1,5 +1,5 @@
 /**
- * The metadata: users, and databases with their policies, continuous queries, views and subscriptions. The state is
+ * The metadata: users, tokens, and databases with their policies, continuous queries, views and subscriptions. The state is
  * immutable, and apply-meta-command.ts makes the next one. A command contains everything that its result depends on, so that all nodes
  * that apply it get the same state.
  */
@@ -77,6 +77,21 @@ export interface User {
   readonly isAdmin: boolean
   /** By database. */
   readonly grants: ReadonlyMap<string, GrantedPrivilege>
+  /** A JWT that was issued up to this time was meant for an earlier user of this name. Absent: an earlier version created the user. */
+  readonly jwtsAfterMs?: number
+}
+
+export type Scope = `${'append' | 'read' | 'write'}:${string}` | 'monitor' | 'backup'
+
+export interface Token {
+  readonly name: string
+  /** In base64. */
+  readonly sha256: string
+  /** Unlike a grant, a scope outlives its database, so that collectors work again after a restore. */
+  readonly scopes: readonly Scope[]
+  readonly createdMs: number
+  /** Absent: it never expires. */
+  readonly expiresMs?: number
 }
 
 export interface MetaState {
@@ -84,6 +99,10 @@ export interface MetaState {
   readonly databases: ReadonlyMap<string, Database>
   /** By name, in order of creation, as SHOW USERS lists them. */
   readonly users: ReadonlyMap<string, User>
+  /** The newest DROP USER, and those within `JWT_TOLERANCE_MS` before it. */
+  readonly droppedUsers?: readonly { readonly name: string; readonly atMs: number }[]
+  /** In order of creation; absent: none. */
+  readonly tokens?: readonly Token[]
   /** Only in a cluster, ascending. */
   readonly removals?: readonly RowRemoval[]
   /** Removals up to this index are no longer in `removals`, so no record comes in whose writer did not know of them. */
@@ -146,6 +165,11 @@ export const REWIND_LEVEL = 8
 export const FIELD_NAMES_LEVEL = 8
 /** From this level on, nodes compare the digests of shard groups first. */
 export const DIGEST_TREE_LEVEL = 8
+/** From this level on, nodes know tokens, `droppedUsers` and `User.jwtsAfterMs`. */
+export const TOKENS_LEVEL = 8
+
+/** A JWT may be this much older than its user, because another machine's clock dates it. */
+export const JWT_TOLERANCE_MS = 300_000
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 
@@ -203,7 +227,12 @@ type Change =
     }
   | ViewCommand
   | RepairCommand
+  | TokenCommand
   | UserCommand
+
+export type TokenCommand =
+  | { readonly kind: 'create-tokens'; readonly tokens: readonly Token[] }
+  | { readonly kind: 'revoke-token'; readonly name: string }
 
 export type UserCommand =
   | {
@@ -214,8 +243,9 @@ export type UserCommand =
       readonly isAdmin: boolean
       /** A client without a login has sent it. That is allowed only while there is no admin. */
       readonly isFirstAdmin?: true
+      readonly jwtsAfterMs?: number
     }
-  | { readonly kind: 'drop-user'; readonly name: string }
+  | { readonly kind: 'drop-user'; readonly name: string; readonly atMs?: number }
   | { readonly kind: 'set-password'; readonly name: string; readonly passwordHash: string; readonly scram?: string }
   /** Does nothing when the user has got another password than that of `passwordHash` meanwhile. */
   | { readonly kind: 'set-scram'; readonly name: string; readonly passwordHash: string; readonly scram: string }

@@ -67,6 +67,7 @@ export class MetadataChanges {
   /** At a start: takes the first metadata of a row store that has some of its own. `feature` locks out programs without that store. */
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
+    if (meta.tokens) await registry.setFeature('tokens', true)
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
@@ -161,7 +162,8 @@ export class MetadataChanges {
     const before = this.#state.meta
     const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
     const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
-    if (isAdoption || command.kind === 'create-view' || command.kind === 'create-repair') await this.#addFeatures(state)
+    if (isAdoption || ['create-view', 'create-repair', 'create-tokens'].includes(command.kind))
+      await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists = this.#state.changedBuckets.noteCommand(command)
@@ -191,6 +193,12 @@ export class MetadataChanges {
     if (hasTimedBuckets(meta)) await add('timed-buckets')
     if (repairsOf(meta).some(isRunning)) await add('repairs')
     if (hasJournals(meta)) await add('journals')
+    if (meta.tokens) await add('tokens')
+  }
+
+  /** At a clean stop: without tokens, earlier versions can open the directory again. */
+  async dropFeature(): Promise<void> {
+    if (this.#state.meta.tokens === undefined) await this.#state.registry.setFeature('tokens', false)
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */

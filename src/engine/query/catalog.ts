@@ -24,6 +24,8 @@ export interface Catalog {
   readonly isScramStored: boolean
   /** Whether a user may have a bcrypt hash. A cluster waits until all its nodes can check one. */
   readonly isBcryptStored: boolean
+  /** Whether there may be tokens, and times of users. A cluster waits until all its nodes know them. */
+  readonly areTokensStored: boolean
   /** Whether a continuous query may have months or years. A cluster waits until all its nodes can read them. */
   readonly isCalendarStored: boolean
   /** Why there can be no materialized views; null when there can. */

@@ -6,7 +6,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
-import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import { JWT_TOLERANCE_MS, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
 import {
@@ -215,7 +215,15 @@ async function planUser(
   context: MetaStatementContext,
 ): Promise<MetaCommand | null> {
   const command = await planUserChange(statement, meta, passwordsOf(context))
-  return command?.kind === 'create-user' && context.isFirstAdmin ? { ...command, isFirstAdmin: true } : command
+  const isDated = context.catalog.areTokensStored
+  const atMs = Number(context.nowNs / 1_000_000n)
+  if (command?.kind === 'drop-user' && isDated) return { ...command, atMs }
+  if (command?.kind !== 'create-user') return command
+  return {
+    ...command,
+    ...(isDated && { jwtsAfterMs: atMs - JWT_TOLERANCE_MS }),
+    ...(context.isFirstAdmin && { isFirstAdmin: true }),
+  }
 }
 
 function inDatabase<S extends { readonly database: string }>(statement: S, context: MetaStatementContext): S {

@@ -164,7 +164,7 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     const views = database.views && { views: selectViews(database, selection) }
     databases.set(name, { ...database, ...own, ...views, name, retentionPolicies, defaultRetentionPolicy })
   }
-  const users = hasUsers ? meta.users : new Map<string, unknown>()
+  const logins = hasUsers ? {} : { users: new Map<string, unknown>(), droppedUsers: undefined, tokens: undefined }
   // The text of a repair has the name of its database.
   const repairs = meta.repairs && {
     repairs: { ...meta.repairs, list: meta.repairs.list.filter(({ database }) => databaseName(database) === database) },
@@ -172,7 +172,7 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
   const selected = {
     ...meta,
     databases,
-    users,
+    ...logins,
     ...repairs,
     ...(meta.shardNumbers && selectNumbers(meta.shardNumbers, selection)),
   }

@@ -126,8 +126,8 @@ export class LocalReplica implements Replica {
   }
 
   get isEmpty(): boolean {
-    const { databases, users } = this.#parts.state.meta
-    return databases.size === 0 && users.size === 0 && this.logEnd === 0n
+    const { databases, users, tokens } = this.#parts.state.meta
+    return databases.size === 0 && users.size === 0 && !tokens && this.logEnd === 0n
   }
 
   get clock(): bigint {

@@ -6,6 +6,7 @@ import {
   ROLLUPS_LEVEL,
   SCRAM_LEVEL,
   TIMED_BUCKETS_LEVEL,
+  TOKENS_LEVEL,
   VIEWS_LEVEL,
 } from '../metadata/meta-state.js'
 import { withNumbers } from '../metadata/shard-numbers.js'
@@ -25,6 +26,9 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     },
     get isBcryptStored() {
       return state.hasLevel(BCRYPT_LEVEL)
+    },
+    get areTokensStored() {
+      return state.hasLevel(TOKENS_LEVEL)
     },
     get isCalendarStored() {
       return state.hasLevel(CALENDAR_LEVEL)

@@ -79,7 +79,10 @@ export class ServerSource implements SampleSource {
     const [, username, password] = user === '' ? (/^([^:]*):([\s\S]*)$/.exec(secret) ?? []) : ['', user, secret]
     this.#options = {
       ...this.#options,
-      credentials: { kind: 'password', username: username ?? '', password: password ?? secret },
+      credentials:
+        username === undefined && /^[!-~]{32,}$/.test(secret)
+          ? { kind: 'token', token: secret }
+          : { kind: 'password', username: username ?? '', password: password ?? secret },
     }
     for (const client of this.#clients.values()) void client.close()
     this.#clients.clear()

@@ -5,7 +5,7 @@
 
 import { quoteName } from '../../../engine/client.js'
 import { HyperbyteError } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import { type BucketDocument, bucketOf, parseBucketOrder } from '../bucket-documents.js'
 import type { Exchange } from '../exchange.js'

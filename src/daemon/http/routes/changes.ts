@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDurationMs } from '../../../client/text/parse-duration-ms.js'
 import { size } from '../../../config/option-parsers.js'
 import { type ChangesPage, Ending, HyperbyteError, printHeader } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
 import { checkChanges } from '../../auth/check-changes.js'
+import type { Identity } from '../../auth/identity.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
@@ -48,10 +48,11 @@ async function waitForPage(
   const { waitMs, byteCountMax } = readLimits(exchange)
   const request = { database, retentionPolicy: exchange.param('rp'), measurement: exchange.param('measurement') }
   const endMs = performance.now() + waitMs
+  checkChanges(identity, database, engine.catalog.meta)
   for (let from = exchange.param('from'); ; ) {
-    // Each time, because the user may lose the privilege while the request waits.
-    checkChanges(identity, database, engine.catalog.meta)
     const page = await engine.requireFiles('feed').readChanges({ from, byteCountMax, signal, ...request })
+    // Each time, because the client may lose the privilege while the request waits.
+    checkChanges(identity, database, engine.catalog.meta)
     if (page.kind === 'gone' || page.pieces.length > 0) return page
     if (performance.now() >= endMs || signal.aborted || closing.aborted) return page
     if (!page.hasMore) await sleep(LOOK_MS)

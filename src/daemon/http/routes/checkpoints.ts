@@ -1,6 +1,5 @@
 /**
- * `/api/v1/checkpoints`: the whole database at one moment, for backups. Only admins may use it, because it contains
- * everything.
+ * `/api/v1/checkpoints`: the whole database at one moment, for backups.
  *
  *   POST   /api/v1/checkpoints[?repository=ID]   201, describes the new checkpoint
  *   GET    /api/v1/checkpoints/ID                the same description; shows that the client still runs
@@ -10,7 +9,6 @@
  */
 
 import { type Checkpoint, HyperbyteError } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
 import { CHECKPOINT_EXPIRY_MS } from '../checkpoint-sessions.js'
 import type { Exchange } from '../exchange.js'
 import { sendBytes } from '../send-bytes.js'
@@ -21,9 +19,7 @@ export const CHECKPOINTS_PATH = '/api/v1/checkpoints'
 
 const PLACE = /^\/([0-9a-f]{32})(?:\/(registry|wal|files\/(\d{1,10})))?$/
 
-export async function serveCheckpoints(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const refusal = refusalOf(identity)
-  if (refusal !== null) return exchange.error(403, refusal)
+export async function serveCheckpoints(context: ServerContext, exchange: Exchange): Promise<void> {
   const rest = exchange.path.slice(CHECKPOINTS_PATH.length)
   const method = exchange.req.method
   if (rest === '') {
@@ -44,12 +40,6 @@ export async function serveCheckpoints(context: ServerContext, exchange: Exchang
   const pieces = piecesOf(checkpoint, part, fileId)
   if (pieces === null) return exchange.error(404, `the checkpoint has no file ${fileId}`)
   await context.checkpoints.whileSending(id, () => sendBytes(exchange, pieces))
-}
-
-/** null when the identity may use checkpoints. */
-function refusalOf(identity: Identity): string | null {
-  if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return null
-  return 'a checkpoint is the whole database: only an admin may have one'
 }
 
 async function openCheckpoint({ checkpoints, settings }: ServerContext, exchange: Exchange): Promise<void> {

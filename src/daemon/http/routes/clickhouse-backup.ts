@@ -1,5 +1,5 @@
 /**
- * `/api/v1/clickhouse/backup`: has ClickHouse back up its tables with this server's credentials. Only admins may use it.
+ * `/api/v1/clickhouse/backup`: has ClickHouse back up its tables with this server's credentials.
  *
  *   GET                                      describes the database
  *   POST  ?place=&base=&bytes_per_second=    sends a line of JSON for each step, or for an error; ClickHouse stops when the client leaves

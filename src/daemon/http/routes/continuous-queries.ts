@@ -4,7 +4,7 @@
  */
 
 import { continuousQueryStateOf } from '../../../client/sections/continuous-query-section.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'

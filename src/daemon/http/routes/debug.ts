@@ -1,6 +1,6 @@
 /**
  * `/api/v1/debug/NAME`: documents for debugging the server, see src/client/documents/debug-documents.ts. Only admins may read
- * them: they contain paths, the names of all databases and the texts of queries.
+ * them: they contain paths, the names of all databases and the texts of queries. The scope `monitor` opens `server`.
  *
  *   GET  /api/v1/debug/{server,manifest,merges,buckets,compaction,cardinality,types,log,messages,configuration,verify,damage,raft,retention,plan}
  *   POST /api/v1/debug/compact      runs the merges that `merges` lists; `compaction` reports progress
@@ -10,7 +10,6 @@
  */
 
 import { isChange } from '../../../client/documents/debug-documents.js'
-import type { Identity } from '../../auth/authenticator.js'
 import { isDebugName, makeDocument, printDocument } from '../../debug/make-document.js'
 import type { DiskFacts } from '../../status/process-facts.js'
 import type { Exchange } from '../exchange.js'
@@ -19,9 +18,7 @@ import { logChangeByRoute } from '../statement-log.js'
 
 export const DEBUG_PATH = '/api/v1/debug/'
 
-export async function serveDebug(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
-  if (!isAdmin) return exchange.error(403, 'only an admin may inspect the server')
+export async function serveDebug(context: ServerContext, exchange: Exchange): Promise<void> {
   const name = exchange.path.slice(DEBUG_PATH.length)
   if (!isDebugName(name)) return exchange.plain(404, '404 page not found\n')
   const method = isChange(name) ? 'POST' : 'GET'

@@ -4,7 +4,7 @@
  */
 
 import { HyperbyteError } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { deleteStatement } from '../delete-statement.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
 import type { DatabaseInsight } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
+import { may } from '../../auth/may.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import { printDebugVars } from '../../metrics/debug-vars.js'
 import type { Exchange } from '../exchange.js'
@@ -18,7 +19,7 @@ const PROFILE_SECONDS_MAX = 3600
 
 export async function serveMetrics(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { metricsPage, engine } = context
-  const isAdmin = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
+  const isAdmin = may(identity, 'monitor')
   const isVisible = visibilityOf(identity, engine.catalog)
   exchange.body(200, metricsPage.contentType, await metricsPage.print({ isAdmin, isVisible }))
 }
@@ -66,9 +67,7 @@ export async function serveDebugRequests(
     exchange.error(400, `strconv.ParseInt: parsing ${JSON.stringify(secondsText)}: invalid syntax`)
     return
   }
-  const stop = context.clientProfiles.start(
-    identity.kind === 'user' && !identity.user.isAdmin ? identity.user.name : null,
-  )
+  const stop = context.clientProfiles.start(may(identity, 'monitor') ? null : exchange.user || null)
   if (stop === null) return exchange.error(503, 'too many profiles of requests are being made')
   const gone = once(exchange.res, 'close')
   await Promise.race([sleep(Math.min(seconds, PROFILE_SECONDS_MAX) * 1000, undefined, { ref: false }), gone])

@@ -2,7 +2,7 @@
 
 import { decodeSnappy, encodeSnappy } from '../../../engine/client.js'
 import { Ending, HyperbyteError, type WriteOutcome, type WriteRequest } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfError } from '../../clients/refusal.js'
 import { withParseFaults } from '../../inputs/input-counters.js'

@@ -12,7 +12,7 @@ import {
   type QueryRequest,
   SqlError,
 } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfBug, refusalOfError } from '../../clients/refusal.js'
 import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
@@ -46,7 +46,7 @@ export type CommonRequest = Omit<QueryRequest, 'params' | 'isReadOnlyContext' | 
 
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine } = context
-  await answerQuery(context, exchange, identity, readQueryParameters, ({ params, isStoredOnly }, common) =>
+  await answerQuery(context, exchange, readQueryParameters, ({ params, isStoredOnly }, common) =>
     engine.query({
       params,
       isStoredOnly,
@@ -61,7 +61,6 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
 export async function answerQuery<P extends QueryParameters<unknown>>(
   context: ServerContext,
   exchange: Exchange,
-  identity: Identity,
   read: (exchange: Exchange, body: Uint8Array) => P,
   start: (parameters: P, common: CommonRequest) => AsyncIterable<QueryEvent>,
 ): Promise<void> {
@@ -90,7 +89,7 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
       nowNs: context.nowNs(),
       limits: settings.limits,
       consistency: READ_CONSISTENCIES.get(parameters.consistency),
-      user: identity.kind === 'user' ? identity.user.name : '',
+      user: exchange.user,
       observer: new StatementLog(context, exchange, parameters.database),
       onSilentNodes: (nodes) => {
         exchange.silentNodes = nodes.join(', ')

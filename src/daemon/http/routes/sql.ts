@@ -4,7 +4,7 @@
  */
 
 import { HyperbyteError, type SqlParameter } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
+import type { Identity } from '../../auth/identity.js'
 import { sqlAuthorizerOf } from '../../auth/query-authorizer.js'
 import { answerFormatOf } from '../answer-format.js'
 import type { Exchange } from '../exchange.js'
@@ -17,7 +17,7 @@ export async function serveSql(context: ServerContext, exchange: Exchange, ident
   const { engine } = context
   const authorizer = sqlAuthorizerOf(identity, engine.catalog)
   const isJson = answerFormatOf(exchange.req.headers.accept) === 'application/json'
-  await answerQuery(context, exchange, identity, readSqlParameters, ({ params }, common) =>
+  await answerQuery(context, exchange, readSqlParameters, ({ params }, common) =>
     sqlEventsOf(engine.sql, { parameters: params, authorizer, ...common }, isJson),
   )
 }

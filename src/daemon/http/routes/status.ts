@@ -1,28 +1,13 @@
-/**
- * `/api/v1/…`: routes for dashboards, in our own JSON. With authentication, only admins may use them. A request that
- * changes something is a POST.
- */
+/** `/api/v1/…`: routes for dashboards, in our own JSON. A request that changes something is a POST. */
 
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
-import type { Identity } from '../../auth/authenticator.js'
 import { statementOf, storedOf } from '../../status/build-sample.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
-type Serve = (context: ServerContext, exchange: Exchange) => void | Promise<void>
-
 const MEASUREMENT_COUNT_MAX = 1000
 const STATEMENT_COUNT_MAX = 500
 const EVENT_COUNT_MAX = 500
-
-/** Restricts a route to admins. */
-export function forAdmins(serve: Serve) {
-  return (context: ServerContext, exchange: Exchange, identity: Identity): void | Promise<void> => {
-    const isAllowed = identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
-    if (!isAllowed) return exchange.error(403, 'admin privilege required')
-    return serve(context, exchange)
-  }
-}
 
 export async function serveSample({ status }: ServerContext, exchange: Exchange): Promise<void> {
   const { localAddress, localPort } = exchange.req.socket

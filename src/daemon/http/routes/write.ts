@@ -10,8 +10,9 @@ import {
   type Precision,
   type WriteFormat,
 } from '../../../engine/index.js'
-import type { Identity } from '../../auth/authenticator.js'
 import { checkWrite } from '../../auth/check-write.js'
+import type { Identity } from '../../auth/identity.js'
+import { may } from '../../auth/may.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
 import { createOnWrite } from '../create-on-write.js'
 import type { Exchange } from '../exchange.js'
@@ -151,8 +152,7 @@ export async function serveWrite(
 
 /** No limit of series applies to a restore. For other users the parameter has no effect. */
 function isRestoreByAdmin(exchange: Exchange, identity: Identity): boolean {
-  if (exchange.param('restore') !== 'true') return false
-  return identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)
+  return exchange.param('restore') === 'true' && may(identity, 'admin')
 }
 
 /** `user@address`, or the address alone without a user. */

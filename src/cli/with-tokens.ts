@@ -1,0 +1,37 @@
+/** Opens the tokens of the server or data directory that the flags name. */
+
+import { ClientError } from '../client/client-error.js'
+import { TOKENS_PATH, type TokenAdmin } from '../client/documents/token-documents.js'
+import type { HttpClient } from '../client/http-client.js'
+import { OperationError } from './failure/operation-error.js'
+import { withClient } from './open-client.js'
+import { type TargetFlagValues, withDirectory } from './open-target.js'
+
+export async function withTokens<T>(flags: TargetFlagValues, run: (tokens: TokenAdmin) => Promise<T>): Promise<T> {
+  const dataDir = flags['data-dir']
+  if (dataDir === undefined) return await withClient(flags, (client) => run(remoteTokens(client)))
+  const { tokenAdminOf } = await import('../daemon/auth/token-admin.js')
+  return await withDirectory(dataDir, ({ engine }) => run(tokenAdminOf(engine)))
+}
+
+function remoteTokens(client: HttpClient): TokenAdmin {
+  const read = <T>(response: Promise<unknown>) => response.catch(explain) as Promise<T>
+  return {
+    list: () => read(client.getJson(TOKENS_PATH)),
+    create: (order) => read(client.postJson(TOKENS_PATH, { body: JSON.stringify(order) })),
+    revoke: (name) => read(client.askApi('DELETE', `${TOKENS_PATH}?${new URLSearchParams({ name })}`)),
+  }
+}
+
+function explain(error: unknown): null {
+  if (!(error instanceof ClientError)) throw error
+  const { status, message } = error
+  if (message === 'token not found') return null
+  if (status === 400) throw new OperationError(message, { exit: 'usage' })
+  if (status === 409) {
+    const hint = 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
+    throw new OperationError(message, { exit: 'conflict', hint })
+  }
+  if (status !== 404) throw error
+  throw new OperationError('this server has no stored tokens', { exit: 'missing', hint: 'they need HyperbyteDB 0.6.0' })
+}

@@ -1,0 +1,36 @@
+/** The documents of `/api/v1/tokens`. Times are RFC 3339. */
+
+export const TOKENS_PATH = '/api/v1/tokens'
+
+export interface TokenOrder {
+  readonly names: readonly string[]
+  readonly scopes: readonly string[]
+  readonly expires_in_s?: number | undefined
+  /** Absent: each token gets a random one. */
+  readonly value?: string | undefined
+}
+
+export interface TokenDocument {
+  readonly name: string
+  readonly scopes: readonly string[]
+  /** Databases of the scopes that do not exist. */
+  readonly missing_databases: readonly string[]
+  readonly created: string
+  readonly expires: string | null
+  readonly is_expired: boolean
+}
+
+export interface CreatedTokens {
+  /** `value` is null when the order had one. */
+  readonly tokens: readonly (TokenDocument & { readonly value: string | null })[]
+  /** Absent when no server runs. */
+  readonly is_auth_enabled?: boolean
+}
+
+/** The tokens of a server, or of a data directory. */
+export interface TokenAdmin {
+  list(): Promise<{ readonly tokens: readonly TokenDocument[] }>
+  create(order: TokenOrder): Promise<CreatedTokens>
+  /** Null when there is no such token. */
+  revoke(name: string): Promise<{ readonly unconfirmed_nodes: readonly number[] } | null>
+}

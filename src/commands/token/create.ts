@@ -1,0 +1,67 @@
+/** Creates stored tokens, and prints their values. */
+
+import { Args, Flags } from '@oclif/core'
+import { BaseCommand } from '../../cli/base-command.js'
+import { readSecretFile } from '../../cli/flags/connection-flags.js'
+import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { talk } from '../../cli/talk/talk.js'
+import { withTokens } from '../../cli/with-tokens.js'
+
+export default class TokenCreate extends BaseCommand {
+  static override summary = 'Create a token that can do only what you allow'
+  static override description =
+    `Prints the token's value. Save it now, because the server keeps only a hash. With several names, each line has a name and its value.
+Clients send "Authorization: Token VALUE", or use the token's name as user and its value as password.
+
+append:DB writes points, and cannot read or delete them. read:DB queries. write:DB writes and deletes.
+monitor is for /metrics, top --readonly and debug status. backup takes backups, and so reads everything.
+
+EXIT CODES
+  0 created   2 wrong name, scope or value   4 server unreachable   5 not an admin   7 the name or value is in use`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> porch --allow append:home --expires 365d',
+    '<%= config.bin %> <%= command.id %> nightly --allow backup',
+    '<%= config.bin %> <%= command.id %> old-telegraf --allow append:telegraf --value-file influxdb.token',
+  ]
+  static override strict = false
+  static override args = { name: Args.string({ required: true, description: 'Name of the token; up to 1000 names.' }) }
+  static override flags = {
+    ...targetFlags,
+    allow: Flags.string({
+      required: true,
+      multiple: true,
+      multipleNonGreedy: true,
+      helpValue: 'SCOPE',
+      summary: 'append:DB, read:DB, write:DB, monitor or backup; repeat it for several scopes.',
+    }),
+    expires: Flags.custom<number>({ parse: parseDurationFlag })({
+      helpValue: 'DURATION',
+      summary: 'How long the token is valid, such as 365d [default: until it is revoked].',
+    }),
+    'value-file': Flags.string({
+      helpValue: 'FILE',
+      summary: 'File with an existing random value of at least 32 characters, such as a token of InfluxDB 2.x.',
+    }),
+  }
+
+  async run() {
+    const { flags, argv } = await this.parse(TokenCreate)
+    const { allow: scopes, expires, 'value-file': file } = flags
+    const order = {
+      names: argv.map(String),
+      scopes,
+      expires_in_s: expires === undefined ? undefined : expires / 1000,
+      value: file === undefined ? undefined : readSecretFile(file),
+    }
+    const { tokens, is_auth_enabled: isChecked } = await withTokens(flags, (admin) => admin.create(order))
+    for (const { name, value } of tokens) {
+      this.log(tokens.length > 1 ? `${name} ${value}` : (value ?? `created token ${name}`))
+    }
+    for (const name of tokens[0].missing_databases) {
+      talk.trouble(`warning: the database ${name} does not exist; create it with hyperbyte db create`)
+    }
+    if (isChecked === false) talk.trouble('warning: the server checks no token until you set http.auth-enabled')
+    return { schema: 'hyperbyte.token.create/1', tokens }
+  }
+}

@@ -1,0 +1,35 @@
+/** Lists the stored tokens, without their values. */
+
+import { BaseCommand } from '../../cli/base-command.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { listFlags } from '../../cli/output/list-table.js'
+import { printTable } from '../../cli/output/print-table.js'
+import { withTokens } from '../../cli/with-tokens.js'
+
+const COLUMNS = ['TOKEN', 'SCOPES', 'EXPIRES', 'NOTE'].map((name) => ({ name, align: 'left' }) as const)
+
+export default class TokenList extends BaseCommand {
+  static override summary = 'List tokens and their scopes'
+  static override description = `View 0 of hyperbyte top shows from where and when a token last wrote or queried.
+
+EXIT CODES
+  0 done   4 server unreachable   5 not an admin`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --host http://db1:8086 --json',
+  ]
+  static override flags = { ...targetFlags, ...listFlags }
+
+  async run() {
+    const { flags } = await this.parse(TokenList)
+    const { tokens } = await withTokens(flags, (admin) => admin.list())
+    const rows = tokens.map(({ name, scopes, expires, is_expired: isExpired, missing_databases: missing }) => [
+      name,
+      scopes.join(', '),
+      expires?.replace(/\.\d+/, '') ?? 'never',
+      isExpired ? 'expired' : missing.map((database) => `no database ${database}`).join(', '),
+    ])
+    this.log(printTable(COLUMNS, rows, flags))
+    return { schema: 'hyperbyte.token.list/1', tokens }
+  }
+}

@@ -1,0 +1,41 @@
+/** Removes a stored token. */
+
+import { Args } from '@oclif/core'
+import { BaseCommand } from '../../cli/base-command.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
+import { targetFlags } from '../../cli/open-target.js'
+import { talk } from '../../cli/talk/talk.js'
+import { withTokens } from '../../cli/with-tokens.js'
+
+export default class TokenRevoke extends BaseCommand {
+  static override summary = 'Revoke a token'
+  static override description =
+    `The server refuses the token from its next request on. In a cluster, the command waits for all nodes, and names those that do not confirm.
+
+EXIT CODES
+  0 revoked   4 server unreachable   5 not an admin   6 no such token`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> porch',
+    '<%= config.bin %> <%= command.id %> porch --data-dir ./restored',
+  ]
+  static override args = { name: Args.string({ required: true, description: 'Name of the token.' }) }
+  static override flags = targetFlags
+
+  async run() {
+    const { flags, args } = await this.parse(TokenRevoke)
+    const revoked = await withTokens(flags, (admin) => admin.revoke(args.name))
+    if (revoked === null) {
+      throw new OperationError('no token has this name', {
+        exit: 'missing',
+        hint: 'hyperbyte token list shows the names',
+      })
+    }
+    this.log(`revoked token ${args.name}`)
+    for (const node of revoked.unconfirmed_nodes) {
+      talk.trouble(
+        `warning: node ${node} has not confirmed; if it is cut off, the token can read there until cluster.stale-max`,
+      )
+    }
+    return { schema: 'hyperbyte.token.revoke/1', name: args.name, ...revoked }
+  }
+}

@@ -1,0 +1,33 @@
+/** Who has sent a request, with the privileges that held at the login. */
+
+import { findToken, type MetaState, type Token, type User } from '../../engine/index.js'
+
+export type Login = { readonly kind: 'user'; readonly user: User } | { readonly kind: 'token'; readonly token: Token }
+
+export type Identity =
+  /** Authentication is off: everything is allowed. */
+  | { readonly kind: 'unrestricted' }
+  /** Authentication is on, but there is no admin yet. */
+  | { readonly kind: 'anonymous' }
+  | Login
+
+/** '' without a login. */
+export function nameOf(identity: Identity): string {
+  if (identity.kind === 'token') return identity.token.name
+  return identity.kind === 'user' ? identity.user.name : ''
+}
+
+/** The identity with the privileges of `meta`; null when the login no longer holds. */
+export function currentIdentity(identity: Identity, meta: MetaState): Identity | null {
+  if (identity.kind === 'token') {
+    const token = findToken(meta, identity.token.sha256)
+    return token === undefined || isExpired(token) ? null : { kind: 'token', token }
+  }
+  if (identity.kind !== 'user') return identity
+  const user = meta.users.get(identity.user.name)
+  return user?.passwordHash === identity.user.passwordHash ? { kind: 'user', user } : null
+}
+
+export function isExpired({ expiresMs }: Token): boolean {
+  return expiresMs !== undefined && Date.now() >= expiresMs
+}

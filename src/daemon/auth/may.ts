@@ -1,0 +1,66 @@
+/** The one function that decides all access. Routes, statements and listeners ask it, and only word the refusal themselves. */
+
+import { hasCopies, type MetaState, type Token, type User } from '../../engine/index.js'
+import type { Identity } from './identity.js'
+
+/** `append` writes points, and `write` also removes them. `see` learns the name and the size of the database. */
+export type DatabaseAction = 'append' | 'read' | 'write' | 'see'
+
+interface Rule {
+  readonly users: 'all' | 'admins'
+  /** A token needs one of these kinds of scope. */
+  readonly scopes: readonly string[]
+}
+
+export const SERVER_ACTIONS = {
+  ping: { users: 'all', scopes: ['append', 'read', 'write', 'monitor', 'backup'] },
+  /** The requests of a collector. This action and the next are followed by a check of each database. */
+  collect: { users: 'all', scopes: ['append', 'read', 'write'] },
+  query: { users: 'all', scopes: ['read', 'write'] },
+  /** Counters of the server, and of the databases that the client may see. */
+  statistics: { users: 'all', scopes: ['monitor', 'read', 'write'] },
+  monitor: { users: 'admins', scopes: ['monitor'] },
+  backup: { users: 'admins', scopes: ['backup'] },
+  /** `backup --from-node` needs it too. */
+  'list-nodes': { users: 'admins', scopes: ['monitor', 'backup'] },
+  admin: { users: 'admins', scopes: [] },
+} as const satisfies Record<string, Rule>
+
+export type ServerAction = keyof typeof SERVER_ACTIONS
+
+export function may(identity: Identity, action: ServerAction): boolean
+export function may(identity: Identity, action: DatabaseAction, database: string, meta: MetaState): boolean
+export function may(identity: Identity, action: ServerAction | DatabaseAction, database = '', meta?: MetaState) {
+  if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return true
+  if (isOfServer(action)) {
+    const { users, scopes }: Rule = SERVER_ACTIONS[action]
+    if (identity.kind !== 'token') return users === 'all'
+    return identity.token.scopes.some((scope) => scopes.some((kind) => scope.startsWith(kind)))
+  }
+  if (action === 'see' && may(identity, 'monitor')) return true
+  // The copies of repairs have points of all databases, so no grant or scope opens them.
+  if (identity.kind === 'anonymous' || hasCopies(meta!, database)) return false
+  return identity.kind === 'user'
+    ? isGranted(identity.user, action, database)
+    : isInScope(identity.token, action, database)
+}
+
+function isOfServer(action: string): action is ServerAction {
+  return action in SERVER_ACTIONS
+}
+
+const DATABASE_ACTIONS = {
+  append: { grants: ['WRITE'], scopes: ['append', 'write'] },
+  read: { grants: ['READ'], scopes: ['read'] },
+  write: { grants: ['WRITE'], scopes: ['write'] },
+  see: { grants: ['READ', 'WRITE'], scopes: ['append', 'read', 'write'] },
+} as const satisfies Record<DatabaseAction, unknown>
+
+function isGranted({ grants }: User, action: DatabaseAction, database: string): boolean {
+  const held = grants.get(database)
+  return held === 'ALL PRIVILEGES' || DATABASE_ACTIONS[action].grants.some((grant) => grant === held)
+}
+
+function isInScope({ scopes }: Token, action: DatabaseAction, database: string): boolean {
+  return DATABASE_ACTIONS[action].scopes.some((kind) => scopes.includes(`${kind}:${database}`))
+}

@@ -1,0 +1,87 @@
+/** Lists, creates and revokes the tokens of an engine. No error message quotes a value. */
+
+import type { TokenAdmin, TokenDocument, TokenOrder } from '../../client/documents/token-documents.js'
+import { type Engine, HyperbyteError, hasToken, type MetaState, type Scope, type Token } from '../../engine/index.js'
+import { isExpired } from './identity.js'
+import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
+
+/** A name is also a user name of Basic authentication, so it has no colon. */
+const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
+const SCOPE = /^(?:monitor|backup|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
+/** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
+const NAME_COUNT_MAX = 1000
+const SCOPES_CHARACTERS_MAX = 1000
+const LIFE_S_MAX = 36_500 * 86_400
+
+/** `onChange` gets a description of each change before it is made. */
+export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = () => {}): TokenAdmin {
+  const { catalog } = engine
+  return {
+    list: async () => ({ tokens: (catalog.meta.tokens ?? []).map((token) => describe(token, catalog.meta)) }),
+    create: async (order) => {
+      const fault = checkOrder(order)
+      if (fault !== null) throw new HyperbyteError('invalid', fault)
+      if (!catalog.areTokensStored) {
+        const text = 'tokens need a newer version on all nodes of the cluster; finish the upgrade first'
+        throw new HyperbyteError('unsupported', text)
+      }
+      const { names, expires_in_s: lifeS, value } = order
+      const scopes = [...new Set(order.scopes)] as Scope[]
+      const createdMs = Date.now()
+      const shared = { scopes, createdMs, ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }) }
+      const values = names.map(() => value ?? makeTokenValue())
+      const tokens = names.map((name, i) => ({ name, sha256: hashTokenValue(values[i]), ...shared }))
+      onChange(`token create ${scopes.map((scope) => `--allow ${scope}`).join(' ')} ${names.join(' ')}`)
+      await engine.applyMeta({ kind: 'create-tokens', tokens })
+      return {
+        tokens: tokens.map((token, i) => ({ ...describe(token, catalog.meta), value: value ? null : values[i] })),
+      }
+    },
+    revoke: async (name) => {
+      if (!hasToken(catalog.meta, name)) return null
+      onChange(`token revoke ${name}`)
+      await engine.applyMeta({ kind: 'revoke-token', name })
+      return { unconfirmed_nodes: [] }
+    },
+  }
+}
+
+/** The order may be any JSON object. A misspelled key must not give a token that never expires. */
+function checkOrder({ names, scopes, expires_in_s: lifeS, value, ...rest }: TokenOrder): string | null {
+  if (Object.keys(rest).length > 0) return 'only the keys names, scopes, expires_in_s and value are allowed'
+  if (!isListOf(NAME, names)) {
+    return 'give the names of the tokens; a name has 1 to 64 letters, digits and the characters _ . @ -, and does not begin with hb_ . @ or -'
+  }
+  if (names.length > NAME_COUNT_MAX) return `create at most ${NAME_COUNT_MAX} tokens at once`
+  if (new Set(names).size < names.length) return 'a name is given twice'
+  if (!isListOf(SCOPE, scopes)) {
+    return 'each scope must be append:DATABASE, read:DATABASE, write:DATABASE, monitor or backup, without a retention policy'
+  }
+  if (scopes.join().length > SCOPES_CHARACTERS_MAX) {
+    return `the scopes of a token can have at most ${SCOPES_CHARACTERS_MAX} characters`
+  }
+  if (lifeS !== undefined && !(typeof lifeS === 'number' && lifeS >= 1 && lifeS <= LIFE_S_MAX)) {
+    return 'the expiry must be between 1s and 36500d'
+  }
+  if (value === undefined) return null
+  if (names.length > 1) return 'a value belongs to one token: give one name'
+  if (typeof value === 'string' && isTokenValue(value)) return null
+  return 'the value must have 32 to 1024 ASCII characters, without spaces and colons'
+}
+
+function isListOf(pattern: RegExp, list: unknown): boolean {
+  return Array.isArray(list) && list.length > 0 && list.every((each) => typeof each === 'string' && pattern.test(each))
+}
+
+function describe(token: Token, { databases }: MetaState): TokenDocument {
+  const { name, scopes, createdMs, expiresMs } = token
+  const named = new Set(scopes.flatMap((scope) => /:(.+)/s.exec(scope)?.[1] ?? []))
+  return {
+    name,
+    scopes,
+    missing_databases: [...named].filter((database) => !databases.has(database)),
+    created: new Date(createdMs).toISOString(),
+    expires: expiresMs === undefined ? null : new Date(expiresMs).toISOString(),
+    is_expired: isExpired(token),
+  }
+}

@@ -1,0 +1,21 @@
+/** The secret value of a stored token. */
+
+import { hash, randomBytes } from 'node:crypto'
+
+export function makeTokenValue(): string {
+  return `hb_${randomBytes(32).toString('base64url')}`
+}
+
+/** A value must fit into a header. With a colon, `Token VALUE` would mean a user and a password. */
+export function isTokenValue(text: string): boolean {
+  return /^[!-9;-~]{32,1024}$/.test(text)
+}
+
+export function hashTokenValue(value: string): string {
+  return hash('sha256', value, 'base64')
+}
+
+/** For logs: a misconfigured client may send its token in place of a name. */
+export function hideTokenValues(text: string): string {
+  return text.replace(/hb_[\w-]{43}(?![\w-])/g, 'hb_[REDACTED]')
+}
