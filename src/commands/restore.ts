@@ -8,6 +8,7 @@ import { exitCode } from '../cli/failure/exit-codes.js'
 import { parseShareFlag } from '../cli/flags/parse-share-flag.js'
 import { targetFlags } from '../cli/open-target.js'
 import { progressFlags } from '../cli/progress/progress-reporter.js'
+import { describeRestoredTokens } from '../operations/restore/restore-users.js'
 
 export default class Restore extends BaseCommand {
   static override summary = 'Restore a backup'
@@ -174,6 +175,7 @@ EXIT CODES
     if (isPartial(outcome)) process.exitCode = exitCode('partial')
     if (!flags.quiet) this.log(describeRestored(outcome, flags['dry-run']))
     else if (!flags['dry-run']) for (const loss of describeLosses(outcome)) this.trouble(`warning: ${loss}`)
+    if (outcome.tokens?.length) this.trouble(`warning: ${describeRestoredTokens(outcome.tokens)}`)
     return restoredDocument(outcome, flags['dry-run'])
   }
 }

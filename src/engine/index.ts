@@ -8,6 +8,7 @@ export {
   peekDataDirectory,
   RESTORE_STAGE,
   RESTORE_STATE,
+  readTokenNames,
   SWITCH_RECORD,
   SWITCH_STAGE,
   unfinishedRestore,

@@ -20,6 +20,7 @@ const PARTS = [
   'slow-reader',
   'growth',
   'churn',
+  'tokens',
   'forms',
   'shapes',
   'restart',
@@ -112,6 +113,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          growth (of reads, with rows and fields); forms (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
+                         tokens (devices with a token each against one user; --scale multiplies the requests);
                          version (time of --version); backup; import; backfill;
                          archive (fleet beside backup --log, and its restore; --scale multiplies a round);
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);

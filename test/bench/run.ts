@@ -40,6 +40,7 @@ import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
 import { measureStatements, STATEMENT_LOADS } from './measure-statements.js'
 import { measureTier } from './measure-tier.js'
+import { measureTokens } from './measure-tokens.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
 import { measureViews } from './measure-views.js'
@@ -189,6 +190,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('growth')) {
     announce('reads of more rows and of more fields')
     measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
+  }
+  if (has('tokens')) {
+    announce('a token for each device')
+    measured.tokens = await measureTokens(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('churn')) {
     announce('series that come and go')

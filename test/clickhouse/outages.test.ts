@@ -161,11 +161,14 @@ test('an old ClickHouse is refused at the start', async () => {
   expect(await refusalOf(environment)).toContain('has version 24.8.1.1; 25.8 or newer is needed')
 })
 
-test('a new node adopts databases, users and rows, and the former one is locked out', async () => {
+test('a new node adopts databases, users, tokens and rows, and the former one is locked out', async () => {
   const { node, database } = await serveWithPoints()
   await node.ask("CREATE USER u WITH PASSWORD 'p'; DROP SERIES FROM m WHERE h = '0'")
+  await fetch(`${node.url}/api/v1/tokens`, { method: 'POST', body: '{"names":["kept","lost"],"scopes":["backup"]}' })
+  await fetch(`${node.url}/api/v1/tokens?name=lost`, { method: 'DELETE' })
   const heir = await serve(database, newDirectory(), '--adopt', '--cluster', '127.0.0.1:0')
   await expect.poll(() => heir.write('m,h=0 v=1 2')).toBe('204')
+  expect(await (await fetch(`${heir.url}/api/v1/tokens`)).json()).toMatchObject({ tokens: [{ name: 'kept' }] })
   expect(await heir.ask('SHOW USERS')).toContain('["u",false]')
   await expect.poll(() => node.write(LINES.split('\n')[1])).toMatch(/^503 .*belongs to another server/)
   expect(await node.ask('DROP DATABASE db')).toContain('belongs to another server')

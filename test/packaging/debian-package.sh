@@ -67,7 +67,7 @@ is "$(status_of -H "Authorization: Bearer $token" 'http://127.0.0.1:8086/query?q
 export HYPERBYTE_USERNAME=admin HYPERBYTE_PASSWORD='first secret'
 
 step 'the backup unit makes a backup that restores'
-printf '%s\n' HYPERBYTE_USERNAME=admin 'HYPERBYTE_PASSWORD="first secret"' >> /etc/default/hyperbyte-backup
+echo "HYPERBYTE_TOKEN=$(hyperbyte token create nightly --allow backup)" >> /etc/default/hyperbyte-backup
 systemctl enable --quiet --now hyperbyte-backup.timer
 systemctl start hyperbyte-backup
 systemctl start hyperbyte-backup-log

@@ -117,6 +117,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     kept_buckets: rowOutcome === null ? null : String(rowOutcome.keptBuckets),
     left_out: rowOutcome?.leftOut ?? null,
     safety_set: rowOutcome?.safetySet ?? null,
+    tokens: outcome.tokens ?? null,
     grants: rowOutcome?.grants ?? null,
     suggested_statements: rowOutcome?.suggestions ?? null,
     resumed: rowOutcome === null ? null : rowOutcome.skippedSlices > 0,

@@ -10,7 +10,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
+import { type Checkpoint, ROWS_IN_CLICKHOUSE, readTokenNames } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
@@ -76,6 +76,8 @@ export interface Restored extends RestoreOutcome {
   readonly tierUrl?: string | undefined
   /** The source is the bucket of tiering, not a backup set. */
   readonly isFromTier?: boolean
+  /** The tokens of a restored directory. */
+  readonly tokens?: readonly string[]
 }
 
 const UPLOAD_BATCH_BYTES = 2 ** 30
@@ -85,6 +87,12 @@ export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
 
 /** `program`: the version of this program, for the backup of a database that is replaced. */
 export async function runRestoreCommand(flags: RestoreFlags, program: string): Promise<Restored> {
+  const restored = await restore(flags, program)
+  if (flags.into === undefined || flags['dry-run']) return restored
+  return { ...restored, tokens: await readTokenNames(flags.into) }
+}
+
+async function restore(flags: RestoreFlags, program: string): Promise<Restored> {
   if (flags['from-tier'] !== undefined) return await runFromTier(flags['from-tier'], flags)
   if (flags.repo === undefined) {
     throw new OperationError('--repo is missing', {

@@ -16,7 +16,7 @@ import { replaceFile } from '../../engine/client.js'
 import { type Database, isDataDirectory, syncPath } from '../../engine/index.js'
 import { readMetadata } from '../../operations/restore/log-pieces.js'
 import { restoreRows } from '../../operations/restore/restore-rows.js'
-import { restoreUsers } from '../../operations/restore/restore-users.js'
+import { restoreTokens, restoreUsers } from '../../operations/restore/restore-users.js'
 import { notePathOf, type RestoreNote, readNote } from '../../operations/restore/unfinished-restores.js'
 import { saveRecord } from '../../operations/switch/switch-record.js'
 import { describeLosses, isPartial } from '../backup/print-restored.js'
@@ -131,7 +131,9 @@ async function restoreOffline(job: Job): Promise<void> {
       const isWanted = (name: string) => !skipped.includes(job.newdb ?? name)
       const wanted = backups.map((backup) => ({ ...backup, databases: backup.databases.filter(isWanted) }))
       await writeBackups(target, wanted, job)
-      if (job.metadir) await restoreUsers(target.engine, saved)
+      if (!job.metadir) return
+      await restoreUsers(target.engine, saved)
+      await restoreTokens(target.engine, saved, (text) => job.pace.warn(text))
     },
     { isCreated: true },
   )

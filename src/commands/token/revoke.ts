@@ -33,7 +33,7 @@ EXIT CODES
     this.log(`revoked token ${args.name}`)
     for (const node of revoked.unconfirmed_nodes) {
       talk.trouble(
-        `warning: node ${node} has not confirmed; if it is cut off, the token can read there until cluster.stale-max`,
+        `warning: node ${node} has not confirmed; if it is cut off, it accepts the token until cluster.stale-max`,
       )
     }
     return { schema: 'hyperbyte.token.revoke/1', name: args.name, ...revoked }

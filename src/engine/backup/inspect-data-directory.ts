@@ -90,6 +90,12 @@ export async function peekDataDirectory(dataDir: string) {
   }
 }
 
+export async function readTokenNames(dataDir: string): Promise<string[]> {
+  const store = await Registry.open(path.join(dataDir, 'meta'))
+  const meta = (await store.metaState().finally(() => store.close())) as MetaState | null
+  return meta?.tokens?.map(({ name }) => name) ?? []
+}
+
 async function readContent(metaDirectory: string): Promise<readonly DirectoryContent[]> {
   const store = await Registry.open(metaDirectory)
   try {

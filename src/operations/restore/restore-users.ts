@@ -1,4 +1,4 @@
-/** Gives an open data directory the users of a backup, with their passwords and their privileges on its databases. Other users stay. */
+/** Gives an open data directory the tokens and users of a backup, with their passwords and their privileges on its databases. Others stay. */
 
 import type { Engine, MetaState } from '../../engine/index.js'
 
@@ -18,4 +18,21 @@ export async function restoreUsers(engine: Engine, { users }: MetaState): Promis
       )
     }
   }
+}
+
+/** A name or value that is in use keeps its present meaning. */
+export async function restoreTokens(engine: Engine, saved: MetaState, warn: (text: string) => void): Promise<void> {
+  const { users, tokens: present = [] } = engine.catalog.meta
+  const taken = new Set([...users.keys(), ...present.flatMap(({ name, sha256 }) => [name, sha256])])
+  const tokens = (saved.tokens ?? []).filter(({ name, sha256 }) => !taken.has(name) && !taken.has(sha256))
+  if (tokens.length === 0) return
+  await engine.applyMeta({ kind: 'create-tokens', tokens })
+  warn(describeRestoredTokens(tokens.map(({ name }) => name)))
+}
+
+const SHOWN_COUNT_MAX = 50
+
+export function describeRestoredTokens(names: readonly string[]): string {
+  const rest = names.length > SHOWN_COUNT_MAX ? ', and more that hyperbyte token list shows' : ''
+  return `restored these tokens; if you have revoked one since, revoke it again: ${names.slice(0, SHOWN_COUNT_MAX).join(', ')}${rest}`
 }

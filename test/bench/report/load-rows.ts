@@ -1,9 +1,11 @@
 /** The rows for the real loads, and for the runs of Home Assistant on their own. */
+
 import type { RealLoadName } from '../loads/real-loads.js'
 import type { HistoryResult } from '../measure-history.js'
 import type { LoadResult } from '../measure-load.js'
 import type { MemoryResult } from '../measure-memory.js'
 import type { FamilyResult } from '../measure-queries.js'
+import type { TokensResult } from '../measure-tokens.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import { geometricMean } from '../statistics.js'
 import { atMost, faster, limited, mebibytes, percent, type Row, rate, ratioRow, shorter, tenth, whole } from './row.js'
@@ -127,5 +129,16 @@ export function smallMachineRows(result: LoadResult | undefined): Row[] {
     limited('small machine: ingest, rows/s', [result.writes[0]!.rowsPerSecond], rate),
     peak('of the load and its panels', result.firstRuns[0]!.peakRssBytes),
     peak('after a restart', result.restartedPeakRssBytes![0]!),
+  ]
+}
+
+export function tokenRows(result: TokensResult | undefined): Row[] {
+  if (result === undefined) return []
+  return [
+    limited('tokens: requests/s with one user', [result.userRate], rate),
+    limited('tokens: requests/s with a token for each device', [result.tokenRate], rate),
+    ratioRow('tokens: ingest against one user', result.tokenRate / result.userRate, 1),
+    limited('tokens: ms to create 9,990 in ten requests', [result.bulkMs], whole),
+    limited('tokens: ms to create one more', [result.singleMs], tenth),
   ]
 }

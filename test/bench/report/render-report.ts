@@ -29,6 +29,7 @@ import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
 import type { StatementsResult } from '../measure-statements.js'
 import type { TierResult } from '../measure-tier.js'
+import type { TokensResult } from '../measure-tokens.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import type { ViewsResult } from '../measure-views.js'
@@ -37,7 +38,7 @@ import { clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
-import { historyRows, loadRows, memoryRows, smallMachineRows, trickleRows } from './load-rows.js'
+import { historyRows, loadRows, memoryRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
 import { repairRows } from './repair-rows.js'
 import {
   churnRows,
@@ -74,6 +75,7 @@ export type Measurements = {
   smallMachine?: LoadResult
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
+  tokens?: TokensResult
   churn?: ChurnResult
   shapes?: ShapeResult[]
   forms?: FormResult[]
@@ -115,6 +117,7 @@ export function renderReport(measured: Measurements): string {
     ...smallMachineRows(measured.smallMachine),
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
+    ...tokenRows(measured.tokens),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),

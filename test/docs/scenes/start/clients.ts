@@ -15,10 +15,10 @@ export default {
   },
   steps: [
     {
-      at: 'user grant homeassistant',
+      at: 'token create homeassistant',
       after: (box) =>
         box.run(
-          `curl -f -u homeassistant:${PASSWORD} 'http://127.0.0.1:8086/write?db=home_assistant&precision=s' -d '°C,domain=sensor,entity_id=kitchen value=21.5 1735732800'`,
+          `curl -f -u admin:${PASSWORD} 'http://127.0.0.1:8086/write?db=home_assistant&precision=s' -d '°C,domain=sensor,entity_id=kitchen value=21.5 1735732800'`,
         ),
     },
   ],

@@ -22,10 +22,8 @@ export default {
       box.run(
         `curl -so /dev/null -w '%{http_code}' --cacert $HYPERBYTE_CA_FILE -u ${user}:${PASSWORD} "$HYPERBYTE_HOST/${route}?db=telegraf" -d '${body}'`,
       )
-    expect(await statusOf('telegraf', 'write', 'm v=1')).toBe('204')
-    expect(await statusOf('grafana', 'write', 'm v=1')).toBe('403')
-    expect(await statusOf('telegraf', 'query', 'q=SELECT v FROM m')).toBe('403')
-    expect(await statusOf('grafana', 'query', 'q=SELECT v FROM m')).toBe('200')
-    expect(await statusOf('telegraf', 'query', 'q=DELETE FROM m%3B DROP SERIES FROM m')).toBe('200')
+    expect(await statusOf('ada', 'write', 'm v=1')).toBe('403')
+    expect(await statusOf('ada', 'query', 'q=SELECT v FROM m')).toBe('200')
+    expect(await box.run("hyperbyte query -d home 'SELECT value FROM temperature'")).toContain('21.5')
   },
 } satisfies Scene
