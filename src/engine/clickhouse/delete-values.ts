@@ -9,7 +9,10 @@ import type { Server, Statement } from './server.js'
 import type { Servers } from './servers.js'
 import { isIn, isInRange, stringLiteral } from './sql-text.js'
 
-/** A DELETE without a partition makes ClickHouse read every part. With one, it only renames the others. */
+/**
+ * A replicated table mutates only the partition that a DELETE names, so a few partitions get a mutation each. Any other table
+ * renames all its parts for each mutation, so it gets only one.
+ */
 const NAMED_PARTITIONS_MAX = 8
 const ATTEMPTS_MAX = 10
 const RETRY_MS = 200
@@ -18,12 +21,12 @@ const DROP_SETTINGS = { max_partition_size_to_drop: 0, alter_sync: 1 }
 
 export async function deleteWhere(servers: Servers, condition: string): Promise<void> {
   const table = servers.tables.localPoints
+  const namedCountMax = servers.replicaCount > 0 ? NAMED_PARTITIONS_MAX : 1
   await onEachShard(servers, async (server, shard) => {
     const found = await server.rows<{ id: string }>(
-      `SELECT DISTINCT _partition_id AS id FROM ${table} WHERE ${condition} LIMIT ${NAMED_PARTITIONS_MAX + 1}`,
+      `SELECT DISTINCT _partition_id AS id FROM ${table} WHERE ${condition} LIMIT ${namedCountMax + 1}`,
     )
-    const places =
-      found.length > NAMED_PARTITIONS_MAX ? [''] : found.map(({ id }) => `IN PARTITION ID ${stringLiteral(id)}`)
+    const places = found.length > namedCountMax ? [''] : found.map(({ id }) => `IN PARTITION ID ${stringLiteral(id)}`)
     for (const place of places)
       await runDelete(servers, server, shard, `DELETE FROM ${table} ${place} WHERE ${condition}`)
   })

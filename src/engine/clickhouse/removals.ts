@@ -3,6 +3,8 @@
  * names. Only the node that was asked runs these steps. After a crash nobody repeats them, which would delete later writes.
  */
 
+import { groupBy } from '../domain/collections/group-by.js'
+import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
@@ -23,9 +25,10 @@ import type { Servers } from './servers.js'
 import { clampTime, isIn, isInRange } from './sql-text.js'
 import { plainInsert, type StoredMeta } from './stored-meta.js'
 
-/** A statement has at most 4 MB. */
-const IDS_PER_CONDITION = 2000
-const CONDITIONS_PER_STATEMENT = 100
+/** A statement has about 4 MB at most: so many ids of series, and so many of fields. */
+const IDS_PER_LIST = 100_000
+/** After a delete of more series, all names of its measurements are checked. */
+const RENEWED_IDS_MAX = 2000
 /** A node that was cut off may still insert rows of a dropped policy. */
 const PURGE_AGAIN_MS = 10 * 60_000
 
@@ -119,20 +122,13 @@ export class Removals {
     if (deletions.length === 0) return
     const [{ database, measurement, retentionPolicy }] = deletions
     const { seriesTable } = this.#parts.state.runtime(database)
-    const conditions = deletions.flatMap((deletion) => {
-      const condition = this.#conditionOf(deletion)
-      if (deletion.series === null) return condition
-      const ids = Array.from(deletion.series, (ordinal) => seriesTable.idOf(ordinal))
-      return Array.from({ length: Math.ceil(ids.length / IDS_PER_CONDITION) }, (_, i) => {
-        return `${condition} AND ${isIn('series', ids.slice(i * IDS_PER_CONDITION, (i + 1) * IDS_PER_CONDITION))}`
-      })
-    })
-    while (conditions.length > 0)
-      await deleteWhere(this.#parts.servers, conditions.splice(0, CONDITIONS_PER_STATEMENT).join(' OR '))
+    const alike = groupBy(deletions, (each) => this.#conditionOf({ ...each, measurement: '' }))
+    const conditions = [...alike].flatMap(([scope, some]) =>
+      Array.from(this.#joinDeletions(some), (condition) => `${scope} AND (${condition})`),
+    )
+    for (const condition of conditions) await deleteWhere(this.#parts.servers, condition)
     const ids = deletions.flatMap(({ series }) =>
-      series && series.length <= IDS_PER_CONDITION
-        ? Array.from(series, (ordinal) => seriesTable.idOf(ordinal))
-        : [null],
+      series && series.length <= RENEWED_IDS_MAX ? Array.from(series, (ordinal) => seriesTable.idOf(ordinal)) : [null],
     )
     await this.#renewNames(
       {
@@ -143,8 +139,29 @@ export class Removals {
         condition: null,
         isDrop: false,
       },
-      ids.includes(null) || ids.length > IDS_PER_CONDITION ? null : (ids as bigint[]),
+      ids.includes(null) || ids.length > RENEWED_IDS_MAX ? null : (ids as bigint[]),
     )
+  }
+
+  /** Returns as few conditions as possible. The id of a field or series belongs to one measurement, so measurements can share the lists. */
+  *#joinDeletions(deletions: readonly RowDeletion[]): Generator<string> {
+    const { seriesTable } = this.#parts.state.runtime(deletions[0].database)
+    const [wholeFields, fields, series]: bigint[][] = [[], [], []]
+    const take = (): string =>
+      `${isIn('field', wholeFields.splice(0))} OR ${isIn('field', fields.splice(0))} AND ${isIn('series', series.splice(0))}`
+    for (const deletion of deletions) {
+      if (wholeFields.length + fields.length >= IDS_PER_LIST) yield take()
+      const own = this.#fieldIdsOf(deletion)
+      pushAll(deletion.series === null ? wholeFields : fields, own)
+      for (const ordinal of deletion.series ?? []) {
+        if (series.length === IDS_PER_LIST) {
+          yield take()
+          pushAll(fields, own)
+        }
+        series.push(seriesTable.idOf(ordinal))
+      }
+    }
+    yield take()
   }
 
   /** `ids`: no other series has lost rows. */
@@ -211,16 +228,18 @@ export class Removals {
 
   /** All values of the measurement, or of all measurements, in the range. */
   #conditionOf(rows: Omit<RowDeletion, 'series'>): string {
-    const { database, measurement, range } = rows
+    const ids = this.#policiesOf(rows).map(({ id }) => id!)
+    const condition = `${isIn('policy', ids)} AND ${isInRange(rows.range)}`
+    return rows.measurement === '' ? condition : `${condition} AND ${isIn('field', this.#fieldIdsOf(rows))}`
+  }
+
+  #fieldIdsOf(rows: Omit<RowDeletion, 'series'>): bigint[] {
+    const { database, measurement } = rows
     const policies = this.#policiesOf(rows)
-    const ids = policies.map(({ id }) => id!)
-    const condition = `${isIn('policy', ids)} AND ${isInRange(range)}`
-    if (measurement === '') return condition
     const { fieldTypes } = this.#parts.state.runtime(database)
     const groups = policies.flatMap(({ name }) => fieldTypes.groupsIn(name, measurement, ALL_TIME))
     const fields = new Set(groups.flatMap(({ measurements }) => [...measurements.get(measurement)!.keys()]))
-    const fieldIds = [...fields].map((field) => fieldIdOf(measurement, field))
-    return `${condition} AND ${isIn('field', fieldIds)}`
+    return [...fields].map((field) => fieldIdOf(measurement, field))
   }
 
   #policiesOf({ database, retentionPolicy }: Pick<RemovedRows, 'database' | 'retentionPolicy'>): RetentionPolicy[] {
