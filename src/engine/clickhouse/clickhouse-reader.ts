@@ -1,10 +1,23 @@
-/** Answers scans and aggregates from ClickHouse. LIMIT, `first` and `last` ask for 1, 4, 16, … days from the near end, until each group has enough. */
+/**
+ * Answers scans and aggregates from ClickHouse. LIMIT, `first` and `last` ask for 1, 4, 16, … days from the near end, until each group has enough.
+ * When ClickHouse lacks the memory for a function, the operators get its rows. All statements sort, so they fail before their first row.
+ */
 
 import { HyperbyteError } from '../domain/errors.js'
 import { intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { startStream } from '../domain/work/start-stream.js'
 import { throwIfEnded } from '../query/pace.js'
-import type { AggregateRequest, GroupAggregates, GroupRows, OnPlan, Scanner, ScanRequest } from '../query/scan.js'
+import {
+  type AggregateRequest,
+  type GroupAggregates,
+  type GroupRows,
+  type OnPlan,
+  originsOf,
+  type PlannedRead,
+  type Scanner,
+  type ScanRequest,
+} from '../query/scan.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { pacer } from '../storage/pacer.js'
 import { searchEnds, searchRows, wantsOnlyEnds } from '../storage/search-spans.js'
@@ -12,13 +25,19 @@ import { aggregateValues } from './aggregate-values.js'
 import { scanValues } from './scan-values.js'
 import { DAY_NS } from './schema.js'
 import { READ_SETTINGS, type Read } from './select-values.js'
+import { ClickHouseError } from './server.js'
 import type { Servers } from './servers.js'
 
 /** The rows of a search from the near end stay in memory until it is over. */
 const HELD_VALUES_MAX = 2 ** 20
 const BLOCK_ROWS = 65_536
+/** TOO_LARGE_ARRAY_SIZE, TOO_MANY_ROWS, CANNOT_ALLOCATE_MEMORY, MEMORY_LIMIT_EXCEEDED, TOO_MANY_BYTES and TOO_MANY_ROWS_OR_BYTES. */
+const SIZE_ERRORS = [128, 158, 173, 241, 307, 396]
+/** The error of `throwIf`; see `checkDeviation`. */
+const IMPRECISE_ERROR = 395
 
 export class ClickHouseReader implements Scanner {
+  readonly batching = { isTooLarge }
   readonly #state: Metadata
   readonly #pause: () => Promise<void>
   readonly #servers: Servers
@@ -32,11 +51,13 @@ export class ClickHouseReader implements Scanner {
   async *scan(asked: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
     const request = this.#clip(asked)
     if (request === null) return
-    const { table, groups, fields, rowLimitPerGroup } = request
+    const { groups, fields, rowLimitPerGroup } = request
     const read = this.#open(request, signal)
-    onPlan?.({ table, kind: 'clickhouse', reason: 'the rows are in ClickHouse' })
+    const { ranking, ...unranked } = request
+    const ranked = ranking && (await startStream(scanValues(read, request), (error) => needsRows(request, error)))
+    report(request, onPlan, { kind: 'clickhouse', reason: 'the rows are in ClickHouse' })
     const isFew = rowLimitPerGroup > 0 && rowLimitPerGroup * groups.length * fields.length <= HELD_VALUES_MAX
-    if (!isFew) return yield* scanValues(read, request)
+    if (!isFew) return yield* ranked ?? scanValues(read, unranked)
     yield* searchRows(
       request,
       () => this.#spansOf(request.range, request.isDescending),
@@ -51,19 +72,21 @@ export class ClickHouseReader implements Scanner {
   ): Promise<AsyncIterable<GroupAggregates> | null> {
     const request = this.#clip(asked)
     if (request === null) return null
-    const { table, range, calls } = request
+    const { range, calls } = request
     const read = this.#open(request, signal)
     const all = await aggregateValues(read, request)
     if (all === null) return null
-    onPlan?.({ table, kind: 'clickhouse-aggregate', reason: 'ClickHouse has these functions' })
-    if (!wantsOnlyEnds(request) || calls.some((call) => call.function !== calls[0].function)) return all
-    return searchEnds(
-      request,
-      (isDescending) => this.#spansOf(range, isDescending),
-      async function* (part) {
-        yield* (await aggregateValues(read, part))!
-      },
-    )
+    async function* aggregateSpan(part: AggregateRequest): AsyncGenerator<GroupAggregates> {
+      yield* (await aggregateValues(read, part))!
+    }
+    const isSearch = wantsOnlyEnds(request) && calls.every((call) => call.function === calls[0].function)
+    const groups = isSearch
+      ? searchEnds(request, (isDescending) => this.#spansOf(range, isDescending), aggregateSpan)
+      : all
+    const started = await startStream(groups, (error) => needsRows(request, error))
+    if (started !== null)
+      report(request, onPlan, { kind: 'clickhouse-aggregate', reason: 'ClickHouse has these functions' })
+    return started
   }
 
   async openRelation(): Promise<never> {
@@ -85,12 +108,13 @@ export class ClickHouseReader implements Scanner {
     yield { startNs, endNs }
   }
 
-  /** Narrows the range to the shard groups that have the measurement. Returns null when nothing is to be read. */
+  /** Narrows the range to the shard groups that have the measurements. Returns null when nothing is to be read. */
   #clip<Request extends ScanRequest>(request: Request): Request | null {
     const { table, range, groups, fields } = request
-    const stored = this.#state
-      .runtime(table.database)
-      .fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
+    const { fieldTypes } = this.#state.runtime(table.database)
+    const stored = originsOf(request).flatMap((origin) =>
+      fieldTypes.groupsIn(table.retentionPolicy, origin.table.measurement, range),
+    )
     if (stored.length === 0 || groups.length === 0 || fields.length === 0 || range.startNs >= range.endNs) return null
     return { ...request, range: intersection(range, stored.reduce<TimeRange>(rangeAround, stored[0])) }
   }
@@ -123,4 +147,18 @@ export class ClickHouseReader implements Scanner {
       },
     }
   }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof ClickHouseError && SIZE_ERRORS.includes(error.number)
+}
+
+/** A batch that is too large fails instead, because ClickHouse may still compute each of its measurements. */
+function needsRows({ groups }: ScanRequest, error: unknown): boolean {
+  if (isTooLarge(error)) return groups[0].origin === undefined
+  return error instanceof ClickHouseError && error.number === IMPRECISE_ERROR
+}
+
+function report(request: ScanRequest, onPlan: OnPlan | undefined, way: Omit<PlannedRead, 'table'>): void {
+  if (onPlan !== undefined) for (const { table } of originsOf(request)) onPlan({ table, ...way })
 }

@@ -1,24 +1,29 @@
-/** Reads rows. ClickHouse joins the values of a point, filters, sorts and limits. It spills to its disks when a sort is large. */
+/** Reads rows. ClickHouse joins the values of a point, filters, ranks, sorts and limits. It spills to its disks when a sort is large. */
 
 import { finishWith, pieceRows } from '../domain/work/steps.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
 import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } from '../query/scan.js'
 import { endOfRun } from '../storage/concat-columns.js'
 import { filterRows } from '../storage/filter-rows.js'
+import { compileBucket } from './compile-bucket.js'
 import type { Read } from './select-values.js'
-import { COLUMN_COUNT_MAX, isReadBy, type Selection, selectValues } from './select-values.js'
-import { spreadValues, VALUE_LISTS } from './spread-values.js'
+import { COLUMN_COUNT_MAX, isReadBy, JOIN_ON_SHARDS, type Selection, selectValues } from './select-values.js'
+import { indexFields, spreadValues, VALUE_LISTS } from './spread-values.js'
+
+const BEST_FIRST = { min: 'ASC', max: 'DESC' } as const
 
 export async function* scanValues(read: Read, request: ScanRequest): AsyncGenerator<GroupRows> {
   const selection = await finishWith(selectValues(read.source, request, true), read.pause)
-  const { rowLimitPerGroup, outputFieldCount } = request
+  const { rowLimitPerGroup, outputFieldCount, ranking, range } = request
+  const isRanked = ranking !== undefined && selection.filter !== undefined
+  const bucket = isRanked ? await finishWith(compileBucket(ranking.window, range), read.pause) : null
+  const sql = bucket === null ? compileScan(request, selection) : compileRanking(request, selection, bucket)
+  const indexes = isWide(request, selection) ? indexFields(selection.fieldIds, readFields(request, selection)) : null
   let [lastGroup, takenCount] = [-1, 0]
   const blockRows = pieceRows(request.fields.length)
-  for await (const { rowCount, columns } of read.select(compileScan(request, selection), selection.table, blockRows)) {
+  for await (const { rowCount, columns } of read.select(sql, selection.table, blockRows)) {
     const [groups, places, times, ...values] = columns
-    const fields = isWide(request, selection)
-      ? spreadValues(request.table.measurement, readFields(request, selection), values)
-      : values
+    const fields = indexes ? spreadValues(indexes, readFields(request, selection), values) : values
     for (let from = 0, to = 0; from < rowCount; from = to) {
       to = endOfRun(groups.values as BigUint64Array, from, rowCount)
       const group = Number(groups.values[from])
@@ -67,18 +72,37 @@ function isWide(request: ScanRequest, selection: Selection): boolean {
 }
 
 function compileScan(request: ScanRequest, selection: Selection): string {
-  const { fields, table, isDescending } = request
-  const { withAliases, from, filter, hasManyFields } = selection
+  const { withAliases, filter, hasManyFields } = selection
   const isFiltered = filter !== undefined
   const peak = isFiltered ? request.peak : undefined
-  const deciding = fields.slice(0, peak ? 1 : decidingFieldCount(request))
-  const hasValue = `${hasManyFields ? 'max' : ''}(${isReadBy(table.measurement, deciding)})`
-  const columns = isWide(request, selection) ? VALUE_LISTS : readFields(request, selection).map((_, i) => `f${i}`)
-  const direction = isDescending ? 'DESC' : 'ASC'
-  const order = peak ? `f0 ${peak === 'max' ? 'DESC' : 'ASC'}, time` : `time ${direction}`
+  const direction = request.isDescending ? 'DESC' : 'ASC'
+  const order = peak ? `f0 ${BEST_FIRST[peak]}, time` : `time ${direction}`
   const count = !isFiltered ? 0 : peak ? 1 : Math.min(request.rowLimitPerGroup, Number.MAX_SAFE_INTEGER)
-  const select = `SELECT ${['g', 'p', 'time', ...columns]} ${from}
-    ${hasManyFields ? 'GROUP BY series, time, g, p, k HAVING' : 'AND'} ${hasValue} AND ${filter ?? 'true'}
-    ORDER BY g, ${order}, p ${direction}${count === 0 ? '' : ` LIMIT ${count}${request.groups.length > 1 ? ' BY g' : ''}`}`
-  return withAliases(select, hasManyFields)
+  const isLimitedByGroup = count > 0 && request.groups.length > 1
+  const select = `SELECT ${compilePoints(request, selection, peak ? 1 : decidingFieldCount(request))}
+    ORDER BY g, ${order}, p ${direction} ${count === 0 ? '' : `LIMIT ${count}`}`
+  // LIMIT BY must see the rows of all shards.
+  return withAliases(`${select} ${isLimitedByGroup ? 'BY g' : hasManyFields ? JOIN_ON_SHARDS : ''}`, hasManyFields)
+}
+
+/** Returns the chosen rows in the order of a scan. */
+function compileRanking(request: ScanRequest, selection: Selection, bucket: string): string {
+  const { peak, count, tagKeys } = request.ranking!
+  const direction = request.isDescending ? 'DESC' : 'ASC'
+  const order = `ORDER BY g, b, score ${BEST_FIRST[peak]}, time, p ${direction}`
+  const best = `${order} LIMIT ${Math.min(count, Number.MAX_SAFE_INTEGER)} BY g, b`
+  const points = `SELECT ${bucket} AS b, c, assumeNotNull(f0) AS score, ${compilePoints(request, selection, 1)}`
+  const all = selection.withAliases(points, selection.hasManyFields)
+  const chosen = tagKeys === null ? `${all} ${best}` : `SELECT * FROM (${all} ${order} LIMIT 1 BY g, b, c) ${best}`
+  return `SELECT * EXCEPT (b, c, score) FROM (${chosen}) ORDER BY g, time ${direction}, p ${direction}`
+}
+
+/** The columns and the source of the points that pass the filter, and have one of the first `decidingCount` fields. */
+function compilePoints(request: ScanRequest, selection: Selection, decidingCount: number): string {
+  const { from, filter, fieldIds, hasManyFields } = selection
+  const hasValue = isReadBy(fieldIds, request.fields.slice(0, decidingCount))
+  const columns = isWide(request, selection) ? VALUE_LISTS : readFields(request, selection).map((_, i) => `f${i}`)
+  const keys = `series, time, g, p${filter ? ', k' : ''}${request.ranking ? ', c' : ''}`
+  return `${['g', 'p', 'time', ...columns]} ${from}
+    ${hasManyFields ? `GROUP BY ${keys} HAVING max(${hasValue})` : `AND ${hasValue}`} AND ${filter ?? 'true'}`
 }

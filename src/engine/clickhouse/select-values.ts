@@ -3,6 +3,8 @@
  *
  *   g    the group of the series
  *   p    its place among all series of the request
+ *   k    the number of its filter
+ *   c    the number of its combination of the tags of a ranking
  *   f0…  the fields of the request, each null unless the row has a value that can be read as the field's type
  */
 
@@ -12,7 +14,7 @@ import { PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { SqlValue } from '../duckdb/duckdb.js'
 import type { Expr } from '../influxql/ast.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
-import { type ScanField, type ScanRequest, seriesCountOf } from '../query/scan.js'
+import { originsOf, type ScanField, type ScanRequest, seriesCountOf } from '../query/scan.js'
 import { compileCondition, type FilterDialect } from '../storage/sql/compile-filter.js'
 import type { Block } from './native-format.js'
 import { encodeBlock } from './native-format.js'
@@ -41,7 +43,13 @@ export const READ_SETTINGS: Settings = {
   optimize_distributed_group_by_sharding_key: 0,
 }
 
-/** One measurement of one policy. */
+/** For a GROUP BY of series and time. All values of a point are on one shard, so each shard completes its own points. */
+export const JOIN_ON_SHARDS = 'SETTINGS distributed_group_by_no_merge = 2'
+
+/** By the name of a field, its id in each measurement of a request that has it. */
+export type FieldIds = ReadonlyMap<string, readonly bigint[]>
+
+/** The values of one policy. */
 export interface Source {
   readonly points: string
   readonly policy: bigint
@@ -53,6 +61,7 @@ export interface Selection {
   readonly ordinals: Uint32Array
   /** The remaining condition on `f0…`. Null: there is none. Undefined: SQL cannot express it. */
   readonly filter: string | null | undefined
+  readonly fieldIds: FieldIds
   /** Whether the request has more than one stored field. Their values are in different rows. */
   readonly hasManyFields: boolean
   readonly table: ExternalTable | null
@@ -64,22 +73,26 @@ export interface Selection {
 
 /** It always lists the series, even all of a measurement: ClickHouse may have others, which this node does not know yet. */
 export function* selectValues(source: Source, request: ScanRequest, needsPlaces: boolean): Steps<Selection> {
-  const { groups, fields, table: name } = request
+  const { groups, fields, ranking } = request
   const count = groups.reduce((sum, group) => sum + seriesCountOf(group), 0)
   const ordinals = new Uint32Array(count)
   const ids = new BigUint64Array(count)
-  const numbers = { g: new Uint32Array(count), p: new Uint32Array(count), k: new Uint32Array(count) }
-  const filters = new Map<Expr | null, number>()
+  const [g, p, k, c] = Array.from({ length: 4 }, () => new Uint32Array(count))
+  const numbers = { g, p, k, c }
+  const compiled = new Map<Expr | null, string | null>([[null, 'true']])
+  const filters = new Map<string | null, number>()
+  const combinations = new Map<string, number>()
   let place = 0
   for (const [group, { parts }] of groups.entries()) {
     for (const { series, filter } of parts) {
-      if (!filters.has(filter)) filters.set(filter, filters.size)
-      numbers.g.fill(group, place, place + series.length)
-      numbers.k.fill(filters.get(filter)!, place, place + series.length)
+      if (!compiled.has(filter)) compiled.set(filter, compileCondition(filter!, fields, DIALECT))
+      g.fill(group, place, place + series.length)
+      k.fill(numberIn(filters, compiled.get(filter) ?? null), place, place + series.length)
       for (const ordinal of series) {
         ordinals[place] = ordinal
         ids[place] = source.seriesTable.idOf(ordinal)
-        numbers.p[place] = place
+        p[place] = place
+        if (ranking?.tagKeys) c[place] = numberIn(combinations, combinationOf(source, ordinal, ranking.tagKeys))
         if (++place % PIECE_ROWS === 0) yield null
       }
     }
@@ -87,30 +100,55 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
   const isWritten = count <= WRITTEN_SERIES_MAX
   const lookUp = (key: keyof typeof numbers): string => {
     const values = numbers[key]
+    if (key === 'p' && !needsPlaces) return 'series'
     if (values.every((value) => value === values[0])) return `materialize(${values[0]})`
     return isWritten ? `transform(series, CAST([${ids}], 'Array(UInt64)'), [${values}], 0)` : `selection.${key}0`
   }
-  const fieldIds = fields.map((field) => fieldIdOf(name.measurement, field.name))
+  const fieldIds = yield* listFieldIds(request)
   const needsJoin = !isWritten && (needsPlaces || groups.length > 1 || filters.size > 1)
   const join = needsJoin ? ' ANY LEFT JOIN selection ON series = selection.id' : ''
   const isSelected = isWritten ? isIn('series', ids) : 'series IN (SELECT id FROM selection)'
   return {
     ordinals,
-    filter: compileFilters([...filters.keys()], request),
-    hasManyFields: new Set(fieldIds).size > 1,
+    filter: joinFilters([...filters.keys()]),
+    fieldIds,
+    hasManyFields: fieldIds.size > 1,
     table: isWritten ? null : selectionTable(ids, numbers),
     withAliases: (select, isJoined) => {
-      const used = new Set(select.match(/\bf\d+\b/g))
-      const keys = (['g', 'p', 'k'] as const).map(
-        (key) => `toUInt64(${key === 'p' && !needsPlaces ? 'series' : lookUp(key)}) AS ${key}`,
+      const used = new Set(select.match(/\b(f\d+|[gpkc])\b/g))
+      const keys = (['g', 'p', 'k', 'c'] as const).flatMap((key) =>
+        used.has(key) ? `toUInt64(${lookUp(key)}) AS ${key}` : [],
       )
-      const values = fields.flatMap(({ type }, i) =>
-        used.has(`f${i}`) ? `${isJoined ? 'any' : ''}(${valueAs(type, `field = ${fieldIds[i]}`)}) AS f${i}` : [],
+      const values = fields.flatMap((field, i) =>
+        used.has(`f${i}`)
+          ? `${isJoined ? 'any' : ''}(${valueAs(field.type, isOneOf(fieldIds, [field]))}) AS f${i}`
+          : [],
       )
       return `WITH ${[...keys, ...values].join(', ')} ${select}`
     },
-    from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', new Set(fieldIds))} AND ${isInRange(request.range)} AND ${isSelected}`,
+    from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', [...fieldIds.values()].flat())} AND ${isInRange(request.range)} AND ${isSelected}`,
   }
+}
+
+/** Numbers the distinct keys in the order in which they come. */
+export function numberIn<Key>(numbers: Map<Key, number>, key: Key): number {
+  if (!numbers.has(key)) numbers.set(key, numbers.size)
+  return numbers.get(key)!
+}
+
+function combinationOf({ seriesTable }: Source, ordinal: number, tagKeys: readonly string[]): string {
+  const tags = new Map(seriesTable.tagsOf(ordinal))
+  return tagKeys.map((key) => tags.get(key) ?? '').join('\0')
+}
+
+function* listFieldIds(request: ScanRequest): Steps<FieldIds> {
+  const ids = new Map(request.fields.map(({ name }) => [name, [] as bigint[]]))
+  for (const { table, fields } of originsOf(request)) {
+    for (const name of new Set(fields.map((field) => field.name)))
+      ids.get(name)?.push(fieldIdOf(table.measurement, name))
+    yield null
+  }
+  return ids
 }
 
 function selectionTable(ids: BigUint64Array, numbers: Record<string, Uint32Array>): ExternalTable {
@@ -146,11 +184,22 @@ export function valueAs(type: FieldType, condition = 'true'): string {
   return `if(${condition} AND ${isReadable}, ${value}, NULL)`
 }
 
+/** SQL that is true for those selected values that belong to one of the fields. */
+export function isOneOf(ids: FieldIds, fields: readonly ScanField[]): string {
+  const names = [...new Set(fields.map(({ name }) => name))]
+  return names.length === ids.size
+    ? 'true'
+    : isIn(
+        'field',
+        names.flatMap((name) => ids.get(name)!),
+      )
+}
+
 /** SQL that is true for the values that one of the fields can read. */
-export function isReadBy(measurement: string, fields: readonly ScanField[]): string {
-  const byType = [...groupBy(fields, ({ type }) => READERS[type][0])].map(([isReadable, some]) => {
-    return `${isIn('field', new Set(some.map(({ name }) => fieldIdOf(measurement, name))))} AND ${isReadable}`
-  })
+export function isReadBy(ids: FieldIds, fields: readonly ScanField[]): string {
+  const byType = [...groupBy(fields, ({ type }) => READERS[type][0])].map(
+    ([isReadable, some]) => `${isOneOf(ids, some)} AND ${isReadable}`,
+  )
   return `(${byType.join(' OR ') || 'false'})`
 }
 
@@ -163,10 +212,9 @@ const DIALECT: FilterDialect = {
   match: (column, source) => `match(${column}, ${stringLiteral(`(?-s)${source}`)})`,
 }
 
-function compileFilters(filters: readonly (Expr | null)[], { fields }: ScanRequest): string | null | undefined {
-  if (filters.every((filter) => filter === null)) return null
-  if (filters.length > FILTER_COUNT_MAX) return undefined
-  const compiled = filters.map((filter) => (filter === null ? 'true' : compileCondition(filter, fields, DIALECT)))
-  if (compiled.includes(null)) return undefined
+/** A null is a filter that SQL cannot express. */
+function joinFilters(compiled: readonly (string | null)[]): Selection['filter'] {
+  if (compiled.every((sql) => sql === 'true')) return null
+  if (compiled.length > FILTER_COUNT_MAX || compiled.includes(null)) return undefined
   return compiled.length === 1 ? compiled[0] : `(${compiled.map((sql, k) => `k = ${k} AND ${sql}`).join(' OR ')})`
 }

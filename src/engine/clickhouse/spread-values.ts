@@ -3,30 +3,38 @@
  * as lists, and they are spread into columns here.
  */
 
+import { groupBy } from '../domain/collections/group-by.js'
 import { castColumn } from '../domain/columns/cast-column.js'
 import { type Column, setValid } from '../domain/columns/column.js'
 import { missingColumn } from '../domain/columns/empty-column.js'
 import { type FieldType, isNumeric } from '../domain/field-type.js'
 import type { ScanField } from '../query/scan.js'
-import { FIELD_TYPES, fieldIdOf } from './schema.js'
+import { FIELD_TYPES } from './schema.js'
+import type { FieldIds } from './select-values.js'
 
 /** A decoded list is two columns: the end of each row's values, and the values. */
-export const VALUE_LISTS = ['field', 'type', 'f', 'i', 's'].map((column) => `groupArray(${column})`)
+export const VALUE_LISTS = ['field', 'type', 'f', 'i', 's'].map((column) => `groupArray(${column}) AS ${column}_list`)
+
+/** By the id of a field, its indexes in `fields`. */
+export function indexFields(ids: FieldIds, fields: readonly ScanField[]): ReadonlyMap<unknown, readonly number[]> {
+  const byName = groupBy(fields.keys(), (i) => fields[i].name)
+  return new Map([...byName].flatMap(([name, indexes]) => ids.get(name)!.map((id) => [id, indexes] as const)))
+}
 
 /** `lists`: the columns of `VALUE_LISTS`. Returns one column for each field. */
-export function spreadValues(measurement: string, fields: readonly ScanField[], lists: readonly Column[]): Column[] {
+export function spreadValues(
+  indexes: ReturnType<typeof indexFields>,
+  fields: readonly ScanField[],
+  lists: readonly Column[],
+): Column[] {
   const [ends, ids, , types, , floats, , integers, , strings] = lists.map(({ values }) => values)
   const columns = fields.map(({ type }) => missingColumn(type, ends.length))
-  const targets = new Map<unknown, Column[]>()
-  for (const [i, { name }] of fields.entries()) {
-    const id = fieldIdOf(measurement, name)
-    targets.set(id, [...(targets.get(id) ?? []), columns[i]])
-  }
   for (let row = 0, at = 0; row < ends.length; row++) {
     for (const end = Number(ends[row]); at < end; at++) {
       const type = FIELD_TYPES[(types[at] as number) - 1]
       const value = type === 'float' ? floats[at] : type === 'string' ? strings[at] : integers[at]
-      for (const column of targets.get(ids[at]) ?? []) {
+      for (const index of indexes.get(ids[at]) ?? []) {
+        const column = columns[index]
         if (column.type === type) column.values[row] = type === 'boolean' ? Number(value) : value
         else if (isNumeric(type) && isNumeric(column.type)) column.values[row] = castValue(value, type, column.type)
         else continue

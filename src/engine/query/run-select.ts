@@ -1,20 +1,22 @@
 /**
  * Runs a SELECT. It normalises the statement, plans a scan for each table, and then returns rows or computes functions,
- * one measurement after the other. Subqueries run in the same way, and their answers are the rows of the outer select.
+ * one measurement or batch after the other. Subqueries run in the same way, and their answers are the rows of the outer select.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
+import { startStream } from '../domain/work/start-stream.js'
 import type { Pieces } from '../domain/work/steps.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import { isPriorFill } from '../influxql/prior-fill.js'
 import { hasRollups } from '../metadata/materialized-view.js'
 import { mergeRows } from './operators/merge-rows.js'
 import type { Rows } from './operators/rows.js'
+import { batchScans, isBatchable } from './plan/batch-scans.js'
 import { isComputed, planSelect } from './plan/plan-select.js'
 import { withPriorTypes } from './plan/prior-types.js'
 import type { SelectPlan } from './plan/select-plan.js'
-import { planTableScan, type TableScan } from './plan/table-scan.js'
+import { joinScans, planTableScan, type TableScan } from './plan/table-scan.js'
 import type { SeriesFrame } from './result.js'
 import { readAcrossSeam } from './rollups/read-across-seam.js'
 import { tableIn } from './rollups/rollup.js'
@@ -30,7 +32,7 @@ import { withPriorValues } from './select/prior-values.js'
 import { pushedAggregates } from './select/push-aggregates.js'
 import { aggregateFrames, reducedGroups } from './select/run-aggregate-select.js'
 import { runRawSelect } from './select/run-raw-select.js'
-import { selectedPieces } from './select/selected-pieces.js'
+import { rankedPieces, selectedPieces } from './select/selected-pieces.js'
 import { subqueryPieces } from './select/subquery-pieces.js'
 import type { SelectContext } from './select-context.js'
 import { seriesInTime } from './show/series-in-time.js'
@@ -49,9 +51,25 @@ export function planRouted(statement: SelectStatement, context: SelectContext): 
 export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
   if (plan.refs.length === 0 || (plan.fault !== null && plan.calls.length === 0)) return
   if (plan.subqueries.length > 0) return yield* runOverSubqueries(plan, context)
+  if (context.catalog.scanner.batching && isBatchable(plan)) return yield* runInBatches(plan, context)
   for (const tables of plan.tables) {
     const scans = await planScans(plan, tables, context)
     if (scans.length > 0) yield* await runOverTables(plan, scans, context)
+  }
+}
+
+async function* runInBatches(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
+  const { catalog, pace } = context
+  async function* planEach(): AsyncGenerator<TableScan> {
+    for (const tables of plan.tables) yield* await planScans(plan, tables, context)
+  }
+  async function* runEach(scans: readonly TableScan[]): AsyncGenerator<SeriesFrame> {
+    for (const scan of scans) yield* await runOverTables(plan, [scan], context)
+  }
+  for await (const scans of batchScans(plan, planEach(), catalog)) {
+    const joined = scans.length > 1 ? await pace.run(joinScans(plan, scans, catalog)) : null
+    const frames = joined && (await startStream(runEach([joined]), catalog.scanner.batching!.isTooLarge))
+    yield* frames ?? runEach(scans)
   }
 }
 
@@ -134,6 +152,7 @@ function scannedPieces(plan: SelectPlan, scan: TableScan, context: SelectContext
   if (plan.rowsPerShardMax > 0) return shardPieces(plan, scan, context)
   return (
     selectedPieces(plan, scan, context) ??
+    rankedPieces(plan, scan, context) ??
     leadingTablePieces(plan, scan, context) ??
     tablePieces(plan.refs, scan, context)
   )

@@ -3,7 +3,7 @@
  * time range, remaining filter) and applies InfluxQL's rules to the returned columns. Storage reads memtables and
  * Parquet files, with DuckDB or from its column cache, and removes duplicates.
  *
- * A scan reads one measurement of one retention policy. Rows are never objects.
+ * A scan reads one measurement of one retention policy, or a batch of them if storage offers that. Rows are never objects.
  */
 
 import type { Column } from '../domain/columns/column.js'
@@ -41,6 +41,19 @@ export interface ScanPart {
 /** The series with the same values of the GROUP BY tags. Their rows are returned together, merged in time order. */
 export interface ScanGroup {
   readonly parts: readonly ScanPart[]
+  /** In a batch, the request of the group's own measurement. The other fields of the batch are missing in this group. */
+  readonly origin?: ScanOrigin
+}
+
+export type ScanOrigin = Pick<ScanRequest, 'table' | 'fields'>
+
+export function measurementOf(request: ScanRequest, group: number): string {
+  return (request.groups[group].origin ?? request).table.measurement
+}
+
+/** Returns one item for each measurement of the request. */
+export function originsOf(request: ScanRequest): ScanOrigin[] {
+  return [...new Set(request.groups.map(({ origin }) => origin ?? request))]
 }
 
 export function seriesCountOf({ parts }: ScanGroup): number {
@@ -58,7 +71,17 @@ export function referredField(fields: readonly ScanField[], { name, type }: VarR
 
 export type Peak = 'min' | 'max'
 
+/** The rows that `top` or `bottom` chooses in each bucket. Among equal values the earlier row wins, then the first one of the scan. */
+export interface Ranking {
+  readonly peak: Peak
+  readonly count: number
+  readonly window: Window | null
+  /** Only the best row of each combination of these tags takes part. Null = every row does. */
+  readonly tagKeys: readonly string[] | null
+}
+
 export interface ScanRequest {
+  /** In a batch, the first table. */
   readonly table: TableName
   readonly groups: readonly ScanGroup[]
   /** First the fields to return, then fields that only filters need; see `referredField`. */
@@ -69,6 +92,8 @@ export interface ScanRequest {
   readonly needsFirstField?: boolean
   /** The first field is a number. Of each group, only the row that `min` or `max` chooses is needed. Storage may return more. */
   readonly peak?: Peak
+  /** As `peak`, for `top` and `bottom`. */
+  readonly ranking?: Ranking
   readonly range: TimeRange
   readonly isDescending: boolean
   /** When above 0, storage returns only this many first rows of each group. It must not return more. */
@@ -179,6 +204,12 @@ export interface PlannedRead {
 export type OnPlan = (read: PlannedRead) => void
 
 export interface Scanner {
+  /** Present when storage takes batches: requests whose groups are of several measurements. */
+  readonly batching?: {
+    /** Whether a batch that has failed with this error may succeed measurement by measurement. */
+    isTooLarge(error: unknown): boolean
+  }
+
   /**
    * Returns groups in ascending order of `group`, without groups that have no rows. A large group comes in several pieces, in
    * the order of the scan. Throws `query-interrupted` when `signal` aborts.

@@ -90,6 +90,26 @@ export function scanOfGroups(
   return scan.request.outputFieldCount === 0 ? null : scan
 }
 
+/** Joins the scans of several measurements of one policy. The fields of the condition must have the same types in all of them. */
+export function* joinScans(plan: SelectPlan, scans: readonly TableScan[], catalog: Catalog): Steps<TableScan> {
+  const types = new Map<string, Set<FieldType>>()
+  const groups: TagSetGroup[] = []
+  const filters = new Set<Expr | null>()
+  for (const { request: origin, groups: own } of scans) {
+    const stored = catalog.fieldTypes(origin.table, plan.scanRange)
+    for (const { name } of origin.fields) {
+      for (const type of stored.get(name) ?? NO_TYPES) types.set(name, (types.get(name) ?? new Set()).add(type))
+    }
+    for (const { values, parts } of own) {
+      groups.push({ values, parts, origin })
+      for (const { filter } of parts) filters.add(filter)
+    }
+    yield null
+  }
+  const [{ request, seriesTable }] = scans
+  return scanOf(plan, { table: request.table, types, seriesTable }, groups, filters)
+}
+
 function scanOf(
   plan: SelectPlan,
   {

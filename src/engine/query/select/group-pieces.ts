@@ -11,7 +11,7 @@ import type { Pace } from '../pace.js'
 import { compareValues, limitOrder } from '../plan/group-series.js'
 import type { PlanRef, SelectPlan } from '../plan/select-plan.js'
 import { rowsOf, type TableScan } from '../plan/table-scan.js'
-import type { GroupRows } from '../scan.js'
+import { type GroupRows, measurementOf } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
 
 export interface GroupPiece {
@@ -42,7 +42,7 @@ export async function* tablePieces(
 
 function* pieceOf(refs: readonly PlanRef[], scan: TableScan, scanned: GroupRows, isLast: boolean): Steps<GroupPiece> {
   const rows = yield* rowsOf(scan, refs, scanned)
-  return { name: scan.request.table.measurement, values: scan.groups[scanned.group].values, rows, isLast }
+  return { name: measurementOf(scan.request, scanned.group), values: scan.groups[scanned.group].values, rows, isLast }
 }
 
 interface CollectedGroup {

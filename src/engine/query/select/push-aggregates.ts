@@ -16,6 +16,7 @@ import {
   type AggregateCall,
   type AggregateRequest,
   type GroupAggregates,
+  measurementOf,
   PUSHABLE_FUNCTIONS,
   type PushableFunction,
 } from '../scan.js'
@@ -97,7 +98,7 @@ async function* groupCalls(
   for await (const aggregates of groups) {
     context.pace.countPoints(aggregates.rowCount, aggregates.values.length + 1, aggregates.pointCount)
     yield {
-      name: scan.request.table.measurement,
+      name: measurementOf(scan.request, aggregates.group),
       values: scan.groups[aggregates.group].values,
       series: await context.pace.run(seriesOf(plan, scan, aggregates)),
     }

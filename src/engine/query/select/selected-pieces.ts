@@ -1,6 +1,7 @@
 /**
  * Reads few rows for a selector that has other columns beside it: the ends of groups for `SELECT last(used), path`, and their peaks for
- * `SELECT max(load), host`. The operators choose among these rows as they would among all.
+ * `SELECT max(load), host`. `top` and `bottom` need only the best rows of each bucket.
+ * The operators choose among these rows as they would among all.
  */
 
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
@@ -8,8 +9,9 @@ import { isNumeric } from '../../domain/field-type.js'
 import type { Rows } from '../operators/rows.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { TableScan } from '../plan/table-scan.js'
-import { seriesCountOf } from '../scan.js'
+import { type Ranking, seriesCountOf } from '../scan.js'
 import type { SelectContext } from '../select-context.js'
+import { seesAll } from './call-runner.js'
 import { type GroupPiece, tablePieces } from './group-pieces.js'
 
 /** The rows of a group's end are kept in memory. */
@@ -30,6 +32,23 @@ export function selectedPieces(
   if (context.request.limits.maxSelectPoint > 0) return null
   if ((input.function !== 'min' && input.function !== 'max') || !isNumeric(scan.request.fields[0].type)) return null
   return tablePieces(plan.refs, { ...scan, request: { ...scan.request, peak: input.function } }, context)
+}
+
+/** Returns null unless storage may choose the rows of `top` or `bottom`. */
+export function rankedPieces(
+  plan: SelectPlan,
+  scan: TableScan,
+  context: SelectContext,
+): AsyncIterable<GroupPiece> | null {
+  const { calls, refs, window, subqueries } = plan
+  if (calls.length !== 1 || subqueries.length > 0 || context.request.limits.maxSelectPoint > 0) return null
+  const [{ input, lookBack }] = calls
+  if (input.kind !== 'reduce' || (input.function !== 'top' && input.function !== 'bottom')) return null
+  if (scan.scanColumns[input.ref] !== 0 || !isNumeric(scan.request.fields[0].type) || !seesAll(plan, lookBack))
+    return null
+  const tagKeys = input.distinctBy?.map((ref) => refs[ref].name) ?? null
+  const ranking: Ranking = { peak: input.function === 'top' ? 'max' : 'min', count: input.argument, window, tagKeys }
+  return tablePieces(refs, { ...scan, request: { ranking, ...scan.request } }, context)
 }
 
 function endPieces(
