@@ -4,6 +4,9 @@ import { SeededRandom } from './seeded-random.js'
 
 export type HandQuery = { influxql: string; sql: string }
 
+export const HAND_ENDING =
+  'SETTINGS do_not_merge_across_partitions_select_final = 1, use_query_condition_cache = 0 FORMAT JSONCompact'
+
 export async function askClickHouse(url: string, sql: string, rows: Uint8Array = new Uint8Array()): Promise<Buffer> {
   const response = await fetch(url, { method: 'POST', body: Buffer.concat([Buffer.from(sql), rows]) })
   const body = Buffer.from(await response.arrayBuffer())
@@ -42,15 +45,13 @@ export async function handQueries(
       from: `${from}${hostCount > 0 ? ` AND series IN (${chosen.map(([id]) => id)})` : ''}`,
     }
   }
-  const ending =
-    'SETTINGS do_not_merge_across_partitions_select_final = 1, use_query_condition_cache = 0 FORMAT JSONCompact'
   const grouped =
     (call: 'max' | 'mean', fieldCount: number, hostCount: number, hours: number, stepS: number) => (): HandQuery => {
       const { names, where, from } = choose(fieldCount, hostCount, hours)
       const keys = `${hostCount === 0 ? 'series, ' : ''}field, intDiv(time, ${stepS}000000000)`
       return {
         influxql: `SELECT ${names.map((name) => `${call}(${name})`)} ${where} GROUP BY time(${stepS}s)${hostCount === 0 ? ', hostname' : ''}`,
-        sql: `SELECT ${keys}, ${call === 'max' ? 'max' : 'avg'}(i) ${from} GROUP BY ${keys} ORDER BY ${keys} ${ending}`,
+        sql: `SELECT ${keys}, ${call === 'max' ? 'max' : 'avg'}(i) ${from} GROUP BY ${keys} ORDER BY ${keys} ${HAND_ENDING}`,
       }
     }
   const highCpu = (): HandQuery => {
@@ -58,7 +59,7 @@ export async function handQueries(
     const columns = names.map((name) => `anyIf(toNullable(i), field = ${fieldId(name)}) AS ${name}`)
     return {
       influxql: `SELECT * ${where} AND usage_user > 90`,
-      sql: `SELECT series, time, ${columns} ${from} GROUP BY series, time HAVING usage_user > 90 ORDER BY time ${ending}`,
+      sql: `SELECT series, time, ${columns} ${from} GROUP BY series, time HAVING usage_user > 90 ORDER BY time ${HAND_ENDING}`,
     }
   }
   return [

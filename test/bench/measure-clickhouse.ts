@@ -36,7 +36,7 @@ export type ClickHouseResult = {
   fleet?: { reference: Cost; ours: Cost }
 }
 
-type Options = { workDir: string; seed: number; scale: number }
+export type Options = { workDir: string; seed: number; scale: number }
 
 const REQUEST_POINTS = 5000
 /** A write is acknowledged late, so the rate needs many clients. */
@@ -111,7 +111,13 @@ function* inManyMeasurements(shape: LoadShape): Generator<string> {
   for (const line of generateLines(shape)) yield `m${count++ % shape.hostCount}${line}`
 }
 
-class Bench {
+export async function timeMs(ask: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now()
+  await ask()
+  return performance.now() - startMs
+}
+
+export class Bench {
   readonly #clickhouse: LocalClickHouse
   readonly #ours: ServerKind
   readonly #workDir: string
@@ -191,18 +197,13 @@ class Bench {
   async query(server: BenchServer, database: string, shape: LoadShape): Promise<QueryCost[]> {
     const url = this.#clickhouse.urls[0]!
     const costs: QueryCost[] = []
-    const time = async (ask: () => Promise<unknown>): Promise<number> => {
-      const startMs = performance.now()
-      await ask()
-      return performance.now() - startMs
-    }
     for (const { name, draw } of await handQueries(url, database, shape)) {
       const drawn: HandQuery[] = Array.from({ length: QUERY_COUNT }, draw)
       const [handMs, oursMs, cpuMs] = [[] as number[], [] as number[], [0, 0]]
       for (const { influxql, sql } of drawn) {
-        handMs.push(await time(() => askClickHouse(url, sql)))
+        handMs.push(await timeMs(() => askClickHouse(url, sql)))
         const before = this.#cpuSeconds()
-        oursMs.push(await time(() => server.ask({ text: influxql })))
+        oursMs.push(await timeMs(() => server.ask({ text: influxql })))
         for (const [i, seconds] of this.#cpuSeconds().entries())
           cpuMs[i]! += (1000 * (seconds - before[i]!)) / QUERY_COUNT
       }
@@ -212,7 +213,7 @@ class Bench {
   }
 
   #cpuSeconds(): number[] {
-    return [1, 2].map((shard) => readProcessUsage(this.#clickhouse.pidOf(shard))!.cpuSeconds)
+    return this.#clickhouse.urls.map((_, i) => readProcessUsage(this.#clickhouse.pidOf(i + 1))!.cpuSeconds)
   }
 
   async #microsSince(before: readonly number[], pointCount: number): Promise<number> {

@@ -36,6 +36,8 @@ const PARTS = [
   'sql',
   'inputs',
   'clickhouse',
+  'clickhouse-panels',
+  'clickhouse-shards',
   'tier',
   'views',
   'rollups',
@@ -120,6 +122,8 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          sql (beside PostgreSQL 15; needs psycopg2; --scale multiplies its rows);
                          inputs (UDP, Graphite, collectd, OpenTSDB, Prometheus; --scale multiplies their points);
                          clickhouse (rows in ClickHouse, which it installs; --scale multiplies the points);
+                         clickhouse-panels (fleet and home beside SQL written by hand; --scale multiplies their days);
+                         clickhouse-shards (queries on 1, 2 and 4 shards; --scale multiplies ten million values);
                          tier (old files in MinIO: minio on the PATH, or HYPERBYTE_MINIO; --scale multiplies rows and files);
                          views (a materialized view over the load home; --scale multiplies its days and the writes);
                          rollups (a year of means, fill(prior), and the load fleet; --scale multiplies the rows);

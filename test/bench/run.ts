@@ -16,6 +16,7 @@ import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
 import { measureChurn } from './measure-churn.js'
 import { measureClickHouse } from './measure-clickhouse.js'
+import { measurePanels, measureShards } from './measure-clickhouse-reads.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
 import { measureForms } from './measure-forms.js'
@@ -228,6 +229,16 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     announce('rows in ClickHouse')
     installClickHouse()
     measured.clickhouse = await measureClickHouse(kinds.map(withoutStallProbe), run)
+  }
+  if (has('clickhouse-panels') && !run.isSelfComparison) {
+    announce('panels in ClickHouse')
+    installClickHouse()
+    measured.clickhousePanels = await measurePanels(withoutStallProbe(kinds.at(-1)!), run)
+  }
+  if (has('clickhouse-shards') && !run.isSelfComparison) {
+    announce('1, 2 and 4 shards of ClickHouse')
+    installClickHouse()
+    measured.clickhouseShards = await measureShards(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('tier') && !run.isSelfComparison) {
     measured.tier = await measureTier(withoutStallProbe(kinds.at(-1)!), { repository: REPOSITORY, announce, ...run })

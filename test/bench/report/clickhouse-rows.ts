@@ -1,5 +1,6 @@
 /** The rows for ClickHouse. Each names its own reference. */
 import type { ClickHouseResult } from '../measure-clickhouse.js'
+import type { PanelCost, ShardCost } from '../measure-clickhouse-reads.js'
 import { faster, figures, type Row, rate, tenth } from './row.js'
 
 export function clickhouseRows(result: ClickHouseResult | undefined): Row[] {
@@ -33,6 +34,20 @@ export function clickhouseRows(result: ClickHouseResult | undefined): Row[] {
           faster("fleet: a node's µs per point", [fleet.ours.nodeMicros], tenth, undefined),
           faster("fleet: ClickHouse's µs per point", [fleet.ours.clickhouseMicros], tenth, undefined),
         ]),
+  ]
+}
+
+export function clickhouseReadRows(panels: readonly PanelCost[] = [], shards: readonly ShardCost[] = []): Row[] {
+  return [
+    ...panels.map(({ name, handMs, oursMs }) => share(`${name}: ms, to SQL by hand`, handMs, oursMs, 1.5, 10)),
+    ...shards.flatMap(({ name, shardCount, rowCount, shardCpuMs, nodeCpuMs }) => {
+      const what = `${name} on ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'}`
+      return [
+        faster(`${what}: rows read by the busiest`, [rowCount], rate, undefined),
+        faster(`${what}: CPU ms of the busiest`, [shardCpuMs], tenth, undefined),
+        faster(`${what}: CPU ms of the node`, [nodeCpuMs], tenth, undefined),
+      ]
+    }),
   ]
 }
 

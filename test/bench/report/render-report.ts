@@ -5,6 +5,7 @@ import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
 import type { ChurnResult } from '../measure-churn.js'
 import type { ClickHouseResult } from '../measure-clickhouse.js'
+import type { PanelCost, ShardCost } from '../measure-clickhouse-reads.js'
 import type { ClusterResult } from '../measure-cluster.js'
 import type { DiskResult } from '../measure-disk.js'
 import type { FormResult } from '../measure-forms.js'
@@ -34,7 +35,7 @@ import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import type { ViewsResult } from '../measure-views.js'
 import { archiveRows } from './archive-rows.js'
-import { clickhouseRows } from './clickhouse-rows.js'
+import { clickhouseReadRows, clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
@@ -82,6 +83,8 @@ export type Measurements = {
   sql?: SqlResult
   inputs?: InputResult[]
   clickhouse?: ClickHouseResult
+  clickhousePanels?: PanelCost[]
+  clickhouseShards?: ShardCost[]
   tier?: TierResult
   rollups?: RollupsResult
   views?: ViewsResult
@@ -124,6 +127,7 @@ export function renderReport(measured: Measurements): string {
     ...sqlRows(measured.sql),
     ...inputRows(measured.inputs),
     ...clickhouseRows(measured.clickhouse),
+    ...clickhouseReadRows(measured.clickhousePanels, measured.clickhouseShards),
     ...tierRows(measured.tier),
     ...viewRows(measured.views),
     ...rollupRows(measured.rollups),
