@@ -1,7 +1,8 @@
 import { defineConfig } from 'vitest/config'
 import { project } from './vitest.config.js'
 
-// `npm run test:clickhouse`. The conformance cases run here once more, with the rows on two shards; the long form also takes one.
+// `npm run test:clickhouse`. The conformance cases run here once more, with the rows on two shards that have become three.
+// The long form also takes one and two. Another ClickHouse has no shard to add.
 const CONFORMANCE = 'conformance/conformance.slow.test.ts'
 const conformance = (shards: string) =>
   project(`conformance-${shards}`, {
@@ -9,6 +10,7 @@ const conformance = (shards: string) =>
     maxWorkers: 4,
     env: { HYPERBYTE_TEST_SHARDS: shards, HYPERBYTE_CONFORMANCE: 'recorded' },
   })
+const FORMS = [...(process.env['HYPERBYTE_TEST_CLICKHOUSE'] === undefined ? ['grown'] : []), 'all', 'one']
 
 export default defineConfig({
   test: {
@@ -20,8 +22,7 @@ export default defineConfig({
     ],
     projects: [
       project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
-      conformance('all'),
-      ...(process.env['HYPERBYTE_TEST'] === 'long' ? [conformance('one')] : []),
+      ...(process.env['HYPERBYTE_TEST'] === 'long' ? FORMS : FORMS.slice(0, 1)).map(conformance),
     ],
   },
 })

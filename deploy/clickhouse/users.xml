@@ -19,6 +19,8 @@
         <!-- With a Keeper -->
         <query>GRANT TABLE ENGINE ON ReplicatedReplacingMergeTree</query>
         <query>GRANT SYSTEM SYNC REPLICA ON hyperbyte*.*</query>
+        <!-- For cluster add-shards -->
+        <query>GRANT ALTER MODIFY COMMENT, DROP TABLE, DROP VIEW ON hyperbyte*.*</query>
         <!-- For backup and restore -->
         <query>GRANT BACKUP, CHECK, TRUNCATE, DROP TABLE ON hyperbyte*.*</query>
         <query>GRANT SELECT ON system.backups</query>

@@ -14,7 +14,12 @@ export function remoteTableBackups(client: HttpClient): TableBackups {
   return {
     origin: async () => toCamelNames(await client.getJson(PATH)) as BackupOrigin,
     async *run({ place, base, bytesPerSecond }) {
-      const search = new URLSearchParams({ place, base: base ?? '', bytes_per_second: String(bytesPerSecond) })
+      const search = new URLSearchParams({
+        place,
+        base: base ?? '',
+        bytes_per_second: String(bytesPerSecond),
+        format: '3',
+      })
       for await (const text of linesOf(client.readApi(`${PATH}?${search}`, 'POST'))) {
         const line = toCamelNames(JSON.parse(text)) as Line
         if (line.kind === 'error')

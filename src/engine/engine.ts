@@ -7,6 +7,7 @@ import type { BackupNotes } from './backup/backup-notes.js'
 import type { Checkpoint } from './backup/checkpoint.js'
 import type { LogSource } from './backup/log-source.js'
 import type { ChangesPage, ChangesRequest } from './changes/read-changes.js'
+import type { AddedShards } from './clickhouse/add-shards.js'
 import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
@@ -147,7 +148,11 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Returns `files`, or throws `unsupported` with the reason why this engine lacks the feature. */
   requireFiles(feature?: keyof StoreRefusals): FileStore
   /** Null when the rows are in Parquet files. */
-  readonly clickhouse: { readonly status: ClickHouseStatus; readonly backups: TableBackups } | null
+  readonly clickhouse: {
+    readonly status: ClickHouseStatus
+    readonly backups: TableBackups
+    addShards(isDryRun: boolean): Promise<AddedShards>
+  } | null
   /** Flushes and closes; idempotent. */
   close(): Promise<void>
 }

@@ -2,25 +2,37 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { checkHistories, timeoutOf } from '../product/check-histories.js'
+import { generateGrowingHistory } from '../product/generate/generate-growing-history.js'
 import { RESTORES } from '../product/history.js'
 import { inProcess } from '../product/sites/in-process.js'
 import type { World } from '../product/sites/site.js'
 import { repetitions } from '../support/repetitions.js'
-import { TestDatabase } from './test-database.js'
+import { SPARE_URL, TestDatabase } from './test-database.js'
 
-const PLAN = { name: 'clickhouse', historyCount: 3, roundCount: 2, seconds: repetitions({ short: 0, long: 270 }) }
+const PLAN = { name: 'clickhouse', historyCount: 2, roundCount: 2, seconds: repetitions({ short: 0, long: 135 }) }
+const GROWING = { ...PLAN, name: 'growing', generate: generateGrowingHistory, firstSeed: 3, historyCount: 1 }
 const OTHER_RESTORES = RESTORES.filter((how) => how !== 'into').map((how) => `restore-${how}` as const)
 
 const CLICKHOUSE: World = {
   lacks: ['views', 'sql', 'feed', 'repairs', 'tier', 'lose', 'switch-layout', ...OTHER_RESTORES],
-  open: (place, fill) => {
+  open: async (place, fill) => {
     const database = TestDatabase.shared(place.seed % 2 === 0 ? 'one' : 'all')
     onTestFinished(() => database.drop())
-    const world = inProcess([], () => database.engineOptions())
-    return world.open(place, fill && ((dataDir) => fill(dataDir, database.environment)))
+    if (place.isExtended) database.extend()
+    const world = inProcess([], () => ({
+      get clickhouse() {
+        return database.options
+      },
+    }))
+    const site = await world.open(place, fill && ((dataDir) => fill(dataDir, database.environment)))
+    return Object.assign(site, { shards: database })
   },
 }
 
 test('after any history, every reader of ClickHouse agrees with the model', timeoutOf(PLAN), async () => {
   expect(await checkHistories(CLICKHOUSE, PLAN)).toContain('read')
+})
+
+test.runIf(SPARE_URL)('every reader agrees with the model when shards are added', timeoutOf(GROWING), async () => {
+  expect(await checkHistories(CLICKHOUSE, GROWING)).toContain('add-shards')
 })

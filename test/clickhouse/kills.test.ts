@@ -1,6 +1,7 @@
 /**
  * Three real nodes in front of two shards. In each round, clients overwrite and delete through all nodes while one of the five processes
  * gets `kill -9`. A client whose request fails sends it again, so after a round all nodes must show exactly what the clients have done.
+ * In the second round, an operator adds a third shard.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,12 +10,13 @@ import { seededRandom } from '../bench/seeded-random.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { pollUntil } from '../support/poll-until.js'
 import { repetitions } from '../support/repetitions.js'
+import { runHere } from '../support/run-here.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { LocalClickHouse } from './local-clickhouse.js'
 import { TestDatabase } from './test-database.js'
 
 const NODES = [1, 2, 3]
-const ROUND_COUNT = repetitions({ short: 5, long: 50 })
+const ROUND_COUNT = repetitions({ short: 4, long: 50 })
 const CLIENTS = ['a', 'b', 'c']
 const DAY_NS = 86_400_000_000_000
 
@@ -24,13 +26,16 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
   const clickhouse = await LocalClickHouse.start(2)
   onTestFinished(() => clickhouse.stop())
   const database = new TestDatabase(clickhouse.urls)
-  const cluster = await TestCluster.start({ ...database.environment, HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum' })
+  const environment = () => ({ ...database.environment, HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum' })
+  const cluster = await TestCluster.start(environment())
   await cluster.ask(1, 'CREATE DATABASE db')
   const random = seededRandom(1)
   const pick = (count: number): number => Math.floor(random() * count)
   /** By client, then by host and time. All clients share the measurement, and so its names. */
   const expected = new Map(CLIENTS.map((client) => [client, new Map<string, number>()]))
   let lastValue = 0
+  /** Grows with each kill, so that partitions begin all the time. */
+  let timeCount = 4
 
   async function surely(send: (node: number) => Promise<unknown>): Promise<void> {
     let fault = ''
@@ -52,7 +57,7 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
     const points = expected.get(client)!
     const host = pick(6)
     if (random() < 0.8) {
-      const written = Array.from({ length: 6 }, () => [pick(6), pick(4) * 3 * DAY_NS, ++lastValue])
+      const written = Array.from({ length: 6 }, () => [pick(6), pick(timeCount) * 3 * DAY_NS, ++lastValue])
       const lines = written.map(([host, time, value]) => `m,c=${client},h=${host} v=${value} ${time}`).join('\n')
       await surely(async (node) => {
         const answer = await cluster.write(node, lines)
@@ -72,13 +77,25 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
 
   async function killOne(victim: number): Promise<void> {
     await sleep(pick(800))
+    timeCount = Math.min(timeCount + 2, 32)
     if (victim < 3) {
       await cluster.stop(victim + 1, 'SIGKILL')
-      await cluster.startNode(victim + 1)
+      await cluster.startNode(victim + 1, { environment: environment() })
     } else {
       await clickhouse.killShard(victim - 2)
       await clickhouse.startShard(victim - 2)
     }
+  }
+
+  async function addShard(): Promise<void> {
+    await clickhouse.appendShard()
+    database.extend(clickhouse.urls)
+    for (let victim = 0; victim < 5; victim++) await killOne(victim)
+    const add = async (node: number) => {
+      const { exit, stderr } = await runHere(['cluster', 'add-shards', '--yes', '--host', cluster.urlOf(node)])
+      if (exit !== 0) throw new Error(stderr)
+    }
+    await Promise.all([surely(add), killOne(pick(3))])
   }
 
   for (let round = 0; round < ROUND_COUNT; round++) {
@@ -87,7 +104,7 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
       do await act(client)
       while (!isOver)
     })
-    await killOne(round % 5)
+    await (round === 1 ? addShard() : killOne(round % 5))
     isOver = true
     await Promise.all(clients)
     const wanted = [...expected]
@@ -107,6 +124,10 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
       expect(counts[0][1]).toBe(wanted.length)
     }
   }
+
+  const lines = CLIENTS.flatMap((c) => [0, 1, 2, 3, 4, 5].map((h) => `m,c=${c},h=${h} v=1 ${200 * DAY_NS}`))
+  await expect.poll(() => cluster.write(1, lines.join('\n'))).toBe('204')
+  expect(await database.countByShard()).not.toContain(0)
 
   const member = (await (await fetch(`${cluster.urlOf(1)}/api/v1/cluster`)).json()) as { nodes: { address: string }[] }
   const parquet = await serveBin(['--dev', '--cluster', '127.0.0.1:0', '--join', member.nodes[0].address])

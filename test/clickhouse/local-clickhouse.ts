@@ -9,6 +9,8 @@ import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
 
 export const CLUSTER = 'test'
+/** A second cluster, of the first two shards. */
+export const SMALL_CLUSTER = 'small'
 
 const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
 /** The server lives while this runs: for two hours, in case nobody stops it. */
@@ -27,11 +29,11 @@ type Layout = 'shards' | 'replicas'
 export class LocalClickHouse {
   /** Has a folder for each shard. ClickHouse may write backups anywhere in the temporary folder. */
   readonly folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-clickhouse-'))
-  readonly #ports: readonly Ports[]
+  readonly #ports: Ports[]
   readonly #processes = new Map<number, ChildProcess>()
   readonly #layout: Layout
 
-  private constructor(ports: readonly Ports[], layout: Layout) {
+  private constructor(ports: Ports[], layout: Layout) {
     this.#layout = layout
     this.#ports = ports
   }
@@ -65,12 +67,14 @@ export class LocalClickHouse {
       file,
       `<clickhouse>
         <listen_host>127.0.0.1</listen_host><http_port>${http}</http_port><tcp_port>${tcp}</tcp_port>
-        <remote_servers><${CLUSTER}>${shards.join('')}</${CLUSTER}></remote_servers>
+        <remote_servers><${CLUSTER}>${shards.join('')}</${CLUSTER}><${SMALL_CLUSTER}>${shards.slice(0, 2).join('')}</${SMALL_CLUSTER}></remote_servers>
         <backups><allowed_path>${tmpdir()}</allowed_path></backups>${more}
       </clickhouse>`,
     )
     const args = [`--config-file=${file}`, `--path=${path.join(this.folder, String(shard))}`, '--query', LISTEN]
-    const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'inherit'] })
+    // Its S3 client must not look for a cloud's metadata service.
+    const env = { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' }
+    const child = spawn(PROGRAM, args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
     this.#processes.set(shard, child)
     const isListening = async () => (await fetch(`${this.urls[shard - 1]}/ping`).catch(() => null))?.ok ?? false
     await once(child, 'spawn')
@@ -83,6 +87,16 @@ export class LocalClickHouse {
     child.once('exit', () => {
       if (this.#processes.get(shard) === child) this.startShard(shard, more).catch(() => {})
     })
+  }
+
+  /** Starts one more server. The others have it in their `remote_servers` after their next start. */
+  async appendShard(more = ''): Promise<void> {
+    await this.startShard(this.#ports.push({ http: await lastingPort(), tcp: await lastingPort() }), more)
+  }
+
+  async restartShard(shard: number, more = ''): Promise<void> {
+    await this.killShard(shard)
+    await this.startShard(shard, more)
   }
 
   async killShard(shard: number): Promise<void> {

@@ -210,3 +210,18 @@ test('health, status, top and metrics name a shard that is away, until it is bac
   await clickhouse.startShard(2, STRICT)
   await expect.poll(() => statusOf('/ready')).toBe(200)
 })
+
+test('the documented privileges suffice to add a shard, and only an admin may do that', async () => {
+  await ask(server, "CREATE USER root WITH PASSWORD 'top' WITH ALL PRIVILEGES")
+  await stopServed(server)
+  await clickhouse.appendShard(STRICT)
+  for (const shard of [1, 2]) await clickhouse.restartShard(shard, STRICT)
+  const more = { HYPERBYTE_CLICKHOUSE_URL: clickhouse.urls.join(), HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
+  server = await serveBin(['--data-dir', at('node')], { environment: { ...environment, ...more } })
+  const addAs = (HYPERBYTE_USERNAME: string, HYPERBYTE_PASSWORD: string) =>
+    runHere(['cluster', 'add-shards', '--yes', '--host', server.url], {
+      environment: { HYPERBYTE_USERNAME, HYPERBYTE_PASSWORD },
+    })
+  expect(await addAs('ann', 'secret')).toMatchObject({ exit: 5 })
+  expect(await addAs('root', 'top')).toMatchObject({ stderr: '', stdout: expect.stringContaining('added shard 3') })
+})

@@ -1,26 +1,34 @@
 /**
  * The tables that the released version (commit 2f0555ec) left in the database `released`, as CREATE statements and rows, and the data
  * directory of its node. It had overwritten one value, and dropped the measurement `gone` and the unit c.
+ *
+ * `clickhouse-COMMIT.tar.gz` has two shards, written by that release: `m,host=h0` to `h29`, with `v=1` in two weeks.
  */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openAt } from '../engine/open-test-engine.js'
-import { TestDatabase } from './test-database.js'
+import { SPARE_URL, TestDatabase } from './test-database.js'
 
-async function loadFixture(database: TestDatabase, folder: string): Promise<void> {
-  execFileSync('tar', ['-xzf', 'test/fixtures/released/clickhouse.tar.gz', '-C', folder])
-  const read = (name: string) => readFileSync(path.join(folder, 'tables', name))
-  await database.ask('CREATE DATABASE $db')
-  for (const table of ['meta', 'names', 'points', 'readable']) {
-    await database.ask(String(read(`${table}.sql`)).replaceAll('released.', () => '$db.'))
-    if (table === 'readable') continue
-    const query = `INSERT INTO ${database.options.database}.${table} FORMAT Native`
-    const url = `${database.options.urls[0]}/?${new URLSearchParams({ query })}`
-    expect(await (await fetch(url, { method: 'POST', body: read(`${table}.native`) })).text()).toBe('')
+async function loadFixture(database: TestDatabase, folder: string, name = 'clickhouse'): Promise<void> {
+  execFileSync('tar', ['-xzf', `test/fixtures/released/${name}.tar.gz`, '-C', folder])
+  for (const [i, url] of database.options.urls.entries()) {
+    await database.ask('CREATE DATABASE $db', url)
+    for (const table of ['meta', 'names', 'points_local', 'points', 'readable']) {
+      const file = path.join(folder, i === 0 ? 'tables' : `tables-${i + 1}`, table)
+      if (!existsSync(`${file}.sql`)) continue
+      await database.ask(
+        readFileSync(`${file}.sql`, 'utf8').replaceAll('released', () => '$db'),
+        url,
+      )
+      if (!existsSync(`${file}.native`)) continue
+      const search = new URLSearchParams({ query: `INSERT INTO ${database.options.database}.${table} FORMAT Native` })
+      const response = await fetch(`${url}/?${search}`, { method: 'POST', body: readFileSync(`${file}.native`) })
+      expect(await response.text()).toBe('')
+    }
   }
 }
 
@@ -48,3 +56,23 @@ test.each([
   await ask("DROP SERIES FROM boiler WHERE unit = 'b'", 'plant')
   expect(await sums()).toEqual(['boiler unit=a | time=0 count=25 sum=296 last=n23 count_1=24'])
 })
+
+test.runIf(SPARE_URL).each(['2f0555ec', 'e2bd38fc'])(
+  'two shards of %s take overwrites, and become three',
+  async (commit) => {
+    const [database, folder] = [TestDatabase.shared('all'), mkdtempSync(path.join(tmpdir(), 'hyperbyte-released-'))]
+    onTestFinished(() => database.drop().then(() => rmSync(folder, { recursive: true })))
+    await loadFixture(database, folder, `clickhouse-${commit}`)
+    const { ask, write, engine } = await openAt(path.join(folder, 'data'), database.extend().engineOptions())
+    onTestFinished(() => engine.close())
+    const writeAt = (time: number) => write(Array.from({ length: 30 }, (_, i) => `m,host=h${i} v=2 ${time}`).join('\n'))
+    const totals = () => ask('SELECT count(v), sum(v) FROM m')
+    await writeAt(1e18)
+    expect(await totals()).toEqual(['m | time=0 count=60 sum=90'])
+    for (let i = 0; i < 6; i++) expect(await ask(`SELECT v FROM m WHERE host = 'h${i}'`)).toHaveLength(2)
+    await engine.clickhouse!.addShards(false)
+    for (const time of [1e18, 1.1e18, 1.2e18]) await writeAt(time)
+    expect(await totals()).toEqual(['m | time=0 count=90 sum=180'])
+    expect(await database.countByShard()).not.toContain(0)
+  },
+)

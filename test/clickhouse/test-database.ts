@@ -7,9 +7,11 @@ import { CLUSTER } from './local-clickhouse.js'
 
 const SHARED_URLS = process.env['HYPERBYTE_TEST_CLICKHOUSE']?.split(',') ?? []
 const SHARED_CLUSTER = process.env['HYPERBYTE_TEST_CLICKHOUSE_CLUSTER'] ?? ''
+/** Only the ClickHouse that the tests have started has a shard to add. */
+export const SPARE_URL = process.env['HYPERBYTE_TEST_CLICKHOUSE_SPARE']
 
 export class TestDatabase {
-  readonly options: ClickHouseOptions
+  options: ClickHouseOptions
 
   /** One URL is used without a cluster. */
   constructor(urls: readonly string[], cluster = CLUSTER) {
@@ -28,6 +30,19 @@ export class TestDatabase {
 
   static shared(shards: 'one' | 'all'): TestDatabase {
     return new TestDatabase(shards === 'one' ? SHARED_URLS.slice(0, 1) : SHARED_URLS, SHARED_CLUSTER)
+  }
+
+  /** Nodes that start from now on have these servers; by default, the three shared ones. */
+  extend(urls: readonly string[] = [...SHARED_URLS, SPARE_URL!], cluster = CLUSTER): this {
+    this.options = { ...this.options, urls, cluster }
+    return this
+  }
+
+  /** The number of stored values on each shard, without overwritten ones. */
+  async countByShard(condition = 'true'): Promise<number[]> {
+    const table = (await this.ask('EXISTS $db.points_local')) === '1' ? 'points_local' : 'points'
+    const sql = `SELECT count() FROM $db.${table} FINAL WHERE ${condition}`
+    return (await Promise.all(this.options.urls.map((url) => this.ask(sql, url)))).map(Number)
   }
 
   /** Ids of policies and tokens of inserts must be random. */

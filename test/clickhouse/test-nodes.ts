@@ -22,14 +22,14 @@ export class TestNodes {
   hook: Hook = () => undefined
 
   /** They have the database `db`. */
-  static async open(count: number): Promise<TestNodes> {
+  static async open(count: number, level = 8): Promise<TestNodes> {
     const nodes = new TestNodes()
     onTestFinished(async () => {
       nodes.hook = () => undefined
       for (const engine of nodes.#engines) await engine.remove()
       await nodes.database.drop()
     })
-    for (let node = 1; node <= count; node++) await nodes.#add(node)
+    for (let node = 1; node <= count; node++) await nodes.#add(node, level)
     await nodes.at(1).ask('CREATE DATABASE db', '')
     return nodes
   }
@@ -39,7 +39,12 @@ export class TestNodes {
   }
 
   async restart(node: number): Promise<void> {
-    this.#engines[node - 1] = await this.at(node).reopen()
+    await this.at(node).engine.close()
+    this.#engines[node - 1] = await this.#open(node, this.at(node).dataDir)
+  }
+
+  raiseLevel(level: number): Promise<void> {
+    return this.#agreement(1).change({ kind: 'raise-level', level, instance: this.at(1).engine.replica.instanceId })
   }
 
   /** Holds back the node's next statement that matches, until `release`. */
@@ -70,7 +75,7 @@ export class TestNodes {
     return Number(await this.database.ask(`SELECT count() FROM $db.points WHERE ${isUnlisted}`))
   }
 
-  async #add(node: number): Promise<void> {
+  #open(node: number, dataDir: string): Promise<TestEngine> {
     const post: HttpPost = async (request) => {
       const sql = Buffer.from(request.body[0]).toString()
       await this.hook(node, sql, 'before')
@@ -79,10 +84,14 @@ export class TestNodes {
       return response
     }
     const options = { ...this.database.engineOptions({ post, ifOwned: 'join' }), agreement: this.#agreement(node) }
-    this.#engines.push(await openAt(await mkdtemp(path.join(tmpdir(), 'hyperbyte-node-')), options))
+    return openAt(dataDir, options)
+  }
+
+  async #add(node: number, level: number): Promise<void> {
+    this.#engines.push(await this.#open(node, await mkdtemp(path.join(tmpdir(), 'hyperbyte-node-'))))
     this.#applying.set(node, new SerialQueue())
     const { replica } = this.at(1).engine
-    if (node === 1) await this.#agreement(1).change({ kind: 'raise-level', level: 5, instance: replica.instanceId })
+    if (node === 1) await this.raiseLevel(level)
     else await this.at(node).engine.replica.takeState(replica.readState(), replica.appliedIndex)
   }
 

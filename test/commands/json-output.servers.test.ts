@@ -22,6 +22,7 @@ const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))
 
 /** Files of ours and documents of the server, which no command prints. */
 const NOT_PRINTED = /^hyperbyte\.(import\.state|export\.(columns|policy)|sample|backfill\.plan\/1)/
+const NEED_CLICKHOUSE = ['hyperbyte.cluster.add-shards/1']
 
 const QUERY_LOG = ['SHOW+DATABASES', 'SELECT+*+FROM+cpu', 'SELECT']
   .map((text) => `::1 - - [01/Jan/2026:00:00:00 +0000] "GET /query?db=d&q=${text} HTTP/1.1" 200 9 "-" "curl" id 1`)
@@ -257,7 +258,7 @@ test('every document that the sources name is printed here and documented', () =
       .flatMap((file) => readFileSync(path.join(SOURCES, file), 'utf8').match(/hyperbyte\.[a-z.-]+\/\d+/g) ?? [])
       .filter((schema) => !NOT_PRINTED.test(schema)),
   )
-  expect([...named].filter((schema) => !printed.has(schema))).toEqual([])
+  expect([...named].filter((schema) => !printed.has(schema))).toEqual(NEED_CLICKHOUSE)
   expect([...documented.keys()].filter((schema) => !named.has(schema))).toEqual([])
 })
 

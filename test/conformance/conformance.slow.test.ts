@@ -15,6 +15,7 @@ import { afterAll, beforeAll, describe, expect } from 'vitest'
 import { TestDatabase } from '../clickhouse/test-database.js'
 import { needs } from '../support/needs.js'
 import { isTierTest, startColdServer } from './cold-server.js'
+import { growUnder } from './grow-under.js'
 import type { Answer } from './harness/answer.js'
 import { compareAnswers, type Difference, withoutClock } from './harness/compare-answers.js'
 import { type Case, parseCases, type Step } from './harness/parse-cases.js'
@@ -30,7 +31,7 @@ const ONLY = process.env['HYPERBYTE_CASES']?.split(',')
 const INDEX = (process.env['HYPERBYTE_INFLUXD_INDEX'] ?? 'tsi1') as IndexVersion
 const REPORT = process.env['HYPERBYTE_CONFORMANCE_REPORT']
 /** Of a ClickHouse; absent: our server has Parquet files. */
-const SHARDS = process.env['HYPERBYTE_TEST_SHARDS'] as 'one' | 'all' | undefined
+const SHARDS = process.env['HYPERBYTE_TEST_SHARDS'] as 'one' | 'all' | 'grown' | undefined
 
 const isOursRun = MODE !== 'record'
 const isInfluxdRun = MODE !== 'recorded'
@@ -78,7 +79,7 @@ function describeTheme(theme: string): void {
   const recording = existsSync(recordedPath) ? parseRecording(readFileSync(recordedPath, 'utf8')) : new Map()
   const fresh = new Map<string, Answer>()
   const nowNs = BigInt(Date.now()) * 1_000_000n
-  const clickhouse = SHARDS && TestDatabase.shared(SHARDS)
+  const clickhouse = SHARDS && TestDatabase.shared(SHARDS === 'one' ? 'one' : 'all')
   let ours: RunContext
   let influxd: RunContext
 
@@ -89,7 +90,8 @@ function describeTheme(theme: string): void {
       return context
     }
     if (isInfluxdRun) influxd = await open(startInfluxd(INDEX))
-    if (isOursRun)
+    if (SHARDS === 'grown') ours = await open(growUnder(clickhouse!, file.dataSets.flatMap(readDataSet), nowNs))
+    else if (isOursRun)
       ours = await open(isTierTest ? startColdServer() : startHyperbyte({ env: clickhouse?.environment ?? {} }))
   })
 
@@ -118,9 +120,12 @@ function describeTheme(theme: string): void {
   }
 }
 
+function readDataSet(name: string): readonly Case[] {
+  return parseCases(readFileSync(path.join(FOLDER, 'data', `${name}.txt`), 'utf8')).cases
+}
+
 async function loadDataSet(context: RunContext, name: string): Promise<void> {
-  const { cases } = parseCases(readFileSync(path.join(FOLDER, 'data', `${name}.txt`), 'utf8'))
-  for (const each of cases) {
+  for (const each of readDataSet(name)) {
     const answers = await runCase(context, { ...each, isScenario: false })
     const bad = answers.find((answer) => answer.status >= 300 || answer.body.includes('"error"'))
     if (bad) throw new Error(`${context.server.name} refuses data set ${name}: ${each.title}\n${bad.body}`)

@@ -57,6 +57,7 @@ const HTTP = `
   401 401 401 403 403 400  POST /api/v1/backups
   401 401 401 403 403 400  GET /api/v1/clickhouse/backup
   401 401 401 403 403 400  POST /api/v1/clickhouse/backup
+  401 401 401 403 403 400  POST /api/v1/clickhouse/shards
   401 401 401 403 403 200  GET /api/v1/events
   401 401 401 403 403 200  GET /api/v1/jobs
   401 401 401 403 403 409  POST /api/v1/jobs/cancel?id=99

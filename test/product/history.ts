@@ -113,6 +113,8 @@ export type Step = { readonly node?: number } & (
   | SeamStep
   | { readonly kind: 'undo-repair' | 'drop-repair' }
   | { readonly kind: 'backup' }
+  /** `meanwhile` arrives when the nodes know the new shard, but have not added it. */
+  | { readonly kind: 'add-shards'; readonly meanwhile: Write }
   | Restore
   | { readonly kind: 'export'; readonly format: string; readonly isByDay: boolean }
   | { readonly kind: 'backfill'; readonly isOffline: boolean }

@@ -9,6 +9,7 @@ import { Run } from './run.js'
 import { SeamRun } from './seam/seam-run.js'
 import { isSeamStep, type SeamStep } from './seam/seam-step.js'
 import type { World } from './sites/site.js'
+import { addShards } from './steps/add-shards.js'
 import * as change from './steps/change-rows.js'
 import { FeedCopy } from './steps/feed-copy.js'
 import { jumpClock } from './steps/jump-clock.js'
@@ -125,6 +126,8 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
       run.transcript.push('read the views')
       await settleViews(run)
       return true
+    case 'add-shards':
+      return await addShards(run, step.meanwhile)
     case 'tier':
       return await tier(run)
     case 'backup':

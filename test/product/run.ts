@@ -112,7 +112,15 @@ export class Run {
     const tierUrl = `s3://bucket/${path.basename(this.folder)}-${path.basename(folder)}`
     const seed = this.setting.tuning
     const layout = this.place?.layout ?? (seed % 4 === 2 ? 'per-measurement' : 'shared')
-    return { folder, seed, layout, tuning: this.place?.tuning ?? seed, tierUrl, environment: this.#environment }
+    return {
+      ...this.place,
+      folder,
+      seed,
+      layout,
+      tuning: this.place?.tuning ?? seed,
+      tierUrl,
+      environment: this.#environment,
+    }
   }
 
   async open(world: World, place: Place, fill?: Fill): Promise<Site> {

@@ -2,10 +2,10 @@ import { ClientError } from '../../client/client-error.js'
 import { OperationError } from '../failure/operation-error.js'
 
 /** For a request about nodes, which the server refuses when one of them is away. */
-export function refuseConflict(error: unknown): never {
+export function refuseConflict(error: unknown, hint = 'hyperbyte cluster status shows which nodes are up'): never {
   if (!(error instanceof ClientError) || error.status !== 409) throw error
   throw new OperationError(error.message, {
     exit: 'conflict',
-    hint: 'hyperbyte cluster status shows which nodes are up',
+    hint,
   })
 }

@@ -22,6 +22,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'backup show': ['backup list', 'backup verify', 'restore'],
   'backup verify': ['backup list', 'restore'],
   cluster: ['cluster remove', 'debug status', 'top'],
+  'cluster add-shards': ['debug status', 'doctor', 'backup'],
   'cluster forget': ['cluster remove', 'backup', 'serve'],
   'cluster remove': ['cluster status', 'cluster forget'],
   'cluster repair': ['cluster status', 'debug diff'],

@@ -1,7 +1,7 @@
 /** The status of the ClickHouse that has a node's rows. Its troubles are servers that are away, full disks, and merges that fall behind. */
 
 import type { Engine } from '../../engine/index.js'
-import { count, listOf, object, optional, type Shape, text } from '../documents/read-shape.js'
+import { count, flag, listOf, object, optional, type Shape, text } from '../documents/read-shape.js'
 import { formatBytes } from '../text/format-number.js'
 import { metricGroup } from './metric-group.js'
 import type { Section, SectionSources, Trouble } from './section.js'
@@ -28,6 +28,10 @@ const server = object({
   byteCount: count,
   valueCount: count,
   freeBytes: count,
+  /** Its shard gets no points until it is added. */
+  isSpare: flag,
+  /** From when its shard gets current points of all policies; null = it does now, or is spare. */
+  pointsFrom: optional(text),
 })
 
 const read = object({
@@ -103,10 +107,10 @@ function measure({ clickhouse }: Engine): ClickHouseSample | null {
   return {
     ...{ database, fault, insertCount, failedInsertCount: failedCount, insertSeconds: insertMs / 1000 },
     ...{ valueCount, waitingBytes },
-    servers: servers.map(({ url, fault, facts }) => {
+    servers: servers.map(({ url, fault, facts, ...share }) => {
       const { version = '', shard = 0, partCount = 0, byteCount = 0, valueCount = 0, freeBytes = 0 } = facts ?? {}
       const { partitionPartCount = 0 } = facts ?? {}
-      return { url, fault, version, shard, partCount, partitionPartCount, byteCount, valueCount, freeBytes }
+      return { url, fault, version, shard, partCount, partitionPartCount, byteCount, valueCount, freeBytes, ...share }
     }),
   }
 }
@@ -124,7 +128,7 @@ function reasons({ fault, servers }: ClickHouseSample): Trouble[] {
   })
 }
 
-export function serverTroubles(facts: Omit<Shape<typeof server>, 'fault'>): Trouble[] {
+export function serverTroubles(facts: Omit<Shape<typeof server>, 'fault' | 'isSpare' | 'pointsFrom'>): Trouble[] {
   const { url, freeBytes, byteCount, partCount, partitionPartCount } = facts
   const troubles: Trouble[] = []
   if (freeBytes < Math.max(FREE_CRITICAL, byteCount * FREE_SHARE_WARNED)) {
@@ -146,12 +150,13 @@ export function serverTroubles(facts: Omit<Shape<typeof server>, 'fault'>): Trou
 
 function describe(state: ClickHouseSample, printTable: (heading: string[], rows: string[][]) => string): string[] {
   const { database, insertCount, failedInsertCount, valueCount, servers } = state
-  const rows = servers.map(({ url, fault, shard, version, partCount, byteCount, freeBytes }) => {
+  const rows = servers.map(({ url, fault, shard, version, partCount, byteCount, freeBytes, isSpare, pointsFrom }) => {
+    const since = isSpare ? 'after cluster add-shards' : pointsFrom === null ? 'now' : `from ${pointsFrom}`
     const sizes = fault === null ? [String(partCount), formatBytes(byteCount), formatBytes(freeBytes)] : ['–', '–', '–']
-    return [url, String(shard || '–'), fault === null ? 'up' : 'away', version, ...sizes]
+    return [url, String(shard || '–'), fault === null ? 'up' : 'away', version, ...sizes, fault === null ? since : '–']
   })
   return [
-    printTable(['CLICKHOUSE', '#SHARD', 'STATE', 'VERSION', '#PARTS', '#SIZE', '#DISK FREE'], rows),
+    printTable(['CLICKHOUSE', '#SHARD', 'STATE', 'VERSION', '#PARTS', '#SIZE', '#DISK FREE', 'GETS POINTS'], rows),
     `database ${database}; this node has made ${insertCount} inserts of ${valueCount} values, and ${failedInsertCount} have failed`,
     '',
   ]

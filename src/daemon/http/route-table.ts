@@ -13,6 +13,7 @@ import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { serveChanges } from './routes/changes.js'
 import { CHECKPOINTS_PATH, serveCheckpoints } from './routes/checkpoints.js'
 import { serveClickHouseBackup } from './routes/clickhouse-backup.js'
+import { serveAddShards } from './routes/clickhouse-shards.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
@@ -206,6 +207,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
+  ['/api/v1/clickhouse/shards', control(['POST'], serveAddShards)],
   ['/api/v1/events', api('monitor', ['GET'], serveEvents)],
   ['/api/v1/jobs', api('monitor', ['GET'], serveJobs)],
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],

@@ -2,6 +2,7 @@
  * Has ClickHouse back up the points of all shards, then the names, then the metadata. In this order each row has its name, and the
  * metadata has no lower epoch than the names. A delete between the first two steps would take names whose rows the backup has, so it
  * makes the backup void. That window is short: a BACKUP chooses its parts when it starts, and the next one starts while it copies.
+ * Shards that are added in that window make it void too.
  */
 
 import { epochOf } from '../metadata/clickhouse-state.js'
@@ -11,6 +12,7 @@ import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import type { Settings } from './server.js'
 import type { Servers } from './servers.js'
+import type { ShardLayout } from './shard-layout.js'
 import type { StoredMeta } from './stored-meta.js'
 
 /** Lets ClickHouse back up the rows of an engine, or of a server. */
@@ -29,6 +31,8 @@ export interface BackupOrigin {
   readonly timeNs: string
   /** Of the points on all shards. */
   readonly byteCount: number
+  /** Absent: the server has an older version. */
+  readonly layout?: ShardLayout
 }
 
 export interface TableBackupRequest extends BackupPlaces {
@@ -39,13 +43,11 @@ export interface TableBackupRequest extends BackupPlaces {
 export type BackupStep =
   | { readonly kind: 'progress'; readonly tasks: readonly TaskProgress[] }
   | { readonly kind: 'void' }
-  | {
+  | ({
       readonly kind: 'done'
       readonly tasks: readonly TaskProgress[]
       readonly databases: readonly string[]
-      /** Of the shards. */
-      readonly weights: readonly number[]
-    }
+    } & ShardLayout)
 
 interface BackupParts {
   readonly state: Metadata
@@ -57,6 +59,7 @@ export function tableBackupsOf(parts: BackupParts): TableBackups {
   const { state, servers } = parts
   return {
     origin: async () => {
+      await state.options.agreement?.catchUp('metadata', 'a backup')
       servers.check()
       const sizes = new Map(servers.states.map(({ facts }) => [facts?.shard, facts?.byteCount ?? 0]))
       return {
@@ -64,6 +67,7 @@ export function tableBackupsOf(parts: BackupParts): TableBackups {
         node: state.options.agreement?.node ?? 0,
         timeNs: String(state.options.nowNs()),
         byteCount: [...sizes.values()].reduce((sum, size) => sum + size, 0),
+        layout: servers.layout,
       }
     },
     run: (request) => backUpTables(parts, request),
@@ -72,6 +76,8 @@ export function tableBackupsOf(parts: BackupParts): TableBackups {
 
 async function* backUpTables(parts: BackupParts, request: TableBackupRequest): AsyncGenerator<BackupStep> {
   const { state, servers, meta } = parts
+  servers.check()
+  const { layout } = servers
   const { points, names, meta: metaTable } = backupTablesOf(servers)
   const id = `hyperbyte-backup-${Buffer.from(state.options.randomBytes(8)).toString('hex')}`
   const tasks = new BackupTasks(servers, request, id)
@@ -89,11 +95,10 @@ async function* backUpTables(parts: BackupParts, request: TableBackupRequest): A
       }
       for await (last of tasks.until('isCopying')) yield { kind: 'progress', tasks: last }
     }
-    if ((await lastRemovalOf(parts)) === removalsBefore) {
+    if ((await lastRemovalOf(parts)) === removalsBefore && servers.shardCount === points.length) {
       const databases = [...state.meta.databases.keys()]
-      const { weights } = servers.states.find(({ facts }) => facts !== null)!.facts!
       for await (last of tasks.until('isDone')) yield { kind: 'progress', tasks: last }
-      return yield { kind: 'done', tasks: last, databases, weights }
+      return yield { kind: 'done', tasks: last, databases, ...layout }
     }
   } finally {
     await tasks.cancel()

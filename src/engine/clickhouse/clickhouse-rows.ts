@@ -6,7 +6,8 @@
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { makePolicyId } from '../metadata/clickhouse-state.js'
+import { SerialQueue } from '../domain/work/serial-queue.js'
+import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-state.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import { allRowsOf } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -16,16 +17,19 @@ import { ROWS_IN_CLICKHOUSE } from '../ports/clickhouse-options.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { CheckedRows, RowStore, StoreRefusals } from '../state/row-store.js'
 import { numberedGroupOf, numberShardGroups } from '../write/catalog-writers.js'
+import { type AddedShards, addShards, printMidnight } from './add-shards.js'
 import { type TableBackups, tableBackupsOf } from './back-up-tables.js'
 import { ClickHouseReader } from './clickhouse-reader.js'
 import { DeletedMasks } from './deleted-masks.js'
 import { type InsertCounts, Inserts } from './inserts.js'
 import { NameListing } from './name-listing.js'
 import { NameMirror } from './name-mirror.js'
+import { Placement, startOfShare } from './placement.js'
 import type { ServerFacts } from './read-facts.js'
 import { Removals } from './removals.js'
 import { FIRST_SHARD } from './schema.js'
 import { Servers, troubleOf } from './servers.js'
+import { firstShardCountOf } from './shard-layout.js'
 import { isInRange } from './sql-text.js'
 import { StoredMeta } from './stored-meta.js'
 import type { SharedNames } from './with-rows-in-clickhouse.js'
@@ -63,6 +67,10 @@ export interface ClickHouseStatus extends InsertCounts {
     readonly url: string
     readonly fault: string | null
     readonly facts: ServerFacts | null
+    /** Its shard gets no points until it is added. */
+    readonly isSpare: boolean
+    /** The time of RFC 3339 from which its shard gets current points of all policies; null = it does now, or is spare. */
+    readonly pointsFrom: string | null
   }[]
 }
 
@@ -71,6 +79,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   readonly reader: ClickHouseReader
   readonly writer: RowStore['writer']
   readonly backups: TableBackups
+  readonly addShards: (isDryRun: boolean) => Promise<AddedShards>
   readonly #state: Metadata
   readonly #changes: MetadataChanges
   readonly #servers: Servers
@@ -87,7 +96,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   #loggedFault: string | null = null
 
   constructor(state: Metadata, changes: MetadataChanges) {
-    const servers = new Servers(state.options.clickhouse!)
+    const servers = new Servers(state.options.clickhouse!, () => state.meta.clickhouse?.shardCount ?? 1)
     const meta = new StoredMeta(servers, () => state.meta)
     const mirror = new NameMirror(state, servers)
     const removals = new Removals({ state, changes, servers, meta, mirror })
@@ -97,11 +106,13 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#meta = meta
     this.#mirror = mirror
     this.#listing = new NameListing(state, servers, meta, mirror)
-    this.#inserts = new Inserts(state, servers, this.#listing)
+    this.#inserts = new Inserts(state, servers, this.#listing, new Placement({ state, changes, servers, meta }))
     this.#removals = removals
     this.#masks = new DeletedMasks(servers, state.options.monotonicMs)
     this.reader = new ClickHouseReader(state, servers)
     this.backups = tableBackupsOf({ state, servers, meta })
+    const growing = new SerialQueue()
+    this.addShards = (isDryRun) => growing.run(() => addShards({ state, changes, servers, meta }, isDryRun))
     const applyMeta = (command: MetaCommand) => this.#applyMeta(command)
     this.writer = {
       applyMeta,
@@ -121,7 +132,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     const { meta, options } = this.#state
     const { ifOwned, database } = options.clickhouse!
     await this.#servers.probe()
-    if (ifOwned !== 'adopt') await this.#servers.createTables(meta.databases.size === 0)
+    await this.#servers.createTables(ifOwned !== 'adopt' && meta.databases.size === 0)
     this.#servers.checkCurrent(FIRST_SHARD)
     for (const { creationFault } of this.#servers.states) {
       if (creationFault !== null) options.log.warn('a replica of ClickHouse is left out', { error: creationFault })
@@ -139,6 +150,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
       const hint = `check clickhouse.url and clickhouse.database ("${database}"); only if its nodes are lost, start one with --adopt and an empty data directory: that locks them out`
       throw new HyperbyteError('conflict', fault, { hint })
     }
+    await this.#servers.replaceBareKeys()
     await this.#mirror.look()
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
   }
@@ -161,6 +173,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
         url: each.server.url,
         fault: troubleOf(each),
         facts: each.facts,
+        ...this.#shareOf(each.facts),
       })),
     }
   }
@@ -232,6 +245,18 @@ export class ClickHouseRows implements RowStore, SharedNames {
 
   get #fault(): string | null {
     return this.#servers.fault ?? this.#meta.fault
+  }
+
+  #shareOf(facts: ServerFacts | null): { isSpare: boolean; pointsFrom: string | null } {
+    const { meta, options } = this.#state
+    const { shard = 0, layout = null } = facts ?? {}
+    const { claims = [], shardCount = 0 } = meta.clickhouse ?? {}
+    const isLater = shard > (layout === null ? this.#servers.shardCount : firstShardCountOf(layout))
+    if (!isLater || shard > shardCount) return { isSpare: isLater, pointsFrom: null }
+    const starts = policyIdsOf(meta).flatMap(
+      (id) => printMidnight(startOfShare(claims, id, shard, options.nowNs())) ?? [],
+    )
+    return { isSpare: false, pointsFrom: starts.sort().at(-1) ?? null }
   }
 
   #newId(): string {

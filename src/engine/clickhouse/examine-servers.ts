@@ -60,7 +60,7 @@ function privilegesOf({ database, cluster }: ClickHouseAccess, facts: ServerFact
   return { serving, backups }
 }
 
-async function notGranted(server: Server, privileges: readonly string[]): Promise<string[]> {
+export async function notGranted(server: Server, privileges: readonly string[]): Promise<string[]> {
   const missing: string[] = []
   for (const privilege of privileges) {
     const answer = await server.run({ sql: `CHECK GRANT ${privilege}`, timeoutMs: ANSWER_MS_MAX })

@@ -1,5 +1,5 @@
 /**
- * Joins waiting writes into one INSERT, because each INSERT makes a part that ClickHouse must merge. A write is never split. It has
+ * Joins waiting writes into one INSERT for each shard, because each INSERT makes a part that ClickHouse must merge. A write has
  * ended when ClickHouse has its names and its values.
  */
 
@@ -11,6 +11,7 @@ import type { Metadata } from '../state/engine-metadata.js'
 import type { CheckedRows } from '../state/row-store.js'
 import { countValues, encodeValues, VALUE_BYTES } from './encode-values.js'
 import type { NameListing } from './name-listing.js'
+import type { Placement } from './placement.js'
 import { type Quorum, quorumOf } from './replicas.js'
 import { ClickHouseError, type Settings } from './server.js'
 import type { Servers } from './servers.js'
@@ -48,6 +49,7 @@ export class Inserts {
   readonly #options: ClickHouseOptions
   readonly #servers: Servers
   readonly #listing: NameListing
+  readonly #placement: Placement
   readonly #waiting: Waiting[] = []
   readonly #running = new Set<Promise<void>>()
   /** Of inserts that have ended. New memory costs a page fault for every 84 values. */
@@ -56,11 +58,12 @@ export class Inserts {
   #startedMs = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | undefined
 
-  constructor(state: Metadata, servers: Servers, listing: NameListing) {
+  constructor(state: Metadata, servers: Servers, listing: NameListing, placement: Placement) {
     this.#state = state
     this.#options = state.options.clickhouse!
     this.#servers = servers
     this.#listing = listing
+    this.#placement = placement
   }
 
   get waitingBytes(): number {
@@ -141,9 +144,7 @@ export class Inserts {
     const { agreement, monotonicMs } = this.#state.options
     const startedMs = monotonicMs()
     const epoch = await this.#list(writes)
-    const memory = this.#takeMemory(valueCount * VALUE_BYTES)
-    await this.#insert(encodeValues(writes, valueCount, memory), this.#settingsOf(writes))
-    if (memory.byteLength <= KEPT_BYTES_MAX) this.#spareMemory.push(memory)
+    await this.#insertAll(await this.#placement.place(writes).catch(throwExplained), this.#settingsOf(writes))
     try {
       // A delete that began before this moment may have seen no rows, and removed their names. A later one sees the rows.
       await agreement?.catchUp('metadata', 'a write')
@@ -157,15 +158,30 @@ export class Inserts {
     this.counts.insertMs += monotonicMs() - startedMs
   }
 
+  /** Waits for all shards also after a failure, so that no insert overtakes the client's next one. */
+  async #insertAll(byShard: readonly (readonly CheckedRows[])[], settings: Settings): Promise<void> {
+    const send = async (shard: number, writes: readonly CheckedRows[]): Promise<void> => {
+      const valueCount = writes.reduce((sum, { batch }) => sum + countValues(batch), 0)
+      const memory = this.#takeMemory(valueCount * VALUE_BYTES)
+      await this.#insert(shard, encodeValues(writes, valueCount, memory), settings)
+      if (memory.byteLength <= KEPT_BYTES_MAX / byShard.length) this.#spareMemory.push(memory)
+    }
+    const results = await Promise.allSettled(
+      byShard.flatMap((writes, i) => (writes.length > 0 ? send(i + 1, writes) : [])),
+    )
+    const errors = results.flatMap((result) => (result.status === 'rejected' ? (result.reason as HyperbyteError) : []))
+    if (errors.length === 0) return
+    const telling = errors.find(({ code, cause }) => code === 'write-timeout' || isDiskFull(cause))
+    throw telling ?? (errors.length < results.length ? asUnconfirmed(errors[0]) : errors[0])
+  }
+
   #takeMemory(byteCount: number): ArrayBuffer {
     const spare = this.#spareMemory.pop()
     return spare !== undefined && spare.byteLength >= byteCount ? spare : new ArrayBuffer(byteCount)
   }
 
   async #list(writes: readonly CheckedRows[]): Promise<number> {
-    const epoch = await this.#listing.list(writes, this.#quorumOf(writes)).catch((error) => {
-      throw isDiskFull(error) ? asFullDisk(error) : error
-    })
+    const epoch = await this.#listing.list(writes, this.#quorumOf(writes)).catch(throwExplained)
     for (const { runtime, policy, batch, order } of writes) {
       if (this.#state.policy(runtime.name, policy.name)?.id !== policy.id) continue
       for (const part of batch.measurements) this.#state.indexSeries(runtime, part, order.client ?? '')
@@ -173,10 +189,10 @@ export class Inserts {
     return epoch
   }
 
-  async #insert(body: readonly Uint8Array[], settings: Settings): Promise<void> {
+  async #insert(shard: number, body: readonly Uint8Array[], settings: Settings): Promise<void> {
     const { monotonicMs } = this.#state.options
     const statement = {
-      sql: `INSERT INTO ${this.#servers.tables.points} FORMAT Native`,
+      sql: `INSERT INTO ${this.#servers.tables.localPoints} FORMAT Native`,
       body,
       settings,
       timeoutMs: INSERT_MS_MAX,
@@ -185,7 +201,7 @@ export class Inserts {
     let doubt: ClickHouseError | null = null
     for (;;) {
       try {
-        await this.#servers.use(null, (server) => server.run(statement))
+        await this.#servers.use(shard, (server) => server.run(statement))
         return
       } catch (error) {
         if (isDiskFull(error)) throw asFullDisk(error)
@@ -210,12 +226,8 @@ export class Inserts {
       insert_deduplicate: 1,
       input_format_defaults_for_omitted_fields: 1,
       async_insert: 0,
-      distributed_foreground_insert: 1,
       max_partitions_per_insert_block: 0,
-      // A replica that is behind can take rows, unlike one that is read-only.
-      fallback_to_stale_replicas_for_distributed_queries: 1,
-      distributed_insert_skip_read_only_replicas: 1,
-      ...(this.#servers.replicaCount > 1 && { insert_quorum: this.#quorumOf(writes), prefer_localhost_replica: 0 }),
+      ...(this.#servers.replicaCount > 1 && { insert_quorum: this.#quorumOf(writes) }),
     }
   }
 }
@@ -225,6 +237,10 @@ function isDiskFull(error: unknown): error is ClickHouseError {
     error instanceof ClickHouseError &&
     (error.number === NOT_ENOUGH_SPACE || /No space left on device/.test(error.message))
   )
+}
+
+function throwExplained(error: unknown): never {
+  throw isDiskFull(error) ? asFullDisk(error) : error
 }
 
 function asFullDisk(cause: ClickHouseError): HyperbyteError {

@@ -2,8 +2,9 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
-import { FIRST_SHARD, layoutOf, type Place } from './schema.js'
+import { FIRST_SHARD, type Place } from './schema.js'
 import type { Server } from './server.js'
+import { fitsInto, parseLayout, type ShardLayout } from './shard-layout.js'
 import { stringLiteral } from './sql-text.js'
 
 const CLICKHOUSE_VERSION_MIN = [25, 8] as const
@@ -13,8 +14,14 @@ export const PROBE = { timeoutMs: 10_000, isProbe: true }
 export interface ServerFacts extends Place {
   readonly version: string
   readonly replicaCount: number
-  /** `internal_replication` of its shard. Without it, an insert goes to every replica. */
-  readonly isReplicationInternal: boolean
+  /** Its position among all servers in `remote_servers`. */
+  readonly position: number
+  /** Null without a table of points. */
+  readonly layout: ShardLayout | null
+  /** Whether the database began without a cluster. */
+  readonly beganAlone: boolean
+  /** Whether its sharding key is the bare `series` of earlier versions, which an edit of `remote_servers` makes wrong. */
+  readonly hasBareKey: boolean
   readonly hasTables: boolean
   /** Of the table of points on this server. */
   readonly partCount: number
@@ -30,10 +37,13 @@ export interface ServerFacts extends Place {
 interface ProbeRow {
   readonly version: string
   readonly layout: string
-  readonly engine: string
+  readonly tableEngine: string
+  readonly tableName: string
+  /** The engine of the Distributed table with its arguments; '' = there is none. */
+  readonly distributed: string
   readonly hasKeeper: number
-  /** Shard, weight, whether it is this server, address, and `internal_replication` of each replica. */
-  readonly replicas: readonly (readonly [number, number, number, string, number])[]
+  /** Shard, weight, whether it is this server, and address of each replica. */
+  readonly replicas: readonly (readonly [number, number, number, string])[]
   readonly partitions: readonly [partCountMax: string, hasMasks: number]
   readonly totals: readonly [parts: string, bytes: string, values: string]
   readonly freeBytes: string
@@ -55,24 +65,28 @@ export async function readFacts(
       refuse(`has version ${version}; ${yearMin}.${monthMin} or newer is needed`)
   }
   const inDatabase = `database = ${stringLiteral(database)}`
-  const points = stringLiteral(cluster === '' ? 'points' : 'points_local')
+  const isOfPoints = `name IN ('points'${cluster === '' ? '' : ", 'points_local'"}) AND engine LIKE '%MergeTree'`
   const [row] = await server.rows<ProbeRow>(
-    `SELECT version() AS version, any(comment) AS layout, any(engine) AS engine,
+    `SELECT version() AS version, any(comment) AS layout, any(engine) AS tableEngine, any(name) AS tableName,
+      (SELECT any(engine_full) FROM system.tables
+        WHERE ${inDatabase} AND name IN ('points', 'points_all') AND engine = 'Distributed') AS distributed,
       (sum(ifNull(active_parts, 0)), sum(ifNull(total_bytes, 0)), sum(ifNull(total_rows, 0))) AS totals,
       (SELECT count() > 0 FROM system.tables WHERE database = 'system' AND name = 'zookeeper') AS hasKeeper,
-      (SELECT groupArray((shard_num, shard_weight, is_local, host_name || ':' || toString(port), internal_replication)) FROM system.clusters
+      (SELECT groupArray((shard_num, shard_weight, is_local, host_name || ':' || toString(port))) FROM system.clusters
         WHERE cluster = ${stringLiteral(cluster)}) AS replicas,
       (SELECT (max(partCount), max(isMasked)) FROM
         (SELECT count() AS partCount, max(has_lightweight_delete) AS isMasked FROM system.parts
           WHERE ${inDatabase} AND active GROUP BY table, partition_id)) AS partitions,
-      (SELECT min(unreserved_space) FROM system.disks) AS freeBytes FROM system.tables WHERE ${inDatabase} AND name = ${points}`,
+      (SELECT min(unreserved_space) FROM system.disks) AS freeBytes FROM system.tables WHERE ${inDatabase} AND ${isOfPoints}`,
     PROBE,
   )
-  const replicas = cluster === '' ? ([[FIRST_SHARD, 1, 1, '', 1]] as const) : row.replicas
-  const [shard, , , address, isInternal] =
-    replicas.find(([, , isLocal]) => isLocal) ?? refuse(`is no member of a cluster "${cluster}" in its remote_servers`)
+  const replicas = cluster === '' ? ([[FIRST_SHARD, 1, 1, '']] as const) : row.replicas
+  const position = replicas.findIndex(([, , isLocal]) => isLocal)
+  const [shard, , , address] =
+    replicas[position] ?? refuse(`is no member of a cluster "${cluster}" in its remote_servers`)
   const replicaCount = replicas.filter(([each]) => each === shard).length
-  const isReplicated = row.layout === '' ? cluster !== '' && row.hasKeeper === 1 : row.engine.startsWith('Replicated')
+  const isReplicated =
+    row.layout === '' ? cluster !== '' && row.hasKeeper === 1 : row.tableEngine.startsWith('Replicated')
   if (replicaCount > 1 && !isReplicated) {
     refuse(
       row.layout === ''
@@ -82,12 +96,20 @@ export async function readFacts(
   }
   const weights = [...new Map(replicas.map(([each, weight]) => [each, weight])).values()]
   const place = { shard, weights, replica: isReplicated ? address : null }
-  if (row.layout !== '' && row.layout !== layoutOf(place)) {
-    refuse(`has the tables of "${row.layout}", and is now "${layoutOf(place)}": shards cannot be added or moved`)
+  const layout = parseLayout(shard, row.layout)
+  if (row.layout !== '' && (layout === null || !fitsInto(layout, weights))) {
+    const now = `shard ${shard} of ${weights.length}, weights ${weights.join(':')}`
+    const rule = 'shards can only be appended, and keep their weights; check remote_servers and clickhouse.cluster'
+    refuse(`has the tables of "${row.layout}", and is now "${now}": ${rule}`)
   }
   const [partCount, byteCount, valueCount] = row.totals.map(Number)
   const sizes = { partCount, byteCount, valueCount, freeBytes: Number(row.freeBytes) }
   const partitions = { partitionPartCount: Number(row.partitions[0]), hasMasks: row.partitions[1] === 1 }
-  const replication = { replicaCount, isReplicationInternal: isInternal === 1 }
-  return { ...place, ...sizes, ...partitions, ...replication, version: row.version, hasTables: row.layout !== '' }
+  const tables = {
+    layout,
+    hasTables: layout !== null && (cluster === '' || row.distributed !== ''),
+    beganAlone: row.tableName === 'points',
+    hasBareKey: row.distributed.endsWith(' series)'),
+  }
+  return { ...place, ...sizes, ...partitions, ...tables, replicaCount, position, version: row.version }
 }

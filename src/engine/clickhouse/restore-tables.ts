@@ -18,11 +18,12 @@ import { activePartsOf, partsOf } from './delete-values.js'
 import { syncReplica } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
 import { Servers } from './servers.js'
+import { fitsInto, grownTo, printLayout, type ShardLayout } from './shard-layout.js'
 import { stringLiteral } from './sql-text.js'
 
 export interface TableRestoreRequest extends BackupPlaces {
   /** Of the shards that were backed up. */
-  readonly weights: readonly number[]
+  readonly layout: ShardLayout
   /** Random hexadecimal digits. */
   readonly id: string
   /** Have ClickHouse read the restored parts. RESTORE does not compare their checksums. */
@@ -43,10 +44,11 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
   const prefix = `hyperbyte-restore-${access.database}-`
   const run = (shard: number, sql: string) => servers.use(shard, (server) => server.run({ sql, signal }))
   await servers.probe()
-  checkShards(servers, request.weights)
+  checkShards(servers, request.layout)
   await checkEmpty(servers, access.database)
+  checkLayouts(servers, request.layout, access.database)
   if (request.isDryRun) return 0
-  await servers.createTables(true)
+  await servers.createTables(true, request.layout)
   for (const { creationFault } of servers.states)
     if (creationFault !== null) throw new HyperbyteError('conflict', creationFault)
   const { points, names, meta } = backupTablesOf(servers)
@@ -77,20 +79,32 @@ export async function restoreTables(access: ClickHouseAccess, request: TableRest
   }
 }
 
-/** The weights decide which shard has a series. */
-function checkShards({ states, shards, surplus }: Servers, weights: readonly number[]): void {
+/** The weights decide which shard has a series. Further shards stay empty until they are added. */
+function checkShards({ states, surplus }: Servers, layout: ShardLayout): void {
   if (surplus !== null) throw new HyperbyteError('invalid', surplus)
   for (const { server, facts, fault } of states) {
     if (fault !== null) throw new HyperbyteError('unavailable', fault)
-    if (facts!.weights.join() === weights.join()) continue
-    const [there, here] = [facts!.weights, weights].map((each) => `${each.length} (weights ${each.join(':')})`)
+    if (fitsInto(layout, facts!.weights)) continue
+    const [there, here] = [facts!.weights, layout.weights].map((each) => `${each.length} (weights ${each.join(':')})`)
     const hint =
-      'check clickhouse.cluster; to change the shards, restore into as many as before, and backfill from there'
-    const text = `the backup needs as many shards as it had: ${here}; ClickHouse at ${server.url} has ${there}`
+      'check clickhouse.cluster; for fewer shards or other weights, restore into as many as before, and backfill from there'
+    const text = `the backup needs at least as many shards as it had: ${here}; ClickHouse at ${server.url} has ${there}`
     throw new HyperbyteError('conflict', text, { hint })
   }
+  const shards = states[0].facts!.weights.map((_, i) => i + 1)
   const shard = shards.find((each) => !states.some(({ facts }) => facts!.shard === each))
   if (shard !== undefined) throw new HyperbyteError('invalid', `clickhouse.url names no server of shard ${shard}`)
+}
+
+/** Empty tables may be there, but their layout would say where overwrites go. */
+function checkLayouts({ states }: Servers, wanted: ShardLayout, database: string): void {
+  for (const { server, facts } of states) {
+    const { shard, layout, weights } = facts!
+    const needed = printLayout(shard, grownTo(wanted, weights.slice(0, shard)))
+    if (layout === null || printLayout(shard, layout) === needed) continue
+    const text = `ClickHouse at ${server.url} has the tables of "${printLayout(shard, layout)}", and the backup needs "${needed}"`
+    throw new HyperbyteError('conflict', text, { hint: `run DROP DATABASE ${database} SYNC on each server` })
+  }
 }
 
 async function checkEmpty({ states }: Servers, database: string): Promise<void> {

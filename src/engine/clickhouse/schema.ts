@@ -1,9 +1,10 @@
-/** The tables, which are made once and never altered. docs/internals/formats/clickhouse.md describes them. */
+/** The tables, whose columns never change. docs/internals/formats/clickhouse.md describes them. */
 
 import { hash } from 'node:crypto'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
+import { printLayout, type ShardLayout } from './shard-layout.js'
 import { stringLiteral } from './sql-text.js'
 
 /** The values of the column `type`. In the table of names, 0 marks a series. */
@@ -32,17 +33,21 @@ export interface TableNames {
 /** Where a server stands in its cluster. */
 export interface Place {
   readonly shard: number
-  /** Of all shards. They decide which shard gets a series. */
+  /** Of all shards in its `remote_servers`, also those that are not added yet. */
   readonly weights: readonly number[]
   /** The name of this replica in the Keeper; null = the tables have no replicas. */
   readonly replica: string | null
 }
 
-export function tableNamesOf({ database, cluster }: Pick<ClickHouseAccess, 'database' | 'cluster'>): TableNames {
+/** A database that began without a cluster has its values in `points`. It keeps that name on all shards, so nothing is renamed under a write. */
+export function tableNamesOf(
+  { database, cluster }: Pick<ClickHouseAccess, 'database' | 'cluster'>,
+  beganAlone = false,
+): TableNames {
   const named = (table: string): string => `\`${database}\`.${table}`
   return {
-    points: named('points'),
-    localPoints: named(cluster === '' ? 'points' : 'points_local'),
+    points: named(cluster !== '' && beganAlone ? 'points_all' : 'points'),
+    localPoints: named(cluster === '' || beganAlone ? 'points' : 'points_local'),
     names: named('names'),
     meta: named('meta'),
   }
@@ -73,9 +78,9 @@ export function rangeOfPartition([policy, number]: readonly bigint[]): TimeRange
   return firstDay < 1n ? null : { startNs: firstDay * DAY_NS, endNs: (firstDay + dayCount) * DAY_NS }
 }
 
-/** The comment of a server's table of points. A server that has moved to another place has the wrong series. */
-export function layoutOf({ shard, weights }: Place): string {
-  return `format 1, shard ${shard} of ${weights.length}, weights ${weights.join(':')}`
+/** The number of a time's partition, as the table's PARTITION BY computes it. */
+export function partitionAt(policy: bigint, timeNs: bigint): number {
+  return Number((timeNs / DAY_NS + 3n) / (policy % 2n === 1n ? 7n : 1n))
 }
 
 export function keeperPathOf(database: string, shard: number, table: string): string {
@@ -83,9 +88,13 @@ export function keeperPathOf(database: string, shard: number, table: string): st
 }
 
 /** The statements can be repeated. The last one makes the table that has the layout, so a server with that table is complete. */
-export function createStatements(access: ClickHouseAccess, place: Place): string[] {
+export function createStatements(
+  access: ClickHouseAccess,
+  tables: TableNames,
+  place: Place,
+  layout: ShardLayout,
+): string[] {
   const { database, cluster } = access
-  const tables = tableNamesOf(access)
   const engine = (table: string, version: string[]): string => {
     if (place.replica === null) return `ReplacingMergeTree(${version})`
     const keeper = [keeperPathOf(database, place.shard, table), place.replica].map(stringLiteral)
@@ -98,25 +107,44 @@ export function createStatements(access: ClickHouseAccess, place: Place): string
       ENGINE = ${engine('names', ['version'])} PARTITION BY policy ORDER BY (policy, measurement, startNs, type, id)
       TTL toDateTime(added) + INTERVAL 30 DAY WHERE version % 2 = 0 SETTINGS ${SYNCED}, ${MERGED}`,
   ]
-  const distributed = `CREATE TABLE IF NOT EXISTS ${tables.points} (${POINT_COLUMNS})
-    ENGINE = Distributed(${[cluster, database, 'points_local'].map(stringLiteral)}, series)`
   return [
     `CREATE DATABASE IF NOT EXISTS \`${database}\``,
     ...(place.shard === FIRST_SHARD ? ofFirstShard : []),
-    ...(cluster === '' ? [] : [distributed]),
+    ...(cluster === '' ? [] : [createDistributed(access, tables, layout, 'keep')]),
     `CREATE TABLE IF NOT EXISTS ${tables.localPoints} (${POINT_COLUMNS})
       ENGINE = ${engine('points', [])} PARTITION BY (policy, intDiv(intDiv(time, ${DAY_NS}) + 3, 1 + policy % 2 * 6)) ORDER BY (policy, field, series, time)
-      SETTINGS ${SYNCED}, ${MERGED}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(layoutOf(place))}`,
+      SETTINGS ${SYNCED}, ${MERGED}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(printLayout(place.shard, layout))}`,
   ]
 }
 
+type IfExists = 'keep' | 'replace'
+
+function create(kind: 'TABLE' | 'VIEW', ifExists: IfExists): string {
+  return ifExists === 'keep' ? `CREATE ${kind} IF NOT EXISTS` : `CREATE OR REPLACE ${kind}`
+}
+
+/**
+ * Only older versions use the sharding key. With its modulo, it stays true when shards are appended to `remote_servers`.
+ * Once they are added, a series has no single shard. The table then has no key, so it also refuses inserts.
+ */
+export function createDistributed(
+  { cluster, database }: ClickHouseAccess,
+  { points, localPoints }: TableNames,
+  { weights, firstShardCount }: ShardLayout,
+  ifExists: IfExists,
+): string {
+  const target = [cluster, database, localPoints.split('.').at(-1)!].map(stringLiteral)
+  const key = firstShardCount === undefined ? [`series % ${weights.reduce((sum, weight) => sum + weight)}`] : []
+  return `${create('TABLE', ifExists)} ${points} (${POINT_COLUMNS}) ENGINE = Distributed(${[...target, ...key]})`
+}
+
 /** For ClickHouse's own tools. */
-export function createView({ points, names }: TableNames, database: string): string {
+export function createView({ points, names }: TableNames, database: string, ifExists: IfExists): string {
   // ClickHouse refuses an alias that is also the name of the database.
   const [p, k, n] = ['p', 'k', 'n'].map((alias) => (alias === database ? `${alias}_` : alias))
   const named = (kind: string): string =>
     `(SELECT id, any(measurement) AS m, any(name) AS n FROM ${names} WHERE type ${kind} 0 GROUP BY id)`
-  return `CREATE VIEW IF NOT EXISTS \`${database}\`.readable AS
+  return `${create('VIEW', ifExists)} \`${database}\`.readable AS
     SELECT ${p}.policy AS policy, ${k}.m AS measurement, ${k}.n AS series, ${n}.n AS field, fromUnixTimestamp64Nano(${p}.time, 'UTC') AS time,
       if(${p}.type = 1, ${p}.f, NULL) AS float, if(${p}.type IN (2, 3, 5), ${p}.i, NULL) AS integer, if(${p}.type = 4, ${p}.s, NULL) AS string
     FROM ${points} AS ${p} FINAL GLOBAL JOIN ${named('=')} AS ${k} ON ${k}.id = ${p}.series GLOBAL JOIN ${named('>')} AS ${n} ON ${n}.id = ${p}.field`

@@ -60,6 +60,7 @@ const SETTINGS: Settings = {
   // A limit or a missing shard is an error, never a smaller answer.
   ...Object.fromEntries(OVERFLOW_MODES.map((kind) => [`${kind}_overflow_mode`, 'throw'])),
   skip_unavailable_shards: 0,
+  optimize_skip_unused_shards: 0,
   use_query_cache: 0,
   use_query_condition_cache: 0,
   // Writes and reads use the same replica while it lives.

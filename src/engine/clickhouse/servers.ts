@@ -1,7 +1,7 @@
 /**
  * All servers of a ClickHouse. A probe finds out which of them respond, and which shard each has. ClickHouse is usable while each
  * shard has a server. Otherwise statements fail at once, and those that run are ended. A replica that is behind takes writes,
- * but nothing is read from it.
+ * but nothing is read from it. A shard that is not added yet gets empty tables, because queries reach all shards of the cluster.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -9,10 +9,21 @@ import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
 import { readFacts, type ServerFacts } from './read-facts.js'
 import { explainCreation, findLag } from './replicas.js'
-import { createStatements, createView, FIRST_SHARD, type TableNames, tableNamesOf } from './schema.js'
+import {
+  createDistributed,
+  createStatements,
+  createView,
+  FIRST_SHARD,
+  type TableNames,
+  tableNamesOf,
+} from './schema.js'
 import { ClickHouseError, Server, type Statement } from './server.js'
+import { grownTo, type ShardLayout } from './shard-layout.js'
 
 const CLOSED = 'this server is stopping'
+const ACCESS_DENIED = 497
+/** ALL_CONNECTION_TRIES_FAILED and ALL_REPLICAS_ARE_STALE. ClickHouse also reports these for a shard without the table. */
+const SHARD_MISSING = [279, 369]
 
 export interface ServerState {
   readonly server: Server
@@ -27,16 +38,17 @@ export interface ServerState {
 }
 
 export class Servers {
-  readonly tables: TableNames
   readonly states: readonly ServerState[]
   readonly #access: ClickHouseAccess
+  readonly #agreedShardCount: () => number
   readonly #probing = new Map<ServerState, Promise<void>>()
   #turn = 0
   #isClosed = false
 
-  constructor(access: ClickHouseAccess) {
+  /** The metadata may tell of added shards before a probe does. */
+  constructor(access: ClickHouseAccess, agreedShardCount = () => 1) {
     this.#access = access
-    this.tables = tableNamesOf(access)
+    this.#agreedShardCount = agreedShardCount
     this.states = access.urls.map((url) => ({
       server: new Server(url, access),
       facts: null,
@@ -46,8 +58,23 @@ export class Servers {
     }))
   }
 
+  get tables(): TableNames {
+    return tableNamesOf(
+      this.#access,
+      this.states.some(({ facts }) => facts?.beganAlone),
+    )
+  }
+
+  /** Without the shards that are not added yet. */
   get shardCount(): number {
-    return Math.max(1, ...this.states.map(({ facts }) => facts?.weights.length ?? 0))
+    const known = this.#first?.layout ? [this.#first.layout] : this.states.map(({ facts }) => facts)
+    return Math.max(this.#agreedShardCount(), ...known.map((each) => each?.weights.length ?? 0))
+  }
+
+  /** Only while there is no `fault`. */
+  get layout(): ShardLayout {
+    const { shardCount } = this
+    return grownTo(this.#first!.layout!, this.stateOf(shardCount)!.facts!.layout!.weights.slice(0, shardCount))
   }
 
   get shards(): number[] {
@@ -56,11 +83,11 @@ export class Servers {
 
   /** 0 = the tables have no replicas. */
   get replicaCount(): number {
-    return Math.max(0, ...this.states.map(({ facts }) => (facts?.replica ? facts.replicaCount : 0)))
+    return Math.max(0, ...this.#added.map(({ facts }) => (facts?.replica ? facts.replicaCount : 0)))
   }
 
   get live(): Server[] {
-    return this.states.filter(isUsable).map(({ server }) => server)
+    return this.#added.filter(isUsable).map(({ server }) => server)
   }
 
   liveOf(shard: number): Server[] {
@@ -75,7 +102,10 @@ export class Servers {
     const shard = this.shards.find((each) => this.stateOf(each) === undefined)
     if (shard === undefined) return null
     const candidates = this.states.filter(({ facts }) => facts === null || facts.shard === shard)
-    return candidates.map(troubleOf).join('; ') || `clickhouse.url names no server of shard ${shard}`
+    return (
+      candidates.map(troubleOf).join('; ') ||
+      `clickhouse.url names no server of shard ${shard}: add it, and restart this node`
+    )
   }
 
   /** Says that a shard has more addresses than replicas. Unrelated servers would each get a part of the rows. */
@@ -135,7 +165,7 @@ export class Servers {
         return
       } catch (error) {
         this.#noteFailure(server, error)
-        if (!mayRepeat || !(error instanceof ClickHouseError) || error.number !== 0) throw error
+        if (!mayRepeat || !(error instanceof ClickHouseError) || error.number !== 0) throw this.#explain(error)
       }
     }
   }
@@ -152,20 +182,31 @@ export class Servers {
     await Promise.all(this.#probing.values())
   }
 
+  /** As `probe`, but the facts are from after this call. */
+  async probeAnew(): Promise<void> {
+    await Promise.all(this.#probing.values())
+    await this.probe()
+  }
+
   /**
-   * Makes the tables on the servers that lack them. Once the database is in use, that is only done on a new replica: a shard that has
-   * lost its tables has lost rows. A replica that does not get its tables is left out.
+   * Makes the tables on the servers that lack them. Once the database is in use, an added shard gets them only on a new replica: a shard
+   * that has lost its tables has lost rows. A replica that does not get its tables is left out. `wanted` is for a new database.
    */
-  async createTables(isNodeNew: boolean): Promise<void> {
+  async createTables(isNodeNew: boolean, wanted?: ShardLayout): Promise<void> {
     if (this.surplus !== null) return
     const { database } = this.#access
     const isNew = isNodeNew && (await this.#isUnused())
-    const lacking = this.states.filter(({ facts, fault }) => fault === null && !facts!.hasTables)
-    const allowed = lacking.filter(({ facts }) => isNew || (facts!.replica !== null && this.stateOf(facts!.shard)))
+    const first = this.#first
+    const isAllowed = ({ shard, layout, replica }: ServerFacts) =>
+      isNew || layout !== null || shard > this.shardCount || (replica !== null && this.stateOf(shard))
+    const allowed = this.states.filter(({ facts, fault }) => fault === null && !facts!.hasTables && isAllowed(facts!))
     for (const state of allowed) {
       const { server, facts } = state
+      const { shard, weights } = facts!
+      const layout = grownTo(first?.layout ?? wanted ?? { weights }, weights.slice(0, shard))
+      const place = first?.replica === null ? { ...facts!, replica: null } : facts!
       try {
-        for (const sql of createStatements(this.#access, facts!)) await server.run({ sql })
+        for (const sql of createStatements(this.#access, this.tables, place, layout)) await server.run({ sql })
       } catch (error) {
         if (facts!.replica === null) throw error
         state.creationFault = explainCreation(error as Error, server.url, facts!, database)
@@ -173,15 +214,45 @@ export class Servers {
     }
     for (const { server, facts, creationFault } of allowed) {
       if (facts!.shard === FIRST_SHARD && creationFault === null)
-        await server.run({ sql: createView(this.tables, database) })
+        await server.run({ sql: createView(this.tables, database, 'keep') })
     }
-    if (allowed.length > 0) await this.probe()
+    if (allowed.length > 0) await this.probeAnew()
+  }
+
+  /** This only protects nodes of older versions, which insert through the key. So a missing privilege is no error. */
+  async replaceBareKeys(): Promise<void> {
+    for (const { server, facts } of this.states.filter((state) => isUsable(state) && state.facts!.hasBareKey)) {
+      await server
+        .run({ sql: createDistributed(this.#access, this.tables, facts!.layout!, 'replace') })
+        .catch((error) => {
+          if (error.number !== ACCESS_DENIED) throw error
+        })
+    }
   }
 
   /** Ends the statements that run. Later ones fail. */
   close(): void {
     this.#isClosed = true
     for (const { server } of this.states) server.interrupt(CLOSED, 'all')
+  }
+
+  /** The facts of the first shard, whose tables have the layout of the database. */
+  get #first(): ServerFacts | undefined {
+    const all = this.states.flatMap(({ facts }) => (facts?.shard === FIRST_SHARD && facts.layout ? facts : []))
+    return all.sort((a, b) => b.layout!.weights.length - a.layout!.weights.length)[0]
+  }
+
+  get #added(): ServerState[] {
+    const { shardCount } = this
+    return this.states.filter(({ facts }) => facts !== null && facts.shard <= shardCount)
+  }
+
+  #explain(cause: unknown): unknown {
+    const last = Math.max(...this.#added.map(({ facts }) => facts!.weights.length))
+    const isOfShard = cause instanceof ClickHouseError && SHARD_MISSING.includes(cause.number)
+    if (!isOfShard || last <= this.shardCount) return cause
+    const text = `remote_servers has a new shard, which queries must reach: start it, add its servers to clickhouse.url, and restart a node (${cause.message})`
+    return new HyperbyteError('unavailable', text, { cause })
   }
 
   /** Asks all replicas, because one of them may have a new disk. */
@@ -207,8 +278,11 @@ export class Servers {
     if (error instanceof ClickHouseError && error.isUnsent) state.fault = error.message
   }
 
+  /** In the order in which a query tries them, so that it reads the replica that took the writes. */
   #usableOf(shard: number): ServerState[] {
-    return this.states.filter((state) => isUsable(state) && state.facts!.shard === shard)
+    return this.states
+      .filter((state) => isUsable(state) && state.facts!.shard === shard)
+      .sort((a, b) => a.facts!.position - b.facts!.position)
   }
 
   async #probeOne(state: ServerState): Promise<void> {

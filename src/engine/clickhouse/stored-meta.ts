@@ -50,8 +50,7 @@ export class StoredMeta {
     const before = this.#head
     // The tables get their owner before the first database is created.
     const isExpected = this.#current().databases.size > 0
-    const sql = `SELECT owner, revision FROM ${this.#servers.tables.meta} ORDER BY revision DESC, owner LIMIT 1`
-    const [row] = await this.#servers.use(FIRST_SHARD, (server) => server.rows<MetaHead>(sql))
+    const row = await this.#readHead()
     // A save has ended meanwhile.
     if (this.#head !== before) return
     this.#isLost = isExpected
@@ -61,6 +60,16 @@ export class StoredMeta {
   /** Resolves when ClickHouse has the metadata as it is now. Throws `unavailable`. */
   async save(): Promise<void> {
     if (this.fault !== null || this.revision < this.#current().clickhouse!.revision) await this.#saving.join()
+  }
+
+  /** As `save`. It also makes sure that no adoption came first, which would lack this metadata. */
+  async confirm(): Promise<void> {
+    await this.save()
+    if ((await this.#readHead())?.owner === this.#current().clickhouse!.owner) return
+    throw new HyperbyteError(
+      'unavailable',
+      `${this.#servers.tables.meta} in ClickHouse belongs to another server or cluster`,
+    )
   }
 
   /** Returns the metadata for a new owner, without what belongs to the former cluster. */
@@ -81,6 +90,11 @@ export class StoredMeta {
     }
     await this.#insert(meta)
     return meta
+  }
+
+  async #readHead(): Promise<MetaHead | undefined> {
+    const sql = `SELECT owner, revision FROM ${this.#servers.tables.meta} ORDER BY revision DESC, owner LIMIT 1`
+    return (await this.#servers.use(FIRST_SHARD, (server) => server.rows<MetaHead>(sql)))[0]
   }
 
   async #save(): Promise<void> {

@@ -72,6 +72,8 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       break
     case 'renew-names':
     case 'forget-policies':
+    case 'claim-partitions':
+    case 'add-shards':
       break
     case 'forget-removals':
       return { ...state, ...forgetRemovals(state, command.index) }

@@ -2,6 +2,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaCommand, MetaState, RetentionPolicy } from './meta-state.js'
+import { type PartitionClaim, type PartitionRun, withClaims } from './partition-claims.js'
 import type { RemovedRows } from './removed-rows.js'
 
 export interface ClickHouseState {
@@ -13,6 +14,10 @@ export interface ClickHouseState {
   readonly renewals: readonly Renewal[]
   /** The ids of dropped policies whose rows may still be in ClickHouse. */
   readonly droppedPolicies: readonly bigint[]
+  /** The number of shards that a new partition uses. Absent: those with which the database began. */
+  readonly shardCount?: number
+  /** Absent: there are none yet. */
+  readonly claims?: readonly PartitionClaim[]
 }
 
 /** Announces that the names of deleted rows are removed. */
@@ -27,6 +32,9 @@ export interface Renewal {
 export type ClickHouseCommand =
   | { readonly kind: 'renew-names'; readonly renewal: Renewal }
   | { readonly kind: 'forget-policies'; readonly ids: readonly bigint[] }
+  | { readonly kind: 'claim-partitions'; readonly runs: readonly PartitionRun[] }
+  /** `runs` are claimed first, with the former number of shards. */
+  | { readonly kind: 'add-shards'; readonly shardCount: number; readonly runs: readonly PartitionRun[] }
 
 /** A node that has missed more of them reads all names again. */
 const RENEWAL_COUNT_MAX = 32
@@ -53,6 +61,14 @@ export function nextClickHouseState(
       return { ...next, renewals: [...state.renewals, command.renewal].slice(-RENEWAL_COUNT_MAX) }
     case 'forget-policies':
       return { ...next, droppedPolicies: state.droppedPolicies.filter((id) => !command.ids.includes(id)) }
+    case 'claim-partitions':
+    case 'add-shards': {
+      const policies = new Set(policyIdsOf(after))
+      const all = withClaims(state.claims ?? [], command.runs, state.shardCount)
+      const claimed = { ...next, claims: all.filter(({ policy }) => policies.has(policy)) }
+      if (command.kind === 'claim-partitions') return claimed
+      return { ...claimed, shardCount: Math.max(command.shardCount, state.shardCount ?? 0) }
+    }
     case 'drop-database':
     case 'drop-retention-policy': {
       const left = new Set(policyIdsOf(after))

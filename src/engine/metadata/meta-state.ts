@@ -157,6 +157,8 @@ export const JOURNALS_LEVEL = 7
 export const OVERLAPS_LEVEL = 8
 /** From this level on, a claim of types may cover several measurements and shard groups. */
 export const JOINED_CLAIMS_LEVEL = 8
+/** From this level on, nodes claim a partition in ClickHouse before they write to it, so shards can be added. */
+export const PARTITION_CLAIMS_LEVEL = 8
 /** From this level on, nodes can copy and read shared files. */
 export const SHARED_FILES_LEVEL = 7
 /** From this level on, nodes can take the progress of a view back, and know `ViewDefinition.history`. */

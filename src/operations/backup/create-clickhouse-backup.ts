@@ -72,9 +72,21 @@ async function create(options: Options, repository: Repository | null, confirm: 
   await repository.beginSet(id, { started: new Date().toISOString(), instance: owner, type })
   let outcome: CreateOutcome
   try {
-    const { tasks, databases, weights } = await copyTables(options, repository, id, base, origin.byteCount)
+    const { tasks, databases, weights, firstShardCount } = await copyTables(
+      options,
+      repository,
+      id,
+      base,
+      origin.byteCount,
+    )
     const bytes = tasks.reduce((sum, { totalBytes }) => sum + totalBytes, 0)
-    outcome = outcomeOf(databases, { base, weights, bytes, files: await findFiles(options, repository, id, tasks) })
+    outcome = outcomeOf(databases, {
+      base,
+      weights,
+      ...(firstShardCount && { firstShardCount }),
+      bytes,
+      files: await findFiles(options, repository, id, tasks),
+    })
     await confirm()
   } catch (error) {
     // No later backup can use these files. ClickHouse may still write some, which a prune removes.
@@ -95,7 +107,10 @@ async function chooseBase(
   const info = { instanceId: origin.owner, timeNs: BigInt(origin.timeNs) }
   const { type, parent } = await chooseType(repository, info, options)
   if (type === 'full' || repository === null || parent === null) return null
-  const last = contentOf(await repository.manifest(parent))
+  const manifest = await repository.manifest(parent)
+  // An added shard has no base.
+  if (origin.layout && origin.layout.weights.length !== manifest.clickhouse?.weights.length) return null
+  const last = contentOf(manifest)
   const [fault] = await last.checkFolder(repository)
   if (fault !== undefined) options.pace.warn(`this backup is a full one, because ${parent} is damaged: ${fault.reason}`)
   return fault === undefined ? (last.base ?? parent) : null

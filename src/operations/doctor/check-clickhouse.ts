@@ -25,15 +25,6 @@ function judgeServer({ url, fault, lag, facts, missing }: ExaminedServer, userna
       (severity === 'critical' ? fail : warn)(CHECK, text, hint),
     ),
     ...(lag === null ? [] : [warn(CHECK, lag, 'queries pass over this replica until it has caught up')]),
-    ...(facts.replicaCount > 1 && !facts.isReplicationInternal
-      ? [
-          warn(
-            CHECK,
-            `at ${url}, inserts fail while any replica of shard ${shard} is down`,
-            'set internal_replication to true for each shard in remote_servers',
-          ),
-        ]
-      : []),
     ...(missing.backups.length > 0 ? [warn(CHECK, `for backup and restore, ${lack(missing.backups)}`, hint)] : []),
   ]
 }

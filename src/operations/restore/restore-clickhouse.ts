@@ -23,7 +23,7 @@ export interface RestoreClickHouseOptions
 export async function restoreClickHouse(options: RestoreClickHouseOptions): Promise<RestoreOutcome> {
   const { store, manifest, access, into, isVerified, isDryRun, waitLockMs, pace } = options
   const { id, time } = manifest
-  const { weights } = manifest.clickhouse!
+  const layout = manifest.clickhouse!
   const { base, byteCount: bytes, fileCount: files, checkFolder } = contentOf(manifest)
   const startedMs = performance.now()
   await checkDirectory(into)
@@ -34,7 +34,7 @@ export async function restoreClickHouse(options: RestoreClickHouseOptions): Prom
       throw new BackupError('damaged', `${id} is damaged: ${fault.reason}`, { hint })
     }
     return await restoreTables(access, {
-      ...{ place: placeOf(store, id), base: base && placeOf(store, base), weights, isDryRun },
+      ...{ place: placeOf(store, id), base: base && placeOf(store, base), layout, isDryRun },
       ...{ id: randomBytes(8).toString('hex'), isChecked: isVerified, signal: pace.signal },
       onProgress: (phase, tasks) => {
         if (phase !== pace.phase) pace.begin(phase, phase === 'restore' ? bytes : null, 0)

@@ -24,7 +24,6 @@ class FakeShard {
   readonly sent: Sent[] = []
   readonly withoutTables = new Set<string>()
   partitionPartCount = 1
-  isInternal = 1
   hasMasks = 0
   /** Returns ClickHouse's error for a statement. */
   refuse: (sent: Sent) => string | false = () => false
@@ -69,9 +68,11 @@ class FakeShard {
     return JSON.stringify({
       version: '26.7.1',
       layout: this.withoutTables.has(host) ? '' : 'format 1, shard 1 of 1, weights 1',
-      engine: 'ReplicatedReplacingMergeTree',
+      tableName: 'points_local',
+      distributed: "Distributed('main', 'hb', 'points_local', series % 1)",
+      tableEngine: 'ReplicatedReplacingMergeTree',
       hasKeeper: 1,
-      replicas: ['a', 'b'].map((name) => [1, 1, Number(host.startsWith(name)), `${name}:9000`, this.isInternal]),
+      replicas: ['a', 'b'].map((name) => [1, 1, Number(host.startsWith(name)), `${name}:9000`]),
       partitions: [String(this.partitionPartCount), this.hasMasks],
       totals: [String(this.partitionPartCount), '0', '0'],
       freeBytes: String(2 ** 40),
@@ -134,17 +135,17 @@ test('a shard whose replicas are all behind takes writes, but no delete and no n
   await expect(db.write('m v=1 2')).rejects.toThrow('is read-only')
 })
 
-test('a query never falls back to a replica that is behind, and an insert does', async () => {
+test('a query never falls back to a replica that is behind, and an insert goes to the replica that queries prefer', async () => {
   const shard = new FakeShard()
-  const db = await shard.open()
+  const db = await shard.open({ urls: ['http://b', 'http://a'] })
   await db.write('m v=1 1')
   await db.ask('SELECT v FROM m')
-  const settingsOf = (fallback: string) => ({
+  const settings = {
     max_replica_delay_for_distributed_queries: '2',
-    fallback_to_stale_replicas_for_distributed_queries: fallback,
-  })
-  expect(shard.last(/FROM `hb`.points FINAL/).settings).toMatchObject(settingsOf('0'))
-  expect(shard.last(/^INSERT INTO `hb`.points/).settings).toMatchObject(settingsOf('1'))
+    fallback_to_stale_replicas_for_distributed_queries: '0',
+  }
+  expect(shard.last(/FROM `hb`.points FINAL/).settings).toMatchObject(settings)
+  expect(shard.last(/^INSERT INTO `hb`.points/).host).toBe('a')
 })
 
 test('names have the quorum of their values, also after a weaker write has listed them', async () => {
@@ -195,12 +196,12 @@ test('a delete succeeds while a replica is down, on a replica that was synced fi
   expect(shard.last(/^DELETE/)).toMatchObject({ host: 'a', settings: { lightweight_deletes_sync: '1' } })
 })
 
-test('status and doctor warn of a crowded partition, and doctor of a shard without internal_replication', async () => {
-  const shard = Object.assign(new FakeShard(), { partitionPartCount: 501, isInternal: 0 })
+test('status and doctor warn of a crowded partition', async () => {
+  const shard = Object.assign(new FakeShard(), { partitionPartCount: 501 })
   const text = 'ClickHouse at http://a has 501 parts in one partition'
   expect((await shard.open()).reasons()[0]).toMatchObject({ code: 'clickhouse_parts', text })
   const findings = judgeClickHouse(await examineServers(shard.options()), 'u')
-  expect(findings.slice(1, 3)).toMatchObject([{ text }, { hint: expect.stringContaining('internal_replication') }])
+  expect(findings[1]).toMatchObject({ text })
 })
 
 test('a rewrite of deleted values that fails is repeated after an hour, not at each tick', async () => {

@@ -22,6 +22,8 @@ export interface Place {
   readonly seed: number
   readonly tuning: number
   readonly layout: 'shared' | 'per-measurement'
+  /** Its ClickHouse has three shards. */
+  readonly isExtended?: boolean
   /** `s3://…`, and the variables with which to reach it. */
   readonly tierUrl: string
   readonly environment: Readonly<Record<string, string>>
@@ -36,6 +38,8 @@ export interface Site {
   readonly isSelfRunning: boolean
   /** Absent where the test cannot set it. */
   readonly clock?: SiteClock
+  /** Only with a ClickHouse that has a shard to add. `extend` takes effect at the next start. */
+  readonly shards?: { extend(): unknown; countByShard(condition: string): Promise<number[]> }
   stop(how: 'restart' | 'kill', node: number): Promise<void>
   start(node: number, place: Place): Promise<void>
   flush(): Promise<unknown>

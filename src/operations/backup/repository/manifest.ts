@@ -61,6 +61,8 @@ export interface ClickHouseSet {
   readonly base: string | null
   /** One for each shard. */
   readonly weights: readonly number[]
+  /** The number of shards with which the database began. Absent: none was added. */
+  readonly firstShardCount?: number
   /** Of the tables, with what the base has. */
   readonly bytes: number
   /** The size of each file below `clickhouse/ID/`. */
@@ -129,9 +131,10 @@ export function isSafetySet({ labels }: Pick<Manifest, 'labels'>): boolean {
   return Object.hasOwn(labels, SAFETY_LABEL)
 }
 
-/** Programs that know only format 1 would take a set of ClickHouse for an empty one. */
+/** Programs that know only format 1 would take a set of ClickHouse for an empty one. With format 2, they would overlook added shards. */
 export function formatOf({ clickhouse }: Manifest): number {
-  return clickhouse === undefined ? 1 : 2
+  if (clickhouse === undefined) return 1
+  return clickhouse.firstShardCount === undefined ? 2 : 3
 }
 
 /** Times of the first and last row in files, ns; null when there are no files. */

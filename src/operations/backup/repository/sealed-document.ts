@@ -12,7 +12,7 @@ import { BackupError } from '../backup-error.js'
 export type DocumentKind = 'repository' | 'manifest' | 'check' | 'chain' | 'log' | 'changes'
 
 /** The highest that this program reads. A document has the lowest format that older programs do not misunderstand. */
-const FORMAT_MAX = { repository: 2, manifest: 2, check: 1, chain: 1, log: 1, changes: 1 } satisfies Record<
+const FORMAT_MAX = { repository: 2, manifest: 3, check: 1, chain: 1, log: 1, changes: 1 } satisfies Record<
   DocumentKind,
   number
 >

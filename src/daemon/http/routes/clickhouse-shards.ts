@@ -1,0 +1,19 @@
+/** `POST /api/v1/clickhouse/shards?dry_run=`: adds the new shards of ClickHouse's cluster. It goes on when the client leaves. */
+
+import { toSnakeNames } from '../../../client/documents/read-shape.js'
+import { HyperbyteError } from '../../../engine/index.js'
+import type { Exchange } from '../exchange.js'
+import type { ServerContext } from '../server-context.js'
+import { STATUS_OF_ERROR } from '../status-of-error.js'
+
+export async function serveAddShards({ engine }: ServerContext, exchange: Exchange): Promise<void> {
+  if (engine.clickhouse === null) return exchange.error(400, 'the rows of this server are not in ClickHouse')
+  const dryRun = exchange.param('dry_run') || 'false'
+  if (dryRun !== 'true' && dryRun !== 'false') return exchange.error(400, 'dry_run must be true or false')
+  try {
+    exchange.json(200, `${JSON.stringify(toSnakeNames(await engine.clickhouse.addShards(dryRun === 'true')))}\n`)
+  } catch (error) {
+    if (!(error instanceof HyperbyteError)) throw error
+    exchange.error(STATUS_OF_ERROR[error.code], error.message)
+  }
+}
