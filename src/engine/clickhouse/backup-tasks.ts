@@ -51,10 +51,10 @@ const CANCEL_MS_MAX = 5000
 /** ClickHouse's errors, and what to do about them. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/allowed_path/, 'add the repository to backups.allowed_path in the configuration of each ClickHouse server'],
+  [/S3_ERROR/, 'ClickHouse needs its own credentials for the bucket, in the section <s3> of its configuration'],
   [/ACCESS_DENIED/, 'grant that privilege to clickhouse.username; hyperbyte doctor lists the missing ones'],
   [/Permission denied/, "the user that runs ClickHouse needs access to the repository's directory"],
   [/No space left|NOT_ENOUGH_SPACE/, 'free some space, and run the command again'],
-  [/S3_ERROR/, 'ClickHouse needs its own credentials for the bucket, in the section <s3> of its configuration'],
   [/BACKUP_NOT_FOUND/, 'each ClickHouse server must see the repository at the same path or address as this command'],
 ]
 
