@@ -3,19 +3,26 @@
 import { ClientError } from '../client/client-error.js'
 import { TOKENS_PATH, type TokenAdmin } from '../client/documents/token-documents.js'
 import type { HttpClient } from '../client/http-client.js'
+import type { Target } from '../client/target.js'
+import type { DirectoryTarget } from '../daemon/directory-target.js'
 import { OperationError } from './failure/operation-error.js'
 import { withClient } from './open-client.js'
 import { type TargetFlagValues, withDirectory } from './open-target.js'
 
 export async function withTokens<T>(flags: TargetFlagValues, run: (tokens: TokenAdmin) => Promise<T>): Promise<T> {
   const dataDir = flags['data-dir']
-  if (dataDir === undefined) return await withClient(flags, (client) => run(remoteTokens(client)))
-  const { tokenAdminOf } = await import('../daemon/auth/token-admin.js')
-  return await withDirectory(dataDir, ({ engine }) => run(tokenAdminOf(engine)))
+  if (dataDir === undefined) return await withClient(flags, (client) => run(remoteTokens(client, explain)))
+  return await withDirectory(dataDir, async (directory) => run(await tokensOf(directory)))
 }
 
-function remoteTokens(client: HttpClient): TokenAdmin {
-  const read = <T>(response: Promise<unknown>) => response.catch(explain) as Promise<T>
+export async function tokensOf(target: Target): Promise<TokenAdmin> {
+  if (target.kind === 'server') return remoteTokens(target as HttpClient)
+  const { tokenAdminOf } = await import('../daemon/auth/token-admin.js')
+  return tokenAdminOf((target as DirectoryTarget).engine)
+}
+
+function remoteTokens(client: HttpClient, onError?: typeof explain): TokenAdmin {
+  const read = <T>(response: Promise<unknown>) => response.catch(onError) as Promise<T>
   return {
     list: () => read(client.getJson(TOKENS_PATH)),
     create: (order) => read(client.postJson(TOKENS_PATH, { body: JSON.stringify(order) })),

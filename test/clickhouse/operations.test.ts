@@ -222,6 +222,7 @@ test('the documented privileges suffice to add a shard, and only an admin may do
     runHere(['cluster', 'add-shards', '--yes', '--host', server.url], {
       environment: { HYPERBYTE_USERNAME, HYPERBYTE_PASSWORD },
     })
-  expect(await addAs('ann', 'secret')).toMatchObject({ exit: 5 })
+  // The move from Parquet files has kept this password.
+  expect(await addAs('ann', 'secret')).toMatchObject({ exit: 5, stderr: expect.stringContaining('admin privilege') })
   expect(await addAs('root', 'top')).toMatchObject({ stderr: '', stdout: expect.stringContaining('added shard 3') })
 })

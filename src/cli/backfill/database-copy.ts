@@ -12,6 +12,7 @@ import {
   type TypeConflict,
   withoutConflicts,
 } from '../../operations/backfill/backfill-plan.js'
+import { readHashes } from '../../operations/backfill/carry-hashes.js'
 import { carryPolicies, carryTheRest, missingUsers, type NewUser } from '../../operations/backfill/carry-metadata.js'
 import { type LeftOutView, ViewCarrier } from '../../operations/backfill/carry-views.js'
 import { copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
@@ -95,6 +96,10 @@ export class DatabaseCopy implements Followed {
   /** Fields of several types while `--on-type-conflict` is `fail`: their measurements are not copied. */
   get conflicts(): readonly TypeConflict[] {
     return this.#settings.choice === 'fail' ? conflictsOf(this.#plan) : []
+  }
+
+  get targetDatabase(): string {
+    return this.#settings.targetDatabase
   }
 
   get leftOutViews(): readonly LeftOutView[] {
@@ -238,16 +243,25 @@ export class DatabaseCopy implements Followed {
   }
 
   async #carryTheRest(target: Target): Promise<void> {
-    const { source, flags, warnOnce, makePassword, onNewUsers, onKeptPassword } = this.#options
+    const { flags, warnOnce, makePassword, onNewUsers, onKeptPassword } = this.#options
     const users = await carryTheRest(target, this.#plan, {
       database: this.#settings.targetDatabase,
       areUsersCarried: flags.users,
       makePassword,
-      ...(source.kind === 'files' && { passwordHashOf: (user: string) => source.passwordHashOf(user) }),
+      ...(flags.users && { passwordHashOf: await this.#readPasswordHashes(target) }),
       onKeptPassword,
       onWarning: warnOnce,
     })
     if (users.length > 0) onNewUsers(users)
+  }
+
+  async #readPasswordHashes(target: Target): Promise<(user: string) => string | undefined> {
+    const { source } = this.#options
+    if (source.kind === 'files') return (user) => source.passwordHashOf(user)
+    const hashes = new Map(
+      (await readHashes(source.client, target)).users.map((each) => [each.name, each.password_hash]),
+    )
+    return (user) => hashes.get(user)
   }
 }
 

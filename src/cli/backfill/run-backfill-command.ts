@@ -8,7 +8,9 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
 import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
+import { carryTokens, readHashes } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
+import { warnIfRefused } from '../../operations/backfill/carry-metadata.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/run-backfill.js'
@@ -21,6 +23,7 @@ import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
 import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
+import { tokensOf } from '../with-tokens.js'
 import { DatabaseCopy, type DatabaseCopyOptions, scopeOf } from './database-copy.js'
 import { describeLeftOutView, withLeftOutViews } from './left-out-views.js'
 import { type OpenSourceFlags, refuseWritingSource, type Source, withBackfillSource } from './open-source.js'
@@ -214,7 +217,7 @@ class Run {
       if (places.length > 1) reporter.note(`database ${database}`)
       tallies.push(await copy.copy())
     }
-    if (!flags.users) await this.#tellUsers()
+    await (flags.users ? this.#carryTokens() : this.#tellUsers())
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
@@ -295,6 +298,7 @@ class Run {
     reporter.note(`existing points are copied; copying new ones every ${seconds} s until Ctrl-C`)
     const databases = async () => {
       await this.#beginNew()
+      if (this.#place.flags.users) await this.#carryTokens()
       for (const view of this.#leftOutViews()) this.#options.warnOnce(describeLeftOutView(view).join('\n'))
       return [...this.#copies.values()]
     }
@@ -309,6 +313,18 @@ class Run {
       if (this.#copies.has(database)) continue
       await (await this.#begin({ database, state: state.partOf(database) })).copy()
     }
+  }
+
+  async #carryTokens(): Promise<void> {
+    const { source, opening, warnOnce } = this.#options
+    if (source.kind === 'files') return
+    const target = await opening
+    const { tokens } = await readHashes(source.client, target)
+    if (tokens.length === 0) return
+    const databases = new Map([...this.#copies].map(([name, copy]) => [name, copy.targetDatabase]))
+    await warnIfRefused('the list of tokens', warnOnce, async () =>
+      carryTokens(await tokensOf(target), tokens, databases, warnOnce),
+    )
   }
 
   #keepPasswords(users: readonly NewUser[]): void {

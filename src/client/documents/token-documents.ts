@@ -8,6 +8,8 @@ export interface TokenOrder {
   readonly expires_in_s?: number | undefined
   /** Absent: each token gets a random one. */
   readonly value?: string | undefined
+  /** Instead of values: the SHA-256 of each, in base64, from another server. */
+  readonly hashes?: readonly string[]
 }
 
 export interface TokenDocument {
@@ -21,7 +23,7 @@ export interface TokenDocument {
 }
 
 export interface CreatedTokens {
-  /** `value` is null when the order had one. */
+  /** `value` is null when the order had one, or hashes. */
   readonly tokens: readonly (TokenDocument & { readonly value: string | null })[]
   /** Absent when no server runs. */
   readonly is_auth_enabled?: boolean

@@ -75,7 +75,7 @@ EXIT CODES
     gzip: Flags.boolean({ summary: 'Compress the requests to the target.' }),
     users: Flags.boolean({
       summary:
-        'Create the users with their privileges. From files they keep their passwords; from a server they get new ones, in STATE/new-passwords.',
+        'Create the users and tokens with their privileges. From files or HyperbyteDB, users keep their passwords; otherwise they get new ones, in STATE/new-passwords.',
     }),
     views: Flags.boolean({
       allowNo: true,

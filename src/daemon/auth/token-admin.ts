@@ -8,6 +8,7 @@ import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
 /** A name is also a user name of Basic authentication, so it has no colon. */
 const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
 const SCOPE = /^(?:monitor|backup|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
+const SHA256 = /^[A-Za-z0-9+/]{43}=$/
 /** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
 const NAME_COUNT_MAX = 1000
 const SCOPES_CHARACTERS_MAX = 1000
@@ -25,16 +26,19 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
         const text = 'tokens need a newer version on all nodes of the cluster; finish the upgrade first'
         throw new HyperbyteError('unsupported', text)
       }
-      const { names, expires_in_s: lifeS, value } = order
+      const { names, expires_in_s: lifeS, value, hashes } = order
       const scopes = [...new Set(order.scopes)] as Scope[]
       const createdMs = Date.now()
       const shared = { scopes, createdMs, ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }) }
       const values = names.map(() => value ?? makeTokenValue())
-      const tokens = names.map((name, i) => ({ name, sha256: hashTokenValue(values[i]), ...shared }))
+      const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
       onChange(`token create ${scopes.map((scope) => `--allow ${scope}`).join(' ')} ${names.join(' ')}`)
       await engine.applyMeta({ kind: 'create-tokens', tokens })
       return {
-        tokens: tokens.map((token, i) => ({ ...describe(token, catalog.meta), value: value ? null : values[i] })),
+        tokens: tokens.map((token, i) => ({
+          ...describe(token, catalog.meta),
+          value: value || hashes ? null : values[i],
+        })),
       }
     },
     revoke: async (name) => {
@@ -47,8 +51,8 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
 }
 
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */
-function checkOrder({ names, scopes, expires_in_s: lifeS, value, ...rest }: TokenOrder): string | null {
-  if (Object.keys(rest).length > 0) return 'only the keys names, scopes, expires_in_s and value are allowed'
+function checkOrder({ names, scopes, expires_in_s: lifeS, value, hashes, ...rest }: TokenOrder): string | null {
+  if (Object.keys(rest).length > 0) return 'only the keys names, scopes, expires_in_s, value and hashes are allowed'
   if (!isListOf(NAME, names)) {
     return 'give the names of the tokens; a name has 1 to 64 letters, digits and the characters _ . @ -, and does not begin with hb_ . @ or -'
   }
@@ -62,6 +66,10 @@ function checkOrder({ names, scopes, expires_in_s: lifeS, value, ...rest }: Toke
   }
   if (lifeS !== undefined && !(typeof lifeS === 'number' && lifeS >= 1 && lifeS <= LIFE_S_MAX)) {
     return 'the expiry must be between 1s and 36500d'
+  }
+  if (hashes !== undefined) {
+    const isEach = isListOf(SHA256, hashes) && hashes.length === names.length && new Set(hashes).size === names.length
+    return isEach && value === undefined ? null : 'give a different SHA-256 in base64 for each name, and no value'
   }
   if (value === undefined) return null
   if (names.length > 1) return 'a value belongs to one token: give one name'

@@ -3,6 +3,7 @@
  * says when credentials are required: never, always, or only when monitoring or pings are protected.
  */
 
+import { HASHES_PATH } from '../../client/documents/hash-documents.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
 import type { Identity } from '../auth/identity.js'
 import type { ServerAction } from '../auth/may.js'
@@ -19,6 +20,7 @@ import { serveContinuousQueries } from './routes/continuous-queries.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
 import { serveDelete } from './routes/delete.js'
 import { serveFaults } from './routes/faults.js'
+import { serveHashes } from './routes/hashes.js'
 import { serveHealth, serveReady } from './routes/health.js'
 import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
@@ -204,6 +206,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/cluster', CLUSTER],
   ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
   [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
+  [HASHES_PATH, api('backup', ['GET'], serveHashes)],
   ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],

@@ -23,6 +23,11 @@ export async function hashPassword(password: string, salt: Uint8Array): Promise<
   return ['scrypt', COST_LOG2, BLOCK_SIZE, PARALLELIZATION, toBase64(salt), toBase64(key)].join('$')
 }
 
+/** Whether `hashPassword` could have made it. Other parameters could make a login take any time and memory. */
+export function isOwnHash(text: string): boolean {
+  return text.replace(/[\w-]{22,}/g, (encoded) => 'A'.repeat(encoded.length)) === DECOY_HASH
+}
+
 /** Compares in constant time; false for a hash of an unknown form. */
 export async function verifyPassword(password: string, hash: string): Promise<boolean> {
   if (isBcryptHash(hash)) return await verifyBcrypt(password, hash)

@@ -28,7 +28,7 @@ import {
 export interface CarryOptions {
   readonly database: string
   readonly areUsersCarried: boolean
-  /** The bcrypt hash of a user's password. InfluxDB's files have it, but a running server does not give it out. */
+  /** The hash of a user's password. A running InfluxDB does not give it out. */
   readonly passwordHashOf?: (user: string) => string | undefined
   /** Called for each user who was created with their hash. */
   readonly onKeptPassword?: (user: string) => void
@@ -188,7 +188,7 @@ async function grantRights(target: Target, user: PlannedUser, database: string):
   await runStatement(target, `GRANT ${right} ON ${quoteName(database)} TO ${quoteName(name)}`)
 }
 
-async function warnIfRefused(
+export async function warnIfRefused(
   what: string,
   onWarning: (text: string) => void,
   run: () => Promise<unknown>,

@@ -126,7 +126,7 @@ test.each([
     'monitor',
     /^GET \/(metrics|stats|debug\/|api\/v1\/(top|events|jobs|statements|measurements|columns|continuous-queries|debug\/server|cluster$))/,
   ],
-  ['backup', / \/api\/v1\/(checkpoints|log|backups|clickhouse\/backup)|^GET \/api\/v1\/cluster$/],
+  ['backup', / \/api\/v1\/(checkpoints|log|hashes|backups|clickhouse\/backup)|^GET \/api\/v1\/cluster$/],
 ])('a token with %s is refused everywhere else', async (scope, allowed) => {
   const value = await createToken([scope])
   for (const request of REQUESTS) {

@@ -7,6 +7,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
 import { checkBcryptHash } from '../../metadata/bcrypt-hash.js'
 import type { MetaState, User, UserCommand } from '../../metadata/meta-state.js'
+import { isOwnHash } from '../../metadata/password-hash.js'
 
 export type UserStatement = Extract<
   Statement,
@@ -77,6 +78,7 @@ async function planCreateUser(
 }
 
 function requireUsableHash(hash: string, { isBcryptStored }: Passwords): void {
+  if (isOwnHash(hash)) return
   const fault = checkBcryptHash(hash)
   if (fault !== null) throw new HyperbyteError('invalid', fault)
   if (isBcryptStored) return

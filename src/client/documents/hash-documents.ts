@@ -1,0 +1,17 @@
+/** The document of `/api/v1/hashes`: what another server needs to accept the same passwords and tokens. */
+
+export const HASHES_PATH = '/api/v1/hashes'
+
+export interface HashedToken {
+  readonly name: string
+  readonly sha256: string
+  readonly scopes: readonly string[]
+  /** Absent: it never expires. */
+  readonly expires_in_s?: number
+}
+
+export interface Hashes {
+  readonly users: readonly { readonly name: string; readonly password_hash: string }[]
+  /** Without expired ones. */
+  readonly tokens: readonly HashedToken[]
+}

@@ -1,0 +1,22 @@
+/** `GET /api/v1/hashes`: the hashes of passwords and tokens, for a backfill. A backup has them too, so both need the same privilege. */
+
+import type { Hashes } from '../../../client/documents/hash-documents.js'
+import type { Exchange } from '../exchange.js'
+import type { ServerContext } from '../server-context.js'
+
+export async function serveHashes({ engine, settings }: ServerContext, exchange: Exchange): Promise<void> {
+  // A node that is behind would hand out an old password or a revoked token.
+  const doubt = await settings.cluster?.learnNames()
+  if (doubt) return exchange.error(503, doubt)
+  const { users, tokens = [] } = engine.catalog.meta
+  const nowMs = Date.now()
+  const hashes: Hashes = {
+    users: Array.from(users.values(), ({ name, passwordHash }) => ({ name, password_hash: passwordHash })),
+    tokens: tokens.flatMap(({ name, sha256, scopes, expiresMs }) => {
+      if (expiresMs === undefined) return { name, sha256, scopes }
+      const lifeS = Math.floor((expiresMs - nowMs) / 1000)
+      return lifeS < 1 ? [] : { name, sha256, scopes, expires_in_s: lifeS }
+    }),
+  }
+  exchange.body(200, 'application/json', `${JSON.stringify(hashes)}\n`, 'Cache-Control', 'no-store')
+}

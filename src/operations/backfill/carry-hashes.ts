@@ -1,0 +1,68 @@
+/** Between two HyperbyteDBs, users keep their passwords and tokens keep their values. The hashes never reach the state directory. */
+
+import { ClientError } from '../../client/client-error.js'
+import { HASHES_PATH, type HashedToken, type Hashes } from '../../client/documents/hash-documents.js'
+import { TOKENS_PATH, type TokenAdmin } from '../../client/documents/token-documents.js'
+import { HttpClient } from '../../client/http-client.js'
+import type { Target } from '../../client/target.js'
+import { warnIfRefused } from './carry-metadata.js'
+
+const NONE: Hashes = { users: [], tokens: [] }
+/** The limit of one order. */
+const NAME_COUNT_MAX = 1000
+
+/** Returns none when the source does not give them to this user, or when either side is InfluxDB or an older version. */
+export async function readHashes(source: HttpClient, target: Target): Promise<Hashes> {
+  const hashes = await source.getJson(HASHES_PATH).catch(asRefusal)
+  if (hashes instanceof ClientError) return NONE
+  // A target without an admin denies everything, but takes a hash for the first one.
+  const answer = target instanceof HttpClient && (await target.getJson(TOKENS_PATH).catch(asRefusal))
+  return answer instanceof ClientError && answer.kind !== 'denied' ? NONE : { ...NONE, ...(hashes as Hashes) }
+}
+
+function asRefusal(error: unknown): ClientError {
+  if (error instanceof ClientError && error.kind !== 'unreachable') return error
+  throw error
+}
+
+/** `databases` has the target's name of each copied database. A token loses its scopes on all others. One that the target has stays as it is. */
+export async function carryTokens(
+  target: TokenAdmin,
+  tokens: readonly HashedToken[],
+  databases: ReadonlyMap<string, string>,
+  onWarning: (text: string) => void,
+): Promise<void> {
+  const present = new Map((await target.list()).tokens.map(({ name, scopes }) => [name, scopes]))
+  const alike = new Map<string, HashedToken[]>()
+  for (const token of tokens) {
+    const scopes = token.scopes.flatMap((scope) => translateScope(scope, databases))
+    const lacking = scopes.filter((scope) => !present.get(token.name)?.includes(scope))
+    if (lacking.length === 0) continue
+    const key = JSON.stringify([scopes, token.expires_in_s])
+    if (present.has(token.name))
+      onWarning(
+        `the target's token ${token.name} lacks ${lacking.join(', ')}: revoke it there, and copy all its databases in one run`,
+      )
+    else if (alike.has(key)) alike.get(key)!.push({ ...token, scopes })
+    else alike.set(key, [{ ...token, scopes }])
+  }
+  for (const group of alike.values()) {
+    const [{ scopes, expires_in_s }] = group
+    while (group.length > 0) {
+      const some = group.splice(0, NAME_COUNT_MAX)
+      const order = {
+        names: some.map(({ name }) => name),
+        hashes: some.map(({ sha256 }) => sha256),
+        scopes,
+        expires_in_s,
+      }
+      await warnIfRefused(`token ${order.names.join(', ')}`, onWarning, () => target.create(order))
+    }
+  }
+}
+
+function translateScope(scope: string, databases: ReadonlyMap<string, string>): string[] {
+  const [, action, database] = /^(\w+):(.+)$/s.exec(scope) ?? []
+  if (database === undefined) return [scope]
+  return databases.has(database) ? [`${action}:${databases.get(database)}`] : []
+}
