@@ -34,7 +34,8 @@ function explain(error: unknown): null {
   if (!(error instanceof ClientError)) throw error
   const { status, message } = error
   if (message === 'token not found') return null
-  if (status === 400) throw new OperationError(message, { exit: 'usage' })
+  if (status === 400 && !message.endsWith('finish the upgrade first'))
+    throw new OperationError(message, { exit: 'usage' })
   if (status === 409) {
     const hint = 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
     throw new OperationError(message, { exit: 'conflict', hint })

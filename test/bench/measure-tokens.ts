@@ -39,21 +39,27 @@ export async function measureTokens(
   const bulkMs = await createTenTimes(999)
   const singleMs = (await createTenTimes(1)) / 10
 
-  const load = devices({ seed, days: 0.4 * scale, endS: Math.floor(Date.now() / 1000) })
+  const load = devices({ seed, days: 0.3 * scale, endS: Math.floor(Date.now() / 1000) })
   const requests = [...load.requests()]
   const turnLength = Math.floor(requests.length / TURN_COUNT)
   const own = values.slice(-load.connectionCount)
+  const connect = ({ port }: BenchServer) => Promise.all(own.map((_, i) => HttpConnection.open(port, i)))
   const sides = [
-    { server: withUser, logins: own.map(() => `device:${PASSWORD}`), ms: 0 },
-    { server: withTokens, logins: own, ms: 0 },
+    { connections: await connect(withUser), logins: own.map(() => `device:${PASSWORD}`), ms: 0 },
+    { connections: await connect(withTokens), logins: own, ms: 0 },
   ]
   for (let turn = 0; turn < TURN_COUNT; turn++) {
     for (const side of turn % 2 === 0 ? sides : [...sides].reverse()) {
-      const ms = await timeWrites(side.server, side.logins, requests.slice(turn * turnLength, (turn + 1) * turnLength))
+      const ms = await timeWrites(
+        side.connections,
+        side.logins,
+        requests.slice(turn * turnLength, (turn + 1) * turnLength),
+      )
       if (turn > 0) side.ms += ms
     }
   }
-  for (const { server } of sides) await server.stop()
+  for (const { connections } of sides) for (const connection of connections) connection.close()
+  for (const server of [withUser, withTokens]) await server.stop()
   const [userRate, tokenRate] = sides.map(({ ms }) => (1000 * turnLength * (TURN_COUNT - 1)) / ms)
   return { userRate: userRate!, tokenRate: tokenRate!, bulkMs, singleMs }
 }
@@ -66,8 +72,7 @@ async function postAsAdmin({ port }: BenchServer, path: string, body: string | U
 }
 
 /** Each login has its own connection. */
-async function timeWrites({ port }: BenchServer, logins: string[], requests: WriteRequest[]): Promise<number> {
-  const connections = await Promise.all(logins.map((_, i) => HttpConnection.open(port, i)))
+async function timeWrites(connections: HttpConnection[], logins: string[], requests: WriteRequest[]): Promise<number> {
   const waiting = requests.values()
   const startMs = performance.now()
   await Promise.all(
@@ -82,7 +87,5 @@ async function timeWrites({ port }: BenchServer, logins: string[], requests: Wri
       }
     }),
   )
-  const ms = performance.now() - startMs
-  for (const connection of connections) connection.close()
-  return ms
+  return performance.now() - startMs
 }

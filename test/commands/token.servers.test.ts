@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { InfluxDB } from 'influx'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { signJwt } from '../../src/daemon/auth/sign-jwt.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { TestCluster } from '../cluster/test-cluster.js'
@@ -18,6 +18,7 @@ const LOCKED = {
   HYPERBYTE_HTTP_ADMIN_PASSWORD: 'secret',
   HYPERBYTE_HTTP_SHARED_SECRET: SECRET,
   HYPERBYTE_HTTP_LOG_ENABLED: 'true',
+  HYPERBYTE_DATA_LOG_KEEP_AGE: '1h',
 }
 const folder = mkdtempSync(join(tmpdir(), 'hyperbyte-tokens-'))
 const at = (name: string) => join(folder, name)
@@ -125,6 +126,16 @@ test('monitoring announces an expiry, and names the expired token that is refuse
   expect([exit, stderr]).toEqual([5, expect.stringContaining('the token watch lacks the scope backup')])
 })
 
+test('a revocation ends a waiting change feed', async () => {
+  const headers = { authorization: `Token ${await ok('token create feed --allow read:db')}` }
+  const waiting = fetch(`${server.url}/api/v1/changes?db=db&from=now&wait=1m`, { headers })
+  // The second active request is the one for the metrics.
+  const metrics = async () => (await fetch(`${server.url}/debug/vars`, { headers })).text()
+  await expect.poll(metrics).toMatch(/"reqActive": ?2/)
+  await ok('token revoke feed')
+  expect((await waiting).status).toBe(403)
+})
+
 test('a JWT ends with its user', async () => {
   const create = "CREATE USER ada WITH PASSWORD 'p'; GRANT WRITE ON db TO ada"
   const issue = () => `Bearer ${signJwt({ username: 'ada', exp: 2 ** 32 }, SECRET)}`
@@ -135,15 +146,17 @@ test('a JWT ends with its user', async () => {
   expect([await write(early), await write(issue())]).toEqual([401, 204])
 })
 
-test('logs, metrics, bundles and the data directory have no value', async () => {
+test('logs, metrics, bundles, backups and the data directory have no value', async () => {
   const value = await ok('token create cleaner --allow write:db')
   await ask('DELETE FROM m', `u=cleaner&p=${value}`)
   await ask('DELETE FROM m', `u=${value}&p=cleaner`)
+  await ok('backup --repo plain')
+  await ok('restore --repo plain --into unpacked')
   await ok('debug bundle --out bundle.tar.gz')
   expect(server.log()).toMatch(/"user":"","token":"cleaner".*"statement":"DELETE FROM m"/)
   expect(server.log()).toMatch(/"user":"admin".*"statement":"token create --allow write:db cleaner"/)
   const metrics = await (await fetch(`${server.url}/metrics?u=admin&p=secret`)).text()
-  const files = readdirSync(at('data'), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
   const stored = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name)))
   for (const content of [server.log(), metrics, gunzipSync(readFileSync(at('bundle.tar.gz'))), ...stored]) {
     expect(content.includes(value)).toBe(false)
@@ -159,6 +172,8 @@ test('a revocation survives a crash, and a restore to a later moment', async () 
   await ok('backup --repo repo --log', backup)
   expect((await run('restore --repo repo --into before')).stderr).toMatch(/restored these tokens.*nightly, lost\n/)
   expect(JSON.parse(await ok('restore --repo repo --into part -d db --at latest --json')).tokens).toEqual([])
+  const merged = await run(`restore --repo repo --host ${server.url} --if-exists merge --json`)
+  expect(JSON.parse(merged.stdout).left_out).toEqual([expect.stringMatching(/^token lost: /)])
   await ok('restore --repo repo --into after --at latest')
   for (const name of ['data', 'after']) {
     await stopServed(server, 'SIGKILL')
@@ -196,7 +211,25 @@ test('all nodes refuse a revoked token at once, and the command names a node tha
   expect(await writeToAll(first)).toEqual([401, 401, 401])
   await cluster.stop(3, 'SIGTERM')
   expect((await run(`token revoke b ${host}`)).stderr).toMatch(/^warning: node \d has not confirmed.*\n$/)
+  // The node comes back through a snapshot with as many tokens as fit.
+  const createMany = (round: number) => {
+    const names = Array.from({ length: 1000 }, (_, i) => `${round}-${i}`.padEnd(64, 'x'))
+    const body = JSON.stringify({ names, scopes: [`append:${'d'.repeat(200)}`] })
+    return fetch(`${cluster.urlOf(1)}/api/v1/tokens?u=admin&p=secret`, { method: 'POST', body }).then((response) =>
+      response.text(),
+    )
+  }
+  for (let round = 0; round < 5; round++) expect(await createMany(round)).toMatch(/^{"tokens"/)
+  expect(await createMany(5)).toContain('at most 10000 tokens, and 2 MiB')
   await cluster.startNode(3)
   await cluster.waitForReady(3)
   expect(await writeToAll(second)).toEqual([401, 401, 401])
+})
+
+test('a cluster that is not upgraded refuses to create tokens', async () => {
+  const environment = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
+  const older = await serveBin(['--data-dir', at('older'), '--cluster', '127.0.0.1:0'], { environment })
+  onTestFinished(async () => void (await stopServed(older, 'SIGKILL')))
+  const create = async () => (await run(`token create a --allow backup --host ${older.url}`)).stderr
+  await expect.poll(create).toContain('finish the upgrade first')
 })

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { INPUT_KINDS } from '../../src/config/inputs/input-options.js'
 import { CONFIG_KEYS } from '../../src/config/option-table.js'
+import { tokenAdminOf } from '../../src/daemon/auth/token-admin.js'
 import { findRoute, PREFIX_ROUTES, ROUTES } from '../../src/daemon/http/route-table.js'
 import type { TestEngine } from '../engine/open-test-engine.js'
 import { ROWS } from './access-rows.js'
@@ -126,4 +127,9 @@ test.each(['/stats', '/metrics', '/api/v2/buckets'])('%s names only the database
     (await send(client, `Bearer ${tokenOf(client)}`, { method: 'GET', target, body: '' })).text
   expect(await textFor('admin')).toContain('hidden')
   expect(await textFor('read')).not.toContain('hidden')
+})
+
+test('a stored token does not log in over the PostgreSQL protocol', async () => {
+  const { tokens } = await tokenAdminOf(db.engine).create({ names: ['panel'], scopes: ['read:db'] })
+  expect(await stateOf(both.connect({ user: 'panel', password: tokens[0].value }))).toBe('28P01')
 })

@@ -30,7 +30,7 @@ async function expectRuns(line: string): Promise<void> {
 const CRON_LINES = ['backups', 'recovery']
   .flatMap((page) => blocksOf(`docs/operate/${page}.md`, 'cron'))
   .flatMap((block) => block.split('\n'))
-  .filter((line) => !/^[A-Z]+=/.test(line))
+  .filter((line) => !/^[A-Z_]+=/.test(line))
 
 describe.each(CRON_LINES)('the crontab line %s', (line) => {
   test('has five fields of time, no % that cron takes for the end of the command, and flags that exist', async () => {

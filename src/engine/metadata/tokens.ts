@@ -6,8 +6,10 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaState, Token, TokenCommand } from './meta-state.js'
 
-/** Each change of the metadata stores all tokens again: 1.5 MB at 150 bytes each. */
+/** Each change of the metadata stores all tokens again. */
 const TOKEN_COUNT_MAX = 10_000
+/** A Raft snapshot of all metadata must fit into a message of 4 MiB. */
+const TOKENS_BYTES_MAX = 2 * 2 ** 20
 
 /** Throws `conflict` or `invalid`. */
 export function withTokenCommand({ tokens = [], ...state }: MetaState, command: TokenCommand): MetaState {
@@ -15,8 +17,9 @@ export function withTokenCommand({ tokens = [], ...state }: MetaState, command: 
     const left = tokens.filter(({ name }) => name !== command.name)
     return left.length === 0 ? state : { ...state, tokens: left }
   }
-  if (tokens.length + command.tokens.length > TOKEN_COUNT_MAX) {
-    const text = `there can be at most ${TOKEN_COUNT_MAX} tokens: revoke unused ones, or let devices share one`
+  const all = [...tokens, ...command.tokens]
+  if (all.length > TOKEN_COUNT_MAX || all.reduce((sum, token) => sum + bytesOf(token), 0) > TOKENS_BYTES_MAX) {
+    const text = `there can be at most ${TOKEN_COUNT_MAX} tokens, and 2 MiB of them: revoke unused ones, or let devices share one`
     throw new HyperbyteError('invalid', text)
   }
   const names = new Set(command.tokens.map(({ name }) => name))
@@ -28,7 +31,12 @@ export function withTokenCommand({ tokens = [], ...state }: MetaState, command: 
     if (names.has(name)) throw new HyperbyteError('conflict', `token already exists: ${name}`)
     if (hashes.has(sha256)) throw new HyperbyteError('conflict', `the token ${name} already has this value`)
   }
-  return { ...state, tokens: [...tokens, ...command.tokens] }
+  return { ...state, tokens: all }
+}
+
+/** As JSON, in which the keys, the hash and the times take 132 bytes. */
+function bytesOf({ name, scopes }: Token): number {
+  return scopes.reduce((sum, scope) => sum + Buffer.byteLength(scope) + 3, 132 + Buffer.byteLength(name))
 }
 
 export function hasToken({ tokens = [] }: MetaState, name: string): boolean {

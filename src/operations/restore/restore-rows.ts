@@ -507,6 +507,10 @@ class RowRestore {
     for (const user of await this.#target.missingUsers(users)) {
       leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }
+    const { tokens = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
+    for (const token of await this.#target.missingTokens(tokens.map(({ name }) => name))) {
+      leftOut.push(`token ${token}: a restore into a running server creates no tokens; --into restores them`)
+    }
     for (const text of leftOut) this.#options.pace.warn(`left out: ${text}`)
     return leftOut
   }

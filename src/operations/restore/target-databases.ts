@@ -1,13 +1,16 @@
 /** The databases of the target that a restore writes into: lists, creates and drops them. */
 
 import { ClientError } from '../../client/client-error.js'
+import { TOKENS_PATH } from '../../client/documents/token-documents.js'
 import { ensureDatabase, ensurePolicy, printPolicy } from '../../client/ensure-policy.js'
+import { HttpClient } from '../../client/http-client.js'
 import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName, quoteText } from '../../engine/client.js'
 import {
   type Database,
+  type Engine,
   parseQuery,
   printView,
   type Subscription,
@@ -193,6 +196,18 @@ export class TargetDatabases {
   async missingUsers(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return []
     const known = new Set(await listUsers(this.#target))
+    return names.filter((name) => !known.has(name))
+  }
+
+  /** The names of tokens that the target does not have. InfluxDB and earlier versions have none. */
+  async missingTokens(names: readonly string[]): Promise<string[]> {
+    if (names.length === 0) return []
+    const target: Target & { readonly engine?: Engine } = this.#target
+    const listed =
+      target instanceof HttpClient
+        ? await target.getJson(TOKENS_PATH).catch((error) => (error.status === 404 ? {} : Promise.reject(error)))
+        : (target.engine?.catalog.meta ?? {})
+    const known = new Set((listed as { tokens?: { name: string }[] }).tokens?.map(({ name }) => name))
     return names.filter((name) => !known.has(name))
   }
 
