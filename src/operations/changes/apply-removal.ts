@@ -12,10 +12,40 @@ export async function applyRemoval(target: Target, removal: RemovalChange): Prom
   try {
     const shown = removal.series.length === 0 ? [] : await run(`SHOW TAG KEYS FROM ${words.name(removal.measurement)}`)
     const tagKeys = columnOf(shown, 'tagKey').map(String)
-    await run(removal.isDrop ? dropStatement(removal, words) : deleteStatement(removal, tagKeys, words))
+    if (removal.isDrop) await run(dropStatement(removal, words))
+    else
+      await deleteIn(
+        removal.retentionPolicy,
+        (retentionPolicy) => rowsOf({ ...removal, retentionPolicy }, tagKeys, words),
+        run,
+      )
   } catch (error) {
     // A database or policy that the target does not have has no rows to remove.
     if (!(error instanceof ClientError) || error.kind !== 'missing') throw error
+  }
+}
+
+/** InfluxDB deletes only in all policies at once. That has the same effect if no other policy has such rows. */
+async function deleteIn(
+  policy: string,
+  rowsIn: (policy: string) => string,
+  run: (text: string) => ReturnType<typeof runStatement>,
+): Promise<void> {
+  try {
+    await run(`DELETE ${rowsIn(policy)}`)
+  } catch (error) {
+    if (!(error as Error).message.includes('retention policy not supported')) throw error
+    const policies = columnOf(await run('SHOW RETENTION POLICIES'), 'name').map(String)
+    const hasRows = async (name: string) => columnOf(await run(`SELECT * ${rowsIn(name)} LIMIT 1`), 'time').length > 0
+    if (!policies.includes(policy) || !(await hasRows(policy))) return
+    for (const other of policies) {
+      if (other === policy || !(await hasRows(other))) continue
+      const hint = `if ${other} may lose them too, run this on the target and start again: DELETE ${rowsIn('')}`
+      throw new ClientError('rejected', `the target cannot delete points of ${policy} without those of ${other}`, {
+        hint,
+      })
+    }
+    await run(`DELETE ${rowsIn('')}`)
   }
 }
 
@@ -42,7 +72,8 @@ function dropStatement({ database, retentionPolicy, measurement }: RemovalChange
   return `DROP RETENTION POLICY ${words.name(retentionPolicy)} ON ${words.name(database)}`
 }
 
-function deleteStatement(removal: RemovalChange, tagKeys: readonly string[], words: Words): string {
+/** Returns the clauses FROM and WHERE. */
+function rowsOf(removal: RemovalChange, tagKeys: readonly string[], words: Words): string {
   const { retentionPolicy, measurement, range, series, condition } = removal
   const policy = retentionPolicy === '' ? '' : `${words.name(retentionPolicy)}.`
   const parts = [
@@ -53,7 +84,7 @@ function deleteStatement(removal: RemovalChange, tagKeys: readonly string[], wor
     ...(series.length === 0 ? [] : [`(${seriesCondition(series, tagKeys, words)})`]),
   ]
   const where = parts.length === 0 ? '' : ` WHERE ${parts.join(' AND ')}`
-  return `DELETE FROM ${policy}${measurement === '' ? '/.*/' : words.name(measurement)}${where}`
+  return `FROM ${policy}${measurement === '' ? '/.*/' : words.name(measurement)}${where}`
 }
 
 /** Matches exactly these series: `host = 'a'` alone would also match those with further tags. */

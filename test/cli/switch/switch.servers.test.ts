@@ -369,6 +369,25 @@ needs('influxd').describe('serve --from-influxdb', () => {
     expect(existsSync(dataDir)).toBe(false)
   })
 
+  test('a delete in one policy reaches influxd, unless it would take points of another', async () => {
+    const { old } = openVolume()
+    await old.start()
+    const ask = async (text: string) => JSON.stringify(await query(old.process, text, 'telegraf'))
+    await ask(
+      'CREATE RETENTION POLICY a ON telegraf DURATION INF REPLICATION 1; CREATE RETENTION POLICY b ON telegraf DURATION INF REPLICATION 1',
+    )
+    await write(old.process, 'gone v=1 1\nboth v=1 1', 'a')
+    await write(old.process, 'both v=2 1', 'b')
+    const apply = (name: string) =>
+      runBin(['write', '--changes', '--host', old.process.url, '-'], {
+        stdin: `# position=1 db=telegraf rp=a delete measurement=${name} end=9\n# position=2\n`,
+      })
+    expect(await apply('gone')).toMatchObject({ exit: 0 })
+    expect(await ask('SELECT v FROM a.gone')).not.toContain('values')
+    expect((await apply('both')).stderr).toContain('cannot delete points of a without those of b')
+    expect(await ask('SELECT v FROM b.both')).toContain('values')
+  })
+
   test('after a switch, writes and deletes, both ways back leave no difference', async () => {
     const { cwd, old, serve } = openVolume()
     const server = await serve({ HYPERBYTE_DATA_LOG_KEEP_AGE: '7d' })
