@@ -37,7 +37,9 @@ function explain(error: unknown): null {
   if (status === 400 && !message.endsWith('finish the upgrade first'))
     throw new OperationError(message, { exit: 'usage' })
   if (status === 409) {
-    const hint = 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
+    const hint = message.endsWith('this value')
+      ? 'revoke that token, and create one with all the scopes that its clients need'
+      : 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
     throw new OperationError(message, { exit: 'conflict', hint })
   }
   if (status !== 404) throw error

@@ -63,6 +63,17 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
+test('a token learns no other database from the counters', async () => {
+  await ok('db create hidden')
+  const headers = { authorization: `Token ${await ok('token create panel --allow read:db')}` }
+  for (const path of ['/debug/vars', '/metrics', '/stats']) {
+    const text = await (await fetch(server.url + path, { headers })).text()
+    expect([text.includes('"db"'), text.includes('"hidden"')], path).toEqual([true, false])
+  }
+  await ok('token revoke panel')
+  await ask('DROP DATABASE hidden')
+})
+
 test('a token works in each form until it is revoked', async () => {
   const value = await ok('token create porch --allow append:db')
   const forms = [`Token ${value}`, `Bearer ${value}`, `Token porch:${value}`, `Basic ${btoa(`porch:${value}`)}`]

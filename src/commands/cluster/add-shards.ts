@@ -53,7 +53,11 @@ EXIT CODES
 }
 
 function describe({ shardsAfter, servers, policies }: AddedShards, isDryRun: boolean): string[] {
-  if (servers.length === 0) return [`no shard is new: this node sees ${shardsAfter} in ClickHouse, and uses them`]
+  if (servers.length === 0)
+    return [
+      `no shard is new: this node sees ${shardsAfter} in ClickHouse, and uses them`,
+      'to add one, first put its server into clickhouse.url, and restart each node',
+    ]
   return [
     ...servers.map(({ shard, url }) => `${isDryRun ? 'would add' : 'added'} shard ${shard}: ${url}`),
     ...policies.map(({ database, retentionPolicy, allShardsFrom }) => {

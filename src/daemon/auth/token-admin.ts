@@ -54,7 +54,7 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
 function checkOrder({ names, scopes, expires_in_s: lifeS, value, hashes, ...rest }: TokenOrder): string | null {
   if (Object.keys(rest).length > 0) return 'only the keys names, scopes, expires_in_s, value and hashes are allowed'
   if (!isListOf(NAME, names)) {
-    return 'give the names of the tokens; a name has 1 to 64 letters, digits and the characters _ . @ -, and does not begin with hb_ . @ or -'
+    return 'each token needs a name of 1 to 64 letters, digits and the characters _ . @ -; it has no spaces, and does not begin with hb_ . @ or -'
   }
   if (names.length > NAME_COUNT_MAX) return `create at most ${NAME_COUNT_MAX} tokens at once`
   if (new Set(names).size < names.length) return 'a name is given twice'

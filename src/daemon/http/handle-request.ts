@@ -143,6 +143,7 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
 
 function describeRefusal({ user, isToken }: Exchange, route: Route, action: ServerAction): string {
   const { scopes } = SERVER_ACTIONS[action]
+  if (isToken && action === 'collect') return `the token ${user} has no scope for a database, such as append:NAME`
   if (isToken && scopes.length > 0) return `the token ${user} lacks the scope ${scopes.join(' or ')}`
   return route.refusal ?? 'admin privilege required'
 }

@@ -45,13 +45,16 @@ export function serveStats({ engine }: ServerContext, exchange: Exchange, identi
   exchange.json(200, `${JSON.stringify(toSnakeNames(stats))}\n`)
 }
 
-/** As at `/stats`, a user sees the sizes of only their own databases. */
+/** As at `/stats`, a user sees the sizes of only their own databases. A token sees nothing at all of the others. */
 export function serveDebugVars(context: ServerContext, exchange: Exchange, identity: Identity): void {
   const { engine, startedAtMs } = context
   const isVisible = visibilityOf(identity, engine.catalog)
   const statistics = engine.observe.reports
     .statistics()
-    .filter(({ tags, values }) => !('diskBytes' in values && tags?.database) || isVisible(tags.database))
+    .filter(
+      ({ tags, values }) =>
+        !tags?.database || isVisible(tags.database) || !(identity.kind === 'token' || 'diskBytes' in values),
+    )
   const text = printDebugVars({ statistics, startedAtMs }, Date.now())
   exchange.body(200, JSON_TYPE, text)
 }
