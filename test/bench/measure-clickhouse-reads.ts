@@ -115,9 +115,10 @@ async function ask(server: BenchServer, text: string): Promise<void> {
   if (body.includes('"error"')) throw new Error(`${text}: ${body}`)
 }
 
-/** The event SelectedRows would also count the rows of other shards. */
+/** It counts the granules that each shard has chosen, with their mean size. */
 async function readCounters({ clickhouse, server }: Setup) {
-  const sql = `SELECT sum(value) FROM system.events WHERE event = 'RowsReadByPrewhereReaders'`
+  const sql = `SELECT sum(value) * (SELECT sum(rows) / greatest(1, sum(marks - 1)) FROM system.parts WHERE active AND table LIKE 'points%')
+    FROM system.events WHERE event = 'SelectedMarks'`
   return {
     rows: await Promise.all(clickhouse.urls.map(async (url) => Number(await askClickHouse(url, sql)))),
     shardMs: clickhouse.urls.map((_, i) => 1000 * readProcessUsage(clickhouse.pidOf(i + 1))!.cpuSeconds),

@@ -16,6 +16,8 @@ const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
 /** The server lives while this runs: for two hours, in case nobody stops it. */
 const LISTEN = `SYSTEM START LISTEN TCP; SYSTEM START LISTEN HTTP;
   SELECT sleepEachRow(1) FROM numbers(7200) SETTINGS max_block_size = 1 FORMAT Null`
+/** The default of a real server. With the two threads of this program, a mutation of 200 parts waits for 25 s. */
+const POOL = '<background_pool_size>16</background_pool_size>'
 
 interface Ports {
   readonly http: number
@@ -68,7 +70,7 @@ export class LocalClickHouse {
       `<clickhouse>
         <listen_host>127.0.0.1</listen_host><http_port>${http}</http_port><tcp_port>${tcp}</tcp_port>
         <remote_servers><${CLUSTER}>${shards.join('')}</${CLUSTER}><${SMALL_CLUSTER}>${shards.slice(0, 2).join('')}</${SMALL_CLUSTER}></remote_servers>
-        <backups><allowed_path>${tmpdir()}</allowed_path></backups>${more}
+        ${POOL}<backups><allowed_path>${tmpdir()}</allowed_path></backups>${more}
       </clickhouse>`,
     )
     const args = [`--config-file=${file}`, `--path=${path.join(this.folder, String(shard))}`, '--query', LISTEN]

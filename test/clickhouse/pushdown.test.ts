@@ -7,7 +7,7 @@ import { TestDatabase } from './test-database.js'
 /** A Monday, six days before Europe's clocks change. */
 const START_S = 1_698_019_200
 const HOUR_S = 3600
-const STATEMENT_COUNT = process.env['HYPERBYTE_TEST'] === 'long' ? 1000 : 120
+const STATEMENT_COUNT = process.env['HYPERBYTE_TEST'] === 'long' ? 600 : 80
 
 /** `traffic` counts the statements that read or delete values. ClickHouse gets no memory for those that match `starved`. */
 async function openCounted(shards: 'one' | 'all') {
@@ -73,7 +73,7 @@ function drawStatement(random: Random): string {
   const window = columns === raw ? '' : one('', '', 'time(1d)', 'time(50h, 1h)')
   const keys = [window, one('', 'host', '*')].filter(Boolean)
   return [
-    `SELECT ${columns} FROM ${one('/./', '/./', 'm1, m3', 'm4')}`,
+    `SELECT ${columns} FROM ${one('/./', '/^m/', 'm1, m3', 'm4')}`,
     `WHERE time >= ${START_S + random.below(200) * HOUR_S}s AND time < ${START_S + (200 + random.below(200)) * HOUR_S}s`,
     one('', '', '', "AND host != 'h1'", 'AND v > 0', "AND (rack = 'a' OR x > 1)", 'AND v * 2 < 1'),
     keys.length > 0 ? `GROUP BY ${keys}` : '',
@@ -96,6 +96,13 @@ test('generated statements have the answers of Parquet files, also when a series
   const parquet = await openTestEngine()
   onTestFinished(() => parquet.remove())
   const random = new Random(1)
+  // So many series go to ClickHouse as a table.
+  const crowd = linesOf(800, (i) =>
+    drawLine(random)
+      .replace(/^m\d/, `crowd,id=${i}`)
+      .replace(/x=[^,]*,/, ''),
+  )
+  for (const each of [db, parquet]) await each.write(crowd)
   for (const deletion of [
     "DROP SERIES WHERE host = 'h2' AND rack = 'a'",
     `DELETE WHERE host = 'h0' AND time < ${START_S + 200 * HOUR_S}s`,
@@ -158,7 +165,7 @@ test('the node computes a function for which ClickHouse lacks the memory', async
   for (const text of CALLS.map((call) => `SELECT ${call} FROM /./`)) {
     traffic.starved = null
     const expected = await answerOf(db, text)
-    traffic.starved = /BY g, b/
+    traffic.starved = /BY g, (b|id0)/
     expect(await answerOf(db, text)).toEqual(expected)
     // The batch fails. Then each measurement fails, and returns its rows.
     expect((await measure(text)).statements).toHaveLength(5)
@@ -172,4 +179,11 @@ test('a small deviation of large values keeps its digits', async () => {
   )
   expect(await db.ask('SELECT stddev(v) FROM m')).toEqual(['m | time=0 stddev=3'])
   expect(await db.ask('SELECT stddev(same), count(distinct(zero)) FROM m')).toEqual(['m | time=0 stddev=0 count=1'])
+})
+
+test('a short range reads a small part of its series', async () => {
+  const { database, db, measure } = await openCounted('one')
+  await db.write(linesOf(20_000, (i) => `m v=${i} ${i}`))
+  const { statements } = await measure('SELECT mean(v) FROM m WHERE time >= 9000 AND time < 9005')
+  expect(await database.ask(`SELECT rows FROM (EXPLAIN ESTIMATE ${statements[0]})`)).toBe('2048')
 })

@@ -18,13 +18,13 @@ import { fieldIdOf } from './schema.js'
 import type { Read } from './select-values.js'
 import {
   COLUMN_COUNT_MAX,
+  chosenValueAs,
   isOneOf,
   isReadBy,
   JOIN_ON_SHARDS,
   numberIn,
   type Selection,
   selectValues,
-  valueAs,
 } from './select-values.js'
 
 /** Returns null when the operators must compute the calls. The request's range is not much longer than that of the stored rows. */
@@ -117,11 +117,12 @@ function compileAggregate(
   const aggregates = new Map<string, number>()
   const checks = new Set<string>()
   const fieldsOf = (some: readonly AggregateCall[]) => some.map(({ field }) => fields[field])
+  const types = [...new Set(fieldsOf(calls).map(({ type }) => type))]
   const costly = groupBy(calls.filter(isCostly), (call) => call.function)
   const conditions = new Map([...costly].map(([name, some]) => [name, isOneOf(fieldIds, fieldsOf(some))]))
   const results = calls.map((call) => {
     const { type, name } = fields[call.field]
-    const v = needsPoints ? `f${call.field}` : valueAs(type, conditions.get(call.function))
+    const v = needsPoints ? `f${call.field}` : chosenValueAs(type, types, conditions.get(call.function))
     if (call.function === 'stddev') checks.add(checkDeviation(v))
     const compiled = compileCall(call, { v, type, hasTies, needsTimes, isDescending })
     const columns = compiled.slice(0, needsTimes ? 2 : 1).map((sql) => numberIn(aggregates, sql))
@@ -129,7 +130,8 @@ function compileAggregate(
   })
   const select = `SELECT g, ${bucket} AS b, ${needsPoints ? 'materialize(toUInt64(0))' : 'field'} AS id0, toFloat64(count()), ${[...aggregates.keys()]}`
   const hasValue = isReadBy(fieldIds, fieldsOf(calls))
-  const end = `GROUP BY g, b, id0 ${checks.size > 0 ? `HAVING ${[...checks].join(' AND ')}` : ''} ORDER BY g, b`
+  const keys = request.window === null ? 'g' : 'g, b'
+  const end = `GROUP BY ${keys}, id0 ${checks.size > 0 ? `HAVING ${[...checks].join(' AND ')}` : ''} ORDER BY ${keys}`
   if (!needsPoints)
     return { sql: withAliases(`${select} ${from} AND ${hasValue} AND ${filter ?? 'true'} ${end}`, false), results }
   const points = `SELECT g, time, ${fields.map((_, i) => `f${i}`)} ${from} GROUP BY series, time, g, k HAVING max(${hasValue}) AND ${filter} ${JOIN_ON_SHARDS}`

@@ -4,7 +4,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
+import { earlier, intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { startStream } from '../domain/work/start-stream.js'
 import { throwIfEnded } from '../query/pace.js'
@@ -60,7 +60,7 @@ export class ClickHouseReader implements Scanner {
     if (!isFew) return yield* ranked ?? scanValues(read, unranked)
     yield* searchRows(
       request,
-      () => this.#spansOf(request.range, request.isDescending),
+      () => this.#spansOf(request, asked.range, request.isDescending),
       (part) => scanValues(read, part),
     )
   }
@@ -72,7 +72,7 @@ export class ClickHouseReader implements Scanner {
   ): Promise<AsyncIterable<GroupAggregates> | null> {
     const request = this.#clip(asked)
     if (request === null) return null
-    const { range, calls } = request
+    const { calls } = request
     const read = this.#open(request, signal)
     const all = await aggregateValues(read, request)
     if (all === null) return null
@@ -81,7 +81,7 @@ export class ClickHouseReader implements Scanner {
     }
     const isSearch = wantsOnlyEnds(request) && calls.every((call) => call.function === calls[0].function)
     const groups = isSearch
-      ? searchEnds(request, (isDescending) => this.#spansOf(range, isDescending), aggregateSpan)
+      ? searchEnds(request, (isDescending) => this.#spansOf(request, asked.range, isDescending), aggregateSpan)
       : all
     const started = await startStream(groups, (error) => needsRows(request, error))
     if (started !== null)
@@ -97,10 +97,17 @@ export class ClickHouseReader implements Scanner {
     )
   }
 
-  /** The last shard group reaches into the future, where few rows are. So the first span has all of the future, and a day before it. */
-  *#spansOf({ startNs, endNs }: TimeRange, isDescending: boolean): Generator<TimeRange> {
+  /**
+   * The rows end somewhere in their last shard group: about now, unless that group is over. So the first span from the end has all
+   * of the future or up to a week of that group, and a day before it.
+   */
+  *#spansOf({ table, range }: ScanRequest, asked: TimeRange, isDescending: boolean): Generator<TimeRange> {
+    let { startNs, endNs } = range
     const nowNs = this.#state.options.nowNs()
-    let lengthNs = DAY_NS + (isDescending && startNs < nowNs && nowNs < endNs ? endNs - nowNs : 0n)
+    const groupNs = this.#state.policy(table.database, table.retentionPolicy)?.shardGroupDurationNs ?? 0n
+    let lengthNs = DAY_NS
+    if (isDescending && startNs < nowNs && nowNs < endNs) lengthNs += endNs - nowNs
+    else if (isDescending && endNs < asked.endNs) lengthNs += earlier(groupNs, 7n * DAY_NS)
     for (let stepNs = 4n * DAY_NS; endNs - startNs > lengthNs; lengthNs = stepNs, stepNs *= 4n) {
       if (isDescending) yield { endNs, startNs: (endNs -= lengthNs) }
       else yield { startNs, endNs: (startNs += lengthNs) }

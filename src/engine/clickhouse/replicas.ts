@@ -8,6 +8,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { PROBE } from './read-facts.js'
 import { FIRST_SHARD, keeperPathOf, type Place, type TableNames } from './schema.js'
 import { ClickHouseError, type Server, type Statement } from './server.js'
+import { stringLiteral } from './sql-text.js'
 
 /** Shorter than the timeout of a probe, so that ClickHouse ends the wait. */
 const SYNC_SECONDS_MAX = 5
@@ -55,4 +56,11 @@ export type Quorum = number | 'auto'
 export function quorumOf(consistency: Consistency, replicaCount: number): Quorum {
   const quorums = { one: 0, quorum: 'auto', all: replicaCount } as const satisfies Record<Consistency, Quorum>
   return replicaCount > 1 ? quorums[consistency] : 0
+}
+
+/** ClickHouse refuses a new replica whose granules differ from those of the others. Earlier versions made tables with its default. */
+export async function readGranuleRows(server: Server, table: string): Promise<number> {
+  const [database, name] = table.replaceAll('`', '').split('.').map(stringLiteral)
+  const sql = `SELECT engine_full FROM system.tables WHERE database = ${database} AND name = ${name}`
+  return Number(/index_granularity = (\d+)/.exec(await server.run({ sql }))?.[1] ?? 8192)
 }

@@ -93,6 +93,7 @@ export function createStatements(
   tables: TableNames,
   place: Place,
   layout: ShardLayout,
+  granuleRows = GRANULE_ROWS,
 ): string[] {
   const { database, cluster } = access
   const engine = (table: string, version: string[]): string => {
@@ -113,7 +114,7 @@ export function createStatements(
     ...(cluster === '' ? [] : [createDistributed(access, tables, layout, 'keep')]),
     `CREATE TABLE IF NOT EXISTS ${tables.localPoints} (${POINT_COLUMNS})
       ENGINE = ${engine('points', [])} PARTITION BY (policy, intDiv(intDiv(time, ${DAY_NS}) + 3, 1 + policy % 2 * 6)) ORDER BY (policy, field, series, time)
-      SETTINGS ${SYNCED}, ${MERGED}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(printLayout(place.shard, layout))}`,
+      SETTINGS ${SYNCED}, ${MERGED}, index_granularity = ${granuleRows}, non_replicated_deduplication_window = 10000 COMMENT ${stringLiteral(printLayout(place.shard, layout))}`,
   ]
 }
 
@@ -149,6 +150,9 @@ export function createView({ points, names }: TableNames, database: string, ifEx
       if(${p}.type = 1, ${p}.f, NULL) AS float, if(${p}.type IN (2, 3, 5), ${p}.i, NULL) AS integer, if(${p}.type = 4, ${p}.s, NULL) AS string
     FROM ${points} AS ${p} FINAL GLOBAL JOIN ${named('=')} AS ${k} ON ${k}.id = ${p}.series GLOBAL JOIN ${named('>')} AS ${n} ON ${n}.id = ${p}.field`
 }
+
+/** A short range reads a granule for each field and series. docs/reference/speed.md has the costs of other sizes. */
+const GRANULE_ROWS = 2048
 
 /** ClickHouse does not sync by default. */
 const SYNCED =

@@ -29,7 +29,7 @@ export interface Read {
 }
 
 /** More series go along as a table. */
-const WRITTEN_SERIES_MAX = 256
+const WRITTEN_SERIES_MAX = 512
 const FILTER_COUNT_MAX = 16
 /** ClickHouse plans a query with more columns of fields too slowly. */
 export const COLUMN_COUNT_MAX = 24
@@ -38,6 +38,8 @@ export const READ_SETTINGS: Settings = {
   // The same series, field and time are always in one partition.
   do_not_merge_across_partitions_select_final: 1,
   optimize_move_to_prewhere_if_final: 1,
+  // The statistics of parts take milliseconds to load, and all conditions before FINAL are on the sort key.
+  allow_statistics_optimize: 0,
   // The id of a series does not tell its shard: it may have another one in each partition.
   optimize_skip_unused_shards: 0,
   optimize_distributed_group_by_sharding_key: 0,
@@ -179,9 +181,16 @@ const READERS = {
 } as const satisfies Record<FieldType, readonly [string, string]>
 
 /** The value of a row as `type`; null unless it can be read so, and `condition` is true. */
-export function valueAs(type: FieldType, condition = 'true'): string {
+function valueAs(type: FieldType, condition: string): string {
   const [isReadable, value] = READERS[type]
   return `if(${condition} AND ${isReadable}, ${value}, NULL)`
+}
+
+/** As `valueAs`, for rows that `isReadBy` has chosen for fields of `types`. If all of them have a value, it is not Nullable, which is faster. */
+export function chosenValueAs(type: FieldType, types: readonly FieldType[], condition = 'true'): string {
+  const [isReadable, value] = READERS[type]
+  const isCertain = condition === 'true' && types.every((each) => READERS[each][0] === isReadable)
+  return isCertain ? value : valueAs(type, condition)
 }
 
 /** SQL that is true for those selected values that belong to one of the fields. */

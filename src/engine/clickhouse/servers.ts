@@ -8,7 +8,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
 import { readFacts, type ServerFacts } from './read-facts.js'
-import { explainCreation, findLag } from './replicas.js'
+import { explainCreation, findLag, readGranuleRows } from './replicas.js'
 import {
   createDistributed,
   createStatements,
@@ -206,7 +206,10 @@ export class Servers {
       const layout = grownTo(first?.layout ?? wanted ?? { weights }, weights.slice(0, shard))
       const place = first?.replica === null ? { ...facts!, replica: null } : facts!
       try {
-        for (const sql of createStatements(this.#access, this.tables, place, layout)) await server.run({ sql })
+        const sibling = this.stateOf(shard)?.server
+        const granuleRows = sibling && (await readGranuleRows(sibling, this.tables.localPoints))
+        for (const sql of createStatements(this.#access, this.tables, place, layout, granuleRows))
+          await server.run({ sql })
       } catch (error) {
         if (facts!.replica === null) throw error
         state.creationFault = explainCreation(error as Error, server.url, facts!, database)

@@ -62,6 +62,7 @@ class FakeShard {
     if (sql.startsWith('INSERT INTO `hb`.meta')) this.#head = `{${/"owner":"\w+","revision":\d+/.exec(body)![0]}}`
     if (sql.startsWith('SELECT owner, revision')) return this.#head
     if (/^SELECT (DISTINCT _)?partition_id/.test(sql)) return '{"id":"1-0"}'
+    if (sql.startsWith('SELECT engine_full')) return 'SETTINGS index_granularity = 4096'
     if (sql.startsWith('CHECK GRANT')) return '1'
     if (sql === 'SELECT version()') return '26.7.1'
     if (!sql.startsWith('SELECT version() AS')) return ''
@@ -93,6 +94,13 @@ test.each([
   shard.withoutTables.add('a').add('b').add('b2')
   await expect(shard.open(more)).rejects.toThrow(text)
   expect(shard.last(/^CREATE/)).toBeUndefined()
+})
+
+test('a new replica gets the granules of the other one', async () => {
+  const shard = new FakeShard()
+  shard.withoutTables.add('b')
+  await shard.open()
+  expect(shard.last(/^CREATE TABLE IF NOT EXISTS `hb`.points_local/).sql).toContain('index_granularity = 4096')
 })
 
 test('a node starts without a replica that has a new disk, and names the remedy', async () => {
