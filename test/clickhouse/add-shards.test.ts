@@ -3,13 +3,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { ClickHouseOptions } from '../../src/engine/index.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
+import { needs } from '../support/needs.js'
 import { runHere } from '../support/run-here.js'
 import { LocalClickHouse } from './local-clickhouse.js'
-import { SPARE_URL, TestDatabase } from './test-database.js'
+import { TestDatabase } from './test-database.js'
 import { TestNodes } from './test-nodes.js'
 
 const WEEK_NS = 604_800_000_000_000n
@@ -130,7 +131,7 @@ test('one server becomes two shards and then three, and serves between all steps
     )
 })
 
-describe.runIf(SPARE_URL)('two shards become three', () => {
+needs('a spare shard').describe('two shards become three', () => {
   /** The nodes in `restarted` know the third shard. */
   async function openNodes(restarted = [1, 2], level?: number) {
     const nodes = await TestNodes.open(2, level)

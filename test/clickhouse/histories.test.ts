@@ -6,8 +6,9 @@ import { generateGrowingHistory } from '../product/generate/generate-growing-his
 import { RESTORES } from '../product/history.js'
 import { inProcess } from '../product/sites/in-process.js'
 import type { World } from '../product/sites/site.js'
+import { needs } from '../support/needs.js'
 import { repetitions } from '../support/repetitions.js'
-import { SPARE_URL, TestDatabase } from './test-database.js'
+import { TestDatabase } from './test-database.js'
 
 const PLAN = { name: 'clickhouse', historyCount: 2, roundCount: 2, seconds: repetitions({ short: 0, long: 135 }) }
 const GROWING = { ...PLAN, name: 'growing', generate: generateGrowingHistory, firstSeed: 3, historyCount: 1 }
@@ -33,6 +34,10 @@ test('after any history, every reader of ClickHouse agrees with the model', time
   expect(await checkHistories(CLICKHOUSE, PLAN)).toContain('read')
 })
 
-test.runIf(SPARE_URL)('every reader agrees with the model when shards are added', timeoutOf(GROWING), async () => {
-  expect(await checkHistories(CLICKHOUSE, GROWING)).toContain('add-shards')
-})
+needs('a spare shard').test(
+  'every reader agrees with the model when shards are added',
+  timeoutOf(GROWING),
+  async () => {
+    expect(await checkHistories(CLICKHOUSE, GROWING)).toContain('add-shards')
+  },
+)

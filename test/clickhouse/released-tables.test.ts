@@ -11,7 +11,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openAt } from '../engine/open-test-engine.js'
-import { SPARE_URL, TestDatabase } from './test-database.js'
+import { needs } from '../support/needs.js'
+import { TestDatabase } from './test-database.js'
 
 async function loadFixture(database: TestDatabase, folder: string, name = 'clickhouse'): Promise<void> {
   execFileSync('tar', ['-xzf', `test/fixtures/released/${name}.tar.gz`, '-C', folder])
@@ -57,7 +58,7 @@ test.each([
   expect(await sums()).toEqual(['boiler unit=a | time=0 count=25 sum=296 last=n23 count_1=24'])
 })
 
-test.runIf(SPARE_URL).each(['2f0555ec', 'e2bd38fc'])(
+needs('a spare shard').test.each(['2f0555ec', 'e2bd38fc'])(
   'two shards of %s take overwrites, and become three',
   async (commit) => {
     const [database, folder] = [TestDatabase.shared('all'), mkdtempSync(path.join(tmpdir(), 'hyperbyte-released-'))]

@@ -42,6 +42,7 @@ const CHECKS = {
   man: runs('man', '--version'),
   minio: () => MINIO !== null,
   nginx: exists('/usr/sbin/nginx'),
+  'a spare shard': () => Boolean(process.env['HYPERBYTE_TEST_CLICKHOUSE_SPARE']),
   openssl: runs('openssl', 'version'),
   postgresql: exists('/usr/lib/postgresql/15/bin/postgres'),
   'postgresql-jdbc': exists('/usr/share/java/postgresql.jar'),
