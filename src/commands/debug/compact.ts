@@ -75,7 +75,7 @@ EXIT CODES
       summary: 'Wait until the merges are done: with --yes the new ones, else those that run now.',
     }),
     'rewrite-old': Flags.boolean({
-      summary: 'Also rewrite files that have no pages and checksums.',
+      summary: 'Also rewrite files that have no pages and checksums; they grow a little.',
       exclusive: ['explain'],
     }),
     explain: Flags.boolean({ summary: 'List every shard group and why its files are merged or not.' }),

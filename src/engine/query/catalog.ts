@@ -130,8 +130,8 @@ export interface CatalogWriter {
    * `everywhere` instead, which also describes rows that this node does not have yet.
    */
   deleteRows(deletions: readonly RowDeletion[], everywhere: () => RemovedRows): Promise<void>
-  /** Tells the change feed what a statement has deleted, for copies that still have expired rows. Only a single node with a feed has it. */
-  readonly deleteExpired?: ((rows: RemovedRows) => Promise<void>) | undefined
+  /** Tells the change feed what a statement has deleted, for copies that still have expired rows. Only a single node with a feed has it. See `logExpiredPart`. */
+  readonly deleteExpired?: ((rows: RemovedRows) => Promise<boolean>) | undefined
   /** Resolves when all shard groups of this node have the numbers that clients see. */
   numberShardGroups(): Promise<void>
   /** Deletes the rows and field types of the shard. An unknown id deletes nothing. */

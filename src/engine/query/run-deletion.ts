@@ -17,6 +17,19 @@ export interface DeletionContext extends ShowContext {
 }
 
 export async function deleteRows(statement: DeletionStatement, context: DeletionContext): Promise<void> {
+  let isReopened = false
+  await deleteOnce(statement, context, async (rows) => {
+    if (await context.writer.deleteExpired?.(rows)) isReopened = true
+  })
+  // A copy also deletes the matching points that were written at those times during the statement, so this node must not keep them.
+  if (isReopened) await deleteOnce(statement, { ...context, warn: () => {} }, async () => {})
+}
+
+async function deleteOnce(
+  statement: DeletionStatement,
+  context: DeletionContext,
+  onDeleted: (rows: RemovedRows) => Promise<void>,
+): Promise<void> {
   const { catalog, database, writer } = context
   await context.pace.run(prepareDeletion(statement, context))
   const { deletions, fault } = planDeletion(statement, context, writer.deleteExpired !== undefined)
@@ -39,13 +52,13 @@ export async function deleteRows(statement: DeletionStatement, context: Deletion
   for (const { removal, own, rollups } of parts) {
     const loss = describeLoss(rollups, own, context)
     await writer.deleteRows(own, unlessFaulty(removal))
-    if (fault === null) await writer.deleteExpired?.(removal)
+    if (fault === null) await onDeleted(removal)
     if (loss !== null) context.warn?.(loss)
     for (const rollup of rollups) {
       const buckets = own.flatMap((rows) => rowsInRollup(rollup, rows))
       for (const everywhere of rowsInRollup(rollup, removal)) {
         await writer.deleteRows(buckets, () => everywhere)
-        await writer.deleteExpired?.(everywhere)
+        await onDeleted(everywhere)
       }
     }
   }

@@ -26,6 +26,8 @@ export interface DeletesDone {
 export interface FeedNote {
   /** Oldest first. `after`: the last record of the WAL when the run began. */
   readonly runs: readonly { readonly id: string; readonly after: bigint; readonly hasNotes?: true }[]
+  /** The end of each policy's newest expired shard group, by the key of its shared table. */
+  readonly expiredEnds?: ReadonlyMap<string, bigint> | undefined
   /** The directory has never had a change feed. */
   readonly isForBackups?: true
   /** False: rows may have changed without a record. */

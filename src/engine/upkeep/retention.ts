@@ -7,6 +7,7 @@
 import { pushAll } from '../domain/collections/push-all.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import type { FeedState } from '../state/feed/feed-history.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { RollupExpiry } from './rollup-expiry.js'
@@ -21,6 +22,8 @@ export interface HeldShardGroup {
   readonly endNs: bigint
   readonly rowCount: number
 }
+
+type RetentionState = ViewState & Pick<FeedState, 'feed'>
 
 type CountedShardGroup = ShardGroup & HeldShardGroup
 
@@ -44,7 +47,7 @@ export interface ExpiryHolds {
 }
 
 export class Retention implements RetentionControl {
-  readonly #state: ViewState
+  readonly #state: RetentionState
   readonly #rows: RowStore
   readonly #holds: ExpiryHolds
   /** A drop may take long, and must not be begun twice. */
@@ -55,7 +58,7 @@ export class Retention implements RetentionControl {
   /** Shard groups have expired by this node's clock, and wait for the other nodes or for a query. */
   isWaiting = false
 
-  constructor(state: ViewState, rows: RowStore, holds: ExpiryHolds) {
+  constructor(state: RetentionState, rows: RowStore, holds: ExpiryHolds) {
     this.#holds = holds
     this.#state = state
     this.#rows = rows
@@ -100,7 +103,9 @@ export class Retention implements RetentionControl {
   *#whileExpired(groups: readonly CountedShardGroup[]): Generator<CountedShardGroup> {
     for (const group of this.#isStopped ? [] : groups) {
       const durationNs = this.#state.policy(group.database, group.retentionPolicy)?.durationNs ?? 0n
-      if (durationNs > 0n && this.#state.trustedClock.hasExpired(group, durationNs)) yield group
+      if (durationNs === 0n || !this.#state.trustedClock.hasExpired(group, durationNs)) continue
+      this.#state.feed.noteExpiry(group)
+      yield group
     }
   }
 

@@ -97,6 +97,19 @@ test('a copy deletes a series that has expired on its source before DROP SERIES'
   expect([(await valuesOf(source.db.engine)).length, (await valuesOf(copy.target.engine)).length]).toEqual([1, 1])
 })
 
+test('it also does after a restart, when a longer policy has opened the expired times again', async () => {
+  const source = await ViewUnderTest.open(`cpu,host=a v=1 ${day(50)}\ncpu,host=b v=2 ${day(2)}`, '', FEED)
+  const copy = await openCopy()
+  await source.keepDays(30)
+  await source.keepDays(90)
+  source.db = await source.db.reopen()
+  await source.db.write(`cpu,host=c v=3 ${day(50)}\ncpu,host=c v=4 ${day(80)}`)
+  await source.db.ask("DELETE FROM cpu WHERE host = 'a'")
+  await copy.follow(source.db.engine)
+  expect(await valuesOf(source.db.engine)).toHaveLength(3)
+  expect(await valuesOf(copy.target.engine)).toEqual(await valuesOf(source.db.engine))
+})
+
 const LOCAL_DAYS = "GROUP BY time(1d), * tz('Europe/Berlin') KEEP NAMES"
 /** Shard groups begin on Mondays, such as 9 January 2023. That local day begins an hour earlier. */
 const noon = (date: number): bigint => BigInt(Date.UTC(2023, 0, date, 12)) * 1_000_000n

@@ -7,8 +7,11 @@
  */
 
 import type { DamageBook } from '../../damage/damage-book.js'
+import { sharedTableOf, tableKey } from '../../domain/table-name.js'
+import { earlier, later } from '../../domain/time-range.js'
 import { isNoSpace } from '../../leveldb/open-leveldb.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
+import type { ShardGroup } from '../../metadata/shard-groups.js'
 import type { Scanner } from '../../query/scan.js'
 import type { FeedNote, MetaChange } from '../../registry/meta-change.js'
 import type { Wal } from '../../wal/wal.js'
@@ -92,7 +95,12 @@ export class FeedHistory {
       startCount <= stored.startCount
     const runs = [...(isContinued ? stored.runs : []), this.#newRun(stored?.runs.at(-1)?.hasNotes)]
     const isForBackups = stored?.isForBackups === true && options.changeFeed === undefined
-    this.#note = { runs: runs.slice(-RUN_COUNT_MAX), ...facts, ...(isForBackups && { isForBackups }) }
+    this.#note = {
+      runs: runs.slice(-RUN_COUNT_MAX),
+      expiredEnds: stored?.expiredEnds,
+      ...facts,
+      ...(isForBackups && { isForBackups }),
+    }
     this.save()
   }
 
@@ -147,18 +155,33 @@ export class FeedHistory {
     })
   }
 
+  /** Call it before the group is dropped. A longer policy may open these times again, without the series that a copy has there. */
+  noteExpiry(group: ShardGroup): void {
+    if (this.#note === null || this.#state.options.changeFeed === undefined) return
+    const key = tableKey(sharedTableOf(group))
+    const expiredEnds = new Map(this.#note.expiredEnds)
+    expiredEnds.set(key, later(group.endNs, expiredEnds.get(key) ?? group.endNs))
+    this.#note = { ...this.#note, expiredEnds }
+    this.save()
+  }
+
   /**
-   * Logs the part of a finished delete that lies before each policy's oldest shard group. Over its whole range, the condition would also
-   * remove points from a copy that were written during the delete, and that this node keeps.
+   * Logs the part of a finished delete in which rows may have expired. Over its whole range, the condition would also remove points from
+   * a copy that were written during the delete, and that this node keeps. Returns whether even that part has shard groups here.
    */
-  async logExpiredPart(rows: RemovedRows): Promise<void> {
+  async logExpiredPart(rows: RemovedRows): Promise<boolean> {
+    let isReopened = false
     for (const { name } of this.#state.database(rows.database)?.retentionPolicies ?? []) {
       if (rows.retentionPolicy !== '' && rows.retentionPolicy !== name) continue
-      const groups = this.#state.shardGroups.ofPolicy(rows.database, name)
-      const endNs = groups.reduce((end, { startNs }) => (startNs < end ? startNs : end), rows.range.endNs)
+      const part = { ...rows, retentionPolicy: name }
+      const oldestNs = this.#state.shardGroups.ofPolicy(rows.database, name)[0]?.startNs ?? rows.range.endNs
+      const expiredNs = this.#note?.expiredEnds?.get(tableKey(sharedTableOf(part))) ?? oldestNs
+      const endNs = earlier(rows.range.endNs, later(oldestNs, expiredNs))
       if (endNs <= rows.range.startNs) continue
-      await this.logRemoval({ ...rows, retentionPolicy: name, range: { ...rows.range, endNs }, isExpired: true })
+      isReopened ||= oldestNs < endNs
+      await this.logRemoval({ ...part, range: { ...rows.range, endNs }, isExpired: true })
     }
+    return isReopened
   }
 
   #facts(): Omit<FeedNote, 'runs'> {
