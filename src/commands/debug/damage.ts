@@ -52,6 +52,7 @@ EXIT CODES
     const { data_dir: dataDir, last_backup: backup } = await source.ask('server')
     const places = { repository: backup?.repository ?? null, filesIn: join(dataDir, 'data') }
     for (const line of copyCommands(damages, places)) this.note(line)
+    this.note('after you have put a file back, run this command again to check it')
     this.note('to continue without the rows: hyperbyte debug damage --accept ID,…')
   }
 
