@@ -130,8 +130,9 @@ for (const { fileName, moduleIds } of chunks) {
   }
   // Node reads the stack trace of each error that ends a stream, as undici's do in every command. That must not load a map.
   if (!moduleIds.some((id) => id.startsWith(SOURCE))) rmSync(`${file}.map`, { force: true })
-  // The operator starts rarely, and its cache would be the largest.
-  if (!moduleIds.some((id) => id.includes('/@kubernetes/'))) writeCache(file)
+  // The operator starts rarely, and its library would have the largest cache and map. Its traces still name the functions.
+  if (moduleIds.some((id) => id.includes('/@kubernetes/'))) rmSync(`${file}.map`, { force: true })
+  else writeCache(file)
 }
 
 /** Paths and module IDs have backslashes on Windows. */
