@@ -1,6 +1,8 @@
 /** The documents of `/api/v1/tokens`. Times are RFC 3339. */
 
 export const TOKENS_PATH = '/api/v1/tokens'
+/** Of one order. */
+export const NAME_COUNT_MAX = 1000
 
 export interface TokenOrder {
   readonly names: readonly string[]

@@ -1,6 +1,11 @@
 /** Lists, creates and revokes the tokens of an engine. No error message quotes a value. */
 
-import type { TokenAdmin, TokenDocument, TokenOrder } from '../../client/documents/token-documents.js'
+import {
+  NAME_COUNT_MAX,
+  type TokenAdmin,
+  type TokenDocument,
+  type TokenOrder,
+} from '../../client/documents/token-documents.js'
 import { type Engine, HyperbyteError, hasToken, type MetaState, type Scope, type Token } from '../../engine/index.js'
 import { isExpired } from './identity.js'
 import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
@@ -10,7 +15,6 @@ const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
 const SCOPE = /^(?:monitor|backup|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
 const SHA256 = /^[A-Za-z0-9+/]{43}=$/
 /** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
-const NAME_COUNT_MAX = 1000
 const SCOPES_CHARACTERS_MAX = 1000
 const LIFE_S_MAX = 36_500 * 86_400
 

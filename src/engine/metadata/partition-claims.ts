@@ -3,6 +3,7 @@
  * old its metadata is. docs/internals/decisions/adding-shards.md has the reasons.
  */
 
+import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { groupBy } from '../domain/collections/group-by.js'
 
 /** The partitions `first` to `last` of a policy, with both ends. */
@@ -46,14 +47,8 @@ export function gapsIn({ policy, first, last }: PartitionRun, claims: readonly P
 }
 
 function firstReaching(claims: readonly PartitionClaim[], policy: bigint, number: number): number {
-  let [low, high] = [0, claims.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    const claim = claims[middle]
-    if (claim.policy === policy ? claim.last < number : claim.policy < policy) low = middle + 1
-    else high = middle
-  }
-  return low
+  const order = (at: number) => Number(claims[at].policy - policy) || claims[at].last - number
+  return firstNotBelow(order, 0, claims.length, 0)
 }
 
 function joinAdjacent(ascending: readonly PartitionClaim[]): PartitionClaim[] {

@@ -2,14 +2,12 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { HASHES_PATH, type HashedToken, type Hashes } from '../../client/documents/hash-documents.js'
-import { TOKENS_PATH, type TokenAdmin } from '../../client/documents/token-documents.js'
+import { NAME_COUNT_MAX, TOKENS_PATH, type TokenAdmin } from '../../client/documents/token-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { warnIfRefused } from './carry-metadata.js'
 
 const NONE: Hashes = { users: [], tokens: [] }
-/** The limit of one order. */
-const NAME_COUNT_MAX = 1000
 
 /** Returns none when the source does not give them to this user, or when either side is InfluxDB or an older version. */
 export async function readHashes(source: HttpClient, target: Target): Promise<Hashes> {
