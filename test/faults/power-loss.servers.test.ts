@@ -17,8 +17,9 @@ import { openPlace } from './harness/place.js'
 import { ask, serve } from './harness/server.js'
 
 const LOSSES = countOf('POWER_LOSSES', { short: 2, long: 100 })
-/** A power cut right after a sync loses nothing. */
+/** A power cut right after a sync loses nothing, and another may lose only a delete. */
 const PLANTED_LOSSES_MAX = 20
+const LOST_WRITE = /is lost|has version/
 const WORK_MS_MAX = 800
 /** The first moments of a new database are the ones in which files have to be synced in the right order. */
 const LOSSES_PER_DISK = 5
@@ -46,9 +47,9 @@ needs('mount').describe('power losses', () => {
     const seen: string[] = []
     for await (const [, faults] of loseInLoop('os_default', 'all', PLANTED_LOSSES_MAX)) {
       seen.push(...faults)
-      if (faults.length > 0) break
+      if (faults.some((fault) => LOST_WRITE.test(fault))) break
     }
-    expect(seen).toContainEqual(expect.stringMatching(/is lost|has version/))
+    expect(seen).toContainEqual(expect.stringMatching(LOST_WRITE))
   })
 })
 
