@@ -1,15 +1,23 @@
 /** Says which points of InfluxDB's files could not be read, or were left behind. Pure. */
 
 import { formatTime } from '../../engine/client.js'
-import type { SourceDamage } from '../../operations/influx-files/shard.js'
+import { INDEX_DAMAGES, type SourceDamage } from '../../operations/influx-files/shard.js'
 import { upsert } from '../../operations/upsert.js'
 
 const SHOWN_MAX = 20
 const PATHS_SHOWN_MAX = 3
+const INDEX_REASONS: readonly string[] = Object.values(INDEX_DAMAGES)
+const INDEX_ADVICE =
+  'to copy all points of such a shard, stop influxd, move that index folder out of its data directory, and run the command again; ' +
+  'then repeat your deletes on the new server. See "Deletes that only the index records" in docs/start/backfill.md'
 
 export function describeDamages(all: readonly SourceDamage[]): string[] {
   const damaged = all.filter(({ isLeftBehind }) => !isLeftBehind)
-  return [...describeLeftBehind(all.filter(({ isLeftBehind }) => isLeftBehind)), ...describeDamaged(damaged)]
+  return [
+    ...describeLeftBehind(all.filter(({ isLeftBehind }) => isLeftBehind)),
+    ...describeDamaged(damaged),
+    ...(damaged.some(({ reason }) => INDEX_REASONS.includes(reason)) ? [INDEX_ADVICE] : []),
+  ]
 }
 
 /** One line for each way to copy them. */

@@ -39,6 +39,12 @@ export interface SourceDamage {
   readonly lastNs?: string
 }
 
+/** The reasons of a tsi1 index that contradicts the data files. Only the user can know which points were deleted. */
+export const INDEX_DAMAGES = {
+  hidden: 'the index hides a series that still has points, so the copy lacks them',
+  incomplete: 'the index is unreadable or lacks series, so the copy may have deleted ones',
+} as const
+
 /** What a shard has after its deletes. It is stored as JSON. */
 export interface ShardSurvey {
   readonly measurements: readonly SurveyedMeasurement[]
@@ -46,10 +52,6 @@ export interface ShardSurvey {
   readonly seriesSample: readonly number[]
   /** All points lie in this range, which includes both ends. Null without points. */
   readonly times: { readonly firstNs: string; readonly lastNs: string } | null
-  /** Series that have points in the files, but are deleted in the tsi1 index. Absent without any. */
-  readonly hidden?: { readonly count: number; readonly example: string }
-  /** The tsi1 index is damaged, or has fewer series than the files. */
-  readonly isIndexIncomplete?: true
   readonly damages: readonly SourceDamage[]
 }
 

@@ -6,7 +6,6 @@ import { toDuration } from '../../../client/text/parse-go-duration.js'
 import { SERIES_LIMITS } from '../../../config/option-table.js'
 import { type FieldType, formatGoDuration, type TimeRange } from '../../../engine/index.js'
 import type { InfluxDatabase, InfluxFiles, InfluxPolicy, InfluxShard } from '../../influx-files/influx-files.js'
-import { listSome } from '../../influx-files/join-meta.js'
 import { SAMPLE_STEP, type ShardSurvey, type SurveyedMeasurement } from '../../influx-files/shard.js'
 import { inOrder } from '../../rows/list-tables.js'
 import { clipRanges, joinOverlapping, oldestKeptNs } from '../../rows/time-ranges.js'
@@ -98,7 +97,6 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     subscriptions: surveyed.policies.flatMap(({ subscriptions }) => subscriptions.map(({ name }) => name)),
     warnings: [
       ...files.warnings,
-      ...indexWarnings(surveyed),
       ...surveyed.policies.flatMap((policy) => expiryWarnings(policy, surveyed)),
       ...[...guesses].flatMap(([policy, guessNs]) => guessWarnings(database.name, policy, guessNs)),
       ...limitWarnings(database.name, shards, new Set(measurements.map(({ name }) => name))),
@@ -121,22 +119,6 @@ function isMadeEndless(policy: InfluxPolicy, { choices, shards, nowNs }: Surveye
   if (!choices.isExpiredKept || policy.durationNs === 0n) return false
   const oldestNs = oldestKeptNs(Number(policy.durationNs / 1_000_000n), Number(nowNs / 1_000_000n))
   return shards.some((shard) => shard.policy === policy && BigInt(shard.survey.times!.firstNs) < oldestNs)
-}
-
-function indexWarnings({ database, surveys }: SurveyedDatabase): string[] {
-  const shards = [...surveys].sort(([a], [b]) => a.id - b.id)
-  const warnings = shards.flatMap(([{ id }, { hidden }]) =>
-    hidden === undefined
-      ? []
-      : `left out ${formatCount(hidden.count)} series in shard ${id} of ${database.name} that influxd has deleted only in its tsi1 index, such as ${JSON.stringify(hidden.example)}`,
-  )
-  const unchecked = shards.filter(([, survey]) => survey.isIndexIncomplete).map(([{ id }]) => `${id}`)
-  if (unchecked.length === 0) return warnings
-  return [
-    ...warnings,
-    `cannot check these shards of ${database.name} for deleted series, because their tsi1 index is damaged or incomplete: ${listSome(unchecked)}. ` +
-      'The copy may have series that influxd hides; compare the two with hyperbyte debug diff',
-  ]
 }
 
 function expiryWarnings(policy: InfluxPolicy, surveyed: SurveyedDatabase): string[] {

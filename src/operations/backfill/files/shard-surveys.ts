@@ -33,7 +33,9 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   if (folder === null) return (await surveyAnew(shard, options)).survey
   const path = join(folder, `${shard.id}.json`)
   const kept = readKept(path)
-  if (kept?.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)) return kept.survey
+  const isCurrent = kept?.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)
+  // The layers need not change when the user replaces or removes a damaged index.
+  if (isCurrent && kept.survey.damages.length === 0) return kept.survey
   const found = await surveyAnew(shard, options)
   makeDirectorySync(folder)
   await replaceFile(path, JSON.stringify(found), `.${process.pid}`)

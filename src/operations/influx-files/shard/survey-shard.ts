@@ -2,11 +2,11 @@
 
 import type { FieldType } from '../../../engine/index.js'
 import { hashText } from '../../hash-values.js'
-import { SAMPLE_STEP, type ShardFiles, type ShardSurvey, type SurveyedMeasurement } from '../shard.js'
+import { INDEX_DAMAGES, SAMPLE_STEP, type ShardFiles, type ShardSurvey, type SurveyedMeasurement } from '../shard.js'
 import { findHiddenSeries } from '../tsi/find-hidden-series.js'
 import { DamageLog } from './damage-log.js'
 import { type FieldsIndex, readFieldsIndex } from './fields-index.js'
-import { type Series, textOf } from './key-names.js'
+import type { Series } from './key-names.js'
 import { openFields } from './open-fields.js'
 import type { Span } from './run.js'
 import type { Source } from './source.js'
@@ -57,14 +57,14 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     sample(seriesSample, series.key)
     for (const [key, value] of series.tags) sample(setOf(found.valueSamples, key), value)
   }
+  if (shownCount > index.shownCountMax) damages.add(files.indexFolder!, INDEX_DAMAGES.incomplete)
+  for (const key of hidden) damages.add(files.indexFolder!, INDEX_DAMAGES.hidden, key)
   const isInDoubt = [...measurements.values()].some(({ types }) => [...types.values()].some(({ size }) => size > 1))
   const listed = readFieldsIndex(isInDoubt ? files.fieldsIndex : null)
   return {
     measurements: Array.from(measurements, ([name, found]) => describe(name, found, listed)),
     seriesSample: [...seriesSample],
     times: span && { firstNs: String(span.firstNs), lastNs: String(span.lastNs) },
-    ...(hidden.size > 0 && { hidden: { count: hidden.size, example: textOf([...hidden][0]) } }),
-    ...(shownCount > index.shownCountMax && { isIndexIncomplete: true }),
     damages: damages.finish(),
   }
 }

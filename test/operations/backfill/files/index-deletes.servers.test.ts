@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
 import { startHyperbyte } from '../../../conformance/hyperbyte.js'
 import { startInfluxd } from '../../../conformance/influxd.js'
+import { runBin } from '../../../support/built-bin.js'
 import { needs } from '../../../support/needs.js'
 import { pollUntil } from '../../../support/poll-until.js'
 import { runHere } from '../../../support/run-here.js'
@@ -86,13 +87,14 @@ for (const [form, logSize, ending] of [
       rmSync(folder, { recursive: true, force: true })
     })
 
-    test('the copy equals influxd, and the run counts the series that it leaves out', async () => {
+    test('the copy equals influxd, and the run fails with the series that it leaves out', async () => {
       const { exit, stderr } = await copy('old')
       expect(await pointsOf(target, 'old')).toEqual(await pointsOf(source, 'db'))
-      expect(exit).toBe(0)
-      expect(stderr).toContain(`left out ${form === 'logs' ? 6 : 5} series in shard 1 of db`)
-      expect(stderr).not.toContain('cannot check')
-      expect(await backfill('verify --state s-old')).toMatchObject({ exit: 0 })
+      expect(exit).toBe(3)
+      expect(stderr.match(/1\/index: the index hides a series/g)).toHaveLength(form === 'logs' ? 6 : 5)
+      expect(stderr).toContain('(series dropped,h=a)')
+      expect(stderr).not.toContain('unreadable')
+      expect(await backfill('verify --state s-old')).toMatchObject({ exit: 3 })
     })
 
     test('a second run copies the old points that a write has uncovered, and verify finds a later delete', async () => {
@@ -108,11 +110,26 @@ for (const [form, logSize, ending] of [
       ['flipped_index', ending, flipEnd],
       ['cut_manifest', 'MANIFEST', cut],
       ['cut_series', '0000', cut],
-    ])('a damaged index hides nothing, and the run says so: %s', async (name, end, damage) => {
+    ])('a damaged index hides nothing, and the run fails: %s', async (name, end, damage) => {
       await source.stop()
       cpSync(join(folder, 'old'), join(folder, name), { recursive: true })
       for (const path of filesIn(name, end)) writeFileSync(path, damage(readFileSync(path)))
-      expect(await copy(name)).toMatchObject({ exit: 0, stderr: expect.stringContaining('cannot check these shards') })
+      expect(await copy(name)).toMatchObject({ exit: 3, stderr: expect.stringContaining('the index is unreadable') })
+      expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
+    })
+
+    test.each([
+      ['old', 'the index hides a series'],
+      ['cut_manifest', 'the index is unreadable'],
+    ])('a switch from %s does not start, and without the indexes all points are copied', async (name, reason) => {
+      const words = `serve --from-influxdb ${name} --data-dir new-${name} --bind 127.0.0.1:0`
+      expect(await runBin(words.split(' '), { cwd: folder })).toMatchObject({
+        exit: 3,
+        stderr: expect.stringContaining(reason),
+      })
+      for (const path of filesIn(`${name}/data/db/autogen`, '/index')) rmSync(path, { recursive: true })
+      expect(await copy(name)).toMatchObject({ exit: 0 })
+      expect(await backfill(`verify --state s-${name}`)).toMatchObject({ exit: 0 })
       expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
     })
   })
