@@ -143,7 +143,7 @@ export const OPTIONS = {
     default: '',
     scope: 'start',
     isSecret: true,
-    text: 'Key of JWT bearer tokens (HS256, HS384, HS512), at least 32 bytes. Empty: bearer tokens are refused.',
+    text: 'Key of JWTs (HS256, HS384, HS512), at least 32 bytes. Empty: JWTs are refused.',
   }),
   'http.https-enabled': option<boolean>({
     parser: boolean,
@@ -809,7 +809,7 @@ export const OPTIONS = {
     default: '',
     scope: 'start',
     environment: ['HYPERBYTE_TOKEN_FILE'],
-    text: 'File with a bearer token. The token takes precedence over user name and password.',
+    text: 'File with a token or a JWT. It takes precedence over user name and password.',
   }),
   'connection.timeout': option<number>({
     parser: duration({ min: 1, max: DAY_MS }),

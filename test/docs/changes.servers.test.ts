@@ -24,7 +24,7 @@ test('the recipe keeps a copy with deletes and two policies, through kills of bo
       cwd,
     })
   const servers = { source: await serve('source'), copy: await serve('copy') }
-  const [mark, backfill, follow, [diff]] = Array.from(PAGE.matchAll(/^\$ (.*)$/gm), ([, line]) =>
+  const [[mark], backfill, follow, [diff]] = Array.from(PAGE.matchAll(/^\$ (.*)$/gm), ([, line]) =>
     line
       .replace(/(source|copy):8086/g, (_, name: keyof typeof binds) => binds[name])
       .split(' | ')
@@ -74,8 +74,9 @@ test('the recipe keeps a copy with deletes and two policies, through kills of bo
 
   await ask('CREATE DATABASE telegraf; CREATE RETENTION POLICY long ON telegraf DURATION INF REPLICATION 1')
   await change()
-  const { stdout: stdin } = await runHere(mark[0])
-  expect(await runHere(mark[1], { cwd, stdin })).toMatchObject({ exit: 0 })
+  const marked = await runHere(mark.slice(0, mark.indexOf('>')))
+  expect(marked).toMatchObject({ exit: 0 })
+  await writeFile(path.join(cwd, mark.at(-1)!), marked.stdout)
   await change()
   expect(await runHere(backfill[0], { cwd })).toMatchObject({ exit: 0 })
   pipe = startPipe()
