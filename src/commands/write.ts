@@ -105,6 +105,7 @@ EXIT CODES
             warn: (text) => this.trouble(text),
             ...batching,
           })
+          if (totals.removalCount > 0) this.note(`applied ${countOf(totals.removalCount, 'deletion')}`)
           return this.#report(totals, false, performance.now() - startedMs)
         }
         const writer = new BatchWriter({

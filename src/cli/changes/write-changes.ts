@@ -1,7 +1,6 @@
 /** `write --changes`: connects the inputs and the file of `--state` with the operation. */
 
-import type { WriteTotals } from '../../client/write-batches.js'
-import { type ApplyOptions, applyChanges } from '../../operations/changes/apply-changes.js'
+import { type ApplyOptions, applyChanges, type ChangeTotals } from '../../operations/changes/apply-changes.js'
 import { splitChanges } from '../../operations/changes/split-changes.js'
 import { readPosition, writePosition } from './position-file.js'
 
@@ -9,7 +8,7 @@ export async function writeChanges(
   inputs: readonly (AsyncIterable<string> | Iterable<string>)[],
   statePath: string | null,
   options: Omit<ApplyOptions, 'save'>,
-): Promise<WriteTotals> {
+): Promise<ChangeTotals> {
   // A file with other content must not be overwritten.
   if (statePath !== null) await readPosition(statePath)
   const save = async (position: string): Promise<void> => {

@@ -30,14 +30,20 @@ export interface ApplyOptions extends Omit<BatchWriterOptions, 'send'> {
   readonly warn: (text: string) => void
 }
 
+export interface ChangeTotals extends WriteTotals {
+  /** The deletes and drops that the target has run. */
+  readonly removalCount: number
+}
+
 /** Well below a server's usual limit for a body. */
 const PENDING_CHARACTERS_MAX = 4 * 2 ** 20
 
-export async function applyChanges(sections: AsyncIterable<Section>, options: ApplyOptions): Promise<WriteTotals> {
+export async function applyChanges(sections: AsyncIterable<Section>, options: ApplyOptions): Promise<ChangeTotals> {
   const { target, save, warn } = options
   const points = new PointWriter(options)
   let place: Place | null = null
   let isAfterRemoval = false
+  let removalCount = 0
   let saved = ''
   for await (const { lines, position, change } of sections) {
     if (place !== null) points.add(place, lines)
@@ -50,8 +56,9 @@ export async function applyChanges(sections: AsyncIterable<Section>, options: Ap
     if (change.kind === 'removal') await retryUntilAvailable(() => applyRemoval(target, change), warn)
     place = change.kind === 'lines' ? change : null
     isAfterRemoval = change.kind === 'removal'
+    if (isAfterRemoval) removalCount++
   }
-  return points.totals
+  return { removalCount, ...points.totals }
 }
 
 class PointWriter {

@@ -210,3 +210,11 @@ test('points that a view of the copy also writes are refused, and the position s
   await expect(send('sums')).rejects.toThrow("both the feed and the target's view sums write long.sums")
   expect(copy.position).toBe('other')
 })
+
+test('the totals count deletions apart from lines', async () => {
+  const [source, copy] = [await openSource(), await openCopy()]
+  await source.now.write('a v=1 1\nb v=1 1')
+  await copy.follow(source.now.engine)
+  await source.now.ask('DROP MEASUREMENT a; DROP MEASUREMENT b')
+  expect(await copy.follow(source.now.engine)).toMatchObject({ lineCount: 0, removalCount: 2 })
+})
