@@ -151,7 +151,7 @@ export function createView({ points, names }: TableNames, database: string, ifEx
     FROM ${points} AS ${p} FINAL GLOBAL JOIN ${named('=')} AS ${k} ON ${k}.id = ${p}.series GLOBAL JOIN ${named('>')} AS ${n} ON ${n}.id = ${p}.field`
 }
 
-/** A short range reads a granule for each field and series. docs/reference/speed.md has the costs of other sizes. */
+/** A short range reads a granule for each field and series. docs/internals/formats/clickhouse.md has the costs of other sizes. */
 const GRANULE_ROWS = 2048
 
 /** ClickHouse does not sync by default. */
