@@ -8,8 +8,8 @@ const SHOWN_MAX = 20
 const PATHS_SHOWN_MAX = 3
 const INDEX_REASONS: readonly string[] = Object.values(INDEX_DAMAGES)
 const INDEX_ADVICE =
-  'to copy all points of such a shard, stop influxd, move that index folder out of its data directory, and run the command again; ' +
-  'then repeat your deletes on the new server. See "Deletes that only the index records" in docs/start/backfill.md'
+  'without that index folder, a new copy has all points of the shard, including the deleted ones; ' +
+  'see "Deletes that only the index records" in docs/start/backfill.md'
 
 export function describeDamages(all: readonly SourceDamage[]): string[] {
   const damaged = all.filter(({ isLeftBehind }) => !isLeftBehind)

@@ -33,7 +33,7 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
   if (!record?.shards || (influxDir && !liesIn(record.place.path, resolve(influxDir)))) {
     throw new OperationError(`found no record in ${dataDir} of a copy of ${influxDir ?? 'InfluxDB'}`, {
       exit: 'missing',
-      hint: "run this as root, with the server's --config or --data-dir. After a backfill, use hyperbyte backfill verify",
+      hint: "run this as root, with the server's --config or --data-dir. After a backfill, use hyperbyte backfill verify; after a restore, start influxd and compare both with hyperbyte debug diff",
     })
   }
   const [temporary] = directoryTroubles(config, influxDir)

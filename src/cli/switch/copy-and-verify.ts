@@ -8,7 +8,7 @@ import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
 import { carryPolicies, carryTheRest, carryUsers } from '../../operations/backfill/carry-metadata.js'
-import { FileSource } from '../../operations/backfill/files/file-source.js'
+import { FileSource, type FileSourceOptions } from '../../operations/backfill/files/file-source.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { SliceDifference } from '../../operations/backfill/verify-backfill.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
@@ -37,6 +37,8 @@ export interface CopyCall {
   readonly signal: AbortSignal
 }
 
+type PlanCall = Omit<CopyCall, 'target' | 'stateDir'>
+
 const JOB_COUNT = 2
 /** A copy of hours should not notice only at its end that influxd still writes. */
 const WATCH_INTERVAL_MS = 30_000
@@ -44,21 +46,15 @@ const WATCH_INTERVAL_MS = 30_000
 export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   const changed = new AbortController()
   const call = { ...given, signal: AbortSignal.any([given.signal, changed.signal]) }
-  const { place, files, reporter: progress, signal } = call
+  const { files, reporter: progress, signal } = call
   const { surveyFolder, scratchFolder: scratch } = new StateDirectory(call.stateDir)
-  const choices = { isExpiredKept: false, ...place }
-  const source = await FileSource.open({
-    choices,
-    jobCount: JOB_COUNT,
-    surveyFolder,
-    scratch,
-    progress,
-    signal,
-  })
+  const source = await openSource(call, { surveyFolder, scratch })
   const watch = setInterval(() => refuseChanged(call).catch((error) => changed.abort(error)), WATCH_INTERVAL_MS)
   try {
-    source.noteAllDamages()
     const plans = await planAll(source, call)
+    for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
+      if (!MISSING_PARTS.has(text)) progress.warn(explainFlags(text))
+    }
     const byteCount = namedShards(files).reduce((sum, [, shard]) => sum + shard.byteCount, 0)
     const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
     const work = { source, target: call.target, journal, progress, signal }
@@ -84,13 +80,27 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   }
 }
 
-async function planAll(source: FileSource, { reporter }: CopyCall): Promise<BackfillPlan[]> {
+/** Throws for the losses that the indexes and the WAL show. It writes nothing. */
+export async function checkShards(call: PlanCall): Promise<void> {
+  const source = await openSource(call, { surveyFolder: null, scratch: '' })
+  await planAll(source, call).finally(() => source.close())
+}
+
+function openSource(
+  { place, reporter: progress, signal }: PlanCall,
+  folders: Pick<FileSourceOptions, 'surveyFolder' | 'scratch'>,
+): Promise<FileSource> {
+  const choices = { isExpiredKept: false, ...place }
+  return FileSource.open({ choices, jobCount: JOB_COUNT, progress, signal, ...folders })
+}
+
+/** It refuses the known losses before the copy, because a repair of the files makes the copy start again. */
+async function planAll(source: FileSource, { files, areLossesAccepted }: PlanCall): Promise<BackfillPlan[]> {
+  source.noteAllDamages()
   const plans: BackfillPlan[] = []
   for (const database of await source.listDatabases())
     plans.push(await planFromFlags(source, {}, { database, isOnly: false }))
-  for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
-    if (!MISSING_PARTS.has(text)) reporter.warn(explainFlags(text))
-  }
+  if (!areLossesAccepted) refuseLosses(lossesOf(files, source.damages), 'partial')
   return plans
 }
 

@@ -36,7 +36,7 @@ import { STDERR_LOG } from '../open-target.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
-import { copyAndVerify } from './copy-and-verify.js'
+import { checkShards, copyAndVerify } from './copy-and-verify.js'
 import { findSource, type SwitchSource } from './find-source.js'
 import { planSetup, runSetup } from './first-setup.js'
 import { lossesOf, notesOf, refuseLosses } from './losses.js'
@@ -85,6 +85,12 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
     await fillDirectory(dataDir, source!, config, fill!, call).catch((error) => {
       throw withFreeSpace(error, [dataDir])
     })
+  } else if (files && call.accepted !== 'losses') {
+    const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
+    await runInterruptible(
+      () => null,
+      (signal) => checkShards({ place: source.place, files, areLossesAccepted: false, reporter, signal }),
+    ).finally(() => reporter.finish())
   }
   return files ? notesOf(files) : []
 }

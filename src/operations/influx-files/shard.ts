@@ -52,6 +52,8 @@ export interface ShardSurvey {
   readonly seriesSample: readonly number[]
   /** All points lie in this range, which includes both ends. Null without points. */
   readonly times: { readonly firstNs: string; readonly lastNs: string } | null
+  /** The shard has a tsi1 index. */
+  readonly isIndexRead?: true
   readonly damages: readonly SourceDamage[]
 }
 

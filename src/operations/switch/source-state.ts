@@ -21,7 +21,7 @@ export type ShardStates = Record<string, ShardState>
 interface ShardState {
   readonly layers: readonly string[]
   readonly hash: string
-  /** Absent in a record of 0.5.0, whose hash includes the series that the tsi1 index hides. */
+  /** Absent in a record of 0.5.0, and if the shard had no tsi1 index. The hash then includes the series that such an index hides. */
   readonly isIndexRead?: true
 }
 
@@ -60,8 +60,10 @@ export async function readShardStates(
   const { readers } = surveying
   const shards = namedShards(files)
   const tasks: Task<FieldHash[]>[] = []
+  const indexed = new Set<string>()
   for (const [name, shard] of shards) {
     const survey = await surveyOf(shard, { owner: name.slice(0, name.lastIndexOf('/')), ...surveying })
+    if (survey.isIndexRead) indexed.add(name)
     tasks.push({
       name,
       range: ALL_TIME,
@@ -74,7 +76,7 @@ export async function readShardStates(
   return Object.fromEntries(
     shards.map(([name, { layers }]) => [
       name,
-      { layers, hash: joinHashes(hashes.get(name)!.flat()), isIndexRead: true },
+      { layers, hash: joinHashes(hashes.get(name)!.flat()), ...(indexed.has(name) && { isIndexRead: true }) },
     ]),
   )
 }
@@ -102,7 +104,7 @@ export function withPresentFiles(states: ShardStates, files: InfluxFiles): Shard
   return { ...states, ...Object.fromEntries(present) }
 }
 
-/** A shard is compared without its index if it was recorded without it. Otherwise an upgrade would look like a delete. */
+/** A shard is compared without its index if it was recorded without it. Otherwise an upgrade, or an index that was put back, would look like a delete. */
 function shardsAsRecorded(files: InfluxFiles, states: ShardStates): ReturnType<typeof namedShards> {
   return namedShards(files).map(([name, shard]) => {
     if (states[name] === undefined || states[name].isIndexRead) return [name, shard]

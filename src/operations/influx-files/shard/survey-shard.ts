@@ -65,6 +65,7 @@ export function* surveyShard(files: ShardFiles): Generator<void, ShardSurvey> {
     measurements: Array.from(measurements, ([name, found]) => describe(name, found, listed)),
     seriesSample: [...seriesSample],
     times: span && { firstNs: String(span.firstNs), lastNs: String(span.lastNs) },
+    ...(files.indexFolder !== undefined && { isIndexRead: true }),
     damages: damages.finish(),
   }
 }

@@ -1,6 +1,6 @@
 /** A real influxd deletes `h=a` only in its tsi1 index when `h=a!` exists too. The copy must show what influxd shows. */
 
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -11,6 +11,7 @@ import { runBin } from '../../../support/built-bin.js'
 import { needs } from '../../../support/needs.js'
 import { pollUntil } from '../../../support/poll-until.js'
 import { runHere } from '../../../support/run-here.js'
+import { serveBin, stopServed } from '../../../support/serve-bin.js'
 import { query, write } from '../from-influxd.js'
 
 const NEXT_SHARD_NS = 10 ** 15
@@ -122,15 +123,21 @@ for (const [form, logSize, ending] of [
       ['old', 'the index hides a series'],
       ['cut_manifest', 'the index is unreadable'],
     ])('a switch from %s does not start, and without the indexes all points are copied', async (name, reason) => {
-      const words = `serve --from-influxdb ${name} --data-dir new-${name} --bind 127.0.0.1:0`
-      expect(await runBin(words.split(' '), { cwd: folder })).toMatchObject({
-        exit: 3,
-        stderr: expect.stringContaining(reason),
-      })
-      for (const path of filesIn(`${name}/data/db/autogen`, '/index')) rmSync(path, { recursive: true })
+      const flags = ['--from-influxdb', name, '--data-dir', `new-${name}`]
+      const serve = (...more: string[]) =>
+        runBin(['serve', '--bind', '127.0.0.1:0', ...flags, ...more], { cwd: folder })
+      for (const outcome of [await serve('--check'), await serve()]) {
+        expect(outcome).toMatchObject({ exit: 3, stderr: expect.stringContaining(reason) })
+        expect(outcome.stderr).not.toContain('copying')
+      }
+      const moves = filesIn(`${name}/data/db/autogen`, '/index').map((path, i) => [path, join(folder, `aside-${i}`)])
+      for (const [path, aside] of moves) renameSync(path, aside)
       expect(await copy(name)).toMatchObject({ exit: 0 })
       expect(await backfill(`verify --state s-${name}`)).toMatchObject({ exit: 0 })
       expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
+      await stopServed(await serveBin(flags, { cwd: folder }))
+      for (const [path, aside] of moves) renameSync(aside, path)
+      expect(await serve('--check-influxdb')).toMatchObject({ exit: 0 })
     })
   })
 }
