@@ -88,6 +88,7 @@ test('one server becomes two shards and then three, and serves between all steps
   node = await restart(database.extend(clickhouse.urls), node)
   await overwrite(node, weeks)
   expect(await node.add('--yes')).toMatchObject({ exit: 7, stderr: expect.stringContaining('the same remote_servers') })
+  expect((await node.run('debug', 'status')).stdout).toContain(clickhouse.urls[1])
   await editRemoteServers(1)
   await overwrite(node, weeks)
   expect(JSON.parse((await node.add('--dry-run', '--json')).stdout)).toEqual({
