@@ -212,8 +212,11 @@ function compareLists(text: string, found: readonly string[], wanted: readonly s
 
 /** Leaves out our extensions, and the differences that docs/reference/compatibility.md lists. */
 function isInInfluxd(question: Question): boolean {
-  const { interval, seriesLimit } = question
+  const { calls, start, end, interval, seriesLimit } = question
   if (question.fill === 'prior') return false
+  // Without a lower bound, the distinct values get the time 0, and 1.6.7 does not count them if the range ends before that.
+  const endsBeforeItsRow = interval === undefined && start === undefined && end !== undefined && end <= 0n
+  if (endsBeforeItsRow && calls.some(({ name }) => name === 'count-distinct')) return false
   const isOdd = interval !== undefined && hasOddStart(interval, question)
   // 1.6.7 is an hour off near a change of clocks.
   const isShifted = interval?.zone !== undefined && interval.offset !== undefined
