@@ -30,10 +30,15 @@ export function normaliseHead(bytes: string): string {
     .split(/\r?\n/)
     .slice(0, -1)
   return [
-    requestLine.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`),
+    escapeRawBytes(requestLine),
     ...headers.filter((header) => !/^(?:proxy-)?connection:/i.test(header)),
     'Connection: close',
     '',
     bytes.slice(end.index + end[0].length),
   ].join('\r\n')
+}
+
+/** Percent-encodes the bytes outside ASCII of a byte string. */
+export function escapeRawBytes(bytes: string): string {
+  return bytes.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
 }
