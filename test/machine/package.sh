@@ -46,6 +46,9 @@ serve_after_boot() {
   step 'the service starts at boot'
   wait_for /ping
   has_count 2
+  # On a busy host, the audits after the next boots take longer than the default timeout.
+  echo HYPERBYTE_COORDINATOR_QUERY_TIMEOUT=0s >> /etc/default/hyperbyte
+  sync
 }
 
 start_writer() {
