@@ -11,8 +11,11 @@ import { moveAll, Tiered } from '../tier/open-tiered.js'
 
 const DAY_NS = 86_400_000_000_000n
 
+/** A merge in the background would outdate a digest before the test reads it. */
+const NO_MERGES = { hasHousekeeping: false }
+
 async function open(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
-  const engine = await openTestEngine(options)
+  const engine = await openTestEngine({ ...NO_MERGES, ...options })
   onTestFinished(() => engine.remove())
   return engine
 }
@@ -122,7 +125,7 @@ test('tables in shared files have the digests that they have in their own', asyn
 
 test('a restart reads no rows, a write only those of its table and day, and changed bytes are still found', async () => {
   const takeQueries = watchQueries()
-  let node = await openTestEngine({ layout: 'shared' })
+  let node = await openTestEngine({ layout: 'shared', ...NO_MERGES })
   onTestFinished(() => node.remove())
   await node.write(`a v=1 1\nb w=2 1\na v=3 ${DAY_NS}`)
   const before = await digestsOf(node)
