@@ -15,7 +15,10 @@ async function answerOf({ engine }: TestEngine, part?: DigestPart): Promise<Dige
 }
 
 test('a round descends only where nodes differ, and finds what the whole lists show', async () => {
-  const nodes = [await openTestEngine({ layout: 'shared' }), await openTestEngine({ layout: 'per-measurement' })]
+  const nodes = [
+    await openTestEngine({ layout: 'shared', hasHousekeeping: false }),
+    await openTestEngine({ layout: 'per-measurement', hasHousekeeping: false }),
+  ]
   for (const node of nodes) {
     onTestFinished(() => node.remove())
     await node.write([0n, 1n, 7n, 14n].map((day) => `a v=1 ${day * DAY_NS}\nb v=2 ${day * DAY_NS}`).join('\n'))

@@ -35,7 +35,12 @@ export function fitToRollup(wish: Question, tables: readonly Table[], rollup: Ro
     const isLarge = (value: unknown): boolean => typeof value === 'bigint' && (value > SMALL || value < -SMALL)
     const isInexact =
       call.name === 'sum' && tables.some(({ points }) => points.some(({ fields }) => isLarge(fields[call.field])))
-    return isInexact || (call.cast === 'integer' && types[call.field] === 'float') ? { ...call, cast: 'float' } : call
+    // A rollup refuses to read other numbers as integers. A field is both signed and unsigned after a backfill from influxd.
+    const hasUnsigned = (table: Table) =>
+      table.typesIn({}).some(([name, type]) => name === call.field && type === 'unsigned')
+    const isRefused =
+      (call.cast ?? types[call.field]) === 'integer' && (types[call.field] === 'float' || tables.some(hasUnsigned))
+    return isInexact || isRefused ? { ...call, cast: 'float' } : call
   }
   return [fitQuestion({ ...question, calls: calls.map(fitCall) }, tables)]
 }
