@@ -22,7 +22,11 @@ export interface SurveyOptions {
   readonly signal: AbortSignal
 }
 
+/** The surveys of 0.5.0 have no version. They did not check the tsi1 index. */
+const VERSION = 2
+
 interface KeptSurvey {
+  readonly version?: number
   readonly owner: string
   readonly layers: readonly string[]
   readonly survey: ShardSurvey
@@ -33,7 +37,8 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   if (folder === null) return (await surveyAnew(shard, options)).survey
   const path = join(folder, `${shard.id}.json`)
   const kept = readKept(path)
-  const isCurrent = kept?.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)
+  const isCurrent =
+    kept?.version === VERSION && kept.owner === options.owner && isDeepStrictEqual(kept.layers, shard.layers)
   // The layers need not change when the user replaces or removes a damaged index.
   if (isCurrent && kept.survey.damages.length === 0) return kept.survey
   const found = await surveyAnew(shard, options)
@@ -46,7 +51,7 @@ async function surveyAnew(shard: InfluxShard, { owner, readers, scratch, signal 
   const { files, layers, damages, close } = await shard.open({ copied: [], scratch, signal })
   try {
     const survey = await readers.survey(files, signal)
-    return { owner, layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
+    return { version: VERSION, owner, layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
   } finally {
     close()
   }

@@ -119,6 +119,14 @@ for (const [form, logSize, ending] of [
       expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
     })
 
+    test('a survey of 0.5.0 does not hide a damaged index', async () => {
+      for (const path of filesIn('s-cut_manifest/surveys', '.json')) {
+        const { owner, layers, survey } = JSON.parse(readFileSync(path, 'utf8'))
+        writeFileSync(path, JSON.stringify({ owner, layers, survey: { ...survey, damages: [] } }))
+      }
+      expect(await copy('cut_manifest')).toMatchObject({ exit: 3 })
+    })
+
     test.each([
       ['old', 'the index hides a series'],
       ['cut_manifest', 'the index is unreadable'],
