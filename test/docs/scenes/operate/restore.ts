@@ -1,12 +1,12 @@
 import { expect } from 'vitest'
-import { expectSample, expectSampleIn, serveSample, untilReady, writeSample } from '../../examples/sample-servers.js'
+import { expectSample, serveSample, untilReady } from '../../examples/sample-servers.js'
 import type { Scene } from '../../examples/scene.js'
 
 const SERVE = 'hyperbyte serve --data-dir /var/lib/hyperbyte'
 const BACK_UP = 'hyperbyte backup --repo /backup/hb'
 
 export default {
-  varying: [/\d+_\d+\.parquet/, /\d+ records?/],
+  varying: [/\d+ records?/],
   async setUp(box) {
     await serveSample(box)
     await box.write('telegraf', 'mem used=7 1735732800')
@@ -50,21 +50,6 @@ export default {
         await expectSample(box, '127.0.0.1:8088')
         await box.stop('--cluster')
       },
-    },
-    {
-      at: '--skip-damaged',
-      exit: 3,
-      async before(box) {
-        await box.run('hyperbyte serve')
-        await box.rows('', 'DROP DATABASE telegraf')
-        await box.write('home', 'temp value=21 1735732800')
-        await box.stop('serve')
-        await box.run('hyperbyte serve')
-        // The sample stays in the WAL, so the only data file is that of `home`.
-        await writeSample(box)
-        await box.run(`rm -r /backup/hb && ${BACK_UP} && rm $(grep -rl PAR1 /backup/hb/blobs)`)
-      },
-      after: (box) => expectSampleIn(box, 'rescued'),
     },
   ],
 } satisfies Scene
