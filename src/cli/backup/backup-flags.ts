@@ -119,14 +119,16 @@ export const keepFlags = {
   'keep-log': durationFlag({
     helpGroup: 'RETENTION',
     summary:
-      'Keep the archived WAL for at least this long, with the set from which it starts. 0 removes it [default: 7d].',
+      'Keep the archived WAL for at least this long, with the set from which it starts. 0 removes it [default: the last value that a backup was given, or 7d].',
   }),
 }
 
-const KEEP_LOG_MS = 7 * 86_400_000
+export function toKeepLogMs(flags: KeepFlagValues): number | 'remembered' {
+  return flags['keep-log'] ?? 'remembered'
+}
 
-export function toKeepLogMs(flags: KeepFlagValues): number {
-  return flags['keep-log'] ?? KEEP_LOG_MS
+export function hasKeepFlag(flags: KeepFlagValues): boolean {
+  return Object.keys(keepFlags).some((name) => Reflect.get(flags, name) !== undefined)
 }
 
 function countFlag(summary: string) {

@@ -10,8 +10,8 @@ import { extendArchive } from '../../operations/backup/archive/extend-archive.js
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
 import { ownerOf, type SetOwner } from '../../operations/backup/history.js'
-import { hasRules } from '../../operations/backup/plan-retention.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
+import { rememberLogRetention } from '../../operations/backup/repository/log-retention.js'
 import type { Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
 import { toSelection } from '../../operations/backup/selection.js'
@@ -24,6 +24,7 @@ import { type ProgressMode, ProgressReporter } from '../progress/progress-report
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import {
+  hasKeepFlag,
   type KeepFlagValues,
   type PaceFlagValues,
   type RepoFlagValues,
@@ -120,11 +121,12 @@ export async function withBackupJob<T>(flags: CreateFlags, run: (job: BackupJob)
 function create(flags: CreateFlags, program: string): Promise<Created> {
   const selection = toSelection(toSelectionFlags(flags))
   return withBackupJob(flags, async (job) => {
-    const { created, hasArchive } = await withBackupSource(flags, async (source) => {
+    const created = await withBackupSource(flags, async (source) => {
       const created = await takeSet(source, job, { selection, program })
-      return { created, hasArchive: await extendOwnArchive(source, job, created.manifest) }
+      await extendOwnArchive(source, job, created.manifest)
+      return created
     })
-    const pruned = await prune(job, created.manifest, hasArchive)
+    const pruned = await prune(job, created.manifest)
     const { id, added } = created.manifest
     job.progress.finish({ id, added_bytes: added.bytes, pruned_sets: pruned?.removed.length ?? 0 })
     return { created, pruned }
@@ -153,17 +155,15 @@ export async function takeSet(
   return outcome
 }
 
-/** Returns whether the repository has an archive of the set's server. */
-async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: Manifest): Promise<boolean> {
+async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: Manifest): Promise<void> {
   const { flags, store, pace } = job
-  if (manifest.position === undefined) return false
+  if (manifest.position === undefined) return
   const repository = await Repository.open(store)
   const chains = (await new Archive(repository).chains()).filter((chain) => ownerOf(chain) === ownerOf(manifest))
   if (flags['keep-log'] !== 0 && chains.some(({ node }) => node === manifest.node)) {
     const extending = extendArchive({ repository, source: source.log(), waitLockMs: flags['wait-lock'], pace })
     await warnOfFailure(extending, 'the WAL could not be archived', pace)
   }
-  return chains.length > 0
 }
 
 /**
@@ -199,15 +199,15 @@ export async function leaveNote(
 }
 
 /** The rules of one server say nothing about the sets of another one, nor a restored copy's about those of the original. */
-async function prune(
-  { flags, pace, store }: BackupJob,
-  of: SetOwner,
-  hasArchive: boolean,
-): Promise<PruneOutcome | null> {
-  const rules = toRetentionRules(flags)
-  if (!(hasRules(rules) || hasArchive) || flags['dry-run']) return null
+async function prune({ flags, pace, store }: BackupJob, of: SetOwner): Promise<PruneOutcome | null> {
+  if (!hasKeepFlag(flags) || flags['dry-run']) return null
+  const [rules, keepLogMs] = [toRetentionRules(flags), toKeepLogMs(flags)]
+  // A remembered 0 would make the nightly job remove each new archive.
+  if (keepLogMs !== 'remembered' && keepLogMs > 0) {
+    await warnOfFailure(rememberLogRetention(store, of, keepLogMs), '--keep-log could not be remembered', pace)
+  }
   const pruning = pruneRepository({
-    ...{ store, rules, of, pace, keepLogMs: toKeepLogMs(flags), waitLockMs: flags['wait-lock'] },
+    ...{ store, rules, of, pace, keepLogMs, waitLockMs: flags['wait-lock'] },
     ...{ isPartialOnly: false, setIds: [], isDryRun: false, nowMs: Date.now() },
   })
   return await warnOfFailure(pruning, 'old sets could not be removed', pace)

@@ -20,6 +20,8 @@ export default class BackupCreate extends BaseCommand {
 
 --log archives the write-ahead log (WAL) instead: it stores the changes since its last run, so that \`restore --at\` reaches any moment. Run it every minute, beside the nightly backup. The server keeps its WAL for two days after a backup, so one run after a mistake also helps. If the WAL continues no set, --log takes a new one.
 
+Without a --keep flag, a backup removes nothing. The repository remembers a --keep-log other than 0 for later backups and prunes.
+
 Any node of a cluster has all data. It first catches up with the other nodes, and the command warns about unreachable ones.
 
 A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.

@@ -1,7 +1,7 @@
 /** Removes old sets, remains of failed backups and unused blobs from a repository. */
 
 import { Flags } from '@oclif/core'
-import { keepFlags, repoFlags, toKeepLogMs, toRetentionRules } from '../../cli/backup/backup-flags.js'
+import { hasKeepFlag, keepFlags, repoFlags, toKeepLogMs, toRetentionRules } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
@@ -41,14 +41,13 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(BackupPrune)
     const rules = toRetentionRules(flags)
-    const [{ BytePace }, { hasRules }, { pruneRepository }, { openRepoStore }] = await Promise.all([
+    const [{ BytePace }, { pruneRepository }, { openRepoStore }] = await Promise.all([
       import('../../operations/backup/byte-pace.js'),
-      import('../../operations/backup/plan-retention.js'),
       import('../../operations/backup/prune-repository.js'),
       import('../../cli/backup/open-repo-store.js'),
     ])
     const setIds = flags.set ?? []
-    if (!flags.partial && setIds.length === 0 && !hasRules(rules) && flags['keep-log'] === undefined) {
+    if (!flags.partial && setIds.length === 0 && !hasKeepFlag(flags)) {
       throw new OperationError('no rule says which sets to keep', {
         exit: 'usage',
         hint: 'add for example --keep-daily 14, or --partial to remove only what failed backups left',

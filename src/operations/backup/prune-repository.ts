@@ -5,6 +5,7 @@
 
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
+import { Archive } from './archive/archive.js'
 import { type ArchivePlan, cutArchive, planArchiveCuts } from './archive/prune-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -25,7 +26,7 @@ export interface PruneOptions {
   readonly store: BlobStore
   readonly rules: RetentionRules
   /** How far back the archive stays; 0 removes it. Absent: it stays as it is. */
-  readonly keepLogMs?: number
+  readonly keepLogMs?: number | 'remembered'
   /** Whose sets the rules may remove: those of one database and its history. Absent: all. */
   readonly of?: SetOwner
   /** Remove only what failed backups left; complete sets stay, whatever the rules say. */
@@ -93,7 +94,7 @@ async function prune(
       blobs: new Set(unneeded.keys()),
       archive,
     })
-    await cutArchive(repository, archive, async () => {
+    const unwrittenHeads = await cutArchive(repository, archive, async () => {
       pace.signal.throwIfAborted()
       await confirm()
     })
@@ -112,6 +113,7 @@ async function prune(
       await repository.store.remove(key)
       pace.endFile()
     })
+    for (const head of unwrittenHeads) await confirm().then(() => new Archive(repository).writeHead(head))
   }
   return {
     kept: complete.filter(({ id }) => !removed.has(id)).map(({ id }) => ({ id, reasons: plan.kept.get(id) ?? [] })),
@@ -154,7 +156,7 @@ function withStarts(
     if (!plan.removed.includes(id) || needs.get(id) instanceof BackupError) continue
     if (named.includes(id)) {
       throw new BackupError('conflict', `the archive of the WAL starts from ${id}`, {
-        hint: 'first shorten the archive with --keep-log DURATION, or remove it with --keep-log 0',
+        hint: 'first run this command with --keep-log DURATION in place of --set, to shorten the archive; --keep-log 0 removes it',
       })
     }
     kept.set(id, ['log'])

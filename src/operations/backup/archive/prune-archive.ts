@@ -5,7 +5,9 @@ import { runParallel } from '../../run-parallel.js'
 import { ownerOf, type SetOwner } from '../history.js'
 import { readOrigins, type SetOrigin } from '../made-order.js'
 import { horizonMs } from '../plan-retention.js'
+import { readLogRetention } from '../repository/log-retention.js'
 import type { Repository } from '../repository/repository.js'
+import { isFull } from '../store/store-failures.js'
 import { Archive, type LogObject } from './archive.js'
 import { type Chain, setsIn, startAt } from './chain.js'
 
@@ -25,7 +27,7 @@ export interface ArchivePlan {
 
 export interface ArchiveRules {
   /** 0 removes the archive. Null leaves it as it is. */
-  readonly keepMs: number | null
+  readonly keepMs: number | 'remembered' | null
   /** Absent: the chains of all servers. */
   readonly of?: SetOwner | undefined
 }
@@ -36,12 +38,15 @@ export async function planArchiveCuts(repository: Repository, { keepMs, of }: Ar
   const archive = new Archive(repository)
   const chains = await archive.chains()
   const strays = keepMs === null || of !== undefined ? [] : await archive.strays()
-  const sets = chains.length + strays.length === 0 ? [] : await readOrigins(repository)
-  const horizonOf = (own: readonly SetOrigin[]): number => {
-    if (keepMs === 0) return Number.POSITIVE_INFINITY
-    return keepMs === null
-      ? Number.NEGATIVE_INFINITY
-      : horizonMs(own.map(({ timeNs }) => msOf(timeNs)).reverse(), keepMs)
+  if (chains.length + strays.length === 0) return { cuts: [], strays }
+  const sets = await readOrigins(repository)
+  const keepMsOf = keepMs === 'remembered' ? await readLogRetention(repository.store) : () => keepMs
+  const horizonOf = (chain: Chain | null): number => {
+    const ageMs = keepMsOf(chain)
+    if (ageMs === null) return Number.NEGATIVE_INFINITY
+    if (ageMs === 0) return Number.POSITIVE_INFINITY
+    const own = sets.filter(({ instance }) => chain === null || instance === chain.instance)
+    return horizonMs(own.map(({ timeNs }) => msOf(timeNs)).reverse(), ageMs)
   }
   const cuts: ChainCut[] = []
   for (const chain of chains) {
@@ -49,15 +54,11 @@ export async function planArchiveCuts(repository: Repository, { keepMs, of }: Ar
       cuts.push({ chain, rest: chain, neededSets: [chain.set], objects: [] })
       continue
     }
-    const { rest, neededSets } = cutChain(
-      chain,
-      sets,
-      horizonOf(sets.filter(({ instance }) => instance === chain.instance)),
-    )
+    const { rest, neededSets } = cutChain(chain, sets, horizonOf(chain))
     const objects = (await archive.objects(chain)).filter(({ last }) => rest === null || last <= rest.after)
     cuts.push({ chain, rest, neededSets, objects })
   }
-  const oldestMs = horizonOf(sets)
+  const oldestMs = horizonOf(null)
   return { cuts, strays: strays.filter(({ modifiedMs }) => modifiedMs < oldestMs) }
 }
 
@@ -76,20 +77,34 @@ function cutChain(chain: Chain, sets: readonly SetOrigin[], oldestMs: number): P
   return { rest: startAt(chain, own[start]), neededSets: [own[start].id, ...(next ? [next.id] : [])] }
 }
 
-/** A head changes first, so that it never names a missing object. `confirm` throws when the lock is lost. */
+/**
+ * A head changes first, so that it never names a missing object. On a full disk, the objects have to go first: an interruption
+ * then leaves a gap in the expired part, until the next prune. Returns the heads that still do not fit. The caller writes
+ * them when it has freed more space. `confirm` throws when the lock is lost.
+ */
 export async function cutArchive(
   repository: Repository,
   plan: ArchivePlan,
   confirm: () => Promise<void>,
-): Promise<void> {
+): Promise<Chain[]> {
   const archive = new Archive(repository)
-  for (const { chain, rest, objects } of plan.cuts) {
+  const tryHead = async (head: Chain): Promise<boolean> => {
     await confirm()
-    if (rest?.set !== chain.set) await archive.writeHead(rest ?? { ...chain, after: chain.last })
+    return await archive.writeHead(head).then(
+      () => true,
+      (error) => (isFull(error) ? false : Promise.reject(error)),
+    )
+  }
+  const unwritten: Chain[] = []
+  for (const { chain, rest, objects } of plan.cuts) {
+    const isWritten = rest?.set === chain.set || (await tryHead(rest ?? { ...chain, after: chain.last }))
     await runParallel(objects, JOB_COUNT, (object) => confirm().then(() => archive.remove(object)))
     if (rest === null) await archive.removeHead(chain)
+    else if (!isWritten && !(await tryHead(rest))) unwritten.push(rest)
   }
+  await confirm()
   await runParallel(plan.strays, JOB_COUNT, ({ key }) => repository.store.remove(key))
+  return unwritten
 }
 
 function msOf(timeNs: bigint): number {

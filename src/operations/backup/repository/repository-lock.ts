@@ -13,13 +13,12 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { ClientError } from '../../../client/client-error.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
 import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
 import { livenessOf, ownIdentity, type ProcessIdentity } from '../../process-identity.js'
 import { sleepUnlessAborted } from '../../rate-limiter.js'
 import { BackupError } from '../backup-error.js'
+import { isFull, isReadOnly } from '../store/store-failures.js'
 
 export type LockMode = 'read' | 'write' | 'prune'
 
@@ -28,7 +27,6 @@ const STALE_MS = 30 * 60_000
 const RETRY_MS = 1000
 /** Archiving runs each minute, so it often meets a prune. These two wait for each other without being asked to. */
 const ARCHIVE_WAIT_MS = 10 * 60_000
-const READ_ONLY_CODES = new Set(['EROFS', 'EACCES', 'EPERM'])
 
 interface LockRecord extends ProcessIdentity {
   readonly mode: LockMode
@@ -174,19 +172,6 @@ async function findOther(store: BlobStore, ownKey: string, own: LockRecord): Pro
 function isConflict(a: LockRecord, b: LockRecord): boolean {
   if (a.mode === 'prune' || b.mode === 'prune') return true
   return (a.mode !== 'read' && b.mode !== 'read') || (a.isArchiving === true && b.isArchiving === true)
-}
-
-/**
- * A file system that is read-only, or an S3 key without permission to write. Reading the repository is still possible.
- */
-function isReadOnly(error: unknown): boolean {
-  if (error instanceof ClientError) return error.kind === 'denied'
-  return READ_ONLY_CODES.has((error as NodeJS.ErrnoException).code ?? '')
-}
-
-function isFull(error: unknown): boolean {
-  if (error instanceof ClientError) return error.kind === 'no-space'
-  return error instanceof HyperbyteError && error.code === 'no-space'
 }
 
 /** null when the lock is gone. A lock that cannot be read counts as the strictest one, unless its key tells the mode. */

@@ -7,6 +7,7 @@
  *   locks/…                 who works on it         sets/ID.pin      empty: prune leaves the set alone
  *   clickhouse/ID/…         what ClickHouse wrote   sets/ID.check    what the last `verify` found
  *   log/…                   the archived WAL, see archive/archive.ts
+ *   retention/…             how long the archive stays, see log-retention.ts
  */
 
 import { createHash } from 'node:crypto'

@@ -9,13 +9,18 @@
 import { createHash } from 'node:crypto'
 import { BackupError } from '../backup-error.js'
 
-export type DocumentKind = 'repository' | 'manifest' | 'check' | 'chain' | 'log' | 'changes'
+export type DocumentKind = 'repository' | 'manifest' | 'check' | 'chain' | 'log' | 'changes' | 'retention'
 
 /** The highest that this program reads. A document has the lowest format that older programs do not misunderstand. */
-const FORMAT_MAX = { repository: 2, manifest: 3, check: 1, chain: 1, log: 1, changes: 1 } satisfies Record<
-  DocumentKind,
-  number
->
+const FORMAT_MAX = {
+  repository: 2,
+  manifest: 3,
+  check: 1,
+  chain: 1,
+  log: 1,
+  changes: 1,
+  retention: 1,
+} satisfies Record<DocumentKind, number>
 
 const HEADER = /^hyperbyte-([a-z]+) ([1-9][0-9]*) ([0-9a-f]{64})$/
 
