@@ -21,7 +21,9 @@ import { imageFacts } from '../support/run-container.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 
 const ROOT = dirname(dirname(BIN))
-const COMPOSE = load(/```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/start/migrating.md'), 'utf8'))![1]) as {
+const COMPOSE = load(
+  /```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/start/influxdb-image.md'), 'utf8'))![1],
+) as {
   services: { influxdb: { environment: Record<string, string> } }
 }
 

@@ -33,7 +33,13 @@ export function checkPage(page: string, text: string): string[] {
 
 /** For source and deployment files, which name a page by its path in the repository. */
 export function checkReferences(text: string): string[] {
-  return (text.match(/\bdocs\/[\w/.-]+\.md(#[\w-]+)?/g) ?? []).flatMap((link) => checkLink(link, '.', ''))
+  // A message names a heading as `"Damaged files" in docs/…`.
+  const references = text.matchAll(/(?:"([^"\n]+)" in )?\b(docs\/[\w/.-]+\.md(?:#[\w-]+)?)/g)
+  return [...references].flatMap(([, heading, link]) => {
+    if (heading === undefined) return checkLink(link, '.', '')
+    const [anchor] = anchorsOf(`# ${heading}`)
+    return checkLink(`${link}#${anchor}`, '.', '')
+  })
 }
 
 /** In a block with prompts, the other lines are output. */

@@ -57,6 +57,7 @@ test.each([
 
 test('the check finds a wrong reference in a source file', () => {
   expect(checkReferences('see docs/gone.md and docs/internals/ARCHITECTURE.md#gone')).toHaveLength(2)
+  expect(checkReferences('see "Long gone" in docs/README.md')).toEqual(['docs/README.md#long-gone: no such heading'])
 })
 
 test.each([

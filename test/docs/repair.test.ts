@@ -11,7 +11,8 @@ const PAGE = readFileSync(new URL('../../docs/operate/repair.md', import.meta.ur
 const RECIPES = [...PAGE.matchAll(/### ([^\n]+)\n\n[^\n]+\n\n```influxql\n([^\n]+)\n```\n\n```diff\n(.*?)\n```/gs)].map(
   ([, title, statement, diff]) => ({ title, statement, before: sideOf(diff, '-'), after: sideOf(diff, '+') }),
 )
-const WRITE_BACK = /^SELECT .* FROM _repairs.*$/m.exec(PAGE)![0]
+const RULES = readFileSync(new URL('../../docs/reference/repair.md', import.meta.url), 'utf8')
+const WRITE_BACK = /^SELECT .* FROM _repairs.*$/m.exec(RULES)![0]
 
 const UNDO: Readonly<Record<string, string>> = {
   'A spike': WRITE_BACK,

@@ -1,4 +1,4 @@
-/** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/start/migrating.md. */
+/** `serve --from-influxdb` with the files of a real influxd, and the recipes of the way back in docs/start/way-back.md. */
 
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
@@ -28,7 +28,7 @@ import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 
 const IS_LONG = process.env['HYPERBYTE_TEST'] === 'long'
-const PAGE = readFileSync(new URL('../../../docs/start/migrating.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../../docs/start/way-back.md', import.meta.url), 'utf8')
 const PAUSE = fileURLToPath(new URL('pause-at.cjs', import.meta.url))
 const PARTS = ['meta', 'data', 'wal']
 const ANY_PORT = ['--bind', '127.0.0.1:0']
@@ -85,7 +85,7 @@ function openVolume() {
 
 /** The arguments of each command in a section of the page. */
 function recipe(title: string, urls: Record<string, string>): string[][] {
-  const section = PAGE.split(`### ${title}\n`)[1]
+  const section = PAGE.split(`## ${title}\n`)[1]
     .split('\n#')[0]
     .replace(/http:\/\/127\.0\.0\.1:(8086|8087)/g, (_, port) => urls[port === '8086' ? 'new' : 'old'])
   return Array.from(section.matchAll(/[$|] hyperbyte ([^|\n]*)/g), ([, line]) =>

@@ -1,14 +1,6 @@
 import { expect } from 'vitest'
-import {
-  CHOWN_TO_SELF,
-  expectSample,
-  INFLUXD_READY,
-  serveInfluxSample,
-  startService,
-} from '../../examples/sample-servers.js'
+import { CHOWN_TO_SELF, expectSample, serveInfluxSample, startService } from '../../examples/sample-servers.js'
 import type { Scene } from '../../examples/scene.js'
-
-const INFLUXD = '127.0.0.1:8087'
 
 export default {
   needs: ['curl', 'influxd'],
@@ -16,7 +8,7 @@ export default {
     await box.file('/etc/default/hyperbyte', 'HYPERBYTE_CONFIG=/etc/hyperbyte/hyperbyte.toml\n')
     await box.file('/etc/hyperbyte/hyperbyte.toml', '')
     await serveInfluxSample(box, '127.0.0.1:8086')
-    // Step 1 of the switch. influxd must still accept the file on the way back.
+    // Step 1 of the switch.
     await box.run('echo "insecure = true" >> /etc/influxdb/influxdb.conf')
   },
   steps: [
@@ -30,13 +22,10 @@ export default {
     { at: 'config init', before: (box) => box.stop('serve') },
     { at: 'chgrp', rewrite: (command) => command.replace(' hyperbyte ', ' $(id -g) ') },
     { at: 'count(usage)', before: startService, after: (box) => box.write('telegraf', 'mem used=1 1735736400') },
-    { at: 'influxd -config', until: INFLUXD_READY },
-    {
-      at: '--follow',
-      until: /^/,
-      after: (box) => expect.poll(() => box.rows('telegraf', 'SELECT * FROM mem', INFLUXD)).toHaveLength(1),
-    },
-    { at: 'DROP DATABASE', before: (box) => box.stop('--follow') },
   ],
-  check: (box) => expectSample(box, INFLUXD),
+  async check(box) {
+    await expectSample(box)
+    // The way back needs the change feed, so the service must have inherited its setting.
+    expect(await box.run('hyperbyte changes --from oldest')).toContain('mem used=1')
+  },
 } satisfies Scene
