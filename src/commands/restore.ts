@@ -15,7 +15,7 @@ export default class Restore extends BaseCommand {
   static override description =
     `--into DIR restores into a data directory that no server uses. The command copies the files next to the old data, checks them, moves them into place, and removes the old data last. It replaces the whole directory: to restore one database and keep the others, use --data-dir or --host.
 
---host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that set stays for seven days. Only --into restores users, because a backup has only hashes of their passwords.
+--host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that set stays for seven days. Only --into restores users, because the other ways must not bring back a login that you have removed from the target.
 
 To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the repository does not reach --at, --if-exists replace refuses to discard newer points; any other restore warns.
 

@@ -1,6 +1,7 @@
 /**
- * Prints help like a man page: usage in one line, description, flags under the headings of `flag-groups.ts`, examples,
- * exit codes, related commands. oclif loads this class only when the user asks for help.
+ * Prints help like a man page: usage in one line, examples, description, flags under the headings of `flag-groups.ts`,
+ * exit codes, related commands. `-h` prints only the usual case, on one screen.
+ * oclif loads this class only when the user asks for help.
  */
 
 import { existsSync } from 'node:fs'
@@ -12,8 +13,10 @@ import { exitCode } from '../failure/exit-codes.js'
 import { COMMAND_GROUPS, FIRST_STEPS, GUIDES } from './command-groups.js'
 import { splitDescription } from './exit-code-section.js'
 import { groupOfFlag, orderOfGroup, summaryOfFlag } from './flag-groups.js'
+import { formatExample, textOfExample } from './format-example.js'
 import { pageName } from './man-page.js'
 import { SEE_ALSO } from './see-also.js'
+import { usualFlags } from './usual-flags.js'
 
 type Section = ReturnType<CommandHelp['sections']>[number]
 type FlagsOfHelp = Parameters<CommandHelp['groupFlags']>[0]
@@ -21,15 +24,24 @@ type FlagsOfHelp = Parameters<CommandHelp['groupFlags']>[0]
 /** The Debian package keeps the manual apart from the program. */
 const DEBIAN_DOCS = '../../share/doc/hyperbyte/docs'
 
+const SHORT_LINES_MAX = 40
+const SHORT_EXAMPLES_MAX = 3
+const SHORT_FLAGS_MAX = 8
+
 /** Joins the lines of each paragraph. Indented lines are lists, and keep their breaks. */
 function unwrap(text: string): string {
   return text.replace(/^\S.*(\n\S.*)+/gm, (paragraph) => paragraph.replaceAll('\n', ' '))
 }
 
+/** Flags with a letter come first, because oclif indents the others. */
+function lettersFirst(flags: FlagsOfHelp): FlagsOfHelp {
+  return [...flags].sort((a, b) => Number(a.char === undefined) - Number(b.char === undefined))
+}
+
 class CommandPage extends CommandHelp {
   protected override sections(): Section[] {
     const sections = new Map(super.sections().map((section) => [section.header, section]))
-    const order = ['USAGE', 'DESCRIPTION', 'ARGUMENTS', 'FLAGS', 'EXAMPLES', 'FLAG DESCRIPTIONS']
+    const order = ['USAGE', 'EXAMPLES', 'DESCRIPTION', 'ARGUMENTS', 'FLAGS', 'FLAG DESCRIPTIONS']
     return [
       ...order.flatMap((header) => sections.get(header) ?? []),
       { header: 'EXIT CODES', generate: () => this.#exits() },
@@ -39,6 +51,32 @@ class CommandPage extends CommandHelp {
 
   protected override description(): string {
     return this.wrap(unwrap(splitDescription(this.command.description ?? '').about))
+  }
+
+  protected override examples(examples: Command.Example[] = []): string {
+    const width = this.opts.maxWidth - this.indentSpacing
+    return examples.map((example) => formatExample(this.render(textOfExample(example)), width)).join('\n\n')
+  }
+
+  /** The page of `-h`. It has as many of the usual flags as fit on the screen. */
+  generateShort(subcommands: readonly string[]): string {
+    const { id, summary = '', examples = [], args } = this.command
+    const flags = usualFlags(this.command).slice(0, SHORT_FLAGS_MAX)
+    const pageWith = (flagCount: number) => {
+      const rows = this.flags(lettersFirst(flags.slice(0, flagCount))) ?? []
+      const bodies = {
+        USAGE: this.usage(),
+        EXAMPLES: this.examples(examples.slice(0, SHORT_EXAMPLES_MAX)),
+        ARGUMENTS: this.args(Object.values(args).filter(({ hidden }) => hidden !== true)),
+        'COMMON FLAGS': this.renderList(rows, { indentation: 4 }),
+        COMMANDS: this.wrap(subcommands.join(', ')),
+      }
+      const sections = Object.entries(bodies).flatMap(([header, body]) => (body ? this.section(header, body) : []))
+      return [this.wrap(summary, 0), ...sections, `All flags and details: ${this.config.bin} ${id} --help`].join('\n\n')
+    }
+    let flagCount = flags.length
+    while (flagCount > 1 && pageWith(flagCount).split('\n').length > SHORT_LINES_MAX) flagCount--
+    return pageWith(flagCount)
   }
 
   /** The usage line has only required flags, because all flags are listed below it. */
@@ -56,9 +94,7 @@ class CommandPage extends CommandHelp {
     flagGroups: Record<string, FlagsOfHelp>
   } {
     const groups: Record<string, FlagsOfHelp> = {}
-    // Flags with a letter come first, because oclif indents the others.
-    const sorted = [...flags].sort((a, b) => Number(a.char === undefined) - Number(b.char === undefined))
-    for (const flag of sorted) {
+    for (const flag of lettersFirst(flags)) {
       if (flag.name === 'json') flag.description = summaryOfFlag(flag)
       const group = groupOfFlag(flag)
       groups[group] = [...(groups[group] ?? []), flag]
@@ -82,12 +118,14 @@ class CommandPage extends CommandHelp {
 
 export default class ProgramHelp extends Help {
   protected override CommandHelpClass = CommandPage
+  #isShort = false
 
   constructor(config: Interfaces.Config, options: Partial<Interfaces.HelpOptions> = {}) {
     super(config, { ...options, flagSortOrder: 'none', showFlagOptionsInTitle: true })
   }
 
   override async showHelp(argv: string[]): Promise<void> {
+    this.#isShort = argv.includes('-h') && !argv.includes('--help')
     try {
       await super.showHelp(argv)
     } catch (error) {
@@ -101,6 +139,14 @@ export default class ProgramHelp extends Help {
       process.stderr.write(maskFor(process.stderr, text))
       process.exitCode = exitCode('usage')
     }
+  }
+
+  override async showCommandHelp(command: Command.Loadable): Promise<void> {
+    if (!this.#isShort) return super.showCommandHelp(command)
+    const id = command.id.replaceAll(':', ' ')
+    const subcommands = this.#pages().filter((page) => page.startsWith(`${id} `))
+    const page = new CommandPage({ ...command, id }, this.config, this.opts)
+    this.log(page.generateShort(subcommands.map((name) => name.slice(id.length + 1)).sort()))
   }
 
   /** `exit-codes` and `backup list`. */
