@@ -52,7 +52,12 @@ EXIT CODES
     await withClient(flags, async (client) => {
       let last = ''
       for await (const text of fetchChanges(client, { warn: (text) => this.trouble(text), ...options })) {
-        if (flags.position) return await print(`${/^# position=(\S+)/.exec(text)![1]}\n`)
+        const position = /^# position=(\S+)/.exec(text)![1]
+        if (flags.position) return await print(`${position}\n`)
+        if (last === '' && state !== undefined) {
+          const { announceViews } = await import('../operations/changes/announce-views.js')
+          await print(await announceViews(client, options.filter, position))
+        }
         // A pipe gets an unchanged position too: only a write shows that its reader has ended.
         if (!process.stdout.isTTY || !last.endsWith(text)) await print(maskFor(process.stdout, text))
         last = text

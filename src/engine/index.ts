@@ -18,7 +18,7 @@ export { type LogSource, type LogState, openSurvivingWal } from './backup/log-so
 export { MetadataReplay } from './backup/metadata-replay.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { metadataOf, withMetadata } from './backup/restored-metadata.js'
-export { endRepairs } from './backup/restored-repairs.js'
+export { describeRunningRepairs, endRepairs } from './backup/restored-repairs.js'
 export { UploadDirectory } from './backup/upload-directory.js'
 export { becomeMember } from './become-member.js'
 export { type Change, type PointChange, parseHeader, printHeader, type RemovalChange } from './changes/change-header.js'

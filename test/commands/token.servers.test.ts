@@ -74,6 +74,28 @@ test('a token learns no other database from the counters', async () => {
   await ask('DROP DATABASE hidden')
 })
 
+test('a token needs the scope write for the policy of a rollup or a view', async () => {
+  const select = 'AS SELECT sum(v) FROM autogen.m GROUP BY time(1d)'
+  await ask(
+    `CREATE DATABASE own; CREATE ROLLUP ON own EVERY 1d DURATION INF; CREATE RETENTION POLICY long ON own DURATION INF REPLICATION 1`,
+  )
+  await ask(
+    `CREATE MATERIALIZED VIEW a ON own INTO long ${select}; CREATE MATERIALIZED VIEW b ON own INTO autogen ${select}`,
+  )
+  for (const [scope, owned] of [
+    ['append', 403],
+    ['write', 204],
+  ]) {
+    const headers = { authorization: `Token ${await ok(`token create owned --allow ${scope}:own`)}` }
+    const send = async (path: string) =>
+      (await fetch(server.url + path, { method: 'POST', headers, body: 'n sum_v=0 0' })).status
+    const paths = ['/write?db=own', '/write?db=own&rp=autogen_1d', '/api/v2/write?bucket=own/long']
+    expect(await Promise.all(paths.map(send))).toEqual([204, owned, owned])
+    await ok('token revoke owned')
+  }
+  await ask('DROP DATABASE own')
+})
+
 test('a token works in each form until it is revoked', async () => {
   const value = await ok('token create porch --allow append:db')
   const forms = [`Token ${value}`, `Bearer ${value}`, `Token porch:${value}`, `Basic ${btoa(`porch:${value}`)}`]

@@ -6,7 +6,8 @@ import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progr
 import type { Restored } from './run-restore-command.js'
 
 /** Whether some data of the set was left out. */
-export function isPartial({ rowOutcome, missingFiles, shortfall }: Restored): boolean {
+export function isPartial({ rowOutcome, missingFiles, shortfall, endedRepairs = [] }: Restored): boolean {
+  if (endedRepairs.length > 0) return true
   if (missingFiles.length > 0 || shortfall?.isDamage) return true
   return rowOutcome !== null && (rowOutcome.expiredRows > 0 || rowOutcome.leftOut.length > 0)
 }
@@ -111,6 +112,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     replaced: outcome.replaced,
     removed_databases: outcome.removedDatabases,
     missing_files: outcome.missingFiles,
+    ended_repairs: outcome.endedRepairs ?? [],
     databases: rowOutcome?.databases ?? null,
     written_rows: rowOutcome === null ? null : String(rowOutcome.writtenRows),
     expired_rows: rowOutcome === null ? null : String(rowOutcome.expiredRows),

@@ -7,7 +7,12 @@ import { randomUUID } from 'node:crypto'
 import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
-import { carryPolicies, carryTheRest, carryUsers } from '../../operations/backfill/carry-metadata.js'
+import {
+  carryPolicies,
+  carrySubscriptions,
+  carryTheRest,
+  carryUsers,
+} from '../../operations/backfill/carry-metadata.js'
 import { FileSource, type FileSourceOptions } from '../../operations/backfill/files/file-source.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { SliceDifference } from '../../operations/backfill/verify-backfill.js'
@@ -15,7 +20,6 @@ import { findInfluxFiles } from '../../operations/influx-files/find-influx-files
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { listSome } from '../../operations/influx-files/join-meta.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
-import { carrySubscriptions } from '../../operations/switch/carry-subscriptions.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
 import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
 import { StepJournal } from '../../operations/switch/step-journal.js'

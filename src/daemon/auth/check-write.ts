@@ -4,11 +4,33 @@ import type { MetaState } from '../../engine/index.js'
 import { currentIdentity, type Identity, nameOf } from './identity.js'
 import { may } from './may.js'
 
-export function checkWrite(identity: Identity, database: string, meta: MetaState): string | null {
+interface Place {
+  readonly database: string
+  /** '' = the default. */
+  readonly retentionPolicy: string
+}
+
+export function checkWrite(identity: Identity, place: Place, meta: MetaState): string | null {
+  const { database } = place
   const current = currentIdentity(identity, meta)
-  if (current !== null && may(current, 'append', database, meta)) return null
+  if (current !== null && may(current, 'append', database, meta)) {
+    const owner = current.kind === 'token' ? findOwner(place, meta) : null
+    if (owner === null || may(current, 'write', database, meta)) return null
+    return `${quoted(nameOf(identity))} token is not authorized to write to the retention policy of ${owner}; that needs the scope write:${database}`
+  }
   if (identity.kind === 'anonymous') return `user is required to write to database ${quoted(database)}`
   return `${quoted(nameOf(identity))} ${identity.kind} is not authorized to write to database ${quoted(database)}`
+}
+
+/** The rows of a view may be the only copy of their history. A plain view shares its source policy and the default policy with collectors. */
+function findOwner({ database, retentionPolicy }: Place, meta: MetaState): string | null {
+  const { views, defaultRetentionPolicy } = meta.databases.get(database) ?? {}
+  const policy = retentionPolicy || defaultRetentionPolicy
+  const view = views?.find(({ definition: { rollup, sourcePolicy, targetPolicy } }) => {
+    const isShared = rollup === undefined && (policy === sourcePolicy || policy === defaultRetentionPolicy)
+    return targetPolicy === policy && !isShared
+  })
+  return view === undefined ? null : `${view.definition.rollup ? 'rollup' : 'view'} ${quoted(view.definition.name)}`
 }
 
 function quoted(name: string): string {

@@ -3,23 +3,33 @@
 import type { MetaState } from '../metadata/meta-state.js'
 import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } from '../metadata/repair.js'
 import { hasCopies, repairsOf } from '../metadata/repair-changes.js'
+import { type NewNames, printRemainder } from '../repairs/remaining-statement.js'
 import { printReach } from '../repairs/repair-status.js'
 
+/** Says for each running repair how far it has come, and how to finish it. */
+export function describeRunningRepairs(meta: MetaState, names: NewNames): string[] {
+  const running = repairsOf(meta).filter((repair) => meta.databases.has(repair.database) && isRunning(repair))
+  return running.map((repair) => {
+    const remainder = printRemainder(repair, names)
+    const advice =
+      remainder === null
+        ? 'No single statement selects the remaining points. Restore a moment before or after the repair, or the whole set with --into'
+        : `For the remaining points, run: ${remainder}`
+    return `repair ${repair.id} was running, and does not go on: ${repair.text} has changed only some of its points${printReach(repair)}. ${advice}`
+  })
+}
+
 /**
- * Warns of each running repair. A repair stays listed only when its database and its copy are restored. `isWhole`: the restore has all
- * rows and all changes of metadata, as UNDO REPAIR needs.
+ * A repair stays listed only when its database and its copy are restored. `isWhole`: the restore has all rows and all changes of
+ * metadata, as UNDO REPAIR needs.
  */
-export function endRepairs(meta: MetaState, isWhole: boolean, warn: (text: string) => void): MetaState {
+export function endRepairs(meta: MetaState, isWhole: boolean): MetaState {
   const copies = hasCopies(meta, COPIES_DATABASE)
     ? meta.databases.get(COPIES_DATABASE)!.retentionPolicies.map(({ name }) => name)
     : []
   if (meta.repairs === undefined && copies.length === 0) return meta
   const list = repairsOf(meta).flatMap((repair): Repair[] => {
     const isRestored = meta.databases.has(repair.database)
-    if (isRestored && isRunning(repair))
-      warn(
-        `repair ${repair.id} was running, and does not go on: ${repair.text} has changed only some of its points${printReach(repair)}`,
-      )
     if (!isRestored || !copies.includes(copyPolicyOf(repair))) return []
     const ended = isRunning(repair) && { slice: null, failure: null, stop: 'a restore has ended it' }
     return [{ ...repair, ...ended, ...(!isWhole && { isPartlyRestored: true }) }]

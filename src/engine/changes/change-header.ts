@@ -4,6 +4,7 @@
  *
  *   # position=P                                                   the end of a response
  *   # position=P db=D rp=R                                         lines of line protocol follow
+ *   # position=P db=D rp=R measurement=V                           no lines follow; the feed has the rows of the view V
  *   # position=P db=D rp=R point series=S time=T field=F value=V…  a point that is unsafe as a line
  *   # position=P db=D [rp=R] delete [measurement=M] [start=T] [end=T] [series=S…] [where=C]
  *   # position=P db=D [rp=R] drop [measurement=M]
@@ -40,7 +41,11 @@ export interface RemovalChange extends RemovedRows {
   readonly isExpired?: boolean
 }
 
-export type Change = { readonly kind: 'end' } | ({ readonly kind: 'lines' } & Place) | PointChange | RemovalChange
+export type Change =
+  | { readonly kind: 'end' }
+  | ({ readonly kind: 'lines'; readonly view?: string } & Place)
+  | PointChange
+  | RemovalChange
 
 const KEYS = ['position', 'db', 'rp', 'point', 'delete', 'drop', 'measurement', 'start', 'end', 'series', 'where']
 const POINT_KEYS = ['time', 'field', 'value']
@@ -53,7 +58,7 @@ export function printHeader(position: string, change: Change): string {
 
 function printChange(change: Exclude<Change, { kind: 'end' }>): string {
   const place = pair('db', change.database) + pair('rp', change.retentionPolicy)
-  if (change.kind === 'lines') return place
+  if (change.kind === 'lines') return place + pair('measurement', change.view ?? '')
   if (change.kind === 'point') {
     const fields = change.fields.map(([name, value]) => pair('field', name) + pair('value', value))
     return `${place} point${pair('series', change.series)} time=${change.timeNs}${fields.join('')}`
@@ -108,7 +113,8 @@ function changeOf(all: (key: string) => readonly string[]): Change {
     const fields = all('field').map((name, i) => [name, all('value')[i]] as const)
     return { kind: 'point', series: one('series'), timeNs: BigInt(all('time')[0]), fields, ...place }
   }
-  if (!has('delete') && !has('drop')) return { kind: 'lines', ...place }
+  if (!has('delete') && !has('drop'))
+    return { kind: 'lines', ...place, ...(has('measurement') && { view: one('measurement') }) }
   const range = { startNs: BigInt(one('start') || ALL_TIME.startNs), endNs: BigInt(one('end') || ALL_TIME.endNs) }
   const rows = { measurement: one('measurement'), range, condition: one('where') || null, isDrop: has('drop') }
   return { kind: 'removal', series: all('series'), ...rows, ...place }

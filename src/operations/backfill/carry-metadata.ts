@@ -4,26 +4,17 @@
  * changes nothing. When the target refuses something, the backfill warns and goes on.
  */
 
-import {
-  defaultPolicyOf,
-  ensureDatabase,
-  ensurePolicy,
-  printPolicy,
-  toNamedPolicy,
-} from '../../client/ensure-policy.js'
+import { defaultPolicyOf, toNamedPolicy } from '../../client/ensure-policy.js'
 import { listUsers } from '../../client/list-schema.js'
-import { rowsOf, runStatement } from '../../client/run-statement.js'
+import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
 import { quoteName, quoteText } from '../../engine/client.js'
+import type { InfluxDatabase } from '../influx-files/influx-files.js'
+import { carryDefinitions, type Definitions } from '../metadata/carry-definitions.js'
+import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
-import {
-  type BackfillPlan,
-  hasPrivilege,
-  hasWriteLimit,
-  type PlannedPolicy,
-  type PlannedUser,
-} from './backfill-plan.js'
+import { type BackfillPlan, hasPrivilege, type PlannedUser } from './backfill-plan.js'
 
 export interface CarryOptions {
   readonly database: string
@@ -50,18 +41,15 @@ export async function carryPolicies(
 ): Promise<void> {
   const policies = plan.policies.map(toNamedPolicy)
   const first = policies.find(({ isDefault }) => isDefault)
-  await ensureDatabase(target, database, first)
-  for (const policy of policies) {
-    const existing = await ensurePolicy(target, database, policy)
-    if (existing === null) continue
-    if (isLonger(existing.duration, policy.duration)) {
-      onWarning(
-        `the policy ${policy.name} of ${database} keeps points ${wordsOf(existing.duration)}, at the source ` +
-          `${wordsOf(policy.duration)}; it stays as it is. To keep them no longer than the source: ` +
-          `ALTER RETENTION POLICY ${quoteName(policy.name)} ON ${quoteName(database)} DURATION ${policy.duration}`,
-      )
-    } else await runStatement(target, `ALTER ${printPolicy(database, policy)}`)
-  }
+  await createPolicies(target, database, policies, (existing, { name, duration }) => {
+    if (!isLonger(existing.duration, duration)) return true
+    onWarning(
+      `the policy ${name} of ${database} keeps points ${wordsOf(existing.duration)}, at the source ` +
+        `${wordsOf(duration)}; it stays as it is. To keep them no longer than the source: ` +
+        printAlterPolicy(database, name, `DURATION ${duration}`),
+    )
+    return false
+  })
   if (first !== undefined) await carryDefault(target, first.name, database, onWarning)
 }
 
@@ -73,7 +61,7 @@ async function carryDefault(
 ): Promise<void> {
   const current = await defaultPolicyOf(target, database)
   if (current.name === wanted) return
-  const statement = `ALTER RETENTION POLICY ${quoteName(wanted)} ON ${quoteName(database)} DEFAULT`
+  const statement = printAlterPolicy(database, wanted, 'DEFAULT')
   if (!current.isChosen) await runStatement(target, statement)
   else {
     onWarning(
@@ -95,21 +83,40 @@ function wordsOf(duration: string): string {
 
 /** Carries over write limits, continuous queries and users, after the points. Resolves with the users who got a new password. */
 export async function carryTheRest(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
-  const { database, onWarning } = options
-  for (const policy of plan.policies.filter(hasWriteLimit)) {
-    const text = `ALTER RETENTION POLICY ${quoteName(policy.name)} ON ${quoteName(database)} ${limitsText(policy)}`
-    await warnIfRefused(`${limitsText(policy)} of the policy ${policy.name}`, onWarning, () =>
-      runStatement(target, text),
-    )
-  }
-  const known = rowsOf(await runStatement(target, 'SHOW CONTINUOUS QUERIES'), database)
-  for (const { name, text } of plan.continuousQueries) {
-    if (known.some((query) => query['name'] === name)) continue
-    await warnIfRefused(`continuous query ${name}`, onWarning, () =>
-      runStatement(target, renameDatabase(text, plan, database)),
-    )
-  }
+  const continuousQueries = plan.continuousQueries.map(({ name, text }) => ({
+    name,
+    text: renameDatabase(text, plan, options.database),
+  }))
+  await carryOrWarn(target, { limits: plan.policies, continuousQueries }, options)
   return options.areUsersCarried ? await carryUsers(target, plan, options) : []
+}
+
+/** Only a switch carries them, because its source has stopped. */
+export async function carrySubscriptions(
+  target: Target,
+  databases: readonly InfluxDatabase[],
+  onWarning: (text: string) => void,
+): Promise<void> {
+  for (const { name: database, policies } of databases.filter(({ name }) => name !== '_internal')) {
+    const subscriptions = policies.flatMap((policy) =>
+      policy.subscriptions.map(({ name, isForAll, destinations }) => ({
+        name,
+        retentionPolicy: policy.name,
+        mode: isForAll ? ('ALL' as const) : ('ANY' as const),
+        destinations,
+      })),
+    )
+    await carryOrWarn(target, { subscriptions }, { database, onWarning })
+  }
+}
+
+async function carryOrWarn(
+  target: Target,
+  definitions: Definitions,
+  { database, onWarning }: Pick<CarryOptions, 'database' | 'onWarning'>,
+): Promise<void> {
+  for (const { subject, reason } of await carryDefinitions(target, database, definitions))
+    onWarning(`${subject} is not carried over: ${reason}`)
 }
 
 export async function carryUsers(
@@ -152,11 +159,6 @@ export async function missingUsers(target: Target, { users }: BackfillPlan): Pro
   if (users.length === 0) return []
   const existing = new Set(await listUsers(target))
   return users.filter(({ name }) => !existing.has(name)).map(({ name }) => name)
-}
-
-export function limitsText({ futureLimit, pastLimit }: PlannedPolicy): string {
-  const future = futureLimit === undefined ? [] : [`FUTURE LIMIT ${toDuration(futureLimit)}`]
-  return [...future, ...(pastLimit === undefined ? [] : [`PAST LIMIT ${toDuration(pastLimit)}`])].join(' ')
 }
 
 /** Puts the new name of the database into the text of a continuous query. */

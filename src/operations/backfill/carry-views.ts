@@ -13,8 +13,9 @@ import { listDatabases, listPolicies } from '../../client/list-schema.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
-import { ALL_TIME, quoteName } from '../../engine/client.js'
+import { ALL_TIME } from '../../engine/client.js'
 import { printStatement } from '../../engine/index.js'
+import { printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
 import { carryPolicies, isLonger } from './carry-metadata.js'
@@ -90,10 +91,7 @@ export class ViewCarrier {
     const unaggregated = leftOut.filter(({ isIncomplete }) => !isIncomplete).map(({ view }) => view.sourcePolicy)
     for (const [name, duration] of durations) {
       if (duration === INFINITE || unaggregated.includes(name)) continue
-      await runStatement(
-        target,
-        `ALTER RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)} DURATION ${toDuration(duration)}`,
-      )
+      await runStatement(target, printAlterPolicy(database, name, `DURATION ${toDuration(duration)}`))
     }
     state.saveDurations(new Map())
     await carryPolicies(target, withInfinite(plan, unaggregated), database, onWarning)

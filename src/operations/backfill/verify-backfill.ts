@@ -8,6 +8,7 @@ import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import type { TimeRange } from '../../engine/index.js'
 import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
+import { printLimits } from '../metadata/carry-definitions.js'
 import type { ProgressSink } from '../progress.js'
 import { compareDigests, type Difference, digestOf, type FieldDigest } from '../rows/digest.js'
 import { countValues, readRows } from '../rows/read-rows.js'
@@ -22,7 +23,6 @@ import {
   rangesOf,
 } from './backfill-plan.js'
 import type { BackfillSource } from './backfill-source.js'
-import { limitsText } from './carry-metadata.js'
 import { discoverSource } from './discover-source.js'
 import { missingViews, viewsOf } from './list-views.js'
 import { refreshPlan } from './refresh-plan.js'
@@ -152,7 +152,7 @@ function comparePolicies(plan: BackfillPlan, there: BackfillPlan): SliceDifferen
   // A limit that only the target has is the user's own.
   const limited = new Set(plan.policies.filter(hasWriteLimit).map(({ name }) => name))
   const print = (policy: PlannedPolicy) =>
-    printPolicy(policy) + (limited.has(policy.name) && hasWriteLimit(policy) ? `, ${limitsText(policy)}` : '')
+    printPolicy(policy) + (limited.has(policy.name) && hasWriteLimit(policy) ? `, ${printLimits(policy)}` : '')
   const here = new Map(plan.policies.map((policy) => [policy.name, print(policy)]))
   const others = new Map(there.policies.map((policy) => [policy.name, print(policy)]))
   const { database } = plan.source

@@ -40,13 +40,16 @@ const PENDING_CHARACTERS_MAX = 4 * 2 ** 20
 
 export async function applyChanges(sections: AsyncIterable<Section>, options: ApplyOptions): Promise<ChangeTotals> {
   const { target, save, warn } = options
-  const points = new PointWriter(options)
+  const views = new ViewGuard(target, warn)
+  const points = new PointWriter(options, views)
   let place: Place | null = null
   let isAfterRemoval = false
   let removalCount = 0
   let saved = ''
   for await (const { lines, position, change } of sections) {
-    if (place !== null) points.add(place, lines)
+    if (change.kind === 'lines' && change.view !== undefined)
+      await views.checkAnnounced(change.database, change.retentionPolicy, change.view)
+    if (place !== null && lines.length > 0) points.add(place, lines)
     if (change.kind !== 'lines' || isAfterRemoval || points.isFull) {
       await points.flush()
       if (position !== saved) await save(position)
@@ -69,9 +72,9 @@ class PointWriter {
   #characterCount = 0
   readonly totals: WriteTotals = { lineCount: 0, rejectedCount: 0, batchCount: 0 }
 
-  constructor(options: ApplyOptions) {
+  constructor(options: ApplyOptions, views: ViewGuard) {
     this.#options = options
-    this.#views = new ViewGuard(options.target, options.warn)
+    this.#views = views
   }
 
   get isFull(): boolean {

@@ -27,12 +27,15 @@ export class ViewGuard {
     if (views.length === 0) return
     for (const key of new Set(lines.map((line) => MEASUREMENT.exec(line)![0]))) {
       const { measurement } = decodeSeriesKey(Buffer.from(key))
-      const view = views.find((each) => writes(each, measurement))
-      if (view === undefined) continue
-      throw new ClientError('conflict', `both the feed and the target's ${view.title} write ${policy}.${measurement}`, {
-        hint: `run DROP MATERIALIZED VIEW ${quoteName(view.name)} ON ${quoteName(database)} on the target, or follow only the raw points with hyperbyte changes --rp`,
-      })
+      const view = views.find((each) => writesMeasurement(each, measurement))
+      if (view !== undefined) throw conflict(database, view, `${policy}.${measurement}`)
     }
+  }
+
+  /** The feed has the rows of the source's view of this name. */
+  async checkAnnounced(database: string, policy: string, name: string): Promise<void> {
+    const view = (await this.#viewsOf(database)).find((each) => each.name === name && each.targetPolicy === policy)
+    if (view !== undefined) throw conflict(database, view, `into ${policy}`)
   }
 
   async #viewsOf(database: string): Promise<readonly View[]> {
@@ -53,7 +56,16 @@ export class ViewGuard {
   }
 }
 
-function writes({ name, statement }: View, measurement: string): boolean {
+function conflict(database: string, { name, title }: View, place: string): ClientError {
+  return new ClientError('conflict', `both the feed and the target's ${title} write ${place}`, {
+    hint:
+      'fill the copy with hyperbyte backfill run --no-views. ' +
+      `To keep this copy, run DROP MATERIALIZED VIEW ${quoteName(name)} ON ${quoteName(database)} on it, and compare it with hyperbyte debug diff. ` +
+      'To keep the view, follow only the raw points with hyperbyte changes --rp',
+  })
+}
+
+export function writesMeasurement({ name, statement }: View, measurement: string): boolean {
   if (statement.kind === 'create-rollup') return true
   return statement.source.sources.some((from) => {
     if (from.kind !== 'measurement') return false

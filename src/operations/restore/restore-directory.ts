@@ -101,6 +101,8 @@ export interface RestoreOutcome extends RowCount {
   readonly removedDatabases: readonly string[]
   /** Files that the set lacks, because the server could not read them, or they are damaged in the repository. */
   readonly missingFiles: readonly string[]
+  /** Describes each running repair that the restore has left half done. */
+  readonly endedRepairs?: readonly string[] | undefined
   readonly elapsedMs: number
 }
 
@@ -134,6 +136,7 @@ interface StageState {
   readonly tier?: string | undefined
   /** True once the stage holds everything, checked; all that remains is to move it into place. */
   readonly isWhole: boolean
+  readonly endedRepairs?: readonly string[]
   /** Name of the folder that the old database moves to; null when there is none. */
   readonly replacedAs: string | null
   /** True once the old database has moved away completely: what lies in its place is new. */
@@ -186,7 +189,12 @@ class DirectoryRestore {
     const { shortfall } = plan
     if (shortfall !== null)
       pace.warn(`the restored data is from an earlier moment, ${shortfall.text}. ${shortfall.advice}`)
-    return { ...this.#outcome(plan, files, replacedAs !== null), ...rowCount, ...(await this.#newerArchive(manifest)) }
+    return {
+      ...this.#outcome(plan, files, replacedAs !== null),
+      ...rowCount,
+      endedRepairs: stage?.endedRepairs,
+      ...(await this.#newerArchive(manifest)),
+    }
   }
 
   #warnOfRename({ databases }: RestorePlan): void {
@@ -247,7 +255,7 @@ class DirectoryRestore {
     if (old.length > 0) await this.#upload(manifest, old)
     await removeOtherFiles(path.join(this.#stage, 'data'), local)
     await this.#copyFiles(manifest, local, this.#stage)
-    await writeStores(
+    const endedRepairs = await writeStores(
       plan,
       { dataDir: this.#stage, uploads: this.#uploads, missingFiles: this.#missingFiles },
       this.#options,
@@ -255,7 +263,7 @@ class DirectoryRestore {
     await openRestored(this.#stage).sync()
     // The later records may have removed any file.
     await this.#settle(plan.laterRecords === null ? this.#restored(files).length : 0)
-    const whole = { ...state, isWhole: true }
+    const whole = { ...state, isWhole: true, endedRepairs }
     await this.#writeState(whole)
     return whole
   }

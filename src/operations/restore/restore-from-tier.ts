@@ -9,6 +9,7 @@ import path from 'node:path'
 import {
   catalogKeyOf,
   decodeRegistry,
+  describeRunningRepairs,
   endRepairs,
   type FileEntry,
   fileEntryOf,
@@ -24,7 +25,7 @@ import { bytesOf, piecesOf } from '../../object-store/bytes-of.js'
 import type { S3Store } from '../../object-store/s3-store.js'
 import { listOwners } from '../../object-store/tier-owners.js'
 import { BackupError } from '../backup/backup-error.js'
-import { toManifestFile } from '../backup/selection.js'
+import { NO_RENAMES, toManifestFile } from '../backup/selection.js'
 import { describeMissing, PARTS, type RestoreOutcome } from './restore-directory.js'
 
 export interface FromTierOptions {
@@ -62,6 +63,7 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
     if (file !== null) files.push(file)
     restores.push(...(metadataOf(entry)?.restores ?? []))
   }
+  let endedRepairs: string[] = []
   if (!isDryRun) {
     await options.confirm(`take ${place} from the data directory that has it now`)
     // The lost disk may have had later WAL records, so no earlier backup continues into this directory's WAL.
@@ -73,19 +75,21 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
     })
     await fillDirectory(
       into,
-      withMetadata(decodeRegistry(piecesOf(catalog)), (meta) => ({
-        ...endRepairs(meta, false, options.warn),
-        restores,
-      })),
+      withMetadata(decodeRegistry(piecesOf(catalog)), (meta) => {
+        endedRepairs = describeRunningRepairs(meta, NO_RENAMES)
+        return { ...endRepairs(meta, false), restores }
+      }),
       options,
     )
   }
+  for (const text of endedRepairs) options.warn(text)
   const cold = files.filter((file) => file.cold !== undefined)
   return {
     ...{ set: place, time, files: cold.length, logRecords: 0, reusedFiles: 0, replaced: false, removedDatabases: [] },
     bytes: cold.reduce((sum, { byteCount }) => sum + byteCount, 0),
     rows: cold.reduce((sum, { rowCount }) => sum + rowCount, 0),
     isRowCountExact: false,
+    endedRepairs,
     missingFiles: files.filter((file) => file.cold === undefined).map((file) => describeMissing(toManifestFile(file))),
     elapsedMs: performance.now() - startedMs,
   }

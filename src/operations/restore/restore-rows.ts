@@ -13,7 +13,6 @@ import { existsSync } from 'node:fs'
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import type { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
 import { replaceFile } from '../../engine/client.js'
 import {
@@ -28,7 +27,7 @@ import {
   type ViewStatus,
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
-import { ColumnWriter, type RefusalHandler } from '../column-writer.js'
+import { ColumnWriter } from '../column-writer.js'
 import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
@@ -38,11 +37,20 @@ import { mergeBuckets } from './merge-buckets.js'
 import { type PlannedGrant, printGrant } from './plan-grants.js'
 import type { RestorePlan } from './plan-restore.js'
 import {
+  type ClosedPolicy,
+  closePolicy,
+  closingStatements,
+  findClosedPolicies,
+  keptSince,
+  reopenPolicy,
+} from './reopen-policies.js'
+import {
   type IfExists,
   type RestoreDirectoryOptions,
   type RestoreOutcome,
   restoreDirectory,
 } from './restore-directory.js'
+import { RowRefusals } from './row-refusals.js'
 import { keyOf, ROWS_PER_SCAN, type Slice, StagedRows } from './staged-rows.js'
 import { suggestStatements } from './suggest-statements.js'
 import { TargetDatabases } from './target-databases.js'
@@ -92,8 +100,6 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
 /** The content of `STAGE/outcome`. A stage of an earlier version has no `target`. */
 type Staged = RestoreOutcome & { readonly target?: TargetPlan }
 
-const TYPE_HINT =
-  'give the field its old type with REPAIR … CAST, or another name with REPAIR … RENAME, and run the restore again. Or use --to-database'
 const OUTCOME = 'outcome'
 const BEGUN = 'begun'
 const NOTHING_WRITTEN = {
@@ -160,7 +166,13 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
     if (begun === null) await rm(stage, { recursive: true, force: true })
     else if (options.isStageRemoved) options.pace.warn('the restore is unfinished, so its databases may lack points')
     else options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
-    const { copy = null, replaced = [] } = begun ?? {}
+    const { copy = null, replaced = [], reopened = [] } = begun ?? {}
+    for (const policy of reopened) {
+      options.pace.warn(
+        `${policy.database}.${policy.name} has no rollups until the restore has finished. ` +
+          `If you give up the restore, run: ${closingStatements(policy).join('; ')}`,
+      )
+    }
     if (copy !== null) {
       options.pace.warn(
         `the restore has dropped ${replaced.join(', ')} in ${options.target.name}, and has not finished the replacement. ` +
@@ -199,6 +211,10 @@ interface Begun {
   readonly lackedGrants?: readonly PlannedGrant[]
   /** The rollups whose source policies this restore creates. */
   readonly rollups?: readonly RollupName[]
+  /** The policies that the target had, for each database. */
+  readonly keptPolicies?: readonly (readonly [database: string, policies: readonly string[]])[]
+  /** The policies whose rollups are dropped while the restore writes. */
+  readonly reopened?: readonly ClosedPolicy[]
 }
 
 async function readBegun(stage: string): Promise<Begun | null> {
@@ -229,6 +245,7 @@ class RowRestore {
   readonly #stage: string
   /** The policies whose buckets are merged with the target's, by database. */
   readonly #mergedRollups = new Map<string, readonly string[]>()
+  #reopened: readonly ClosedPolicy[] = []
 
   constructor(options: RestoreRowsOptions, engine: Engine, stage: string) {
     this.#options = options
@@ -247,17 +264,13 @@ class RowRestore {
     await this.#engine.flush()
     const { databases, slices } = await this.#select()
     const done = await this.#readJournal()
-    const {
-      copy,
-      replaced,
-      grants = [],
-      lackedGrants = [],
-      rollups = [],
-    } = await this.#makeRoom(databases, done.size > 0, plan)
+    const begun = await this.#makeRoom(databases, done.size > 0, plan)
+    const { copy, replaced, grants = [], lackedGrants = [], rollups = [] } = begun
     const returned = lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
     for (const database of databases)
       await this.#target.create(database, this.#options.emptyDatabases?.includes(database.name))
     await this.#target.grant([...grants, ...returned])
+    await this.#reopen(begun, slices)
     if (this.#options.ifExists === 'merge')
       await this.#findRollups(databases.map(({ name }) => this.#engine.catalog.database(name)!))
     const skippedSlices = done.size
@@ -269,7 +282,7 @@ class RowRestore {
       const { writtenRows, expiredRows } = done.get(keyOf(slice))!
       return writtenRows > 0 && expiredRows > 0
     })
-    const leftOut = await this.#defineTheRest(databases, isWhole, partlyExpired)
+    const leftOut = await this.#defineTheRest(databases, begun, isWhole, partlyExpired)
     const suggestions = await suggestStatements(this.#target, { databases, lackedGrants, leftOut }, this.#options)
     await this.#keepWithoutRollups(rollups)
     if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
@@ -345,11 +358,26 @@ class RowRestore {
     }
   }
 
+  async #reopen(begun: Begun, slices: readonly Slice[]): Promise<void> {
+    const { target, now } = this.#options
+    const reopened = [...(begun.reopened ?? [])]
+    for (const [database] of begun.reopened ? [] : (begun.keptPolicies ?? []))
+      reopened.push(...(await findClosedPolicies(target, database, slices, now())))
+    if (reopened.length > 0) await replaceFile(path.join(this.#stage, BEGUN), JSON.stringify({ ...begun, reopened }))
+    for (const policy of reopened) await reopenPolicy(target, policy)
+    this.#reopened = reopened
+  }
+
   /** Either side may have a rollup's policy without its view. */
   async #findRollups(databases: readonly Database[]): Promise<void> {
     for (const { name, views = [] } of databases) {
       const staged = views.flatMap(({ definition }) => (definition.rollup ? [definition.targetPolicy] : []))
-      this.#mergedRollups.set(name, [...staged, ...(await this.#target.rollupsOf(name))])
+      const dropped = this.#reopened.flatMap((policy) => (policy.database === name ? policy.rollups : []))
+      this.#mergedRollups.set(name, [
+        ...staged,
+        ...dropped.map((rollup) => rollup.name),
+        ...(await this.#target.rollupsOf(name)),
+      ])
     }
   }
 
@@ -378,7 +406,12 @@ class RowRestore {
         rollups.push(rollup)
     }
     const lackedGrants = await this.#target.lacked(plan?.grants ?? [])
-    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced), lackedGrants, rollups }
+    const keptPolicies: [string, string[]][] = []
+    for (const name of existing) {
+      if (copy === null && !this.#options.emptyDatabases?.includes(name))
+        keptPolicies.push([name, await this.#target.policiesOf(name)])
+    }
+    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced), lackedGrants, rollups, keptPolicies }
     await replaceFile(path.join(this.#stage, BEGUN), JSON.stringify(made))
     await this.#target.drop(made.replaced)
     return made
@@ -463,6 +496,12 @@ class RowRestore {
     const { target, pace } = this.#options
     const { database, retentionPolicy } = slice
     const { signal } = pace
+    const reopened = this.#reopened.find((policy) => policy.database === database && policy.name === retentionPolicy)
+    // The target would take these rows now, and expire them when the policy has its duration again.
+    if (reopened !== undefined && slice.maxNs < keptSince(reopened.duration, this.#options.now())) {
+      pace.count(slice.rowCount)
+      return { key: keyOf(slice), writtenRows: 0, expiredRows: slice.rowCount }
+    }
     const refusals = new RowRefusals(target.name, slice)
     const place = { target, database, retentionPolicy }
     const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, signal })
@@ -485,10 +524,12 @@ class RowRestore {
   /** Runs after the rows are written: a subscription made earlier would forward every one of them. */
   async #defineTheRest(
     databases: readonly Database[],
+    begun: Begun,
     isWhole: boolean,
     partlyExpired: readonly Slice[],
   ): Promise<string[]> {
     const leftOut: string[] = []
+    for (const policy of this.#reopened) leftOut.push(...(await closePolicy(this.#options.target, policy)))
     // Any row of a view may count points of a file that the set lacks.
     const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
     const views = this.#engine.views
@@ -497,7 +538,8 @@ class RowRestore {
     for (const database of databases) {
       const source =
         this.#options.ifExists === 'merge' ? (text: string) => this.#staged.count(database.name, text) : undefined
-      leftOut.push(...(await this.#target.define(database, views, source)))
+      const keptPolicies = begun.keptPolicies?.find(([name]) => name === database.name)?.[1] ?? []
+      leftOut.push(...(await this.#target.define(database, views, { source, keptPolicies })))
     }
     for (const { database, name, error } of views.filter(({ heldGroupCount }) => heldGroupCount > 0)) {
       const cause = error === null ? '' : ` (${error})`
@@ -538,31 +580,6 @@ function parseNote(line: string): WrittenSlice | null {
     return JSON.parse(line) as WrittenSlice
   } catch {
     return null
-  }
-}
-
-/** Counts rows that the policy no longer keeps; any other refusal ends the restore. */
-class RowRefusals implements RefusalHandler {
-  readonly #place: string
-  readonly #name: string
-  expiredRows = 0
-
-  constructor(place: string, { database, retentionPolicy, measurement }: Slice) {
-    this.#place = place
-    this.#name = `${database}.${retentionPolicy}.${measurement}`
-  }
-
-  async onRefused(_columns: readonly PointColumns[], { message }: ClientError): Promise<void> {
-    const match = /^partial write: points beyond retention policy\b.* dropped=(\d+)$/.exec(message.trim())
-    const advice = message.includes('field type conflict') ? { hint: TYPE_HINT } : {}
-    if (match === null)
-      throw new BackupError('conflict', `${this.#place} refuses rows of ${this.#name}: ${message}`, advice)
-    this.expiredRows += Number(match[1])
-  }
-
-  onUnspelled(rowCount: number): void {
-    const reason = `${this.#place} takes line protocol only, which cannot represent names in ${rowCount} of these rows`
-    throw new BackupError('conflict', `${reason}: ${this.#name}`)
   }
 }
 

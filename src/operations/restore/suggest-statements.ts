@@ -23,6 +23,10 @@ export async function suggestStatements(
   }
   for (const grant of lackedGrants.filter(({ isCertain }) => !isCertain))
     suggest('the target lacks a privilege that the backup has. Unless it was revoked on purpose', printGrant(grant))
+  for (const database of databases) {
+    for (const change of await target.limitChanges(database))
+      suggest(`a policy of ${database.name} has no write limits, unlike in the backup. To set them`, change)
+  }
   // Without its rollup, a short policy would lose the history.
   const hasAllViews = measurements === undefined && leftOut.length === 0
   for (const database of selection?.retentionPolicies ? [] : databases) {

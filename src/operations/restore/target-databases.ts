@@ -2,24 +2,31 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
-import { ensureDatabase, ensurePolicy, printPolicy } from '../../client/ensure-policy.js'
 import { HttpClient } from '../../client/http-client.js'
 import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../engine/client.js'
+import { quoteName } from '../../engine/client.js'
 import {
   type Database,
   type Engine,
   parseQuery,
   printView,
-  type Subscription,
   type TableName,
   type ViewStatus,
 } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
+import { carryDefinitions, printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
+import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type Grant, printGrant } from './plan-grants.js'
+
+interface DefineOptions {
+  /** Reads the set, if the target may have points of its own. */
+  readonly source?: Ask | undefined
+  /** The policies that the target had before the restore. They keep their settings. */
+  readonly keptPolicies?: readonly string[]
+}
 
 export class TargetDatabases {
   readonly #target: Target
@@ -88,10 +95,7 @@ export class TargetDatabases {
   }
 
   async keepForEver(database: string, policy: string): Promise<void> {
-    await runStatement(
-      this.#target,
-      `ALTER RETENTION POLICY ${quoteName(policy)} ON ${quoteName(database)} DURATION INF`,
-    )
+    await runStatement(this.#target, printAlterPolicy(database, policy, 'DURATION INF'))
   }
 
   /** The statement that gives the target's database this default policy; null when it has it. */
@@ -103,7 +107,7 @@ export class TargetDatabases {
     if (!retentionPolicies.some(({ name }) => name === defaultRetentionPolicy)) return null
     const policies = await listPolicies(this.#target, database)
     if (policies.some(({ name, isDefault }) => isDefault && name === defaultRetentionPolicy)) return null
-    return `ALTER RETENTION POLICY ${quoteName(defaultRetentionPolicy)} ON ${quoteName(database)} DEFAULT`
+    return printAlterPolicy(database, defaultRetentionPolicy, 'DEFAULT')
   }
 
   /** The statements that give the target's endless policies the durations of these. A collector that creates a database again makes such a policy. */
@@ -111,15 +115,22 @@ export class TargetDatabases {
     const endless = (await listPolicies(this.#target, database)).filter(({ duration }) => duration === '0s')
     return retentionPolicies
       .filter(({ name, durationNs }) => durationNs > 0n && endless.some((policy) => policy.name === name))
-      .map(
-        ({ name, durationNs }) =>
-          `ALTER RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)} DURATION ${printDuration(durationNs)}`,
-      )
+      .map(({ name, durationNs }) => printAlterPolicy(database, name, `DURATION ${printDuration(durationNs)}`))
+  }
+
+  /** The statements that give the target's policies without write limits the limits of these. */
+  async limitChanges(database: Database): Promise<string[]> {
+    const limits = limitsOf(database)
+    const policies = limits.length === 0 ? [] : await listPolicies(this.#target, database.name)
+    const unlimited = policies.filter(({ futureLimit, pastLimit }) => futureLimit === '0s' && pastLimit === '0s')
+    return limits
+      .filter(({ name }) => unlimited.some((policy) => policy.name === name))
+      .map((each) => printAlterPolicy(database.name, each.name, printLimits(each)))
   }
 
   /** Passes over users that were dropped meanwhile. */
   async grant(statements: readonly string[]): Promise<void> {
-    for (const text of statements) await this.#refusalOf(text)
+    for (const text of statements) await refusalOf(this.#target, text)
   }
 
   async drop(names: readonly string[]): Promise<void> {
@@ -135,52 +146,40 @@ export class TargetDatabases {
     isEmpty = false,
   ): Promise<void> {
     const target = this.#target
-    const isNew = await ensureDatabase(target, database)
-    for (const { name, durationNs, shardGroupDurationNs, replication } of retentionPolicies) {
+    const isNew = (await this.existing([database])).length === 0
+    const policies = retentionPolicies.map(({ name, durationNs, shardGroupDurationNs, replication }) => {
       const [duration, shardDuration] = [durationNs, shardGroupDurationNs].map(printDuration)
-      const policy = { name, duration, shardDuration, replication, isDefault: false }
-      await ensurePolicy(target, database, policy)
-      const end = name === defaultRetentionPolicy ? ' DEFAULT' : ''
-      if (isNew || isEmpty) await runStatement(target, `ALTER ${printPolicy(database, policy)}${end}`)
-    }
+      return { name, duration, shardDuration, replication, isDefault: false }
+    })
+    await createPolicies(target, database, policies, () => isNew || isEmpty)
+    if ((isNew || isEmpty) && policies.some(({ name }) => name === defaultRetentionPolicy))
+      await runStatement(target, printAlterPolicy(database, defaultRetentionPolicy, 'DEFAULT'))
     for (const { name } of isNew ? await listPolicies(target, database) : []) {
       if (retentionPolicies.some((policy) => policy.name === name)) continue
       await runStatement(target, `DROP RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)}`)
     }
   }
 
-  /**
-   * Creates the continuous queries, views and subscriptions that the target lacks. Resolves with those it refused, and why.
-   * `states` says where the raw data of the views is missing. `source` reads the set, if the target may have points of its own.
-   */
-  async define(database: Database, states: readonly ViewStatus[], source?: Ask): Promise<string[]> {
+  /** Sets write limits, and creates the views, continuous queries and subscriptions that the target lacks. Resolves with those it refused, and why. */
+  async define(
+    database: Database,
+    states: readonly ViewStatus[],
+    { source, keptPolicies = [] }: DefineOptions = {},
+  ): Promise<string[]> {
     const { name, continuousQueries = [], views = [], subscriptions = [] } = database
     const stateOf = (view: string) => states.find((state) => state.database === name && state.name === view)
     // Created first, a view with KEEP NAMES could take the rows of another view for its own. A view that fails may have lost such a conflict.
     const early = views.filter(({ definition }) => !definition.keepsNames && !stateOf(definition.name)?.error)
-    const queries = continuousQueries.length === 0 ? [] : await this.#rowsOf('SHOW CONTINUOUS QUERIES', name)
-    const knownQueries = new Set(queries.map((values) => values['name']))
-    const places = subscriptions.length === 0 ? [] : await this.#rowsOf('SHOW SUBSCRIPTIONS', name)
-    const knownPlaces = new Set(places.map((values) => JSON.stringify([values['retention_policy'], values['name']])))
-    const definitions = [
-      ...continuousQueries
-        .filter((query) => !knownQueries.has(query.name))
-        .map((query) => ({ what: `continuous query ${query.name}`, text: query.text })),
-      // Creating the same view again is no error.
-      ...[...new Set([...early, ...views])].map(({ definition }) => ({
-        what: `materialized view ${definition.name}`,
-        text: printView(database, definition, stateOf(definition.name)),
-      })),
-      ...subscriptions
-        .filter((place) => !knownPlaces.has(JSON.stringify([place.retentionPolicy, place.name])))
-        .map((place) => ({ what: `subscription ${place.name}`, text: createSubscription(name, place) })),
-    ]
-    const refused: string[] = []
-    for (const { what, text } of definitions) {
-      const reason = (source && (await this.#checkNewView(text, source))) ?? (await this.#refusalOf(text))
-      if (reason !== null) refused.push(`${what} of ${name}: ${reason}`)
+    const limits = limitsOf(database).filter((policy) => !keptPolicies.includes(policy.name))
+    const refusals = await carryDefinitions(this.#target, name, { continuousQueries })
+    // Creating the same view again is no error.
+    for (const { definition } of new Set([...early, ...views])) {
+      const text = printView(database, definition, stateOf(definition.name))
+      const reason = (source && (await this.#checkNewView(text, source))) ?? (await refusalOf(this.#target, text))
+      if (reason !== null) refusals.push({ subject: `materialized view ${definition.name}`, reason })
     }
-    return refused
+    refusals.push(...(await carryDefinitions(this.#target, name, { limits, subscriptions })))
+    return refusals.map(({ subject, reason }) => `${subject} of ${name}: ${reason}`)
   }
 
   /** The names of the database's rollups. A server without views refuses the question. */
@@ -249,25 +248,19 @@ export class TargetDatabases {
     return rowCount
   }
 
-  /** Runs the statement. Resolves with the reason when the target refuses it, else with null. */
-  async #refusalOf(text: string): Promise<string | null> {
-    try {
-      await runStatement(this.#target, text)
-      return null
-    } catch (error) {
-      if (!isRefused(error)) throw error
-      return error.message
-    }
-  }
-
   async #rowsOf(text: string, database?: string) {
     return rowsOf(await runStatement(this.#target, text), database)
   }
 }
 
-function createSubscription(database: string, { name, retentionPolicy, mode, destinations }: Subscription): string {
-  const place = `${quoteName(database)}.${quoteName(retentionPolicy)}`
-  return `CREATE SUBSCRIPTION ${quoteName(name)} ON ${place} DESTINATIONS ${mode} ${destinations.map(quoteText).join(', ')}`
+function limitsOf({ retentionPolicies }: Database): WriteLimits[] {
+  return retentionPolicies
+    .filter(({ futureLimitNs, pastLimitNs }) => futureLimitNs !== undefined || pastLimitNs !== undefined)
+    .map(({ name, futureLimitNs, pastLimitNs }) => ({
+      name,
+      ...(futureLimitNs !== undefined && { futureLimit: `${futureLimitNs}ns` }),
+      ...(pastLimitNs !== undefined && { pastLimit: `${pastLimitNs}ns` }),
+    }))
 }
 
 function printDuration(ns: bigint): string {

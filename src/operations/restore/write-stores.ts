@@ -7,6 +7,7 @@ import path from 'node:path'
 import {
   type Database,
   decodeRegistry,
+  describeRunningRepairs,
   endRepairs,
   type MetaState,
   type PastRestore,
@@ -32,20 +33,26 @@ export interface StoreParts {
   readonly missingFiles: readonly ManifestFile[]
 }
 
-/** Databases and policies keep their old names, because the records of the WAL have those. */
+/** Databases and policies keep their old names, because the records of the WAL have those. Resolves with the repairs that it has ended. */
 export async function writeStores(
   plan: RestorePlan,
   parts: StoreParts,
   options: RestoreDirectoryOptions,
-): Promise<void> {
+): Promise<string[]> {
   const { repository, manifest, laterRecords } = plan
   const { dataDir, uploads, missingFiles } = parts
   const { pace, tier, measurements, withEngine } = options
   const selection = registrySelection(plan, missingFiles, options)
   const select = (entries: AsyncIterable<RegistryEntry>, only: 'rows' | 'metadata') =>
     selection === null ? entries : selectEntries(entries, selection, only)
+  let endedRepairs: string[] = []
   const settle = (entries: AsyncIterable<RegistryEntry>) =>
-    withMetadata(select(entries, 'metadata'), (meta) => settleMetadata(meta, plan, missingFiles.length === 0, options))
+    withMetadata(select(entries, 'metadata'), (meta) => {
+      const settled = settleMetadata(meta, plan, missingFiles.length === 0, options)
+      if (settled.repairs !== meta.repairs) endedRepairs = describeRunningRepairs(meta, options.renames)
+      for (const text of endedRepairs) pace.warn(text)
+      return settled
+    })
   for (const part of ['meta', 'meta.repaired', 'meta.replaced', 'wal']) {
     await rm(path.join(dataDir, part), { recursive: true, force: true })
   }
@@ -54,11 +61,12 @@ export async function writeStores(
   const local = laterRecords === null ? settle(rows) : rows
   const entries = existsSync(uploads.dataDir) ? uploads.withPlaces(local) : local
   await restoreDataDirectory(dataDir, { entries, records: pace.pass(plan.ownRecords()) })
-  if (laterRecords === null) return
+  if (laterRecords === null) return endedRepairs
   pace.begin('replay the WAL', options.selection === null ? plan.end.byteCount : null, 0)
   const rollForward = { records: laterRecords(), measurements }
   await withEngine(dataDir, async () => {}, { rollForward, ...(tier && { tier: tier.options }) })
   await rewriteRegistry(dataDir, settle)
+  return endedRepairs
 }
 
 /** Null when the registry keeps all its entries. */
@@ -82,7 +90,7 @@ function settleMetadata(
   const { manifest, end, laterRecords } = plan
   const isAll = manifest.selection === null && options.selection === null
   const isWhole = isAll && hasAllFiles && !options.isStage && (laterRecords === null || end.hasNotes)
-  const settled = isWhole && laterRecords === null ? meta : endRepairs(meta, isWhole, (text) => options.pace.warn(text))
+  const settled = isWhole && laterRecords === null ? meta : endRepairs(meta, isWhole)
   const restore: PastRestore = {
     id: randomBytes(16).toString('hex'),
     time: new Date().toISOString(),

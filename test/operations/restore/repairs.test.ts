@@ -7,12 +7,16 @@ import type { RestoreDirectoryOptions } from '../../../src/operations/restore/re
 import { openAt } from '../../engine/open-test-engine.js'
 import { finishRepairs, linesOf, openRepairs, pauseAt, WEEK_NS } from '../../engine/repairs/open-repairs.js'
 import { openTestRepository } from '../backup/open-test-repository.js'
+import { openIncident } from './open-incident.js'
 import { restoreIntoServer } from './restore-into-server.js'
 
 const LATER = 2n * WEEK_NS
 const HALF = ['m v=1 1', `m v=5 ${LATER}`]
 const ENDED =
   'repair 1 was running, and does not go on: REPAIR db.autogen.m SET v = v * 2 + 1 has changed only some of its points; it went from the newest points back to 1970-01-12T00:00:00Z in m'
+const remainder = (database: string) =>
+  `REPAIR ${database}.autogen.m SET v = v * 2 + 1 WHERE time < '1970-01-12T00:00:00Z'`
+const endedIn = (database: string) => `${ENDED}. For the remaining points, run: ${remainder(database)}`
 
 function only(database: string) {
   return toSelection({ databases: [database], excluded: [], retentionPolicies: [], startNs: null, endNs: null })
@@ -61,12 +65,13 @@ test('an undo is refused after a restore that has left out a journal', async () 
   expect(await linesOf(restored)).toEqual(['m v=1 1', `m v=2 ${LATER}`])
 })
 
-test('a restore of one database warns, and leaves the repair half done', async () => {
+test('a restore of one database leaves the repair half done, and names the statement for the rest', async () => {
   const { finish, warnings, restore } = await backUpInMidJob()
   await finish()
   const restored = await restore({ selection: only('db'), renames: { database: 'copy', retentionPolicy: null } })
-  expect([await linesOf(restored, 'autogen', 'copy'), warnings]).toEqual([HALF, [ENDED]])
-  expect(await restored.ask('REPAIR m DELETE', 'copy')).toEqual(['repair | id=2 points=2 conflicts=0'])
+  expect([await linesOf(restored, 'autogen', 'copy'), warnings]).toEqual([HALF, [endedIn('copy')]])
+  expect(await restored.ask(remainder('copy'), 'copy')).toEqual(['repair | id=2 points=1 conflicts=0'])
+  expect(await linesOf(restored, 'autogen', 'copy')).toEqual(['m v=3 1', `m v=5 ${LATER}`])
 })
 
 test('the copies become an ordinary database under another name', async () => {
@@ -98,5 +103,15 @@ test("a restore into a server leaves that server's own copies alone", async () =
   await db.ask('REPAIR m DELETE', 'own')
   await restoreIntoServer(db, repo, { pace })
   expect([await linesOf(db), await linesOf(db, '1', '_repairs')]).toEqual([HALF, ['m v=9 9']])
-  expect(warnings).toEqual([ENDED, expect.stringContaining('the copies of repairs are not restored')])
+  expect(warnings).toEqual([endedIn('db'), expect.stringContaining('the copies of repairs are not restored')])
+})
+
+test('a restore that ends a repair exits with code 3', async () => {
+  const { db, save, run } = await openIncident()
+  await db.write(`m v=1 1\nm v=2 ${LATER}`)
+  const { finish } = await pauseAt(db, 'REPAIR m SET v = v * 2 + 1', 'unlock')
+  await save()
+  await finish()
+  const { exit, stdout } = await run('restore --host URL --database db --to-database copy --json')
+  expect([exit, JSON.parse(stdout).ended_repairs]).toEqual([3, [endedIn('copy')]])
 })

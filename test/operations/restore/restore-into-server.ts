@@ -19,6 +19,8 @@ export async function restoreIntoServer(
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Number(TEST_NOW_NS / 1_000_000n))
   const { server } = await openServerFor(engine)
   const target = await openTestClient(server.url)
+  // A restore resumes only into a target of the same name, and each call has another port.
+  Object.defineProperty(target, 'name', { value: 'the server' })
   try {
     return await restoreRows({
       store: new DirectoryStore(path.join(folder, 'repo')),

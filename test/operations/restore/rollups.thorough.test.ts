@@ -108,3 +108,53 @@ test('a merged rollup counts the older raw points of the target', async () => {
   await target.settle(KEEP_A_WEEK)
   expect(await target.totals()).toBe('count=433 sum=1396')
 })
+
+const KEEP_30_DAYS = 'ALTER RETENTION POLICY autogen ON db DURATION 30d'
+
+async function afterMistake(...steps: string[]) {
+  const lines = pointsOfDays(20, 1)
+  const statements = `${HOURLY}; ${DAILY}; ${KEEP_30_DAYS}`
+  const target = await RollupUnderTest.open(lines, statements)
+  for (const step of steps) await target.settle(step)
+  const expectUndone = async () => {
+    await target.settle()
+    await target.expectAsRaw('SELECT v FROM cpu')
+    expect(await target.row('SELECT sum(count_v) FROM autogen_1d.cpu')).toBe('sum=1368')
+    expect(target.db.engine.views.list().map(({ error }) => error)).toEqual([null, null])
+    expect(await target.db.ask('SHOW RETENTION POLICIES')).toContainEqual(expect.stringMatching(/autogen\W.*720h/))
+  }
+  return { repo: await backUp(lines, statements), target, expectUndone }
+}
+
+test.each([[['DROP RETENTION POLICY autogen ON db']], [[KEEP_A_WEEK, KEEP_30_DAYS]]])(
+  'an undo of %j brings the raw points back',
+  async (steps) => {
+    const { repo, target, expectUndone } = await afterMistake(...steps)
+    expect(await restoreIntoServer(target.db, repo, MERGE)).toMatchObject({ expiredRows: 0, leftOut: [] })
+    await expectUndone()
+  },
+)
+
+test('an interrupted undo creates the rollups of the target again when it is resumed', async () => {
+  const { repo, target, expectUndone } = await afterMistake(KEEP_A_WEEK, KEEP_30_DAYS)
+  const selection = toSelection({
+    databases: [],
+    excluded: [],
+    retentionPolicies: ['autogen'],
+    startNs: null,
+    endNs: null,
+  })
+  const spy = vi.spyOn(HttpClient.prototype, 'writeColumns').mockRejectedValue(new Error('cut off'))
+  await expect(
+    restoreIntoServer(target.db, repo, { selection, ...MERGE }).finally(() => spy.mockRestore()),
+  ).rejects.toThrow('cut off')
+  await restoreIntoServer(target.db, repo, { selection, ...MERGE })
+  await expectUndone()
+})
+
+test('an undo into a policy that is still too short counts the rows that it does not keep', async () => {
+  const { repo, target } = await afterMistake(KEEP_A_WEEK, 'ALTER RETENTION POLICY autogen ON db DURATION 12d')
+  expect((await restoreIntoServer(target.db, repo, MERGE)).expiredRows).toBe(5 * 72)
+  await target.settle()
+  expect(await target.totals()).toBe('count=1368 sum=4104')
+})

@@ -124,12 +124,12 @@ export async function serveWrite(
   const { database } = target
   const { engine, settings } = context
   const isMissing = (): boolean => engine.catalog.database(database) === undefined
-  let refusal = checkWrite(identity, database, engine.catalog.meta)
+  let refusal = checkWrite(identity, target, engine.catalog.meta)
   if (settings.isDatabaseCreatedOnWrite && refusal === null && isMissing()) await createOnWrite(engine, database)
   if (settings.cluster !== undefined && (refusal !== null || isMissing())) {
     const doubt = await settings.cluster.learnNames()
     if (doubt !== null) return refuseUnread(exchange, 503, doubt)
-    refusal = checkWrite(identity, database, engine.catalog.meta)
+    refusal = checkWrite(identity, target, engine.catalog.meta)
   }
   if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(database))
   if (refusal !== null) return refuseUnread(exchange, 403, refusal)

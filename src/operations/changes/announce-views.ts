@@ -1,0 +1,28 @@
+/**
+ * Tells `write --changes` which views of the source have their rows in the feed. A copy with the same view could differ before any such
+ * row arrives, for example when it follows a delete that the source's view is frozen against.
+ */
+
+import type { HttpClient } from '../../client/http-client.js'
+import { listOwnDatabases } from '../../client/list-schema.js'
+import { printHeader } from '../../engine/index.js'
+import { listViews, parseView } from '../backfill/list-views.js'
+import type { FetchOptions } from './fetch-changes.js'
+import { writesMeasurement } from './view-guard.js'
+
+/** Returns an empty section for each view. `position` is that of the next header. */
+export async function announceViews(
+  source: HttpClient,
+  { db, rp, measurement }: FetchOptions['filter'],
+  position: string,
+): Promise<string> {
+  let text = ''
+  for (const database of db === '' ? await listOwnDatabases(source) : [db]) {
+    for (const view of (await listViews(source, database)).map(parseView)) {
+      if (rp !== '' && rp !== view.targetPolicy) continue
+      if (measurement !== '' && !writesMeasurement(view, measurement)) continue
+      text += printHeader(position, { kind: 'lines', database, retentionPolicy: view.targetPolicy, view: view.name })
+    }
+  }
+  return text
+}

@@ -1,0 +1,35 @@
+/**
+ * Which properties of a database and a policy reach a running server, and by which command. A new property does not compile until it
+ * has a row here. test/operations/metadata compares source and target by these tables.
+ */
+
+import type { Database } from '../../engine/index.js'
+
+export type Carrier = 'restore' | 'backfill'
+
+const BOTH = ['restore', 'backfill'] as const
+
+export const DATABASE_CARRIERS = {
+  name: BOTH,
+  retentionPolicies: BOTH,
+  defaultRetentionPolicy: BOTH,
+  continuousQueries: BOTH,
+  views: BOTH,
+  /** The source of a backfill goes on running, so a subscriber would get each point twice. The plan names them. */
+  subscriptions: ['restore'],
+  /** The target needs that database for its own repairs. */
+  hasCopies: [],
+} as const satisfies Record<keyof Database, readonly Carrier[]>
+
+export const POLICY_CARRIERS = {
+  name: BOTH,
+  durationNs: BOTH,
+  shardGroupDurationNs: BOTH,
+  futureLimitNs: BOTH,
+  pastLimitNs: BOTH,
+  /** It has no effect, and a backfill sets it to 1. */
+  replication: ['restore'],
+  /** These two describe where the source has stored its rows. */
+  id: [],
+  earlierShardDurations: [],
+} as const satisfies Record<keyof Database['retentionPolicies'][number], readonly Carrier[]>

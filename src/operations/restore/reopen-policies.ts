@@ -1,0 +1,92 @@
+/**
+ * A policy with a rollup refuses points before the rollup's seam. A wrong DROP or ALTER of the policy moves that seam forward, past the
+ * very points that an undo has to write. So a restore writes them as late history:
+ *
+ *   1. `reopenPolicy` makes the policy infinite, and drops the views of its rollups. Their buckets stay.
+ *   2. The restore writes the points.
+ *   3. `closePolicy` creates the rollups again, which compares the buckets with the points, and then sets the old duration.
+ */
+
+import { listPolicies } from '../../client/list-schema.js'
+import { runStatement } from '../../client/run-statement.js'
+import type { Target } from '../../client/target.js'
+import { parseGoDuration, toDuration } from '../../client/text/parse-go-duration.js'
+import { ALL_TIME, quoteName } from '../../engine/client.js'
+import { later, printStatement } from '../../engine/index.js'
+import { listViews, parseView, readHistory } from '../backfill/list-views.js'
+import { printAlterPolicy } from '../metadata/carry-policies.js'
+import { isRefused } from '../retry.js'
+import type { Slice } from './staged-rows.js'
+
+/** The stage keeps it as JSON, because the target no longer knows any of it after step 1. */
+export interface ClosedPolicy {
+  readonly database: string
+  readonly name: string
+  /** In Go's notation. */
+  readonly duration: string
+  readonly rollups: readonly { readonly name: string; readonly text: string }[]
+}
+
+/** The policies that would refuse rows of these slices, although their duration keeps them. */
+export async function findClosedPolicies(
+  target: Target,
+  database: string,
+  slices: readonly Slice[],
+  nowNs: bigint,
+): Promise<ClosedPolicy[]> {
+  const views = (await listViews(target, database)).map(parseView)
+  const closed: ClosedPolicy[] = []
+  for (const { name, duration } of views.length === 0 ? [] : await listPolicies(target, database)) {
+    const rollups = []
+    let seamNs = ALL_TIME.startNs
+    for (const view of views) {
+      if (view.sourcePolicy !== name || view.statement.kind !== 'create-rollup') continue
+      const history = await readHistory(target, database, view)
+      seamNs = later(seamNs, history.frozenNs ?? seamNs)
+      rollups.push({ name: view.name, text: printStatement({ ...view.statement, ...history }) })
+    }
+    const keptNs = keptSince(duration, nowNs)
+    const isHit = (slice: Slice): boolean =>
+      slice.database === database &&
+      slice.retentionPolicy === name &&
+      slice.maxNs >= keptNs &&
+      later(slice.minNs, keptNs) < seamNs
+    if (slices.some(isHit)) closed.push({ database, name, duration, rollups })
+  }
+  return closed
+}
+
+export function keptSince(duration: string, nowNs: bigint): bigint {
+  const durationNs = parseGoDuration(duration)
+  return durationNs === 0n ? ALL_TIME.startNs : nowNs - durationNs
+}
+
+export async function reopenPolicy(target: Target, { database, name, rollups }: ClosedPolicy): Promise<void> {
+  await runStatement(target, printAlterPolicy(database, name, 'DURATION INF'))
+  for (const rollup of rollups)
+    await runStatement(target, `DROP MATERIALIZED VIEW ${quoteName(rollup.name)} ON ${quoteName(database)}`)
+}
+
+/** Resolves with the problems that the user has to settle. If a rollup is refused, the policy stays infinite. */
+export async function closePolicy(target: Target, policy: ClosedPolicy): Promise<string[]> {
+  const place = `${policy.database}.${policy.name}`
+  const problems: string[] = []
+  const onWarning = (text: string): void => {
+    if (text.includes('ON CONFLICT')) problems.push(`values in a rollup of ${place}: ${text}`)
+  }
+  const statements = closingStatements(policy)
+  for (const [index, text] of statements.entries()) {
+    try {
+      await runStatement(target, text, { onWarning })
+    } catch (error) {
+      if (!isRefused(error)) throw error
+      const rest = statements.slice(index).join('; ')
+      return [...problems, `a rollup of ${place}: ${error.message}. The policy keeps all points until you run: ${rest}`]
+    }
+  }
+  return problems
+}
+
+export function closingStatements({ database, name, duration, rollups }: ClosedPolicy): string[] {
+  return [...rollups.map(({ text }) => text), printAlterPolicy(database, name, `DURATION ${toDuration(duration)}`)]
+}

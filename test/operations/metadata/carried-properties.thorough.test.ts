@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest'
+import {
+  type Carrier,
+  DATABASE_CARRIERS,
+  POLICY_CARRIERS,
+} from '../../../src/operations/metadata/carried-properties.js'
+import type { TestEngine } from '../../engine/open-test-engine.js'
+import { runHere } from '../../support/run-here.js'
+import { openIncident } from '../restore/open-incident.js'
+
+const LIMITS = 'ALTER RETENTION POLICY "autogen" ON "db" FUTURE LIMIT 1h PAST LIMIT 2h'
+
+/** Its points are older than its limit. */
+async function openSource() {
+  const source = await openIncident()
+  await source.put('m', 1, 3)
+  await source.db.ask(`${LIMITS};
+    CREATE RETENTION POLICY raw ON db DURATION 30d REPLICATION 2 SHARD DURATION 2d DEFAULT PAST LIMIT 1d;
+    CREATE ROLLUP ON db.raw EVERY 1d DURATION INF;
+    CREATE CONTINUOUS QUERY weekly ON db BEGIN SELECT sum(v) INTO sums FROM m GROUP BY time(1w) END;
+    CREATE SUBSCRIPTION echo ON db.raw DESTINATIONS ANY '${source.url}'`)
+  await source.save()
+  return source
+}
+
+function carriedBy(carrier: Carrier, { engine }: TestEngine) {
+  const pick = (value: object, table: Record<string, readonly Carrier[]>) =>
+    Object.fromEntries(Object.entries(value).filter(([key]) => table[key].includes(carrier)))
+  const database = engine.catalog.database('db')!
+  return {
+    ...pick(database, DATABASE_CARRIERS),
+    retentionPolicies: new Set(database.retentionPolicies.map((policy) => pick(policy, POLICY_CARRIERS))),
+    views: database.views?.map(({ definition }) => [definition.name, definition.select]),
+  }
+}
+
+test.each([
+  ['DROP DATABASE db', 'fail'],
+  ['DROP RETENTION POLICY autogen ON db', 'merge'],
+  ['ALTER RETENTION POLICY raw ON db PAST LIMIT 9d', 'replace'],
+])('after %s, a restore with --if-exists %s gives equal metadata', async (mistake, mode) => {
+  const { db, json } = await openSource()
+  const before = carriedBy('restore', db)
+  await db.ask(mistake)
+  expect(await json(`restore --host URL --if-exists ${mode}`)).toMatchObject({
+    written_rows: '3',
+    suggested_statements: [],
+  })
+  expect(carriedBy('restore', db)).toEqual(before)
+})
+
+test('a backfill gives equal metadata', async () => {
+  const [source, target] = [await openSource(), await openIncident()]
+  await target.db.ask('DROP DATABASE db')
+  const { exit, stderr } = await runHere(
+    ['backfill', 'run', '--source', source.url, '--database', 'db', '--to', target.url],
+    { cwd: target.folder },
+  )
+  expect(exit, stderr).toBe(0)
+  expect(carriedBy('backfill', target.db)).toEqual(carriedBy('backfill', source.db))
+})
+
+test('a policy that the target has keeps its settings, and the restore names the limits', async () => {
+  const { db, json } = await openSource()
+  await db.ask('DROP DATABASE db; CREATE DATABASE db')
+  expect((await json('restore --host URL --if-exists merge')).suggested_statements).toContain(LIMITS)
+})
