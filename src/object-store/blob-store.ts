@@ -21,6 +21,8 @@ export interface BlobStore {
    * They survive a loss of power after `sync`.
    */
   write(key: string, pieces: AsyncIterable<Uint8Array>): Promise<void>
+  /** As `write`, for a small blob under a new key that this process will remove. A versioned bucket then keeps no trace of it. */
+  writeTransient?(key: string, bytes: Uint8Array): Promise<void>
   /**
    * Stores a copy of a file of this machine. `check` reads the copy before it gets its name, and refuses it by
    * throwing.

@@ -21,3 +21,7 @@ export async function readWhole(store: BlobStore, key: string): Promise<Buffer |
     throw error
   }
 }
+
+export function writeTransient(store: BlobStore, key: string, bytes: Uint8Array): Promise<void> {
+  return store.writeTransient?.(key, bytes) ?? store.write(key, piecesOf(bytes))
+}

@@ -73,6 +73,8 @@ export class S3Store implements BlobStore {
   readonly #transport: S3Transport
   readonly #endpoint: string
   readonly #bucketUrl: string
+  /** The version ID of each transient object; null when it needs a plain delete. */
+  readonly #transientVersions = new Map<string, string | null>()
   #isStopping = false
   #hasAnswered = false
 
@@ -119,7 +121,9 @@ export class S3Store implements BlobStore {
         ContentLength = 0,
         ETag,
         VersionId = 'null',
+        ObjectLockMode,
       } = await this.#trying(() => this.#client.send(command, { abortSignal }), abortSignal)
+      if (ObjectLockMode !== undefined && this.#transientVersions.has(key)) this.#transientVersions.set(key, null)
       // While versioning is suspended, new objects have the version `null`, and a delete removes them.
       return { byteCount: ContentLength, etag: unquoted(ETag), ...(VersionId !== 'null' && { isVersioned: true }) }
     } catch (error) {
@@ -178,6 +182,18 @@ export class S3Store implements BlobStore {
     await this.#sending(() => this.#client.send(new PutObjectCommand(input), { abortSignal }), abortSignal)
   }
 
+  async writeTransient(key: string, bytes: Uint8Array): Promise<void> {
+    await this.#sending(async () => {
+      // After a second PUT, also a retry, deleting the last version could uncover an earlier one.
+      const isFirst = !this.#transientVersions.has(key)
+      this.#transientVersions.set(key, null)
+      const { VersionId = null } = await this.#client.send(
+        new PutObjectCommand({ ...this.#name(key), ...bodyOf(bytes) }),
+      )
+      if (isFirst) this.#transientVersions.set(key, VersionId)
+    })
+  }
+
   fileOf(): null {
     return null
   }
@@ -209,13 +225,18 @@ export class S3Store implements BlobStore {
     } while (token !== undefined && token !== '')
   }
 
+  /** A transient object is deleted by its version ID, which leaves no delete marker for each later listing to pass over. */
   async remove(key: string, abortSignal?: AbortSignal): Promise<void> {
+    const VersionId = this.#transientVersions.get(key) ?? undefined
+    this.#transientVersions.delete(key)
     try {
       await this.#trying(
-        () => this.#client.send(new DeleteObjectCommand(this.#name(key)), { abortSignal }),
+        () => this.#client.send(new DeleteObjectCommand({ VersionId, ...this.#name(key) }), { abortSignal }),
         abortSignal,
       )
     } catch (error) {
+      // Object Lock or a policy may forbid deleting a version.
+      if (VersionId !== undefined && statusOf(error) !== null) return await this.remove(key, abortSignal)
       // Amazon answers 204 when there is no such object, some compatible servers 404.
       if (codeOf(error) !== 'NoSuchKey') throw this.#translate(error)
     }

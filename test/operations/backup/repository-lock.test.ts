@@ -140,3 +140,24 @@ test('a lock that could not be taken to its end leaves nothing', async () => {
   await expect(RepositoryLock.take(store, { mode: 'write', waitMs: 0, signal })).rejects.toThrow('the network is gone')
   expect((await keys()).filter((key) => key.startsWith('locks/'))).toEqual([])
 })
+
+test('one archiver waits by itself, and a further one only with --wait-lock', async () => {
+  const interrupt = new AbortController()
+  const options = { mode: 'read', isArchiving: true, waitMs: 0, signal: interrupt.signal } as const
+  const archive = (waitMs = 0) => withLock(store, { ...options, waitMs }, async () => 'done')
+  const first = await RepositoryLock.take(store, options)
+  const second = archive()
+  await expect.poll(keys).toHaveLength(2)
+  const patient = archive(60_000)
+  await expect(archive()).rejects.toMatchObject({ kind: 'locked', message: expect.stringContaining('already waits') })
+  await first?.release()
+  expect([await second, await patient, await keys()]).toEqual(['done', 'done', []])
+
+  const prune = await RepositoryLock.take(store, { mode: 'prune', waitMs: 0, signal: interrupt.signal })
+  const interrupted = archive()
+  await expect.poll(keys).toHaveLength(2)
+  interrupt.abort()
+  await expect(interrupted).rejects.toThrow()
+  await prune?.release()
+  expect(await keys()).toEqual([])
+})

@@ -5,6 +5,7 @@
 
 import { assert } from '../../../engine/index.js'
 import type { BlobStore, StoredBlob } from '../../../object-store/blob-store.js'
+import { piecesOf, writeTransient } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
 import { type Encryption, staysPlain } from '../repository/repository-root.js'
 import { DecryptionError, plaintextSize, RepositoryKey } from './repository-key.js'
@@ -73,6 +74,10 @@ export class EncryptedStore implements BlobStore, Encryption {
       yield* pieces
     }
     return this.#inner.write(key, staysPlain(key) ? pieces : this.#key.encrypt(named()))
+  }
+
+  writeTransient(key: string, bytes: Uint8Array): Promise<void> {
+    return staysPlain(key) ? writeTransient(this.#inner, key, bytes) : this.write(key, piecesOf(bytes))
   }
 
   /** No file has the plain bytes. */

@@ -6,16 +6,19 @@
  * Not every store has compare-and-set. So a process writes its lock and then looks for the locks of others. When two
  * come at the same moment, both may give way, but never do both stay.
  *
- * A lock is stale when its process on this machine is gone. A lock from elsewhere (another machine, another container,
- * or this machine before its last start) is stale when its owner has not touched it for half an hour.
+ * A lock is stale when its process on this machine is gone, also through a reboot. A lock from another machine or
+ * container is stale when its owner has not touched it for half an hour.
+ *
+ * Cron starts an archiver each minute, and each one takes memory. So only one waits without `--wait-lock`. It holds a
+ * waiting lock, which excludes only other waiting locks.
  *
  * Reading needs no space, and a prune frees some. So on a full disk both make an empty lock, whose key tells the mode.
  */
 
 import { randomUUID } from 'node:crypto'
 import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
-import { bytesOf, piecesOf } from '../../../object-store/bytes-of.js'
-import { livenessOf, ownIdentity, type ProcessIdentity } from '../../process-identity.js'
+import { bytesOf, writeTransient } from '../../../object-store/bytes-of.js'
+import { isOfEarlierBoot, livenessOf, ownIdentity, type ProcessIdentity } from '../../process-identity.js'
 import { sleepUnlessAborted } from '../../rate-limiter.js'
 import { BackupError } from '../backup-error.js'
 import { isFull, isReadOnly } from '../store/store-failures.js'
@@ -26,12 +29,14 @@ const TOUCH_MS = 60_000
 const STALE_MS = 30 * 60_000
 const RETRY_MS = 1000
 /** Archiving runs each minute, so it often meets a prune. These two wait for each other without being asked to. */
-const ARCHIVE_WAIT_MS = 10 * 60_000
+export const ARCHIVE_WAIT_MS = 10 * 60_000
+const WAITING_PREFIX = 'locks/read-waiting-'
 
 interface LockRecord extends ProcessIdentity {
   readonly mode: LockMode
   readonly since: string
   readonly isArchiving?: true
+  readonly isWaiting?: true
 }
 
 export interface LockOptions {
@@ -69,31 +74,49 @@ export class RepositoryLock {
     const { mode, isArchiving, waitMs, signal } = options
     const startMs = Date.now()
     const record = { ...ownRecord(mode), ...(isArchiving && { isArchiving }) }
-    for (;;) {
-      signal.throwIfAborted()
-      const key = `locks/${mode}-${randomUUID()}`
-      let other = await findOther(store, key, record)
-      if (other === null) {
-        try {
-          await writeLock(store, key, record)
-        } catch (error) {
-          if (mode === 'read' && !isArchiving && (isReadOnly(error) || isFull(error))) return null
-          throw error
-        }
-        try {
-          other = await findOther(store, key, record)
-        } catch (error) {
-          await store.remove(key).catch(() => undefined)
-          throw error
-        }
-        if (other === null) return new RepositoryLock(store, key, record)
-        await store.remove(key)
+    let waiting: RepositoryLock | undefined
+    try {
+      for (;;) {
+        signal.throwIfAborted()
+        const holder = await findOther(store, record)
+        const outcome = holder ?? (await RepositoryLock.#claim(store, record))
+        if (outcome === null || outcome instanceof RepositoryLock) return outcome
+        const patienceMs = isArchiving || outcome.isArchiving ? Math.max(waitMs, ARCHIVE_WAIT_MS) : waitMs
+        if (Date.now() >= startMs + patienceMs) throw lockedError(store, outcome)
+        if (holder !== null && isArchiving && waitMs === 0) waiting ??= await RepositoryLock.#queue(store, holder)
+        // A random wait, so that two processes that gave way to each other do not meet again.
+        await sleepUnlessAborted(RETRY_MS * (0.5 + Math.random()), signal)
       }
-      const patienceMs = isArchiving || other.isArchiving ? Math.max(waitMs, ARCHIVE_WAIT_MS) : waitMs
-      if (Date.now() >= startMs + patienceMs) throw lockedError(store, other)
-      // A random wait, so that two processes that gave way to each other do not meet again.
-      await sleepUnlessAborted(RETRY_MS * (0.5 + Math.random()), signal)
+    } finally {
+      await waiting?.release().catch(() => undefined)
     }
+  }
+
+  /** Writes the lock. If another process came at the same moment, gives way and returns that one's record. */
+  static async #claim(store: BlobStore, record: LockRecord): Promise<RepositoryLock | LockRecord | null> {
+    const key = `locks/${record.mode}-${randomUUID()}`
+    try {
+      await writeLock(store, key, record)
+    } catch (error) {
+      if (record.mode === 'read' && !record.isArchiving && (isReadOnly(error) || isFull(error))) return null
+      throw error
+    }
+    const other = await findOther(store, record, key).catch(async (error) => {
+      await store.remove(key).catch(() => undefined)
+      throw error
+    })
+    if (other === null) return new RepositoryLock(store, key, record)
+    await store.remove(key)
+    return other
+  }
+
+  /** Takes the waiting lock, or throws `locked`. Two that come at the same moment both wait, which does no harm. */
+  static async #queue(store: BlobStore, holder: LockRecord): Promise<RepositoryLock> {
+    const record: LockRecord = { isWaiting: true, ...ownRecord('read') }
+    if ((await findOther(store, record)) !== null) throw lockedError(store, holder, ', and another job already waits')
+    const key = WAITING_PREFIX + randomUUID()
+    await writeLock(store, key, record)
+    return new RepositoryLock(store, key, record)
   }
 
   /**
@@ -156,20 +179,22 @@ export async function isBeingWritten(store: BlobStore): Promise<boolean> {
   return false
 }
 
-async function findOther(store: BlobStore, ownKey: string, own: LockRecord): Promise<LockRecord | null> {
+async function findOther(store: BlobStore, own: LockRecord, ownKey?: string): Promise<LockRecord | null> {
   for await (const { key, modifiedMs } of store.list('locks/')) {
     if (key === ownKey) continue
     const record = await readLock(store, key)
-    if (record === null || !isConflict(own, record)) continue
-    if (!isStale(record, modifiedMs)) return record
-    await store.remove(key).catch((error) => {
-      if (!isReadOnly(error)) throw error
-    })
+    if (record === null || !(record.isWaiting || isConflict(own, record))) continue
+    if (isStale(record, modifiedMs)) {
+      await store.remove(key).catch((error) => {
+        if (!isReadOnly(error)) throw error
+      })
+    } else if (isConflict(own, record)) return record
   }
   return null
 }
 
 function isConflict(a: LockRecord, b: LockRecord): boolean {
+  if (a.isWaiting || b.isWaiting) return a.isWaiting === b.isWaiting
   if (a.mode === 'prune' || b.mode === 'prune') return true
   return (a.mode !== 'read' && b.mode !== 'read') || (a.isArchiving === true && b.isArchiving === true)
 }
@@ -182,13 +207,21 @@ async function readLock(store: BlobStore, key: string): Promise<LockRecord | nul
     if (error instanceof MissingBlobError) return null
     if (!(error instanceof SyntaxError)) throw error
     const mode = key.startsWith('locks/read-') ? 'read' : 'prune'
-    return { mode, host: '?', pid: 0, processStart: null, since: '?' }
+    return {
+      mode,
+      host: '?',
+      pid: 0,
+      processStart: null,
+      since: '?',
+      ...(key.startsWith(WAITING_PREFIX) && { isWaiting: true }),
+    }
   }
 }
 
 function isStale(record: LockRecord, touchedMs: number): boolean {
   const liveness = livenessOf(record)
-  return liveness === 'gone' || (liveness === 'elsewhere' && Date.now() - touchedMs > STALE_MS)
+  if (liveness !== 'elsewhere') return liveness === 'gone'
+  return Date.now() - touchedMs > STALE_MS || isOfEarlierBoot(record, touchedMs)
 }
 
 function ownRecord(mode: LockMode): LockRecord {
@@ -197,17 +230,17 @@ function ownRecord(mode: LockMode): LockRecord {
 
 async function writeLock(store: BlobStore, key: string, record: LockRecord): Promise<void> {
   try {
-    await store.write(key, piecesOf(Buffer.from(`${JSON.stringify(record)}\n`)))
+    await writeTransient(store, key, Buffer.from(`${JSON.stringify(record)}\n`))
   } catch (error) {
     if (record.mode === 'write' || !isFull(error)) throw error
-    await store.write(key, piecesOf(new Uint8Array(0)))
+    await writeTransient(store, key, new Uint8Array(0))
   }
 }
 
-function lockedError(store: BlobStore, { mode, host, pid, since }: LockRecord): BackupError {
+function lockedError(store: BlobStore, { mode, host, pid, since }: LockRecord, ending = ''): BackupError {
   const doing = { read: 'reads', write: 'writes to', prune: 'prunes' } satisfies Record<LockMode, string>
   const [who, when] = pid === 0 ? ['another process', ''] : [`process ${pid} on ${host}`, ` since ${since}`]
-  return new BackupError('locked', `${who} ${doing[mode]} ${store.location}${when}`, {
+  return new BackupError('locked', `${who} ${doing[mode]} ${store.location}${when}${ending}`, {
     hint: 'wait for it with --wait-lock 10m',
   })
 }

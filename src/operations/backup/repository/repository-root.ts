@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { BlobStore } from '../../../object-store/blob-store.js'
 import { piecesOf, readWhole } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
-import { withLock } from './repository-lock.js'
+import { ARCHIVE_WAIT_MS, withLock } from './repository-lock.js'
 import { seal, unseal } from './sealed-document.js'
 
 export const ROOT_KEY = 'hyperbyte-backup'
@@ -84,8 +84,8 @@ export async function createRoot(store: BlobStore, signal = new AbortController(
   const root = { repository: randomUUID(), created: new Date().toISOString() }
   if (!isEncrypting(store)) return await writeRoot(store, root)
   // Two first backups must not each write a key, because nothing could read the objects of one of them. The lock of archivers
-  // waits by itself, and does not disturb the backup that has won.
-  return await withLock(store, { mode: 'read', isArchiving: true, waitMs: 0, signal }, async () => {
+  // does not disturb the backup that has won.
+  return await withLock(store, { mode: 'read', isArchiving: true, waitMs: ARCHIVE_WAIT_MS, signal }, async () => {
     return (await openRoot(store)) ?? (await writeRoot(store, { ...root, key: await store.createKey(root.repository) }))
   })
 }
