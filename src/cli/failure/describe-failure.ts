@@ -187,7 +187,10 @@ export function describeFailure(error: unknown): Failure {
     )
   }
   const system = SYSTEM_ERRORS.get(systemCodeOf(error as NodeJS.ErrnoException))
-  if (system !== undefined) return elsewhere(system.exit, system.exit, (error as Error).message, system.hint)
+  if (system !== undefined) {
+    const { message, hint = system.hint } = error as Error & { hint?: string }
+    return elsewhere(system.exit, system.exit, message, hint)
+  }
   const { message, oclif } = error as { message?: string; oclif?: { exit?: number | false } }
   const isOclifError = typeof oclif?.exit === 'number'
   return {

@@ -143,13 +143,15 @@ async function copyTables(
 
 /** Returns the size of each file. Syncs those of a directory, because ClickHouse does not. */
 async function findFiles({ store, jobCount, pace }: Options, repository: Repository, id: string, tasks: Done['tasks']) {
-  const stored = await repository.folderSizes(id)
+  const hint = 'mount one directory at this path on all machines, and let this user read it; or use --repo s3://…'
+  const stored = await repository.folderSizes(id).catch((cause) => {
+    throw cause.code === 'EACCES' ? new BackupError('missing', cause.message, { hint, cause }) : cause
+  })
   const files = Object.fromEntries([...stored].map(([key, size]) => [key.slice(folderOf(id).length + 1), size]))
   for (const { folder, fileCount } of tasks) {
     const foundCount = Object.keys(files).filter((name) => name.startsWith(`${folder}/`)).length
     if (`${folder}/.backup` in files && foundCount >= fileCount) continue
     const text = `ClickHouse has written ${placeOf(store, id)}/${folder}, but this command does not find all its files there`
-    const hint = 'mount one directory at this path on all machines, and let this user read it; or use --repo s3://…'
     throw new BackupError('missing', text, { hint })
   }
   const paths = new Set<string>()

@@ -7,11 +7,14 @@ import { randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { chmod, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { HyperbyteError, makeDirectory, type PrivateModes, privateModesIn, syncPath } from '../../../engine/index.js'
+import { HyperbyteError, makeDirectory, syncPath } from '../../../engine/index.js'
 import { type BlobStore, MissingBlobError, type StoredBlob } from '../../../object-store/blob-store.js'
 import { copyFileChecked } from '../../copy-file.js'
+import { adoptFile, adoptFolder, type DirectoryAccess, readAccess, withAccessHint } from './directory-access.js'
 
 const TEMPORARY = 'tmp'
+/** The top folder of a file system has `lost+found`, which only root can read. */
+const UNLISTED = new Set([TEMPORARY, 'lost+found'])
 const READ_BYTES = 2 ** 20
 const WRITE_BYTES = 2 ** 20
 /** Files in `tmp/` that are older than this were left by a process that died. */
@@ -22,7 +25,7 @@ export class DirectoryStore implements BlobStore {
   readonly #root: string
   readonly #unsynced = new Set<string>()
   readonly #made = new Set<string>()
-  #modes: Promise<PrivateModes> | null = null
+  #access: Promise<DirectoryAccess> | null = null
 
   constructor(root: string) {
     this.#root = path.resolve(root)
@@ -30,13 +33,7 @@ export class DirectoryStore implements BlobStore {
   }
 
   async size(key: string): Promise<number | null> {
-    try {
-      const { size } = await stat(this.#path(key))
-      return size
-    } catch (error) {
-      if (isMissing(error)) return null
-      throw error
-    }
+    return (await this.#ifPresent(stat(this.#path(key))))?.size ?? null
   }
 
   async *read(key: string, range?: { readonly start: number; readonly end: number }): AsyncGenerator<Uint8Array> {
@@ -46,7 +43,7 @@ export class DirectoryStore implements BlobStore {
       yield* createReadStream(this.#path(key), { highWaterMark: READ_BYTES, ...bounds })
     } catch (error) {
       if (isMissing(error)) throw new MissingBlobError(this.location, key)
-      throw error
+      throw await withAccessHint(error, this.#root)
     }
   }
 
@@ -76,7 +73,7 @@ export class DirectoryStore implements BlobStore {
   }
 
   async remove(key: string): Promise<void> {
-    await rm(this.#path(key), { force: true })
+    await this.#ifPresent(rm(this.#path(key), { force: true }))
   }
 
   async sync(): Promise<void> {
@@ -95,9 +92,9 @@ export class DirectoryStore implements BlobStore {
   async removeLeftovers(nowMs: number): Promise<number> {
     let removedCount = 0
     const directory = path.join(this.#root, TEMPORARY)
-    for (const name of await readdir(directory).catch(() => [])) {
+    for (const name of (await this.#ifPresent(readdir(directory))) ?? []) {
       const file = path.join(directory, name)
-      const found = await stat(file).catch(() => null)
+      const found = await this.#ifPresent(stat(file))
       if (found === null || nowMs - found.mtimeMs < TEMPORARY_AGE_MS) continue
       await rm(file, { force: true })
       removedCount++
@@ -106,15 +103,25 @@ export class DirectoryStore implements BlobStore {
   }
 
   async *#walk(folder: string): AsyncGenerator<StoredBlob> {
-    const entries = await readdir(path.join(this.#root, folder), { withFileTypes: true }).catch(() => [])
-    for (const entry of entries) {
+    const entries = await this.#ifPresent(readdir(path.join(this.#root, folder), { withFileTypes: true }))
+    for (const entry of entries ?? []) {
       const key = folder + entry.name
       if (entry.isDirectory()) {
-        if (key !== TEMPORARY) yield* this.#walk(`${key}/`)
+        if (!UNLISTED.has(key)) yield* this.#walk(`${key}/`)
         continue
       }
-      const found = await stat(path.join(this.#root, key)).catch(() => null)
+      const found = await this.#ifPresent(stat(path.join(this.#root, key)))
       if (found !== null) yield { key, byteCount: found.size, modifiedMs: found.mtimeMs }
+    }
+  }
+
+  /** Null only when the path does not exist: an unreadable folder is not an empty one. */
+  async #ifPresent<T>(call: Promise<T>): Promise<T | null> {
+    try {
+      return await call
+    } catch (error) {
+      if (isMissing(error)) return null
+      throw await withAccessHint(error, this.#root)
     }
   }
 
@@ -124,7 +131,7 @@ export class DirectoryStore implements BlobStore {
       await this.#putFile(key, make)
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException
-      if (code !== 'ENOSPC' && code !== 'EDQUOT') throw cause
+      if (code !== 'ENOSPC' && code !== 'EDQUOT') throw await withAccessHint(cause, this.#root)
       throw new HyperbyteError('no-space', `the disk of the repository ${this.location} is full`, { cause })
     }
   }
@@ -134,7 +141,7 @@ export class DirectoryStore implements BlobStore {
     await this.#makeDirectory(path.dirname(temporary))
     try {
       await make(temporary)
-      await chmod(temporary, await this.#fileMode())
+      await adoptFile(temporary, await this.#readAccess())
       const target = this.#path(key)
       await this.#makeDirectory(path.dirname(target))
       await rename(temporary, target)
@@ -151,16 +158,18 @@ export class DirectoryStore implements BlobStore {
 
   async #makeDirectory(directory: string): Promise<void> {
     if (this.#made.has(directory)) return
+    const isRoot = directory === this.#root
+    if (!isRoot) await this.#makeDirectory(path.dirname(directory))
     const changed = await makeDirectory(directory)
     // Only the owner may read a new repository.
-    if (changed.includes(path.dirname(this.#root))) await chmod(this.#root, 0o700)
+    if (changed.length > 0) await (isRoot ? chmod(directory, 0o700) : adoptFolder(directory, await this.#readAccess()))
     for (const parent of changed) this.#unsynced.add(parent)
     this.#made.add(directory)
   }
 
-  #fileMode(): Promise<number> {
-    this.#modes ??= privateModesIn(this.#root)
-    return this.#modes.then(({ file }) => file)
+  #readAccess(): Promise<DirectoryAccess> {
+    this.#access ??= readAccess(this.#root)
+    return this.#access
   }
 }
 
