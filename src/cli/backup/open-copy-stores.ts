@@ -1,7 +1,7 @@
 /** Opens both sides of `backup copy`. The target has the passphrase of the source, unless a flag says otherwise. */
 
 import { BackupError } from '../../operations/backup/backup-error.js'
-import { readRoot } from '../../operations/backup/repository/repository-root.js'
+import { openRoot, readRoot } from '../../operations/backup/repository/repository-root.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
 import type { RepoFlagValues } from './backup-flags.js'
 import { passphraseOf, readPassphrase, withPassphrase } from './open-repo-store.js'
@@ -26,5 +26,13 @@ export async function openCopyStores(flags: CopyFlagValues) {
     const hint = flags.decrypt ? 'name a new location with --to' : 'add --to-passphrase-file FILE'
     throw new BackupError('denied', `${to.location} is encrypted, and no passphrase is given for it`, { hint })
   }
-  return { from: await withPassphrase(from, ofSource), to: await withPassphrase(to, ofTarget) }
+  const stores = { from: await withPassphrase(from, ofSource), to: await withPassphrase(to, ofTarget) }
+  if (root?.key === undefined || file !== undefined) return stores
+  await openRoot(stores.from)
+  await openRoot(stores.to).catch((cause) => {
+    if (!(cause instanceof BackupError && cause.kind === 'denied')) throw cause
+    const hint = `a copy keeps its old passphrase: give it with --to-passphrase-file, or change it with hyperbyte backup passphrase --repo ${flags.to}`
+    throw new BackupError('denied', cause.message, { hint, cause })
+  })
+  return stores
 }

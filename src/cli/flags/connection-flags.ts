@@ -187,7 +187,7 @@ export function toBaseUrl(host: string, port: number | null, isSecure = false): 
 function readCredentials(flags: ServerFlagValues, address: AddressLogin, environment: Environment): Credentials {
   const isInAddress = flags.username === undefined && address.username !== undefined
   const token = flags.token ?? readSecret(flags['token-file'], isInAddress ? undefined : environment['HYPERBYTE_TOKEN'])
-  if (token !== null) return { kind: 'token', token }
+  if (token !== null) return { kind: 'token', token: parseToken(token) }
   const username = flags.username ?? address.username ?? environment['INFLUX_USERNAME'] ?? ''
   if (username === '') return { kind: 'none' }
   const ofAddress = username === address.username ? address.password : undefined
@@ -195,6 +195,16 @@ function readCredentials(flags: ServerFlagValues, address: AddressLogin, environ
     flags.password ??
     readSecret(flags['password-file'], ofAddress ?? environment['HYPERBYTE_PASSWORD'] ?? environment['INFLUX_PASSWORD'])
   return { kind: 'password', username, password: password ?? '' }
+}
+
+/** Drops the white space around a token, and refuses characters that an HTTP header cannot carry. */
+function parseToken(text: string): string {
+  const token = text.trim()
+  if (!/[^\t -~\x80-\xff]/.test(token)) return token
+  throw new OperationError('the token has several lines, or a character that no token has', {
+    exit: 'usage',
+    hint: 'give only the value of one token; copied text may have invisible characters',
+  })
 }
 
 function readSecret(file: string | undefined, fromEnvironment: string | undefined): string | null {

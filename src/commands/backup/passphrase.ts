@@ -7,7 +7,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 export default class BackupPassphrase extends BaseCommand {
   static override summary = 'Change the passphrase of an encrypted repository'
   static override description =
-    `The passphrase protects the repository's key, so only one small object changes. Running backups go on.
+    `The passphrase protects the repository's key, so only one small object changes. Running backups go on. A repository that \`backup copy\` has made keeps the old passphrase until you run this command on it too.
 
 The key itself stays. If a stranger may have had the old passphrase and the repository, move to a new key with \`backup copy --to-passphrase-file\`.
 
@@ -36,6 +36,7 @@ EXIT CODES
     const repository = await Repository.open(await openRepoStore(flags))
     await repository.changePassphrase(passphrase)
     this.log(`${flags.repo} has the new passphrase; give it to your backup jobs now`)
+    this.log('copies of this repository still need the old passphrase; keep it until you have changed theirs too')
     return { schema: 'hyperbyte.backup.passphrase/1', repo: flags.repo }
   }
 }

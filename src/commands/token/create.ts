@@ -52,7 +52,7 @@ EXIT CODES
       names: argv.map(String),
       scopes,
       expires_in_s: expires === undefined ? undefined : expires / 1000,
-      value: file === undefined ? undefined : readSecretFile(file),
+      value: file === undefined ? undefined : readSecretFile(file).trim(),
     }
     const { tokens, is_auth_enabled: isChecked } = await withTokens(flags, (admin) => admin.create(order))
     for (const { name, value } of tokens) {

@@ -149,3 +149,25 @@ needs('age').test('the program age decrypts the key, a manifest and a data file 
   const name = createHmac('sha256', Buffer.from(nameKey, 'hex')).update(sha256).digest('hex')
   expect(sha256Of(decrypt(`blobs/${name.slice(0, 2)}/${name}`))).toBe(sha256)
 })
+
+test.each([
+  ['NFC', 'NFD'],
+  ['NFD', 'NFC'],
+])('a passphrase in %s can be typed again in %s', async (saved, typed) => {
+  const { folder, save, json } = await openIncident()
+  await writeFile(path.join(folder, 'pass'), PASSPHRASE.normalize(saved))
+  const { id } = await save(KEY)
+  await writeFile(path.join(folder, 'pass'), PASSPHRASE.normalize(typed))
+  expect(await json(`backup list ${KEY}`)).toMatchObject({ sets: [{ id }] })
+})
+
+test('a change of the passphrase and the next copy both say that the second repository has the old one', async () => {
+  const { command } = await openWithSet()
+  const copy = (file: string) => command(`backup copy --repo repo --to offsite --passphrase-file ${file}`)
+  const change = (repo: string) => command(`backup passphrase --repo ${repo} ${KEY} --new-passphrase-file other`)
+  await copy('pass')
+  expect((await change('repo')).stdout).toContain('still need the old passphrase')
+  expect(await copy('other')).toMatchObject({ exit: 5, stderr: expect.stringContaining('passphrase --repo offsite') })
+  await change('offsite')
+  expect(await copy('other')).toMatchObject({ exit: 0 })
+})

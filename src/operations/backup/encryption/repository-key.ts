@@ -41,10 +41,11 @@ export class RepositoryKey {
     )
   }
 
-  /** Returns null when the passphrase is wrong. */
+  /** Returns null when the passphrase is wrong. Keyboards differ in how they encode accents, so both Unicode forms count. */
   static async unwrap(wrapped: string, passphrase: string): Promise<RepositoryKey | null> {
     const decrypter = new Decrypter()
-    decrypter.addPassphrase(passphrase)
+    for (const form of new Set([passphrase, passphrase.normalize('NFC'), passphrase.normalize('NFD')]))
+      decrypter.addPassphrase(form)
     try {
       return await RepositoryKey.#parse(await decrypter.decrypt(armor.decode(wrapped), 'text'))
     } catch (error) {
