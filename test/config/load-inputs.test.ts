@@ -80,7 +80,11 @@ describe('on an address that other machines reach', () => {
 })
 
 test.each([
-  ['collectd', { 'security-levl': 'sign' }, 'unknown option security-levl; did you mean security-level?'],
+  [
+    'collectd',
+    { 'security-levl': 'sign', typesdb: writeTemporary('types.db', TYPES_DB) },
+    'unknown option security-levl; did you mean security-level?',
+  ],
   ['collectd', { typesdb: '/nonexistent/types.db' }, 'typesdb: there is no file /nonexistent/types.db'],
   ['collectd', { typesdb: writeTemporary('types.db', 'nonsense') }, 'defines no type'],
   ['opentsdb', { 'tls-enabled': true, certificate: '/nonexistent.pem' }, 'certificate: there is no file'],
