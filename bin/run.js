@@ -28,8 +28,8 @@ if (fault !== null) {
   process.stderr.write('warning: on macOS a power loss can lose acknowledged writes; keep real data on Linux\n')
 }
 
-// The write-ahead log, DuckDB's files, gzip and the file system share this pool; four threads wait for each other.
-process.env.UV_THREADPOOL_SIZE ??= '16'
+// The shares of src/engine/domain/work/thread-pool.ts need this size. With fewer threads, queries could stop the write-ahead log.
+process.env.UV_THREADPOOL_SIZE = String(Math.max(32, Number.parseInt(process.env.UV_THREADPOOL_SIZE, 10) || 0))
 
 fillUserFacts(process.env)
 const load = require('./load-bundle.js').loadBundle()

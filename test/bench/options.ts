@@ -21,6 +21,7 @@ const PARTS = [
   'growth',
   'churn',
   'tokens',
+  'neighbours',
   'forms',
   'shapes',
   'restart',
@@ -116,6 +117,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
                          tokens (devices with a token each against one user; --scale multiplies the requests);
+                         neighbours (small writes beside each kind of heavy work; --scale multiplies rows and time);
                          version (time of --version); backup; import; backfill;
                          archive (fleet beside backup --log, and its restore; --scale multiplies a round);
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);

@@ -31,6 +31,7 @@ import { measureInputs } from './measure-inputs.js'
 import { measureLarge } from './measure-large.js'
 import { measureLoad } from './measure-load.js'
 import { measureMemory } from './measure-memory.js'
+import { measureNeighbours } from './measure-neighbours.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
 import { measureRepairs } from './measure-repairs.js'
@@ -195,6 +196,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('tokens')) {
     announce('a token for each device')
     measured.tokens = await measureTokens(withoutStallProbe(kinds.at(-1)!), run)
+  }
+  if (has('neighbours')) {
+    announce('small writes beside heavy work')
+    measured.neighbours = await measureNeighbours(withoutStallProbe(kinds.at(-1)!), { ...run, repository: REPOSITORY })
   }
   if (has('churn')) {
     announce('series that come and go')

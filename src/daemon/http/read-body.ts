@@ -5,7 +5,9 @@
 
 import { constants } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
+import { promisify } from 'node:util'
 import { gunzip, gunzipSync } from 'node:zlib'
+import { POOL_SHARES } from '../../engine/index.js'
 import type { BodyBudget } from '../limits/body-budget.js'
 
 /**
@@ -193,12 +195,7 @@ function unpackBytes(packed: Uint8Array, bytesMax: number): Buffer | Promise<Buf
   if (packed.length <= SYNC_PACKED_BYTES_MAX && bytesMax <= SYNC_UNPACKED_BYTES_MAX) {
     return gunzipSync(packed, { maxOutputLength })
   }
-  return new Promise((resolve, reject) => {
-    gunzip(packed, { maxOutputLength }, (error, body) => {
-      if (error) reject(error)
-      else resolve(body)
-    })
-  })
+  return POOL_SHARES.gunzip.run(() => promisify(gunzip)(packed, { maxOutputLength }))
 }
 
 function isTooLarge(error: unknown): boolean {

@@ -8,7 +8,7 @@ import type { Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
-import type { QueryEvent } from '../../engine/index.js'
+import { POOL_SHARES, type QueryEvent } from '../../engine/index.js'
 import { refusalOfStatement } from '../clients/refusal.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
@@ -67,7 +67,8 @@ async function sendWhole(exchange: Exchange, contentType: string, body: Buffer):
     exchange.body(200, contentType, body)
     return
   }
-  const packed = body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await pack(body, GZIP)
+  const packed =
+    body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await POOL_SHARES.gzip.run(() => pack(body, GZIP))
   exchange.body(200, contentType, packed, 'Content-Encoding', 'gzip')
 }
 
@@ -84,31 +85,51 @@ function openSink(exchange: Exchange, contentType: string): Sink {
   const isPacked = isGzipWanted(exchange)
   if (isPacked) headers.push('Content-Encoding', 'gzip')
   res.writeHead(200, headers)
-  if (!isPacked) return streamSink(res, res)
-  const packer = createGzip(GZIP)
-  packer.pipe(res)
-  res.once('close', () => packer.destroy())
-  return streamSink(packer, res)
+  const { put, end } = isPacked ? packedOutput(res) : plainOutput(res)
+  let wake: () => void = () => undefined
+  res.on('drain', () => wake())
+  res.on('close', () => wake())
+  const write = async (piece: Buffer): Promise<void> => {
+    if (!res.closed) await put(piece)
+    if (!res.closed && res.writableNeedDrain) {
+      await new Promise<void>((resolve) => {
+        wake = resolve
+      })
+    }
+    // For a fast reader `drain` comes at once, so other requests would not get a turn of the event loop.
+    await nextTurn()
+    if (res.closed) throw new Error('client went away')
+  }
+  return { write, end }
 }
 
-function streamSink(stream: Writable, res: Writable): Sink {
-  let wake: () => void = () => undefined
-  stream.on('drain', () => wake())
-  res.on('close', () => wake())
+interface Output extends Pick<Sink, 'end'> {
+  /** Never waits for the client. */
+  put(piece: Buffer): unknown
+}
+
+function plainOutput(res: Writable): Output {
   return {
-    write: async (piece) => {
-      if (!res.closed && !stream.write(piece, (error) => error || reuse(piece))) {
-        await new Promise<void>((resolve) => {
-          wake = resolve
-        })
-      }
-      // For a fast reader `drain` comes at once, so other requests would not get a turn of the event loop.
-      await nextTurn()
-      if (res.closed) throw new Error('client went away')
-    },
-    end: (last) => {
-      if (last.length > 0) stream.end(last)
-      else stream.end()
-    },
+    put: (piece) => res.write(piece, (error) => error || reuse(piece)),
+    end: (last) => (last.length > 0 ? res.end(last) : res.end()),
   }
+}
+
+/** It uses no pipe, whose backpressure would let a slow client keep a share of the thread pool. */
+function packedOutput(res: Writable): Output {
+  const packer = createGzip(GZIP)
+  let settle: () => void = () => undefined
+  packer.on('data', (bytes) => res.write(bytes))
+  packer.on('end', () => res.end())
+  packer.on('close', () => settle())
+  res.once('close', () => packer.destroy())
+  const packPiece = (piece: Buffer) =>
+    new Promise<void>((resolve) => {
+      settle = resolve
+      packer.write(piece, (error) => {
+        if (!error) reuse(piece)
+        resolve()
+      })
+    })
+  return { put: (piece) => POOL_SHARES.gzip.run(() => packPiece(piece)), end: (last) => packer.end(last) }
 }

@@ -14,13 +14,15 @@ import type {
 import type { ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { ColumnAppender, PartAppender } from './column-appender.js'
+import { BACKGROUND_CALL_COUNT_MAX, QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
+import { appendRows } from './append-rows.js'
+import { CallSlots } from './call-slots.js'
+import type { ColumnAppender } from './column-appender.js'
 import type { CollectedColumn, ColumnCollector } from './column-collector.js'
 import { type ColumnChunk, ColumnReader } from './column-reader.js'
 import { duckdbLibrary } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
-import { SQL_TYPE } from './sql-type.js'
 
 export interface DuckdbOptions {
   /** SQL may touch only this directory and `coldDirs`. */
@@ -37,9 +39,8 @@ export interface DuckdbOptions {
 
 const INTERRUPT_INTERVAL_MS = 50
 const DROP_AGAIN_MS = 200
-
-/** The most columns that DuckDB gets at once. They take about 10 ms of the event loop. */
-const PART_COLUMNS_MAX = 256
+/** After so many slow chunks in a row, a result waits like a long statement. A single one may be due to a busy machine. */
+const SLOW_FETCH_COUNT_MAX = 2
 
 /**
  * Called when a statement begins. The function it returns is called when the statement ends, even with an error, and
@@ -59,6 +60,7 @@ export class Duckdb {
   readonly memoryBytesMax: number
   readonly threadCount: number
   readonly #options: DuckdbOptions
+  readonly #slots: CallSlots
   #instance: Promise<DuckDBInstance> | null = null
   readonly #idle: DuckDBConnection[] = []
   readonly #busy = new Set<DuckDBConnection>()
@@ -72,6 +74,7 @@ export class Duckdb {
     this.memoryBytesMax = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20)) * 2 ** 20
     this.threadCount = options.threads
     this.#options = options
+    this.#slots = new CallSlots(options.runsUserSql ? QUERY_CALL_COUNT_MAX : BACKGROUND_CALL_COUNT_MAX)
   }
 
   /** Throws when DuckDB's library cannot be loaded. The first statement creates the instance, which takes 20 ms. */
@@ -87,14 +90,16 @@ export class Duckdb {
 
   /** The statement is valid until `work` ends. */
   withPrepared<T>(sql: string, work: (prepared: DuckDBPreparedStatement) => T | Promise<T>): Promise<T> {
-    return this.#use(async (connection) => {
-      const prepared = await connection.prepare(sql)
-      try {
-        return await work(prepared)
-      } finally {
-        prepared.destroySync()
-      }
-    })
+    return this.#use((connection) =>
+      this.#slots.run(async () => {
+        const prepared = await connection.prepare(sql)
+        try {
+          return await work(prepared)
+        } finally {
+          prepared.destroySync()
+        }
+      }),
+    )
   }
 
   /**
@@ -124,6 +129,7 @@ export class Duckdb {
    * Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. `setting` is a
    * SET VARIABLE for the same connection. It runs first, because DuckDB reads variables while it prepares a statement. A
    * connection that has had another `timeZone` than UTC is closed, so that no other statement gets that zone.
+   * A statement with a `signal` must only read, because it may be started twice: see call-slots.ts.
    */
   async *chunks(
     sql: string,
@@ -136,25 +142,27 @@ export class Duckdb {
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
     let rowCount = 0
     const connection = await this.#take()
-    let again: NodeJS.Timeout | null = null
-    const interrupt = (): void => {
-      // DuckDB ignores an interrupt between two steps of a statement, so it is repeated until the statement ends.
-      connection.interrupt()
-      again ??= setInterval(() => connection.interrupt(), INTERRUPT_INTERVAL_MS)
-    }
+    const { interrupt, stopInterrupting } = interruptsOf(connection)
     signal?.addEventListener('abort', interrupt)
-    let prepared: DuckDBPreparedStatement | null = null
+    let prepared: DuckDBPreparedStatement | undefined
     let isAtEnd = false
-    try {
-      if (signal?.aborted) throw interrupted()
+    const begin = async (): Promise<DuckDBResult> => {
       if (timeZone !== 'UTC') await connection.run(`SET SESSION TimeZone = ${quoteString(timeZone)}`)
       if (setting !== '') await connection.run(setting)
-      prepared = await connection.prepare(sql)
-      const result = await start(prepared)
+      prepared ??= await connection.prepare(sql)
+      return await start(prepared)
+    }
+    try {
+      const result = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
       // A statement that writes is finished before its result begins.
       const { isStreaming } = result
+      let slowFetchCount = 0
+      const onLong = (): void => void slowFetchCount++
       for (;;) {
-        const chunk = await result.fetchChunk()
+        const countBefore = slowFetchCount
+        const isLong = slowFetchCount >= SLOW_FETCH_COUNT_MAX
+        const chunk = await this.#slots.run(() => result.fetchChunk(), { signal, isLong, onLong })
+        if (slowFetchCount === countBefore) slowFetchCount = 0
         if (chunk === null || chunk.rowCount === 0) {
           isAtEnd = true
           // A result that fails after its first rows ends like a complete one, but is no longer streaming.
@@ -170,15 +178,38 @@ export class Duckdb {
       throw this.#withMemoryAdvice(error, 1)
     } finally {
       signal?.removeEventListener('abort', interrupt)
-      if (again !== null) clearInterval(again)
+      stopInterrupting()
       prepared?.destroySync()
       // When a result is not read to its end, it keeps its buffers and sources until the connection runs another
       // statement.
-      if (!isAtEnd) await connection.run('SELECT 1').catch(() => {})
+      if (!isAtEnd && prepared !== undefined) await this.#slots.run(() => connection.run('SELECT 1')).catch(() => {})
       // Such a result also keeps a closed connection alive until it is collected, so no transaction may begin on this one.
       this.#give(connection, isAtEnd && timeZone === 'UTC')
       tellEnd?.(rowCount)
     }
+  }
+
+  async #beginOnTrial(
+    begin: () => Promise<DuckDBResult>,
+    connection: DuckDBConnection,
+    signal: EndSignal,
+  ): Promise<DuckDBResult> {
+    const { interrupt, stopInterrupting } = interruptsOf(connection)
+    let isPreempted = false
+    const preempt = (): void => {
+      isPreempted = true
+      interrupt()
+    }
+    try {
+      const result = await this.#slots.run(begin, { signal, preempt })
+      // An interrupt that came too late for the start would cut the result short.
+      if (!isPreempted) return result
+    } catch (error) {
+      if (!isPreempted) throw error
+    } finally {
+      stopInterrupting()
+    }
+    return await this.#slots.run(begin, { signal, isLong: true })
   }
 
   /** Calls `listener` with each statement that `stream` runs with `signal`, as long as the signal exists. */
@@ -197,12 +228,7 @@ export class Duckdb {
     pause: () => Promise<void>,
     work: (appender: ColumnAppender) => Promise<void>,
   ): Promise<void> {
-    await this.#use(async (connection) => {
-      await connection.run('BEGIN')
-      if (types.length <= PART_COLUMNS_MAX) await appendTo(connection, [{ table, types }], pause, work)
-      else await appendInParts(connection, table, types, pause, work)
-      await connection.run('COMMIT')
-    })
+    await this.#use((connection) => appendRows({ connection, slots: this.#slots, pause, work }, { table, types }))
   }
 
   /** Like `append`, but to a new table. The table exists with all its rows, or not at all. The caller drops it. */
@@ -297,7 +323,8 @@ export class Duckdb {
       this.#instance = null
       throw error
     })
-    return await (await this.#instance).connect()
+    const instance = await this.#instance
+    return await this.#slots.run(() => instance.connect())
   }
 
   #give(connection: DuckDBConnection, isReusable: boolean): void {
@@ -358,49 +385,16 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
   }
 }
 
-interface TablePart {
-  readonly table: string
-  readonly types: readonly ColumnType[]
-}
-
-async function appendTo(
-  connection: DuckDBConnection,
-  tables: readonly TablePart[],
-  pause: () => Promise<void>,
-  work: (appender: ColumnAppender) => Promise<void>,
-): Promise<void> {
-  const parts: PartAppender[] = []
-  try {
-    for (const { table, types } of tables) parts.push(new PartAppender(await connection.createAppender(table), types))
-    const appender = new ColumnAppender(parts, pause)
-    await work(appender)
-    await appender.flush()
-  } catch (error) {
-    for (const part of parts) part.discard()
-    throw error
+/** DuckDB ignores an interrupt between two steps of a statement, so it is repeated until the statement ends. */
+function interruptsOf(connection: DuckDBConnection) {
+  let again: NodeJS.Timeout | undefined
+  return {
+    interrupt(): void {
+      connection.interrupt()
+      again ??= setInterval(() => connection.interrupt(), INTERRUPT_INTERVAL_MS)
+    },
+    stopInterrupting: (): void => clearInterval(again),
   }
-  for (const part of parts) part.close()
-}
-
-/** Appends to several tables with fewer columns. DuckDB then joins them side by side on a thread of its own. */
-async function appendInParts(
-  connection: DuckDBConnection,
-  table: string,
-  types: readonly ColumnType[],
-  pause: () => Promise<void>,
-  work: (appender: ColumnAppender) => Promise<void>,
-): Promise<void> {
-  const parts: TablePart[] = []
-  for (let from = 0; from < types.length; from += PART_COLUMNS_MAX) {
-    const part = { table: `${table}_part${parts.length}`, types: types.slice(from, from + PART_COLUMNS_MAX) }
-    const columns = part.types.map((type, i) => `c${from + i} ${SQL_TYPE[type]}`)
-    await connection.run(`CREATE TABLE ${part.table} (${columns.join(', ')})`)
-    parts.push(part)
-  }
-  await appendTo(connection, parts, pause, work)
-  const names = parts.map((part) => part.table)
-  await connection.run(`INSERT INTO ${table} SELECT * FROM ${names.join(' POSITIONAL JOIN ')}`)
-  for (const name of names) await connection.run(`DROP TABLE ${name}`)
 }
 
 /** An appender and a commit have these words behind their own. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { open } from 'node:fs/promises'
+import { POOL_SHARES } from '../domain/work/thread-pool.js'
 
 /** Calls `pause` after each piece. An error of `pause` ends the reading. */
 export async function sha256OfFile(file: string, pause?: () => Promise<void>): Promise<string> {
@@ -12,7 +13,7 @@ export async function sha256OfFile(file: string, pause?: () => Promise<void>): P
     const pieceBytesMax = pause === undefined ? 1 << 20 : 1 << 18
     const piece = Buffer.allocUnsafe(Math.max(1, Math.min(size, pieceBytesMax)))
     for (;;) {
-      const { bytesRead } = await handle.read(piece, 0, piece.length, null)
+      const { bytesRead } = await POOL_SHARES.fileReads.run(() => handle.read(piece, 0, piece.length, null))
       if (bytesRead === 0) return hash.digest('hex')
       hash.update(piece.subarray(0, bytesRead))
       await pause?.()

@@ -20,6 +20,7 @@ import type { InputResult } from '../measure-inputs.js'
 import type { LargeResult } from '../measure-large.js'
 import type { LoadResult } from '../measure-load.js'
 import type { MemoryResult } from '../measure-memory.js'
+import type { NeighbourResult } from '../measure-neighbours.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
 import type { RepairsResult } from '../measure-repairs.js'
@@ -40,6 +41,7 @@ import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
 import { historyRows, loadRows, memoryRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
+import { neighbourRows } from './neighbour-rows.js'
 import { repairRows } from './repair-rows.js'
 import {
   churnRows,
@@ -77,6 +79,7 @@ export type Measurements = {
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
   tokens?: TokensResult
+  neighbours?: NeighbourResult[]
   churn?: ChurnResult
   shapes?: ShapeResult[]
   forms?: FormResult[]
@@ -121,6 +124,7 @@ export function renderReport(measured: Measurements): string {
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
     ...tokenRows(measured.tokens),
+    ...neighbourRows(measured.neighbours),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),

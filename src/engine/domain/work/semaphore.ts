@@ -13,6 +13,16 @@ export class Semaphore {
     else await new Promise<void>((resolve) => this.#waiters.push(resolve))
   }
 
+  /** Runs `work` in one turn. */
+  async run<T>(work: () => Promise<T>): Promise<T> {
+    await this.acquire()
+    try {
+      return await work()
+    } finally {
+      this.release()
+    }
+  }
+
   release(): void {
     const next = this.#waiters.shift()
     if (next === undefined) this.#freeCount++

@@ -1,6 +1,7 @@
 /** Keeps some files open after a read, because opening and closing one takes as long as reading a row group of it. */
 
 import { type FileHandle, open } from 'node:fs/promises'
+import { POOL_SHARES } from '../../domain/work/thread-pool.js'
 
 const OPEN_FILES_MAX = 256
 /** It spreads the evictions over all entries, as random replacement would. */
@@ -19,7 +20,12 @@ export class OpenFiles {
   readonly #files = new Map<string, OpenFile>()
 
   async use<T>(path: string, read: (handle: FileHandle) => Promise<T>): Promise<T> {
-    const file = this.#files.get(path) ?? { handle: open(path), opened: null, userCount: 0, isWanted: true }
+    const file = this.#files.get(path) ?? {
+      handle: POOL_SHARES.fileReads.run(() => open(path)),
+      opened: null,
+      userCount: 0,
+      isWanted: true,
+    }
     this.#files.set(path, file)
     file.userCount++
     this.useCount++

@@ -1,0 +1,17 @@
+/**
+ * The shares of libuv's thread pool, which has 32 threads and one queue. Work that clients can multiply waits for its share outside
+ * that queue. So the WAL, the registry and a flush always find a thread, and their time is the disk's alone.
+ * docs/internals/decisions/thread-pool.md lists all users.
+ */
+
+import { Semaphore } from './semaphore.js'
+
+export const QUERY_CALL_COUNT_MAX = 6
+export const BACKGROUND_CALL_COUNT_MAX = 2
+
+/** Like the pool, these belong to the process. */
+export const POOL_SHARES = {
+  fileReads: new Semaphore(8),
+  gzip: new Semaphore(2),
+  gunzip: new Semaphore(2),
+} as const
