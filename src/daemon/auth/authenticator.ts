@@ -59,23 +59,17 @@ const UNCHECKED: Authentication = {
 
 type Password = Extract<Credentials, { kind: 'password' }>
 
-/** Enough for 1024 clients with different credentials; an entry has about 200 bytes. */
-const CHECKED_COUNT_MAX = 1024
-
 /** Clients seldom wait less than 5 s for an answer. */
 const PATIENCE_MS = 3000
 
-/** Half of the thread pool. The other half stays free for files, however many passwords are being checked. */
+/** As many as the engine hashes at a time. The others wait here, where the throttle can still stop them. */
 const VERIFYING_COUNT_MAX = 2
 
 export class Authenticator {
   readonly #options: AuthenticatorOptions
-  readonly #right = new CheckedPasswords(CHECKED_COUNT_MAX)
-  /**
-   * Wrong passwords that were checked before. A client with an outdated password repeats it for days: remembering it
-   * saves the check, and it does not count as another guess.
-   */
-  readonly #wrong = new CheckedPasswords(CHECKED_COUNT_MAX)
+  readonly #checked = new CheckedPasswords(() => this.#options.meta().users)
+  /** The checks that wait or run, by fingerprint and address. */
+  readonly #pending = new Map<string, Promise<Authentication>>()
   readonly #throttle = new FailureThrottle()
   readonly #verifying = new Semaphore(VERIFYING_COUNT_MAX)
 
@@ -130,12 +124,13 @@ export class Authenticator {
     const token = findToken(meta, hashTokenValue(value))
     if (token !== undefined) return admitToken(token)
     if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value, meta)
-    return this.#wrong.has('', value, '') ? UNKNOWN_TOKEN : this.#refuseToken(value, address)
+    const fingerprint = this.#checked.fingerprintOf('', value, '')
+    return this.#checked.isWrong(fingerprint) ? UNKNOWN_TOKEN : this.#refuseToken(fingerprint, address)
   }
 
-  async #refuseToken(value: string, address: string): Promise<Authentication> {
+  async #refuseToken(fingerprint: string, address: string): Promise<Authentication> {
     if ((await this.checkProof('', address, () => false)) === UNCHECKED) return UNCHECKED
-    this.#wrong.add('', value, '')
+    this.#checked.addWrong(fingerprint)
     return UNKNOWN_TOKEN
   }
 
@@ -156,14 +151,27 @@ export class Authenticator {
       const token = findToken(this.#options.meta(), hashTokenValue(credentials.password))
       if (token?.name === credentials.username) return admitToken(token)
     }
-    return this.#known(credentials) ?? this.#verifyInTurn(credentials, address)
+    return this.#known(credentials) ?? this.#verifyOnce(credentials, address)
   }
 
   /** The result of an earlier request with the same credentials; null = none. */
   #known({ username, password }: Password): Authentication | null {
     const user = this.#userOf(username)
-    if (user !== undefined && this.#right.has(username, password, user.passwordHash)) return this.#admit(user, password)
-    return this.#wrong.has(username, password, hashOf(user)) ? FAILED : null
+    const fingerprint = this.#checked.fingerprintOf(username, password, hashOf(user))
+    if (user !== undefined && this.#checked.isRight(username, fingerprint)) return this.#admit(user, password)
+    return this.#checked.isWrong(fingerprint) ? FAILED : null
+  }
+
+  /** A client that sends its request again shares its first place in the queue, and does not wait for the logins in between. */
+  async #verifyOnce(credentials: Password, address: string): Promise<Authentication> {
+    const { username, password } = credentials
+    const key = this.#checked.fingerprintOf(username, password, hashOf(this.#userOf(username))) + address
+    const pending = this.#pending.get(key)
+    // The user's privileges may have changed since the first request.
+    if (pending !== undefined) return await pending.then((outcome) => this.#known(credentials) ?? outcome)
+    const checking = this.#verifyInTurn(credentials, address).finally(() => this.#pending.delete(key))
+    this.#pending.set(key, checking)
+    return await checking
   }
 
   /**
@@ -194,14 +202,15 @@ export class Authenticator {
   async #verify({ username, password }: Password, address: string): Promise<Authentication> {
     const user = this.#userOf(username)
     const storedHash = hashOf(user)
+    const fingerprint = this.#checked.fingerprintOf(username, password, storedHash)
     const isRight = await this.#options.verify(password, storedHash)
     if (user === undefined || !isRight) {
       for (const decoy of otherDecoys(storedHash, this.#options.meta())) await this.#options.verify(password, decoy)
       this.#throttle.fail(address, username, performance.now())
-      this.#wrong.add(username, password, storedHash)
+      this.#checked.addWrong(fingerprint)
       return FAILED
     }
-    this.#right.add(username, password, storedHash)
+    this.#checked.addRight(user.name, fingerprint)
     return this.#admit(user, password)
   }
 

@@ -1,33 +1,49 @@
 /**
- * Remembers passwords that were checked recently with the same result. A check takes tens of milliseconds, and
- * clients send credentials with every write. So a keyed hash of name and password is kept with the stored hash that it
- * was checked against; never the password itself. A new password changes the stored hash, so the old entry no longer
- * counts. The number of entries is bounded.
+ * Remembers the results of password checks. A check takes tens of milliseconds, and clients send credentials with every write. An entry
+ * is a fingerprint: a keyed hash of the name, the password and the stored hash. So memory never has the password itself, and an entry
+ * no longer counts when the user gets a new password.
  */
 
 import { createHmac, randomBytes } from 'node:crypto'
+import type { MetaState } from '../../engine/index.js'
+
+/** Besides one for each user. An entry has about 100 bytes. */
+const WRONG_COUNT_MAX = 1024
 
 export class CheckedPasswords {
   readonly #key = randomBytes(32)
-  readonly #countMax: number
-  /** Keyed hash → stored hash that it was checked against; oldest first. */
-  readonly #proofs = new Map<string, string>()
+  readonly #users: () => MetaState['users']
+  /** By user. */
+  readonly #right = new Map<string, string>()
+  /** Oldest first. A client repeats an outdated password for days, which needs no further check and is no further guess. */
+  readonly #wrong = new Set<string>()
 
-  constructor(countMax: number) {
-    this.#countMax = countMax
+  constructor(users: () => MetaState['users']) {
+    this.#users = users
   }
 
-  has(username: string, password: string, storedHash: string): boolean {
-    return this.#proofs.get(this.#proofOf(username, password)) === storedHash
+  fingerprintOf(username: string, password: string, storedHash: string): string {
+    const text = `${username.length}:${storedHash.length}:${username}${storedHash}${password}`
+    return createHmac('sha256', this.#key).update(text).digest('base64')
   }
 
-  add(username: string, password: string, storedHash: string): void {
-    const oldest = this.#proofs.keys().next()
-    if (this.#proofs.size >= this.#countMax && !oldest.done) this.#proofs.delete(oldest.value)
-    this.#proofs.set(this.#proofOf(username, password), storedHash)
+  isRight(username: string, fingerprint: string): boolean {
+    return this.#right.get(username) === fingerprint
   }
 
-  #proofOf(username: string, password: string): string {
-    return createHmac('sha256', this.#key).update(`${username.length}:${username}${password}`).digest('base64')
+  isWrong(fingerprint: string): boolean {
+    return this.#wrong.has(fingerprint)
+  }
+
+  addRight(username: string, fingerprint: string): void {
+    const users = this.#users()
+    if (this.#right.set(username, fingerprint).size <= 2 * users.size) return
+    for (const name of this.#right.keys()) if (!users.has(name)) this.#right.delete(name)
+  }
+
+  addWrong(fingerprint: string): void {
+    if (this.#wrong.add(fingerprint).size <= WRONG_COUNT_MAX + this.#users().size) return
+    const [oldest] = this.#wrong
+    this.#wrong.delete(oldest)
   }
 }

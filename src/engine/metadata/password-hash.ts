@@ -4,8 +4,10 @@
  * A user who came from InfluxDB has a bcrypt hash instead, until the password changes.
  */
 
-import { scrypt, timingSafeEqual } from 'node:crypto'
+import { type ScryptOptions, scrypt, timingSafeEqual } from 'node:crypto'
+import { promisify } from 'node:util'
 import { bcryptDecoyOf, isBcryptHash, verifyBcrypt } from './bcrypt-hash.js'
+import { inHashingTurn } from './hashing-turns.js'
 
 /** N = 2^14, r = 8, p = 1: 16 MiB and about 40 ms of one core, OWASP's floor for interactive logins. */
 const COST_LOG2 = 14
@@ -47,12 +49,8 @@ export function decoyOf(hash: string): string {
 
 function deriveKey(password: string, salt: Uint8Array, costLog2: number, r: number, p: number): Promise<Buffer> {
   const N = 2 ** costLog2
-  return new Promise((resolve, reject) => {
-    scrypt(password, salt, KEY_BYTES, { N, r, p, maxmem: 256 * N * r }, (error, key) => {
-      if (error) reject(error)
-      else resolve(key)
-    })
-  })
+  const derive = promisify<string, Uint8Array, number, ScryptOptions, Buffer>(scrypt)
+  return inHashingTurn(() => derive(password, salt, KEY_BYTES, { N, r, p, maxmem: 256 * N * r }))
 }
 
 function toBase64(bytes: Uint8Array): string {

@@ -6,6 +6,7 @@
 
 import { createHash, createHmac, pbkdf2 } from 'node:crypto'
 import { promisify } from 'node:util'
+import { inHashingTurn } from './hashing-turns.js'
 
 export interface ScramVerifier {
   readonly iterationCount: number
@@ -19,7 +20,9 @@ export const SCRAM_ITERATION_COUNT = 32_768
 
 /** `salt`: unpredictable bytes, new for each password. */
 export async function makeScramVerifier(password: string, salt: Uint8Array): Promise<string> {
-  const salted = await promisify(pbkdf2)(prepare(password), salt, SCRAM_ITERATION_COUNT, 32, 'sha256')
+  const salted = await inHashingTurn(() =>
+    promisify(pbkdf2)(prepare(password), salt, SCRAM_ITERATION_COUNT, 32, 'sha256'),
+  )
   const keyOf = (name: string) => createHmac('sha256', salted).update(name).digest()
   const storedKey = createHash('sha256').update(keyOf('Client Key')).digest('base64')
   const serverKey = keyOf('Server Key').toString('base64')

@@ -94,3 +94,35 @@ test('every failed login checks the same schemes and costs, and a right password
   expect(await checksOf('ann:right')).toEqual(['$2a$10$'])
   expect(await checksOf('ann:right')).toEqual([])
 })
+
+function fleetOf(count: number) {
+  const names = Array.from({ length: count }, (_, i) => `device${i}`)
+  const users = new Map(names.map((name) => [name, { ...ADMIN, name }]))
+  const fleet = new Authenticator({
+    isEnabled: true,
+    sharedSecret: '',
+    meta: () => ({ ...EMPTY_META_STATE, users }),
+    verify,
+  })
+  const logIn = (name: string) =>
+    fleet.authenticate({ authorization: `Token ${name}:pw`, params: new Map(), address: '192.0.2.1' })
+  return { names, users, logIn }
+}
+
+test('each of 10,000 users is checked once, until the password changes', async () => {
+  const { names, users, logIn } = fleetOf(10_000)
+  for (const name of [...names, ...names]) await logIn(name)
+  expect(checking.count).toBe(10_000)
+  users.set('device1', { ...ADMIN, name: 'device1', passwordHash: 'hash of other' })
+  expect(await logIn('device1')).toMatchObject({ kind: 'refused' })
+})
+
+test('a checked user does not wait for the first logins of others, nor does a repeated request', async () => {
+  const { names, logIn } = fleetOf(100)
+  const all = Promise.all(names.map(logIn))
+  expect(await logIn('device3')).toMatchObject({ kind: 'user' })
+  expect(logIn('device0')).toMatchObject({ kind: 'user' })
+  expect(checking.count).toBeLessThan(10)
+  await all
+  expect(checking).toMatchObject({ count: 100, atOnceCountMax: 2 })
+})
