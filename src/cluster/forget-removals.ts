@@ -6,7 +6,7 @@
 import type { ClusterChanges } from './cluster-changes.js'
 
 const LOOK_MS = 10_000
-/** Every metadata change rewrites all removals, so more than this many make it slow. */
+/** Each removal is compared with all earlier ones, so more than this many make it slow. */
 const COUNT_MAX = 1000
 
 export interface ForgettingParts {

@@ -78,7 +78,7 @@ export interface MemberParts extends MemberSettings {
   readonly dataDir: string
   /** Returns the free disk space in bytes. */
   readonly readRoom: () => Promise<number>
-  /** The size at which the Raft log is compacted. It defaults to 128 KiB. */
+  /** The size at which the Raft log is compacted. See run-raft.ts for the default. */
   readonly raftLogBytesMax?: number
   /** The minimum time between garbage collections of removals. */
   readonly forgettingMs: number

@@ -20,6 +20,8 @@ const TICK_MS = 100
 const MESSAGE_BYTES_MAX = 2 ** 20
 /** The log is compacted at this size, some hundred statements. A new node applies each of them, which takes up to 10 ms. */
 const LOG_BYTES_MAX = 128 * 1024
+/** A compaction writes all metadata. So the log may grow to this share of the last snapshot, which keeps the cost of an entry constant. */
+const SNAPSHOT_SHARE = 1 / 4
 /** A committed entry that fails on this node's disk is retried until it succeeds. */
 const RETRY_MS = 1000
 
@@ -38,7 +40,7 @@ export interface RaftParts {
   readonly readState: () => string
   /** Installs a snapshot in the state machine. This is idempotent. */
   readonly takeState: (state: string, index: number) => Promise<void>
-  /** Defaults to `LOG_BYTES_MAX`. */
+  /** Defaults to `LOG_BYTES_MAX`, or more beside a large snapshot. */
   readonly logBytesMax?: number
   /** Is called after each step that has an effect. */
   readonly onChange: () => void
@@ -71,6 +73,7 @@ export class RaftRunner {
   #currentMs = Number.NEGATIVE_INFINITY
   /** The size of the entries applied since the last snapshot. */
   #appliedBytes: number
+  #snapshotBytes: number
   /** This node's pending proposals, by index. */
   readonly #proposals = new Map<number, { readonly term: number; readonly end: (outcome: Outcome) => void }>()
 
@@ -81,6 +84,7 @@ export class RaftRunner {
     this.#appliedIndex = appliedIndex
     const applied = entries.filter(({ index }) => index <= appliedIndex)
     this.#appliedBytes = applied.reduce((sum, entry) => sum + entryBytes(entry), 0)
+    this.#snapshotBytes = snapshot.data.length
     this.core = new RaftCore({
       id,
       random,
@@ -191,13 +195,16 @@ export class RaftRunner {
     if (proposal?.term !== term) proposal?.end({ kind: 'replaced' })
     else proposal.end(error === null ? { kind: 'applied', index } : { kind: 'failed', index, error })
     this.#appliedBytes += entryBytes(entry)
-    if (this.#appliedBytes > (this.#parts.logBytesMax ?? LOG_BYTES_MAX)) this.#compact()
+    const { logBytesMax = Math.max(LOG_BYTES_MAX, SNAPSHOT_SHARE * this.#snapshotBytes) } = this.#parts
+    if (this.#appliedBytes > logBytesMax) this.#compact()
     this.#parts.onChange()
   }
 
   #compact(): void {
     this.#appliedBytes = 0
-    this.take({ kind: 'compaction', index: this.#appliedIndex, data: this.#parts.readState() })
+    const data = this.#parts.readState()
+    this.#snapshotBytes = data.length
+    this.take({ kind: 'compaction', index: this.#appliedIndex, data })
   }
 
   async #takeState({ index, data }: Snapshot): Promise<void> {
@@ -205,6 +212,7 @@ export class RaftRunner {
     if (ended === 'closed') return
     this.#appliedIndex = index
     this.#appliedBytes = 0
+    this.#snapshotBytes = data.length
     // The snapshot hides which of these proposals were committed. Their callers time out.
     for (const at of this.#proposals.keys()) if (at <= index) this.#proposals.delete(at)
     this.#parts.onChange()

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { openEngine } from './load-engine.js'
 import { EMPTY_META_STATE, type MetaState } from './metadata/meta-state.js'
 import type { ShardGroup } from './metadata/shard-groups.js'
+import { requireSnapshotRoom } from './mutations/snapshot-room.js'
 import type { EngineOptions } from './ports/engine-options.js'
 import { walDirectoryOf } from './recovery/wal-place.js'
 import { Registry } from './registry/registry.js'
@@ -17,6 +18,7 @@ export async function becomeMember(options: EngineOptions): Promise<void> {
   const { dataDir, durability, nowNs } = options
   const single = await openEngine({ ...options, hasHousekeeping: false })
   await single.flush().finally(() => single.close())
+  requireSnapshotRoom(single.catalog.meta)
   const registry = await Registry.open(path.join(dataDir, 'meta'))
   try {
     const flushedSequence = await registry.flushedSequence()

@@ -1,5 +1,6 @@
 /** The one pure function that makes the next metadata from a command. */
 
+import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Privilege } from '../influxql/ast.js'
 import { withNote } from './backup-note.js'
@@ -49,22 +50,20 @@ export function applyAgreedCommand(before: MetaState, command: MetaCommand, inde
 function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairCommand>): MetaState {
   // All nodes must get the same state, so older ones among them rule out the check.
   if ((state.level ?? AGREED_TYPES_LEVEL) >= AGREED_TYPES_LEVEL) checkNotOvertaken(state, command)
-  const databases = new Map(state.databases)
-  let users = state.users
-  let shardNumbers = state.shardNumbers
+  let { databases, users, shardNumbers } = state
   const removed = rowsForgottenBy(command)
   if (shardNumbers !== undefined && removed !== null) shardNumbers = forgetShardNumbers(shardNumbers, removed)
   switch (command.kind) {
     case 'create-database':
       if (databases.has(command.name)) throw new HyperbyteError('conflict', `database already exists: ${command.name}`)
-      databases.set(command.name, {
+      databases = withEntry(databases, command.name, {
         name: command.name,
         retentionPolicies: [command.policy],
         defaultRetentionPolicy: command.policy.name,
       })
       break
     case 'drop-database':
-      databases.delete(command.name)
+      databases = withoutEntry(databases, command.name)
       users = withoutGrantsOn(users, command.name)
       break
     case 'remove-rows':
@@ -93,13 +92,17 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'create-view':
     case 'drop-view':
     case 'advance-view':
-      databases.set(command.database, withViewChange(requireDatabase(databases, command.database), command))
+      databases = withEntry(
+        databases,
+        command.database,
+        withViewChange(requireDatabase(databases, command.database), command),
+      )
       break
     case 'create-retention-policy':
     case 'alter-retention-policy':
     case 'drop-retention-policy': {
       const before = requireDatabase(databases, command.database)
-      databases.set(command.database, withPolicyChange(before, withChange(before, command)))
+      databases = withEntry(databases, command.database, withPolicyChange(before, withChange(before, command)))
       break
     }
     case 'create-continuous-query':
@@ -107,7 +110,11 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'run-continuous-query':
     case 'create-subscription':
     case 'drop-subscription': {
-      databases.set(command.database, withChange(requireDatabase(databases, command.database), command))
+      databases = withEntry(
+        databases,
+        command.database,
+        withChange(requireDatabase(databases, command.database), command),
+      )
       break
     }
     case 'create-tokens':
@@ -211,12 +218,10 @@ function withChange(database: Database, command: DatabaseCommand): Database {
 type Users = MetaState['users']
 
 function withoutGrantsOn(users: Users, database: string): Users {
-  const changed = new Map(users)
+  let changed = users
   for (const user of users.values()) {
-    if (!user.grants.has(database)) continue
-    const grants = new Map(user.grants)
-    grants.delete(database)
-    changed.set(user.name, { ...user, grants })
+    if (user.grants.has(database))
+      changed = withEntry(changed, user.name, { ...user, grants: withoutEntry(user.grants, database) })
   }
   return changed
 }
@@ -229,42 +234,41 @@ function rememberDrop({ droppedUsers = [] }: MetaState, { name, atMs }: Extract<
 
 function withUserChange(state: MetaState, command: UserCommand): Users {
   const { users, droppedUsers } = state
-  const changed = new Map(users)
   if (command.kind === 'create-user') {
     if (users.has(command.name)) throw new HyperbyteError('conflict', 'user already exists')
     const { name, passwordHash, scram, isAdmin, jwtsAfterMs } = command
     if (hasToken(state, name)) throw new HyperbyteError('conflict', `a token already has the name ${name}`)
     const droppedMs = droppedUsers?.find((drop) => drop.name === name)?.atMs ?? 0
     const dated = jwtsAfterMs !== undefined && { jwtsAfterMs: Math.max(jwtsAfterMs, droppedMs) }
-    return changed.set(name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map(), ...dated })
+    return withEntry(users, name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map(), ...dated })
   }
   const name = command.kind === 'grant' || command.kind === 'revoke' ? command.user : command.name
   const user = users.get(name)
   if (user === undefined) throw new HyperbyteError('invalid', 'user not found')
   switch (command.kind) {
     case 'drop-user':
-      changed.delete(name)
-      break
+      return withoutEntry(users, name)
     case 'set-password': {
       const { scram: _outdated, ...rest } = user
-      changed.set(name, { ...rest, passwordHash: command.passwordHash, ...(command.scram && { scram: command.scram }) })
-      break
+      return withEntry(users, name, {
+        ...rest,
+        passwordHash: command.passwordHash,
+        ...(command.scram && { scram: command.scram }),
+      })
     }
     case 'set-scram':
-      if (user.passwordHash === command.passwordHash) changed.set(name, { ...user, scram: command.scram })
-      break
+      return user.passwordHash === command.passwordHash
+        ? withEntry(users, name, { ...user, scram: command.scram })
+        : users
     case 'set-admin':
-      changed.set(name, { ...user, isAdmin: command.isAdmin })
-      break
+      return withEntry(users, name, { ...user, isAdmin: command.isAdmin })
     case 'grant':
-      changed.set(name, { ...user, grants: new Map(user.grants).set(command.database, command.privilege) })
-      break
+      return withEntry(users, name, { ...user, grants: withEntry(user.grants, command.database, command.privilege) })
     case 'revoke': {
       const privilege = withoutPrivilege(user.grants.get(command.database) ?? 'NO PRIVILEGES', command.privilege)
-      changed.set(name, { ...user, grants: new Map(user.grants).set(command.database, privilege) })
+      return withEntry(users, name, { ...user, grants: withEntry(user.grants, command.database, privilege) })
     }
   }
-  return changed
 }
 
 function withoutPrivilege(held: GrantedPrivilege, revoked: Privilege): GrantedPrivilege {

@@ -16,7 +16,7 @@ export interface BucketRun {
 
 export const NO_BUCKETS: BucketList = new Map()
 
-/** Each change of the metadata stores the list, and a range takes 90 bytes. A measurement keeps at least one range. */
+/** Each step of the view stores the list, and a range takes 90 bytes. A measurement keeps at least one range. */
 const RANGE_COUNT_MAX = 1000
 
 export function bucketListOf(runs: readonly BucketRun[]): BucketList {

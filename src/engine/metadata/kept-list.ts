@@ -8,7 +8,7 @@ import { addBuckets, type BucketList, bucketListOf, runsOf } from './bucket-list
 
 export const EACH_GROUP = ''
 
-/** Each change of the metadata stores the list. Above it, the groups of each measurement are joined. */
+/** Each step of the view stores the list. Above it, the groups of each measurement are joined. */
 const KEY_COUNT_MAX = 1000
 
 /** `group` has no NUL. */

@@ -165,7 +165,7 @@ const NO_PROGRESS: ViewProgress = {
 }
 
 export function hasViews({ databases }: MetaState): boolean {
-  return [...databases.values()].some(({ views = [] }) => views.length > 0)
+  return hasView(databases, () => true)
 }
 
 /** Each statement asks. */
@@ -174,14 +174,19 @@ const withRollups = new WeakMap<MetaState['databases'], boolean>()
 export function hasRollups({ databases }: MetaState): boolean {
   let isAny = withRollups.get(databases)
   if (isAny === undefined) {
-    isAny = [...databases.values()].some(({ views = [] }) => views.some(({ definition }) => definition.rollup))
+    isAny = hasView(databases, ({ definition }) => definition.rollup !== undefined)
     withRollups.set(databases, isAny)
   }
   return isAny
 }
 
 export function hasTimedBuckets({ databases }: MetaState): boolean {
-  return [...databases.values()].some(({ views = [] }) => views.some(({ definition }) => definition.rollup?.isTimed))
+  return hasView(databases, ({ definition }) => definition.rollup?.isTimed === true)
+}
+
+function hasView(databases: MetaState['databases'], isMeant: (view: MaterializedView) => boolean): boolean {
+  for (const { views } of databases.values()) if (views?.some(isMeant)) return true
+  return false
 }
 
 /** Throws `conflict` when another client has created a view since the checks of this one. */

@@ -169,15 +169,25 @@ export const FIELD_NAMES_LEVEL = 8
 export const DIGEST_TREE_LEVEL = 8
 /** From this level on, nodes know tokens, `droppedUsers` and `User.jwtsAfterMs`. */
 export const TOKENS_LEVEL = 8
+/** From this level on, a node's registry may store the changed parts of the metadata under their own keys. */
+export const METADATA_PARTS_LEVEL = 9
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
 
+/** Each request asks, and the admin may be the last of many users. */
+const withAdmin = new WeakSet<MetaState['users']>()
+
 /** Whether an admin user exists. Until then, clients can only create the first admin. */
-export function hasAdmin(state: MetaState): boolean {
-  for (const user of state.users.values()) if (user.isAdmin) return true
+export function hasAdmin({ users }: MetaState): boolean {
+  if (withAdmin.has(users)) return true
+  for (const { isAdmin } of users.values()) {
+    if (!isAdmin) continue
+    withAdmin.add(users)
+    return true
+  }
   return false
 }
 

@@ -3,50 +3,87 @@
  * neither a salt nor a slow hash. Users and tokens share one namespace.
  */
 
+import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaState, Token, TokenCommand } from './meta-state.js'
 
-/** Each change of the metadata stores all tokens again. */
+/** Each node applies these limits to an agreed change, so other values need a new level. */
 const TOKEN_COUNT_MAX = 10_000
-/** A Raft snapshot of all metadata must fit into a message of 4 MiB. */
 const TOKENS_BYTES_MAX = 2 * 2 ** 20
 
+interface TokenIndex {
+  readonly byName: ReadonlyMap<string, Token>
+  readonly byHash: ReadonlyMap<string, Token>
+  readonly byteCount: number
+}
+
+const NO_TOKENS: readonly Token[] = []
+
+/** A changed list derives its index from that of the list before. */
+const indexes = new WeakMap<readonly Token[], TokenIndex>()
+
 /** Throws `conflict` or `invalid`. */
-export function withTokenCommand({ tokens = [], ...state }: MetaState, command: TokenCommand): MetaState {
-  if (command.kind === 'revoke-token') {
-    const left = tokens.filter(({ name }) => name !== command.name)
-    return left.length === 0 ? state : { ...state, tokens: left }
-  }
-  const all = [...tokens, ...command.tokens]
-  if (all.length > TOKEN_COUNT_MAX || all.reduce((sum, token) => sum + bytesOf(token), 0) > TOKENS_BYTES_MAX) {
+export function withTokenCommand({ tokens = NO_TOKENS, ...state }: MetaState, command: TokenCommand): MetaState {
+  if (command.kind === 'create-tokens') return { ...state, tokens: withTokens(tokens, command.tokens, state.users) }
+  const left = withoutToken(tokens, command.name)
+  return left.length === 0 ? state : { ...state, tokens: left }
+}
+
+export function hasToken({ tokens = NO_TOKENS }: MetaState, name: string): boolean {
+  return indexOf(tokens).byName.has(name)
+}
+
+export function findToken({ tokens = NO_TOKENS }: MetaState, sha256: string): Token | undefined {
+  return indexOf(tokens).byHash.get(sha256)
+}
+
+function withTokens(tokens: readonly Token[], added: readonly Token[], users: MetaState['users']): readonly Token[] {
+  const { byName, byHash, byteCount: oldBytes } = indexOf(tokens)
+  const byteCount = added.reduce((sum, token) => sum + bytesOf(token), oldBytes)
+  if (tokens.length + added.length > TOKEN_COUNT_MAX || byteCount > TOKENS_BYTES_MAX) {
     const text = `there can be at most ${TOKEN_COUNT_MAX} tokens, and 2 MiB of them: revoke unused ones, or let devices share one`
     throw new HyperbyteError('invalid', text)
   }
-  const names = new Set(command.tokens.map(({ name }) => name))
-  const hashes = new Set(command.tokens.map(({ sha256 }) => sha256))
-  for (const name of names) {
-    if (state.users.has(name)) throw new HyperbyteError('conflict', `a user already has the name ${name}`)
+  for (const { name, sha256 } of added) {
+    if (users.has(name)) throw new HyperbyteError('conflict', `a user already has the name ${name}`)
+    if (byName.has(name)) throw new HyperbyteError('conflict', `token already exists: ${name}`)
+    const twin = byHash.get(sha256)
+    if (twin !== undefined) throw new HyperbyteError('conflict', `the token ${twin.name} already has this value`)
   }
-  for (const { name, sha256 } of tokens) {
-    if (names.has(name)) throw new HyperbyteError('conflict', `token already exists: ${name}`)
-    if (hashes.has(sha256)) throw new HyperbyteError('conflict', `the token ${name} already has this value`)
+  const all = tokens.concat(added)
+  indexes.set(all, {
+    byName: added.reduce((map, token) => withEntry(map, token.name, token), byName),
+    byHash: added.reduce((map, token) => withEntry(map, token.sha256, token), byHash),
+    byteCount,
+  })
+  return all
+}
+
+function withoutToken(tokens: readonly Token[], name: string): readonly Token[] {
+  const { byName, byHash, byteCount } = indexOf(tokens)
+  const token = byName.get(name)
+  if (token === undefined) return tokens
+  const left = tokens.toSpliced(tokens.indexOf(token), 1)
+  indexes.set(left, {
+    byName: withoutEntry(byName, name),
+    byHash: withoutEntry(byHash, token.sha256),
+    byteCount: byteCount - bytesOf(token),
+  })
+  return left
+}
+
+function indexOf(tokens: readonly Token[]): TokenIndex {
+  if (!indexes.has(tokens)) {
+    indexes.set(tokens, {
+      byName: new Map(tokens.map((token) => [token.name, token])),
+      byHash: new Map(tokens.map((token) => [token.sha256, token])),
+      byteCount: tokens.reduce((sum, token) => sum + bytesOf(token), 0),
+    })
   }
-  return { ...state, tokens: all }
+  return indexes.get(tokens)!
 }
 
 /** As JSON, in which the keys, the hash and the times take 132 bytes. */
 function bytesOf({ name, scopes }: Token): number {
   return scopes.reduce((sum, scope) => sum + Buffer.byteLength(scope) + 3, 132 + Buffer.byteLength(name))
-}
-
-export function hasToken({ tokens = [] }: MetaState, name: string): boolean {
-  return tokens.some((token) => token.name === name)
-}
-
-const indexes = new WeakMap<readonly Token[], ReadonlyMap<string, Token>>()
-
-export function findToken({ tokens }: MetaState, sha256: string): Token | undefined {
-  if (tokens === undefined) return undefined
-  if (!indexes.has(tokens)) indexes.set(tokens, new Map(tokens.map((token) => [token.sha256, token])))
-  return indexes.get(tokens)!.get(sha256)
 }

@@ -26,6 +26,7 @@ import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-f
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
 import type { RowDeletions } from './row-deletions.js'
+import { SnapshotRoom } from './snapshot-room.js'
 import { startView } from './start-view.js'
 
 export type DropRecord = Extract<WalRecord, { kind: 'drop' }>
@@ -35,6 +36,7 @@ export class MetadataChanges {
   readonly #deletions: RowDeletions
   readonly #isIndexMirrored: boolean
   readonly #queue = new SerialQueue()
+  readonly #room = new SnapshotRoom()
   /** Drops that the WAL does not have yet. */
   #unlogged: readonly DropRecord[] = []
   /** Called without a pause after each change. */
@@ -55,7 +57,8 @@ export class MetadataChanges {
       // goes on without them: a shorter policy makes room on its full disk.
       const isAlter = command.kind === 'alter-retention-policy'
       if (isAlter) await agreement.catchUp('confirmed-rows', 'this change').catch(() => {})
-      return await agreement.change(this.#complete(command))
+      const completed = this.#complete(command)
+      return await this.#room.admit(this.#state.meta, completed, () => agreement.change(completed))
     }
     return await this.#queue.run(async () => {
       await this.#logDrops()
@@ -186,19 +189,26 @@ export class MetadataChanges {
   /** In a turn, because tiering changes the features too. */
   async #addFeatures(meta: MetaState): Promise<void> {
     const { commits, registry } = this.#state
-    const add = (feature: Feature) =>
-      commits.takeTurn(async () => commits.record([await registry.withFeature(feature)]))
-    if (hasViews(meta)) await add('views')
-    if (hasRollups(meta)) await add('rollups')
-    if (hasTimedBuckets(meta)) await add('timed-buckets')
-    if (repairsOf(meta).some(isRunning)) await add('repairs')
-    if (hasJournals(meta)) await add('journals')
-    if (meta.tokens) await add('tokens')
+    const needed: Feature[] = []
+    if (hasViews(meta)) needed.push('views')
+    if (hasRollups(meta)) needed.push('rollups')
+    if (hasTimedBuckets(meta)) needed.push('timed-buckets')
+    if (repairsOf(meta).some(isRunning)) needed.push('repairs')
+    if (hasJournals(meta)) needed.push('journals')
+    if (meta.tokens) needed.push('tokens')
+    if (needed.length === 0) return
+    await commits.takeTurn(async () => {
+      const stored = await registry.features()
+      const features = [...new Set([...stored, ...needed])]
+      if (features.length > stored.length) await commits.record([{ kind: 'set-features', features }])
+    })
   }
 
-  /** At a clean stop: without tokens, earlier versions can open the directory again. */
+  /** At a clean stop: removes the features that would lock out earlier versions without need. */
   async dropFeature(): Promise<void> {
-    if (this.#state.meta.tokens === undefined) await this.#state.registry.setFeature('tokens', false)
+    const { meta, registry, isReadOnly } = this.#state
+    if (meta.tokens === undefined) await registry.setFeature('tokens', false)
+    if (!isReadOnly) await registry.joinDocuments()
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */

@@ -19,6 +19,7 @@ import { hasDamagedLog, readLevelDb, type StoredEntry } from '../leveldb/read-le
 import { inLayout, isDataFile } from '../parquet/file-path.js'
 import { raftDirectoryOf } from '../ports/agreement.js'
 import type { EngineLog } from '../ports/engine-options.js'
+import { withWholeDocuments } from '../registry/documents/join-document.js'
 import { EntryReader } from '../registry/entry-reader.js'
 import { addMissingDatabases } from '../registry/missing-databases.js'
 import { Registry } from '../registry/registry.js'
@@ -177,7 +178,7 @@ async function rebuildRegistry(
       if (kind === 'points' && database !== '') tables.push({ database, retentionPolicy, measurement: '' })
     }
   }
-  await Registry.restore(next, eachOf(addMissingDatabases(entries, tables)))
+  await Registry.restore(next, eachOf(addMissingDatabases(withWholeDocuments(entries), tables)))
 }
 
 async function* eachOf(entries: readonly StoredEntry[]): AsyncGenerator<StoredEntry> {

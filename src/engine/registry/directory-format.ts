@@ -36,6 +36,8 @@ const FEATURES = [
   'field-names',
   /** There are tokens. A program that does not know them would respond with 401, and collectors would discard their points. */
   'tokens',
+  /** Parts of the metadata have their own keys. A program that does not know them would miss recent changes. Backups do not have this feature. */
+  'metadata-parts',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

@@ -19,6 +19,7 @@
  *   | 'names' 00 table                 | JSON, the dictionary of a wide table, see table-names.ts; a snapshot has none |
  *   | 'cq' 00 database 00 name         | JSON, the last run of a continuous query |     both percent-encoded
  *   | 'views'                          | JSON, StoredChanges of each materialized view |
+ *   | 'meta' or 'views' 00 path        | JSON, a part that has changed since, see documents/join-document.ts; a snapshot has none |
  *   | 'backups'                        | JSON, notes of the last backups, newest first |
  *   | 'clock'                          | JSON, ClockNote: the clocks at the last look of retention |
  *   | 'damage' 00 id                   | JSON, rows that are lost or unreadable |     id as eight hex digits
@@ -37,7 +38,7 @@
  */
 
 import { FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
-import { parseJson, printJson, printState } from './json-with-bigint.js'
+import { parseJson, printJson } from './json-with-bigint.js'
 import type { MetaChange } from './meta-change.js'
 import type { Operation } from './registry-store.js'
 import type { TombstoneEntry } from './tombstone-entry.js'
@@ -46,10 +47,7 @@ import { printTypes, typesKey } from './types-entry.js'
 const SEPARATOR = '\0'
 
 export function* operationsOf(changes: readonly MetaChange[]): Generator<Operation> {
-  // A change of thousands of tables has this one for each, and each would store the lists of all.
-  const lastOfViews = changes.findLastIndex(({ kind }) => kind === 'set-changed-buckets')
-  for (const [i, change] of changes.entries()) {
-    if (change.kind === 'set-changed-buckets' && i < lastOfViews) continue
+  for (const change of changes) {
     if (change.kind === 'put-series') {
       for (const key of seriesKeys(change.database, change.keys)) yield { type: 'put', key, value: NOTHING }
     } else if (change.kind === 'remove-series') {
@@ -103,7 +101,9 @@ function operationOf(
     case 'set-starts':
       return { type: 'put', key: keyBytes('starts'), value: textBytes(String(change.count)) }
     case 'set-meta':
-      return { type: 'put', key: keyBytes('meta'), value: textBytes(printState(change.state)) }
+    case 'set-changed-buckets':
+      // documents/document-batches.ts encodes these.
+      return []
     case 'set-positions':
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
     case 'set-applied':
@@ -142,8 +142,6 @@ function operationOf(
       return { type: 'del', key: keyBytes(`types\0${change.key}`) }
     case 'set-clock-note':
       return { type: 'put', key: keyBytes('clock'), value: textBytes(printJson(change.note)) }
-    case 'set-changed-buckets':
-      return { type: 'put', key: keyBytes('views'), value: textBytes(printJson(change.read())) }
     case 'set-backup-notes':
       return { type: 'put', key: keyBytes('backups'), value: textBytes(printJson(change.notes)) }
     case 'put-run':

@@ -8,21 +8,6 @@ export function printJson(value: unknown): string {
   })
 }
 
-const printed = new WeakMap<object, string>()
-
-/** As `printJson`, for a state that is immutable. Its successor shares most members and list entries, and those are not printed again. */
-export function printState(state: object): string {
-  const members = Object.entries(state).filter(([, value]) => value !== undefined)
-  return `{${members.map(([key, value]) => `${JSON.stringify(key)}:${printOnce(value)}`).join()}}`
-}
-
-function printOnce(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return printJson(value)
-  if (!printed.has(value))
-    printed.set(value, Array.isArray(value) ? `[${value.map(printOnce).join()}]` : printJson(value))
-  return printed.get(value)!
-}
-
 /** `JSON.parse` with a reviver takes five times as long. */
 export function parseJson(text: string): unknown {
   return revive(JSON.parse(text))

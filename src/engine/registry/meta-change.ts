@@ -75,6 +75,7 @@ export type MetaChange =
   | { readonly kind: 'set-flushed'; readonly sequence: bigint }
   | { readonly kind: 'set-deleted'; readonly done: DeletesDone }
   | { readonly kind: 'set-starts'; readonly count: number }
+  /** The registry compares the next state with this one, so it must be immutable. */
   | { readonly kind: 'set-meta'; readonly state: object }
   | { readonly kind: 'set-positions'; readonly positions: unknown }
   | { readonly kind: 'set-applied'; readonly index: number }
@@ -93,7 +94,7 @@ export type MetaChange =
   | { readonly kind: 'put-series'; readonly database: string; readonly keys: Iterable<Uint8Array> }
   | { readonly kind: 'put-run'; readonly database: string; readonly name: string; readonly run: unknown }
   | { readonly kind: 'remove-run'; readonly database: string; readonly name: string }
-  /** `read` is called during the write. */
+  /** `read` is called during the write. Its result must be immutable. */
   | { readonly kind: 'set-changed-buckets'; readonly read: () => unknown }
   | { readonly kind: 'set-backup-notes'; readonly notes: unknown }
   | { readonly kind: 'set-clock-note'; readonly note: unknown }

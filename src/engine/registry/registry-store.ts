@@ -28,6 +28,8 @@ const REVISION_KEY = Buffer.from('revision')
 export const FORMAT_ENTRY: Operation = { type: 'put', key: Buffer.from('format'), value: Buffer.from(formatOf([])) }
 
 export class RegistryStore {
+  /** Called after each failed attempt. Its batch may be in the store or not. */
+  onFailedWrite = (): void => {}
   readonly #directory: string
   readonly #reserve: Reserve
   readonly #witness: Witness | null
@@ -105,6 +107,7 @@ export class RegistryStore {
       await stalls.watch(this.#witness?.noteRegistry(revision))
     } catch (cause) {
       this.#isBroken = true
+      this.onFailedWrite()
       throw translateLevelError(cause, 'the registry cannot be written')
     }
   }

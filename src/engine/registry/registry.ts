@@ -12,6 +12,8 @@ import type { Witness } from '../disk/witness.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type Feature, parseFeatures } from './directory-format.js'
+import { DocumentBatches } from './documents/document-batches.js'
+import { isDocumentName } from './documents/document-shapes.js'
 import { parseTombstone } from './encode-changes.js'
 import { EntryReader } from './entry-reader.js'
 import type { FileEntry } from './file-entry.js'
@@ -25,7 +27,14 @@ import type {
   RedoEntry,
   TierNote,
 } from './meta-change.js'
-import { featureRemover, kindOf, type RegistryEntry, type RemovedFile, removedFileOf } from './registry-entry.js'
+import {
+  featureRemover,
+  kindOf,
+  type RegistryEntry,
+  type RemovedFile,
+  removedFileOf,
+  withText,
+} from './registry-entry.js'
 import { FORMAT_ENTRY, RegistryStore, restoreStore, type Snapshot } from './registry-store.js'
 import type { TombstoneEntry } from './tombstone-entry.js'
 import type { TypesEntry } from './types-entry.js'
@@ -38,7 +47,7 @@ const YIELDED_FIELDS_MAX = 2 ** 15
 export interface RegistrySnapshot {
   flushedSequence(): Promise<bigint>
   files(): AsyncIterable<FileEntry>
-  /** All entries, sorted by key. Each has its own names, as all releases read it. */
+  /** All entries, sorted by key. Each has its own names, and each document is whole, as all releases read them. */
   entries(): AsyncIterable<RegistryEntry>
   close(): Promise<void>
 }
@@ -53,6 +62,9 @@ export interface RegistryParts {
 export class Registry {
   /** Whether long lists of names may refer to dictionaries, which locks out earlier releases. */
   mayEncodeNames = (): boolean => false
+  /** Whether the changed parts of a large document may get their own keys. That locks out earlier releases until `joinDocuments`. */
+  maySplitDocuments = (): boolean => false
+  readonly #documents: DocumentBatches
   readonly #directory: string
   readonly #witness: Witness | null
   readonly #store: RegistryStore
@@ -65,6 +77,7 @@ export class Registry {
     this.#directory = directory
     this.#store = store
     this.#witness = witness
+    this.#documents = new DocumentBatches(store, () => this.features())
   }
 
   /** Throws `locked`, `no-space` and `corrupt`, and `unsupported` when the format is newer than this program. */
@@ -105,6 +118,7 @@ export class Registry {
     const range = () => this.#store.range('file', snapshot)
     const all = () => this.#store.all(snapshot)
     const openReader = () => this.#openReader(snapshot)
+    const documents = this.#documents.byName
     return {
       flushedSequence: async () => BigInt((await text('flushed')) ?? '0'),
       async *files() {
@@ -113,10 +127,14 @@ export class Registry {
       },
       async *entries() {
         const reader = await openReader()
-        const rewrite = featureRemover(['field-names'])
+        const rewrite = featureRemover(['field-names', 'metadata-parts'])
         for await (const [key, value] of all()) {
           const entry = rewrite({ key, value })
-          if (entry !== null && kindOf(entry) !== 'names') yield reader.withOwnNames(entry)
+          if (entry === null) continue
+          const kind = kindOf(entry)
+          if (isDocumentName(kind)) {
+            if (!key.includes(0)) yield withText(entry, (await documents[kind].textIn(snapshot))!)
+          } else if (kind !== 'names') yield reader.withOwnNames(entry)
         }
       },
       close: () => snapshot.close(),
@@ -161,7 +179,7 @@ export class Registry {
   }
 
   async metaState(): Promise<unknown> {
-    return await this.#json('meta')
+    return await this.#documents.byName.meta.read()
   }
 
   /** null = nothing was received from another node. */
@@ -281,7 +299,7 @@ export class Registry {
   }
 
   async changedBuckets(): Promise<unknown> {
-    return parseJson((await this.#store.text('views')) ?? '[]')
+    return (await this.#documents.byName.views.read()) ?? []
   }
 
   /** null = retention has not looked at the clocks yet. */
@@ -332,8 +350,19 @@ export class Registry {
    */
   apply(changes: readonly MetaChange[]): Promise<void> {
     return this.#inTurn(async () => {
-      await this.#store.write(() => operationsWithNames(this.#nameStore, changes, this.mayEncodeNames()))
+      await this.#store.write(async () => {
+        const batch = await this.#documents.encode(changes, this.maySplitDocuments())
+        return chain(batch.operations, await operationsWithNames(this.#nameStore, batch.changes, this.mayEncodeNames()))
+      })
       for (const change of changes) if (change.kind === 'set-flushed') this.#flushedSequence = change.sequence
+    })
+  }
+
+  /** At a clean stop: stores each document whole from now on, so that earlier releases can open the directory. */
+  joinDocuments(): Promise<void> {
+    this.maySplitDocuments = () => false
+    return this.#inTurn(async () => {
+      if ((await this.features()).includes('metadata-parts')) await this.#store.write(() => this.#documents.join())
     })
   }
 
@@ -378,4 +407,8 @@ export class Registry {
   async #json<T>(key: string): Promise<T | null> {
     return parseJson((await this.#store.text(key)) ?? 'null') as T | null
   }
+}
+
+function* chain<T>(...lists: Iterable<T>[]): Generator<T> {
+  for (const list of lists) yield* list
 }

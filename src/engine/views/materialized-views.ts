@@ -1,6 +1,6 @@
 /**
  * Gives the materialized views their turns, and reports their state. In a turn, each node hands its changed buckets over to the
- * metadata. Then the leader runs steps of all views in rotation. The program that opened the engine starts a turn each second.
+ * metadata. Then the leader runs steps in rotation, of the views that have work. The program that opened the engine starts a turn each second.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,12 +22,14 @@ import { printDispute } from '../query/rollups/late-values.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { printView, viewQueryOf } from '../query/views/view-query.js'
+import { cutBefore } from '../state/views/bucket-cuts.js'
+import type { ListedView } from '../state/views/changed-buckets.js'
 import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewChanges } from '../state/views/view-changes.js'
 import { errorText } from './compute-runs.js'
 import { bytesOfGroups, groupsHeldBy, waitingRanges } from './expiry-hold.js'
 import { isFloorAhead, planRewind } from './plan-rewind.js'
-import { advance, runStep, type ViewParts } from './run-step.js'
+import { advance, currentView, runStep, type ViewParts } from './run-step.js'
 
 const TURN_MS = 1000
 const POLL_MS = 50
@@ -60,6 +62,8 @@ class Attempts {
 export class MaterializedViews {
   readonly #parts: ViewParts
   readonly #attempts = new WeakMap<ViewChanges, Attempts>()
+  /** Those with a `serverError`. */
+  readonly #failed = new Set<Attempts>()
   readonly #turns = new SerialQueue()
   #stepCount = 0
   #writtenCount = 0
@@ -149,22 +153,41 @@ export class MaterializedViews {
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
     const countBefore = clientCount()
     const startMs = options.monotonicMs()
-    for (const view of changedBuckets.views()) await this.#attempt(view, signal, () => this.#handOver(view))
-    const workMs = options.monotonicMs()
-    const idle = new Set<Attempts>()
-    let isWorkLeft = false
-    while (!signal.aborted && options.agreement?.isLeader !== false) {
-      const busy = changedBuckets.views().filter((view) => !idle.has(this.#attemptsOf(view)))
-      const [next] = busy.sort((a, b) => this.#attemptsOf(a).lastStep - this.#attemptsOf(b).lastStep)
-      if (next === undefined) break
-      isWorkLeft = options.monotonicMs() >= workMs + TURN_MS
-      if (isWorkLeft) break
-      if (!(await this.#attempt(next, signal, () => this.#step(next, signal)))) idle.add(this.#attemptsOf(next))
+    let isHandedOver = false
+    for (const view of changedBuckets.views().filter((each) => this.#hasChanges(each))) {
+      if (await this.#attempt(view, signal, () => this.#handOver(view))) isHandedOver = true
     }
-    for (const attempts of changedBuckets.views().map((view) => this.#attemptsOf(view))) {
-      if (attempts.pausedUntilMs <= startMs) attempts.serverError = null
+    if (isHandedOver) await changedBuckets.save()
+    const isWorkLeft = await this.#runSteps(signal)
+    for (const attempts of this.#failed) {
+      if (attempts.pausedUntilMs > startMs) continue
+      attempts.serverError = null
+      this.#failed.delete(attempts)
     }
     return isWorkLeft && clientCount() === countBefore
+  }
+
+  /** Round robin, beginning with the view that has waited longest. Returns whether the time of the turn was too short. */
+  async #runSteps(signal: AbortSignal): Promise<boolean> {
+    const { state } = this.#parts
+    const { agreement, monotonicMs } = state.options
+    const mayRun = (): boolean => !signal.aborted && agreement?.isLeader !== false
+    if (!mayRun()) return false
+    const endMs = monotonicMs() + TURN_MS
+    const nowNs = state.options.nowNs()
+    const queue = state.changedBuckets
+      .views()
+      .filter((view) => !isIdle(view, nowNs))
+      .map((view) => ({ view, lastStep: this.#attemptsOf(view).lastStep }))
+      .sort((a, b) => a.lastStep - b.lastStep)
+    for (const next of queue) {
+      if (!mayRun()) return false
+      const view = currentView(state, next.view)
+      if (view === null || isIdle(view, state.options.nowNs())) continue
+      if (monotonicMs() >= endMs) return true
+      if (await this.#attempt(view, signal, () => this.#step(view, signal))) queue.push(next)
+    }
+    return false
   }
 
   /** Lets programs without views open the directory again, once neither the metadata nor the WAL needs them. */
@@ -189,18 +212,24 @@ export class MaterializedViews {
       if (signal.aborted) return false
       if (attempts.serverError === null) this.#log(view, errorText(error))
       attempts.serverError = errorText(error)
+      this.#failed.add(attempts)
       attempts.pausedUntilMs = monotonicMs() + PAUSE_MS
       return false
     }
   }
 
-  async #handOver(view: PlacedView): Promise<boolean> {
-    const { changedBuckets } = this.#parts.state
-    const changes = changedBuckets.of(view.database, view.definition)
+  #hasChanges({ changes, progress }: ListedView): boolean {
+    return changes.changed.list.size > 0 || this.#hasLoss(changes) || changes.floorNs > progress.floorNs
+  }
+
+  /** A loss waits on this node until all nodes can keep rows. */
+  #hasLoss({ lost }: ViewChanges): boolean {
+    return lost.list.size > 0 && this.#parts.state.changedBuckets.areRowsKept
+  }
+
+  async #handOver(view: ListedView): Promise<boolean> {
     const attempts = this.#attemptsOf(view)
-    const { floorNs, revision, changed, deleted, lost } = changes
-    const hasLoss = changedBuckets.areRowsKept && lost.list.size > 0
-    if (changed.list.size === 0 && !hasLoss && floorNs <= view.progress.floorNs) return false
+    const { floorNs, revision, changed, deleted, lost } = view.changes
     const isGathering = revision !== attempts.seenRevision && ++attempts.gatheredTurns < GATHER_TURNS_MAX
     attempts.seenRevision = revision
     if (isGathering) return false
@@ -212,9 +241,7 @@ export class MaterializedViews {
           return advance(this.#parts, view, { kind: 'wake', buckets, floorNs, missing })
         }),
       )
-    // A loss waits here until all nodes can keep rows.
-    await (hasLoss ? lost.handOver(wake) : wake(NO_BUCKETS))
-    await changedBuckets.save()
+    await (this.#hasLoss(view.changes) ? lost.handOver(wake) : wake(NO_BUCKETS))
     return true
   }
 
@@ -319,4 +346,11 @@ export class MaterializedViews {
   #log({ database, definition }: PlacedView, error: string): void {
     this.#parts.state.options.log.warn('materialized view failed', { database, view: definition.name, error })
   }
+}
+
+/** Whether a step would certainly find nothing to do: no bucket waits or has ended, and nothing is in the future or outdated. */
+function isIdle({ definition, progress }: PlacedView, nowNs: bigint): boolean {
+  if (progress.waiting.size > 0 || progress.floorNs > nowNs) return false
+  if (definition.rollup !== undefined && !definition.rollup.isTimed) return false
+  return progress.completeNs === cutBefore(viewQueryOf(definition).window, nowNs)
 }

@@ -125,7 +125,8 @@ export async function advance(
   await propose({ kind: 'advance-view', database, name: definition.name, createdNs: definition.createdNs, step })
 }
 
-function currentView(state: ViewState, { database, definition }: PlacedView): PlacedView | null {
+/** The view with its latest progress; null when it is gone. */
+export function currentView(state: ViewState, { database, definition }: PlacedView): PlacedView | null {
   const view = state
     .database(database)
     ?.views?.find(

@@ -10,7 +10,7 @@ import { ALL_TIME, earlier, intersection, later, type TimeRange } from '../../do
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../../metadata/bucket-list.js'
 import { keptByMeasurement } from '../../metadata/kept-list.js'
 import { hasViews, type MaterializedView, type ViewDefinition } from '../../metadata/materialized-view.js'
-import { KEPT_ROWS_LEVEL, type MetaCommand } from '../../metadata/meta-state.js'
+import { KEPT_ROWS_LEVEL, type MetaCommand, type MetaState } from '../../metadata/meta-state.js'
 import type { ShardGroup } from '../../metadata/shard-groups.js'
 import { viewQueryOf } from '../../query/views/view-query.js'
 import type { MetaChange } from '../../registry/meta-change.js'
@@ -37,6 +37,11 @@ interface StoredChanges extends Pick<ViewDefinition, 'name' | 'createdNs'> {
   readonly dropped?: Pick<DroppedView, 'sourcePolicy' | 'targetPolicy'>
 }
 
+export interface ListedView extends MaterializedView {
+  readonly database: string
+  readonly changes: ViewChanges
+}
+
 interface BucketState extends Metadata {
   readonly commits: Pick<FileCommits, 'takeTurn' | 'record'>
 }
@@ -46,6 +51,9 @@ export class ChangedBuckets {
   readonly #state: BucketState
   /** By `keyOf`. A snapshot of the metadata replaces the objects of all definitions, so they cannot be the keys. */
   readonly #byView = new Map<string, ViewChanges>()
+  /** The registry skips an entry that is the same object as before. */
+  readonly #entries = new WeakMap<ViewChanges, StoredChanges>()
+  #listed: { readonly databases: MetaState['databases']; readonly views: readonly ListedView[] } | null = null
   #isAnyStored = false
 
   constructor(state: BucketState) {
@@ -82,9 +90,14 @@ export class ChangedBuckets {
   }
 
   /** The views of all databases, in order of creation. */
-  views(): (MaterializedView & { readonly database: string })[] {
-    const databases = [...this.#state.meta.databases.values()]
-    return databases.flatMap(({ name, views = [] }) => views.map((view) => ({ database: name, ...view })))
+  views(): readonly ListedView[] {
+    const { databases } = this.#state.meta
+    if (this.#listed?.databases === databases) return this.#listed.views
+    const views = [...databases.values()].flatMap(({ name: database, views = [] }) =>
+      views.map((view) => ({ database, changes: this.of(database, view.definition), ...view })),
+    )
+    this.#listed = { databases, views }
+    return views
   }
 
   of(database: string, view: Pick<ViewDefinition, 'name' | 'createdNs'>): ViewChanges {
@@ -197,6 +210,7 @@ export class ChangedBuckets {
 
   /** Forgets the changes of the views that no longer exist. */
   forgetDropped(): void {
+    if (this.views().length === this.#byView.size) return
     const keys = new Set(this.views().map(({ database, definition }) => keyOf(database, definition)))
     for (const key of this.#byView.keys()) if (!keys.has(key)) this.#byView.delete(key)
   }
@@ -220,17 +234,24 @@ export class ChangedBuckets {
     const views = this.views()
     const restoreCount = meta.restores?.length ?? 0
     this.forgetDropped()
-    const stored = views.map(({ database, definition: { name, createdNs } }): StoredChanges => {
-      const { changed, deleted, lost, floorNs } = this.of(database, { name, createdNs })
-      const lists = { buckets: changed.list, deleted: deleted.list, lost: lost.list }
-      return { database, name, createdNs, floorNs, restoreCount, ...lists }
-    })
+    const stored = views.map((view) => this.#entryOf(view, restoreCount))
     for (const { sourcePolicy, targetPolicy, ...view } of this.droppedViews.list(meta)) {
       const dropped = { sourcePolicy, targetPolicy }
       stored.push({ buckets: NO_BUCKETS, floorNs: ALL_TIME.startNs, restoreCount, dropped, ...view })
     }
     this.#isAnyStored = stored.length > 0
     return stored
+  }
+
+  #entryOf({ database, definition: { name, createdNs }, changes }: ListedView, restoreCount: number): StoredChanges {
+    const { changed, deleted, lost, floorNs } = changes
+    const last = this.#entries.get(changes)
+    const hasSameLists = last?.buckets === changed.list && last.deleted === deleted.list && last.lost === lost.list
+    if (hasSameLists && last.floorNs === floorNs && last.restoreCount === restoreCount) return last
+    const lists = { buckets: changed.list, deleted: deleted.list, lost: lost.list }
+    const entry = { database, name, createdNs, floorNs, restoreCount, ...lists }
+    this.#entries.set(changes, entry)
+    return entry
   }
 
   /** The parts of the range that lie in shard groups with this measurement. */

@@ -15,9 +15,12 @@ class PendingBuckets {
   #buckets = new Map<string, RangeSet>()
   /** These are on their way into the metadata. */
   #leaving = NO_BUCKETS
+  #list: BucketList | null = NO_BUCKETS
 
+  /** Returns the same object until the buckets change. */
   get list(): BucketList {
-    return addBuckets(this.#buckets, this.#leaving)
+    this.#list ??= addBuckets(this.#buckets, this.#leaving)
+    return this.#list
   }
 
   /** Without those that are leaving. */
@@ -29,6 +32,7 @@ class PendingBuckets {
     if (ranges.length === 0) return
     const set = rangeSetOf([...this.rangesOf(measurement), ...ranges])
     this.#buckets.set(measurement, coarsenRanges(set, RANGE_COUNT_MAX))
+    this.#list = null
   }
 
   addAll(buckets: BucketList): void {
@@ -46,6 +50,7 @@ class PendingBuckets {
       throw error
     } finally {
       this.#leaving = NO_BUCKETS
+      this.#list = null
     }
   }
 }
