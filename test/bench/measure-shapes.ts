@@ -60,7 +60,8 @@ export async function measureShape(kinds: ServerKind[], options: ShapeOptions): 
   const size = Math.ceil(DIMENSIONS[dimension].size * scale)
   const small = await runOnce(kinds.at(-1)!, options, size)
   const large: ShapeRun[] = []
-  for (const kind of setup === 'single' ? kinds : kinds.slice(-1)) large.push(await runOnce(kind, options, 10 * size))
+  const hasReference = setup === 'single' && !('isOursOnly' in DIMENSIONS[dimension])
+  for (const kind of hasReference ? kinds : kinds.slice(-1)) large.push(await runOnce(kind, options, 10 * size))
   return { dimension, setup, size, small, large }
 }
 
@@ -101,6 +102,8 @@ class Operations {
     if (this.#setup === 'cluster') this.#cluster = await BenchCluster.start(this.#kind, this.#folder, this.#proxies)
     this.#nodes = this.#cluster?.nodes ?? [await BenchServer.start(this.#kind, this.#folder, 'settle')]
     const load = await this.#load(dimension, size)
+    if (dimension.definitions)
+      await this.#measure('the definitions', () => this.#askAll(dimension.definitions!(size, DATABASE)))
     if (dimension.deletes) await this.#measure('the deletes', () => this.#askAll(dimension.deletes!(size)))
     await this.#restart()
     await this.#repeat('narrow queries', (i) => `SELECT mean(v) FROM probe WHERE id = '${i}'`)

@@ -21,6 +21,7 @@ const PARTS = [
   'growth',
   'churn',
   'tokens',
+  'tenants',
   'neighbours',
   'forms',
   'shapes',
@@ -118,6 +119,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          churn (memory while a million series come and go; --scale multiplies them);
                          tokens (devices with a token each against one user; --scale multiplies the requests);
                          neighbours (small writes beside each kind of heavy work; --scale multiplies rows and time);
+                         tenants (100 and 1000 with a rollup each, and 10,000 users; --scale multiplies them);
                          version (time of --version); backup; import; backfill;
                          archive (fleet beside backup --log, and its restore; --scale multiplies a round);
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);

@@ -41,6 +41,7 @@ import { measureShape } from './measure-shapes.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
 import { measureStatements, STATEMENT_LOADS } from './measure-statements.js'
+import { measureTenants } from './measure-tenants.js'
 import { measureTier } from './measure-tier.js'
 import { measureTokens } from './measure-tokens.js'
 import { measureTrickle } from './measure-trickle.js'
@@ -200,6 +201,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('neighbours')) {
     announce('small writes beside heavy work')
     measured.neighbours = await measureNeighbours(withoutStallProbe(kinds.at(-1)!), { ...run, repository: REPOSITORY })
+  }
+  if (has('tenants')) {
+    announce('many tenants')
+    measured.tenants = await measureTenants(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('churn')) {
     announce('series that come and go')

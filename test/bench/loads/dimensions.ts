@@ -8,8 +8,12 @@ export type Dimension = {
   lines(size: number): Iterable<string>
   /** Further databases get the same lines. */
   databaseCount?(size: number): number
+  /** They run after the writes. */
+  definitions?(size: number, database: string): Iterable<string>
   /** They run after the flush. */
   deletes?(size: number): Iterable<string>
+  /** InfluxDB does not know its statements. */
+  isOursOnly?: true
 }
 
 export const START_S = 1_700_100_000
@@ -21,7 +25,13 @@ export const DIMENSIONS = {
   'field-sets': { size: 10_000, lines: (size) => sparse(40, size, 30) },
   'shard-groups': { size: 26, lines: (size) => weeks(200, size) },
   turnover: { size: 26, lines: turnover },
-  databases: { size: 20, lines: () => metrics(5, 2, 10), databaseCount: (size) => size },
+  databases: { size: 100, lines: () => metrics(5, 2, 10), databaseCount: (size) => size },
+  users: {
+    size: 1000,
+    lines: () => metrics(5, 2, 10),
+    definitions: (length, database) => Array.from({ length }, (_, i) => createUser(`device${i}`, database)),
+    isOursOnly: true,
+  },
   deletes: {
     size: 100,
     lines: () => metrics(1, 10, 2000),
@@ -33,6 +43,14 @@ export const DIMENSIONS = {
 } satisfies Record<string, Dimension>
 
 export type DimensionName = keyof typeof DIMENSIONS
+
+export const USER_PASSWORD = 'secret'
+/** It has bcrypt's lowest cost, so that hashing does not hide all other work. */
+const USER_HASH = '$2b$04$WMUWqKy6S99ulxnyYJqW.eSYAZknnMjF81hCo75lGXUStYbc.aOAu'
+
+export function createUser(name: string, database: string): string {
+  return `CREATE USER ${name} WITH PASSWORD HASH '${USER_HASH}'; GRANT ALL ON ${database} TO ${name}`
+}
 
 /** One host after the other reports all its metrics, as with Prometheus. */
 function* metrics(measurementCount: number, hostCount: number, roundCount: number): Generator<string> {

@@ -30,6 +30,7 @@ import type { ShapeResult } from '../measure-shapes.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
 import type { StatementsResult } from '../measure-statements.js'
+import type { TenantsResult } from '../measure-tenants.js'
 import type { TierResult } from '../measure-tier.js'
 import type { TokensResult } from '../measure-tokens.js'
 import type { TrickleResult } from '../measure-trickle.js'
@@ -56,6 +57,7 @@ import {
 import { shapeRows } from './shape-rows.js'
 import { sqlRows } from './sql-rows.js'
 import { statementRows } from './statement-rows.js'
+import { tenantRows } from './tenant-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
@@ -80,6 +82,7 @@ export type Measurements = {
   growth?: GrowthResult[]
   tokens?: TokensResult
   neighbours?: NeighbourResult[]
+  tenants?: TenantsResult
   churn?: ChurnResult
   shapes?: ShapeResult[]
   forms?: FormResult[]
@@ -125,6 +128,7 @@ export function renderReport(measured: Measurements): string {
     ...growthRows(measured.growth),
     ...tokenRows(measured.tokens),
     ...neighbourRows(measured.neighbours),
+    ...tenantRows(measured.tenants),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),
