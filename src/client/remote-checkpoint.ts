@@ -5,6 +5,7 @@
 
 import type { Checkpoint, CheckpointInfo } from '../engine/index.js'
 import { ClientError } from './client-error.js'
+import { type RunDocument, readRun } from './documents/log-state.js'
 import type { HttpClient } from './http-client.js'
 
 const PATH = '/api/v1/checkpoints'
@@ -26,6 +27,7 @@ interface CheckpointDocument {
   /** Absent when the records have no notes. */
   readonly run?: string
   readonly first_run?: string
+  readonly runs?: readonly RunDocument[]
   readonly files: number
   readonly file_bytes: string
 }
@@ -50,6 +52,7 @@ export class RemoteCheckpoint implements Checkpoint {
       flushedSequence: BigInt(document.flushed_sequence),
       lastSequence: BigInt(document.last_sequence),
       ...(document.run !== undefined && { position: { run: document.run, firstRun: document.first_run! } }),
+      runs: document.runs?.map(readRun) ?? [],
       fileCount: document.files,
       fileByteCount: Number(document.file_bytes),
     }

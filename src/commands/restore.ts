@@ -17,7 +17,9 @@ export default class Restore extends BaseCommand {
 
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that set stays for seven days. Only --into restores users, because the other ways must not bring back a login that you have removed from the target.
 
-To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the repository does not reach --at, --if-exists replace refuses to discard newer points; any other restore warns.
+To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the archive does not reach --at, the restore ends earlier and exits with code 3, and --if-exists replace changes nothing. Without an archive it only warns, but does not discard newer points.
+
+A restored server, a copy and a snapshot that was put back each begin a timeline. --host and --data-dir take the timeline of the target, and --into the one that was alive at that moment. If several could be meant, the command lists the --set for each.
 
 A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL: ClickHouse restores the rows, and DIR gets the metadata.
 
@@ -26,7 +28,7 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 Run the same command again to resume an interrupted restore.
 
 EXIT CODES
-  0 done   2 wrong flags   3 some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
+  0 done   2 wrong flags, or the timeline or zone is unclear   3 --at was not reached, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
   6 no such repository, set, database or measurement   7 the target is not empty, replacing it would lose points, or a newer version wrote the set   8 the set is damaged
   9 a server holds the directory, or another process prunes the repository   11 not enough space`
@@ -45,13 +47,13 @@ EXIT CODES
       default: 'latest',
       helpGroup: 'SELECTION',
       helpValue: 'latest|ID',
-      summary: 'The set to restore; with --at, any set of the history that you mean.',
+      summary: 'The set to restore; with --at, a set of the timeline that you mean.',
     }),
     at: Flags.custom<Moment>({ parse: parseMoment })({
       helpGroup: 'SELECTION',
       helpValue: 'TIME|latest',
       summary:
-        'Restore the state of this moment, from a set and the WAL after it. latest: the end of the archived WAL.',
+        'Restore the state of this moment, from a set and the WAL after it. latest: the end of the archived WAL. A time without a zone is in UTC.',
     }),
     ...selectionFlags,
     measurement: Flags.string({
@@ -133,6 +135,12 @@ EXIT CODES
       default: 'fail' as const,
       helpGroup: 'BEHAVIOUR',
       summary: 'What to do when the database exists; merge: restored rows win.',
+    }),
+    'discard-unarchived': Flags.boolean({
+      dependsOn: ['into'],
+      helpGroup: 'BEHAVIOUR',
+      summary:
+        'With --if-exists replace, do not first archive the last changes of the old directory. They are then lost.',
     }),
     verify: Flags.boolean({
       default: true,

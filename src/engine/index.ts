@@ -14,7 +14,7 @@ export {
   unfinishedRestore,
   unfinishedSwitch,
 } from './backup/inspect-data-directory.js'
-export { type LogSource, type LogState, openSurvivingWal } from './backup/log-source.js'
+export { LOG_PAGE_BYTES, type LogSource, type LogState, openSurvivingWal } from './backup/log-source.js'
 export { MetadataReplay } from './backup/metadata-replay.js'
 export { openRestored, restoreDataDirectory, rewriteRegistry } from './backup/restore-data-directory.js'
 export { metadataOf, withMetadata } from './backup/restored-metadata.js'
@@ -160,7 +160,7 @@ export { leaveCluster } from './recovery/leave-cluster.js'
 export { missingRegistry } from './recovery/missing-stores.js'
 export { checkWritable, userName } from './recovery/owners.js'
 export { type RepairOutcome, repairStores } from './recovery/repair-stores.js'
-export { abandonWal } from './recovery/wal-place.js'
+export { abandonWal, walDirectoryOf } from './recovery/wal-place.js'
 export { bytesIn, type FileEntry, hasRowsOf, rowsIn, tablesIn } from './registry/file-entry.js'
 export { parseJson, printJson } from './registry/json-with-bigint.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
@@ -214,6 +214,7 @@ export {
   decodeRecord,
   placeholderRecord,
   type RecordHead,
+  readReceived,
   readRecordHead,
   splitRecords,
 } from './wal/wal-record.js'

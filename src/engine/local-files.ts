@@ -106,11 +106,15 @@ export class LocalFiles implements FileStore {
     try {
       // Without a WAL a checkpoint contains only the rows in Parquet files.
       if (state.options.durability === 'none') await flusher.flushLog()
-      if (repository === null) return await openCheckpoint(state, { silentNodes, runs: [] })
+      const open = (): Promise<Checkpoint> => {
+        const runs = state.redo.isOn ? state.redo.origin.runs : []
+        return openCheckpoint(state, { silentNodes, runs, isContinued: repository !== null && runs.length > 0 })
+      }
+      if (repository === null) return await open()
       return await changes.between(() =>
         state.commits.takeTurn(async () => {
           await state.redo.prepareSet(repository)
-          return await openCheckpoint(state, { silentNodes, runs: state.redo.isOn ? state.redo.origin.runs : [] })
+          return await open()
         }),
       )
     } finally {

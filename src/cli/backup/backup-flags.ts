@@ -8,7 +8,7 @@ import type { SetChoice } from '../../operations/restore/choose-set.js'
 import { OperationError } from '../failure/operation-error.js'
 import { parseDurationFlag } from '../flags/parse-duration-flag.js'
 import { parseSizeFlag } from '../flags/parse-size-flag.js'
-import { parseTimeFlag } from '../flags/parse-time-flag.js'
+import { lacksZone, parseTimeFlag } from '../flags/parse-time-flag.js'
 
 const SELECTION = 'SELECTION'
 const LOCATION = 'LOCATION'
@@ -17,13 +17,15 @@ const BEHAVIOUR = 'BEHAVIOUR'
 const durationFlag = Flags.custom<number>({ parse: parseDurationFlag, helpValue: 'DURATION' })
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
 
-export type Moment = Extract<SetChoice, { kind: 'at' | 'end' | 'place' }>
+export type Moment = Extract<SetChoice, { kind: 'at' | 'end' | 'place' }> & { readonly lacksZone?: true }
 
 /** `restore --at` */
 export async function parseMoment(text: string): Promise<Moment> {
   const place = parsePlace(text)
   if (place !== null) return { kind: 'place', ...place }
-  return text === 'latest' ? { kind: 'end' } : { kind: 'at', timeNs: await parseTimeFlag(text) }
+  return text === 'latest'
+    ? { kind: 'end' }
+    : { kind: 'at', timeNs: await parseTimeFlag(text), ...(lacksZone(text) && { lacksZone: true }) }
 }
 
 export const repoFlag = {

@@ -8,7 +8,7 @@ import type { Restored } from './run-restore-command.js'
 /** Whether some data of the set was left out. */
 export function isPartial({ rowOutcome, missingFiles, shortfall, endedRepairs = [] }: Restored): boolean {
   if (endedRepairs.length > 0) return true
-  if (missingFiles.length > 0 || shortfall?.isDamage) return true
+  if (missingFiles.length > 0 || shortfall?.isFailure) return true
   return rowOutcome !== null && (rowOutcome.expiredRows > 0 || rowOutcome.leftOut.length > 0)
 }
 
@@ -23,22 +23,30 @@ export function describeLosses({ removedDatabases, rowOutcome }: Restored): stri
 
 export function describeRestored(restored: Restored, isDryRun: boolean): string {
   if (restored.clickhouseDatabase !== undefined) return describeTables(restored, isDryRun)
-  const { set, time, files, bytes, rows, logRecords, replaced, removedDatabases, elapsedMs, place, rowOutcome } =
-    restored
+  const { set, files, bytes, rows, logRecords, replaced, removedDatabases, elapsedMs, place, rowOutcome } = restored
   const log = logRecords === 0 ? '' : `, and ${formatCounted(logRecords, 'record')} of the WAL`
   const bound = restored.isRowCountExact ? '' : 'at most '
   // The set's count includes rows that the restore did not select, so the count of written rows replaces it.
   const count = rowOutcome === null || isDryRun ? `${bound}${formatCounted(rows, 'row')} in ` : ''
   const size = `${count}${formatCounted(files, 'file')}, ${formatBytes(bytes)}${log}`
   if (isDryRun) return describePlan(restored, size)
-  const lines = [`restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`, `  as of ${time}`]
+  const lines = [
+    `restored ${set} into ${place} in ${formatSeconds(elapsedMs / 1000)}: ${size}`,
+    ...describeMoment(restored),
+  ]
   if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))
   pushAll(lines, describeLacks(restored))
   if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
+  if (restored.archivedRecords)
+    lines.push(`  first archived ${formatCounted(restored.archivedRecords, 'record')} of the old database`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
     lines.push(`  removed, because the set does not hold them: ${removedDatabases.join(', ')}`)
   return lines.join('\n')
+}
+
+function describeMoment({ time, timeline }: Restored): string[] {
+  return [`  as of ${time}`, ...(timeline === undefined ? [] : [`  on the timeline of ${timeline}`])]
 }
 
 function describeTables(
@@ -62,8 +70,8 @@ function describeLacks({ missingFiles, isFromTier, newerArchive }: Restored): st
 }
 
 function describePlan(restored: Restored, size: string): string {
-  const { set, time, bytes, replaced, removedDatabases, place, rowOutcome } = restored
-  const lines = [`would restore ${set} into ${place}: ${size}`, `  as of ${time}`]
+  const { set, bytes, replaced, removedDatabases, place, rowOutcome } = restored
+  const lines = [`would restore ${set} into ${place}: ${size}`, ...describeMoment(restored)]
   pushAll(lines, describeLacks(restored))
   if (rowOutcome === null) {
     if (replaced) lines.push('  the old database would be replaced')
@@ -102,6 +110,8 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     set: outcome.set,
     time: outcome.time,
     is_time_reached: outcome.shortfall === undefined,
+    timeline: outcome.timeline ?? null,
+    archived_records: outcome.archivedRecords ?? 0,
     newer_archive: outcome.newerArchive ?? null,
     files: outcome.files,
     bytes: String(outcome.bytes),

@@ -33,6 +33,7 @@ import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
 import { type Moment, type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
+import { checkZone } from './check-zone.js'
 import { openRepoStore } from './open-repo-store.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 import { readTierOptions, runFromTier } from './restore-with-tier.js'
@@ -57,6 +58,7 @@ export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, Pac
   readonly 'passphrase-file'?: string
   readonly 'if-exists': IfExists
   readonly 'skip-damaged': boolean
+  readonly 'discard-unarchived'?: boolean
   readonly verify: boolean
   readonly 'read-data'?: number
   readonly resume: boolean
@@ -111,6 +113,10 @@ async function restore(flags: RestoreFlags, program: string): Promise<Restored> 
   // A repository may have a folder with backups of InfluxDB beside its own files.
   if (!existsSync(join(flags.repo, ROOT_KEY))) refuseInfluxFiles(flags.repo, 'missing')
   const store = await openRepoStore({ ...flags, repo: flags.repo })
+  if (flags.at?.kind === 'at' && flags.at.lacksZone) {
+    const reading = await checkZone(store, flags.at.timeNs)
+    if (!flags.quiet) talk.note(reading)
+  }
   const progress = ProgressReporter.fromFlags(flags)
   try {
     const outcome = await runInterruptible(
@@ -124,6 +130,7 @@ async function restore(flags: RestoreFlags, program: string): Promise<Restored> 
           renames: { database: flags['to-database'] ?? null, retentionPolicy: flags['to-rp'] ?? null },
           isResumed: flags.resume,
           isSkippingDamaged: flags['skip-damaged'],
+          isDiscarding: flags['discard-unarchived'] === true,
           isVerified: flags.verify,
           isDryRun: flags['dry-run'],
           jobCount: flags.jobs,

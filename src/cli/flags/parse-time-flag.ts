@@ -7,7 +7,9 @@ import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { OperationError } from '../failure/operation-error.js'
 
 const EPOCH_UNIT_NS = { ns: 1n, u: 1000n, us: 1000n, ms: 1_000_000n, s: 1_000_000_000n } as const
-const CALENDAR = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?::(\d{2})(?:\.(\d{1,9}))?)?)?(Z|[+-]\d{2}:\d{2})?$/i
+/** `psql` prints the offset as `+01`, and `date` as `+0100`. `date -Ins` has a comma before the fraction. */
+const CALENDAR =
+  /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?)?(?: ?(Z|UTC|([+-]\d{2})(?::?(\d{2}))?))?$/i
 
 /** Null when the text is not a time. */
 export function parseTimeText(text: string, nowMs: number): bigint | null {
@@ -31,11 +33,19 @@ export async function parseTimeFlag(raw: string): Promise<bigint> {
   })
 }
 
+/** Whether the text is a date or a time of day without a zone. */
+export function lacksZone(text: string): boolean {
+  const match = CALENDAR.exec(text)
+  return match !== null && match[5] === undefined
+}
+
 function parseCalendar(text: string): bigint | null {
   const match = CALENDAR.exec(text)
   if (match === null) return null
-  const [, date, clock = '00:00', seconds = '00', fraction = '', zone = 'Z'] = match
-  const ms = Date.parse(`${date}T${clock}:${seconds}${zone.toUpperCase()}`)
+  const [, date, clock = '00:00', seconds = '00', fraction = '', , hours = '+00', minutes = '00'] = match
+  // `2026-11-01-05` is more likely a mistyped hour than a date with an offset.
+  if (match[2] === undefined && match[6] !== undefined && !match[5].includes(':')) return null
+  const ms = Date.parse(`${date}T${clock}:${seconds}${hours}:${minutes}`)
   // Date.parse accepts 30 February and returns a day in March.
   if (Number.isNaN(ms) || new Date(`${date}T00:00:00Z`).toISOString().slice(0, 10) !== date) return null
   return BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))

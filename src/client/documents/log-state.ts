@@ -1,6 +1,12 @@
 /** Translates the state of a WAL into the document of `GET /api/v1/log`, and back. */
 
-import type { LogState } from '../../engine/index.js'
+import type { LogState, Run } from '../../engine/index.js'
+
+export interface RunDocument {
+  readonly id: string
+  readonly after: string
+  readonly start_ns?: string
+}
 
 export type LogStateDocument = ReturnType<typeof printLogState>
 
@@ -8,7 +14,7 @@ export function printLogState({ instanceId, nodeId, runs, floor, lastSequence, t
   return {
     instance: instanceId,
     node: nodeId,
-    runs: runs.map(({ id, after }) => ({ id, after: String(after) })),
+    runs: runs.map(printRun),
     floor: String(floor),
     last_sequence: String(lastSequence),
     time_ns: String(timeNs),
@@ -19,9 +25,17 @@ export function readLogState({ instance, node, runs, floor, last_sequence, time_
   return {
     instanceId: instance,
     nodeId: node,
-    runs: runs.map(({ id, after }) => ({ id, after: BigInt(after) })),
+    runs: runs.map(readRun),
     floor: BigInt(floor),
     lastSequence: BigInt(last_sequence),
     timeNs: BigInt(time_ns),
   }
+}
+
+export function printRun({ id, after, startNs }: Run): RunDocument {
+  return { id, after: String(after), ...(startNs !== undefined && { start_ns: String(startNs) }) }
+}
+
+export function readRun({ id, after, start_ns }: RunDocument): Run {
+  return { id, after: BigInt(after), ...(start_ns !== undefined && { startNs: BigInt(start_ns) }) }
 }

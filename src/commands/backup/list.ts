@@ -3,7 +3,6 @@
 import { Flags } from '@oclif/core'
 import { checkDocument, selectionDocument } from '../../cli/backup/backup-documents.js'
 import { repoFlag } from '../../cli/backup/backup-flags.js'
-import { chainDocument, changeDocument, describeChains, describeChanges } from '../../cli/backup/print-archive.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
@@ -11,10 +10,11 @@ import { type ListColumn, listFlags, renderList, terminalWidth } from '../../cli
 import { formatAge, formatBytes } from '../../cli/progress/format-quantity.js'
 import { talk } from '../../cli/talk/talk.js'
 import { formatDay } from '../../client/text/format-number.js'
-import { isFrom, isSameHistory } from '../../operations/backup/history.js'
-import type { ListedSet, SetHead } from '../../operations/backup/list-sets.js'
+import type { ListedSet } from '../../operations/backup/list-sets.js'
 import { isSafetySet } from '../../operations/backup/repository/manifest.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs } from '../../operations/backup/set-id.js'
+import { describeTimeline } from '../../operations/backup/timelines/describe-timeline.js'
+import type { Timeline } from '../../operations/backup/timelines/timeline.js'
 
 const NOTHING = '–'
 
@@ -23,7 +23,7 @@ export default class BackupList extends BaseCommand {
   static override description =
     `The newest set comes first. An AGE such as \`in 3 d\` means that a clock was wrong: the set is dated in the future. STATE is verified (stored files were read back, by the backup or by \`verify\`), written (not read back yet), damaged, running, or partial (the backup did not finish). TIME RANGE is that of the files, without the WAL. DATA is the size of the set, NEW is how much of it the repository did not have before. --wide adds FILES, CHECKED and LABELS.
 
-If the repository has an archive of the WAL, the times that \`restore --at\` reaches follow the sets. --changes lists the destructive statements in the archive instead, oldest first, each with the --at that ends just before it.
+If the repository has an archive of the WAL, the times that \`restore --at\` reaches follow the sets, by timeline. --changes lists the destructive statements in the archive instead, oldest first, each with the --at that ends just before it.
 
 EXIT CODES
   0 done   2 no such column   4 repository unreachable   5 not allowed   6 no such repository, or --changes without an archive   8 the archive is damaged`
@@ -44,45 +44,66 @@ EXIT CODES
 
   async run() {
     const { flags } = await this.parse(BackupList)
-    const [{ listChains, listChanges }, { listSets }, { Repository }, { openRepoStore }] = await Promise.all([
-      import('../../operations/backup/archive/list-archive.js'),
-      import('../../operations/backup/list-sets.js'),
-      import('../../operations/backup/repository/repository.js'),
-      import('../../cli/backup/open-repo-store.js'),
-    ])
+    const [print, { readTimelines }, { listChanges }, { listChains }, { listSets }, { Repository }, { openRepoStore }] =
+      await Promise.all([
+        import('../../cli/backup/print-archive.js'),
+        import('../../operations/backup/timelines/read-timelines.js'),
+        import('../../operations/backup/archive/list-changes.js'),
+        import('../../operations/backup/archive/list-archive.js'),
+        import('../../operations/backup/list-sets.js'),
+        import('../../operations/backup/repository/repository.js'),
+        import('../../cli/backup/open-repo-store.js'),
+      ])
     const repository = await Repository.open(await openRepoStore(flags))
-    const chains = await listChains(repository)
-    const archive = chains.map(chainDocument)
+    const tree = await readTimelines(repository)
+    const chains = await listChains(repository, tree.chains)
+    const archive = chains.map((chain) => print.chainDocument(chain, tree))
     if (flags.changes) {
       const hint = `hyperbyte backup --repo ${flags.repo} --log saves the newest changes`
       if (chains.length === 0)
         throw new OperationError(`${flags.repo} has no archive of the WAL`, { exit: 'missing', hint })
-      const changes = await listChanges(repository, (reason) => {
+      const changes = await listChanges(repository, tree, (reason) => {
         process.exitCode = exitCode('mismatch')
         talk.trouble(`warning: ${reason}; the server log has the statements that this list lacks, each with its "at"`)
       })
       if (chains.some(({ isDamaged }) => isDamaged))
         talk.trouble('warning: the archive is damaged; see hyperbyte backup verify')
-      if (changes.length > 0) this.log(describeChanges(changes, !flags['no-header']))
+      for (const { at } of changes.filter(({ isReachable }) => !isReachable)) {
+        talk.trouble(
+          `warning: the archive lacks changes from before ${at}, so a restore of that moment exits with code 3`,
+        )
+      }
+      if (changes.length > 0) this.log(print.describeChanges(changes, tree, !flags['no-header']))
       else talk.note(`the archive has no destructive statement; ${hint}`)
-      return { schema: 'hyperbyte.backup.changes/1', repo: flags.repo, archive, changes: changes.map(changeDocument) }
+      return {
+        schema: 'hyperbyte.backup.changes/1',
+        repo: flags.repo,
+        archive,
+        changes: changes.map((change) => print.changeDocument(change, tree)),
+      }
     }
     const sets = await listSets(repository)
     const nowMs = Date.now()
-    const newest = sets.find(({ head }) => head !== null && !isSafetySet(head))?.head ?? null
-    const columns = columnsOf(flags.repo, nowMs, newest)
-    const isNoteShown = sets.some(
-      (set) => set.state === 'partial' || isAhead(set, nowMs) || describeOrigin(set.head, newest) !== null,
-    )
+    const homes = new Map(tree.timelines.toReversed().flatMap((each) => each.sets.map(({ id }) => [id, each] as const)))
+    const newest = homes.get(sets.find(({ id }) => homes.has(id))?.id ?? '')
+    const originOf = (set: ListedSet) => describeOrigin(set, homes.get(set.id), newest)
+    const columns = columnsOf(flags.repo, nowMs, originOf)
+    const isNoteShown = sets.some((set) => set.state === 'partial' || isAhead(set, nowMs) || originOf(set) !== null)
     const shown = isNoteShown ? columns : columns.filter(({ name }) => name !== 'NOTE')
     this.log(renderList(shown, sets, flags, terminalWidth()))
-    if (chains.length > 0 && !flags['no-header'] && flags.columns === undefined) this.log(describeChains(chains))
+    if (chains.length > 0 && !flags['no-header'] && flags.columns === undefined)
+      this.log(print.describeArchive(chains, tree))
     return {
       schema: 'hyperbyte.backup.list/2',
       repo: flags.repo,
       repository: repository.id,
       encrypted: repository.isEncrypted,
-      sets: sets.map((set) => ({ ...toDocument(set), ahead: isAhead(set, nowMs) })),
+      sets: sets.map((set) => ({
+        ...toDocument(set),
+        ahead: isAhead(set, nowMs),
+        timeline: homes.get(set.id)?.name ?? null,
+      })),
+      timelines: print.namedTimelines(tree).map(print.timelineDocument),
       archive,
     }
   }
@@ -94,18 +115,15 @@ function isAhead({ timeMs }: Pick<ListedSet, 'timeMs'>, nowMs: number): boolean 
 }
 
 /** How the origin of a set differs from that of the newest one; null when it is the same. */
-function describeOrigin(head: SetHead | null, newest: SetHead | null): string | null {
-  if (head === null || newest === null) return null
-  if (isSafetySet(head)) return 'the safety set of a restore'
-  if (head.instance !== newest.instance) return `of another server, ${head.instance.slice(0, 8)}`
-  const [own, last] = [head.restores ?? [], newest.restores ?? []]
-  if (isSameHistory(own, last)) return null
-  return isFrom(last, own)
-    ? `of the database before it was restored at ${last[own.length].time}`
-    : `of a copy that was restored at ${own.at(-1)?.time}`
+function describeOrigin({ head }: ListedSet, own: Timeline | undefined, newest: Timeline | undefined): string | null {
+  if (head !== null && isSafetySet(head)) return 'the safety set of a restore'
+  if (own === undefined || own === newest) return null
+  return own.instance === newest?.instance
+    ? `of ${describeTimeline(own)}`
+    : `of another server, ${own.instance.slice(0, 8)}`
 }
 
-function columnsOf(repo: string, nowMs: number, newest: SetHead | null): ListColumn<ListedSet>[] {
+function columnsOf(repo: string, nowMs: number, originOf: (set: ListedSet) => string | null): ListColumn<ListedSet>[] {
   const bytes = (count: number | null) => (count === null ? NOTHING : formatBytes(count))
   const age = (timeMs: number) =>
     isAhead({ timeMs }, nowMs) ? `in ${formatAge((timeMs - nowMs) / 1000)}` : formatAge((nowMs - timeMs) / 1000)
@@ -169,7 +187,7 @@ function columnsOf(repo: string, nowMs: number, newest: SetHead | null): ListCol
         if (set.state === 'partial') return `run: hyperbyte backup prune --repo ${repo} --partial`
         return isAhead(set, nowMs)
           ? `wrong clock; after a later backup: hyperbyte backup prune --repo ${repo} --set ${set.id}`
-          : (describeOrigin(set.head, newest) ?? '')
+          : (originOf(set) ?? '')
       },
     },
   ]

@@ -41,6 +41,8 @@ export interface CheckpointInfo {
   readonly lastSequence: bigint
   /** Present when the records have their notes, so that later records can continue them: the present run, and the first with notes. */
   readonly position?: { readonly run: string; readonly firstRun: string }
+  /** The runs with notes, oldest first. They tell this directory from its copies. Absent before version 0.7.0. */
+  readonly runs?: readonly Run[]
   readonly fileCount: number
   readonly fileByteCount: number
 }
@@ -57,10 +59,14 @@ export interface Checkpoint {
   release(): Promise<void>
 }
 
-/** `runs`: those with notes; empty for a reader that gets no notes. */
+/** `runs`: those with notes. `isContinued`: the reader gets the notes, so that an archive can continue the checkpoint. */
 export async function openCheckpoint(
   state: FileState & { readonly wal: Wal },
-  { silentNodes, runs }: { readonly silentNodes: readonly number[]; readonly runs: readonly Run[] },
+  {
+    silentNodes,
+    runs,
+    isContinued,
+  }: { readonly isContinued: boolean; readonly silentNodes: readonly number[]; readonly runs: readonly Run[] },
 ): Promise<Checkpoint> {
   const { storage, options } = state
   const hold = storage.holdFiles()
@@ -78,11 +84,11 @@ export async function openCheckpoint(
     const lastSequence = wal.lastSequence > flushedSequence ? wal.lastSequence : flushedSequence
     const fileByteCount = files.reduce((sum, { byteCount }) => sum + byteCount, 0)
     const filesIn = path.resolve(dataFolderOf(state.options.dataDir))
-    const origin = { instanceId: state.instanceId, nodeId: options.agreement?.node ?? 0, silentNodes, timeNs }
+    const origin = { instanceId: state.instanceId, nodeId: options.agreement?.node ?? 0, silentNodes, timeNs, runs }
     const info = { ...origin, filesIn, flushedSequence, lastSequence, fileCount: files.length, fileByteCount }
     // After a power loss, the WAL must not give the sequences of these records to others.
-    if (runs.length > 0) await state.wal.syncAcknowledged()
-    const position = runs.length > 0 && { position: { run: runs.at(-1)!.id, firstRun: runs[0].id } }
+    if (isContinued) await state.wal.syncAcknowledged()
+    const position = isContinued && { position: { run: runs.at(-1)!.id, firstRun: runs[0].id } }
     return new LocalCheckpoint({ ...info, ...position }, { registry, wal, hold })
   } catch (error) {
     hold.release()

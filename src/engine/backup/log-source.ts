@@ -25,7 +25,7 @@ export interface LogSource {
   /** Throws `unsupported` when the server keeps no WAL for backups. */
   state(): Promise<LogState>
   /**
-   * Yields the first synced records after the position and up to `through`: at least one, and then up to `PAGE_BYTES`. The pieces may
+   * Yields the first synced records after the position and up to `through`: at least one, and then up to `LOG_PAGE_BYTES`. The pieces may
    * have any size. Throws `conflict` when the WAL does not continue the position.
    */
   read(from: LogPosition, through: bigint): AsyncIterable<Uint8Array>
@@ -33,7 +33,7 @@ export interface LogSource {
   release(repository: string, position: LogPosition): Promise<void>
 }
 
-const PAGE_BYTES = 16 * 2 ** 20
+export const LOG_PAGE_BYTES = 16 * 2 ** 20
 /** Small records are joined into pieces of this size, because each piece is a write to a socket. */
 const PIECE_BYTES = 2 ** 16
 
@@ -119,7 +119,7 @@ async function* pageOf(
   const take = (): Uint8Array => (piece.length === 1 ? piece.pop()! : Buffer.concat(piece.splice(0)))
   let [last, byteCount, sentCount] = [after, 0, 0]
   for await (const record of records) {
-    const isFull = last > after && byteCount + record.length > PAGE_BYTES
+    const isFull = last > after && byteCount + record.length > LOG_PAGE_BYTES
     if (isFull || last >= through || readRecordHead(record).sequence !== last + 1n) break
     last++
     piece.push(record)

@@ -14,4 +14,6 @@ export interface PastRestore {
    * restored database does not continue.
    */
   readonly lastSequence: string | null
+  /** The last restored record, decimal, and its run if that is known. Absent before version 0.7.0. */
+  readonly end?: { readonly sequence: string; readonly run?: string }
 }

@@ -25,7 +25,12 @@ export interface DeletesDone {
 /** Which positions of the change feed are valid, see changes/feed-history.ts. */
 export interface FeedNote {
   /** Oldest first. `after`: the last record of the WAL when the run began. */
-  readonly runs: readonly { readonly id: string; readonly after: bigint; readonly hasNotes?: true }[]
+  readonly runs: readonly {
+    readonly id: string
+    readonly after: bigint
+    readonly startNs?: bigint
+    readonly hasNotes?: true
+  }[]
   /** The end of each policy's newest expired shard group, by the key of its shared table. */
   readonly expiredEnds?: ReadonlyMap<string, bigint> | undefined
   /** The directory has never had a change feed. */

@@ -9,7 +9,6 @@ import { createHash } from 'node:crypto'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { runParallel } from '../run-parallel.js'
 import { copyArchive } from './archive/copy-archive.js'
-import { usableChains } from './archive/list-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { refuseEncryption } from './clickhouse-set.js'
@@ -19,6 +18,7 @@ import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { contentOf } from './set-content.js'
 import { findSet } from './show-set.js'
+import { readTimelines } from './timelines/read-timelines.js'
 
 export interface CopyOptions {
   readonly from: BlobStore
@@ -50,7 +50,7 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   for (const store of [from, to]) store.stopOn?.(signal)
   const source = await Repository.open(from)
   const withArchive = async (target: Repository | null, copy: (copying: Copying) => Promise<CopyOutcome>) => {
-    const chains = options.set === 'all' ? await usableChains(source) : []
+    const chains = options.set === 'all' ? (await readTimelines(source)).chains : []
     const sets = await copy(new Copying(options, source, target))
     const { objects, bytes, damaged } = await copyArchive(chains, { source, target }, options)
     return { ...sets, blobs: sets.blobs + objects, bytes: sets.bytes + bytes, damaged: [...sets.damaged, ...damaged] }

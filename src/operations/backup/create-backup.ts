@@ -6,6 +6,7 @@
  * is made without it and says so.
  */
 
+import { printRun } from '../../client/documents/log-state.js'
 import {
   type Checkpoint,
   type CheckpointInfo,
@@ -214,11 +215,15 @@ class Creation {
   }
 
   #manifestOf(info: CheckpointInfo, found: FoundInBackup): Manifest {
-    const { instanceId, nodeId, silentNodes, timeNs, position } = info
+    const { instanceId, nodeId, silentNodes, timeNs, position, runs = [] } = info
     const { program, labels, selection, verify, keepMs } = this.#options
     const origin = { time: formatTimeNs(timeNs), instance: instanceId, cluster: instanceId, node: nodeId }
     const silence = silentNodes.length === 0 ? {} : { silentNodes }
-    const extras = { ...(position && { position }), ...(keepMs !== undefined && { keepMs }) }
+    const extras = {
+      ...(position && { position }),
+      ...(runs.length > 0 && { runs: runs.map(printRun) }),
+      ...(keepMs !== undefined && { keepMs }),
+    }
     return { ...found, ...origin, ...silence, ...extras, program, labels, selection, verified: verify }
   }
 

@@ -25,12 +25,6 @@ export function ownerOf({ instance, restores = [] }: SetOwner): string {
   return `${instance} ${restores.at(-1)?.id ?? ''}`
 }
 
-/** The history that a database had at that moment: the one before its later restores. */
-export function historyAt(history: History, timeNs: bigint): History {
-  const later = history.findIndex(({ time }) => parseTimeNs(time) > timeNs)
-  return later === -1 ? history : history.slice(0, later)
-}
-
 /** Whether `history` begins with `earlier`, or is the same. */
 export function isFrom(history: History, earlier: History): boolean {
   return earlier.length <= history.length && isSameHistory(history.slice(0, earlier.length), earlier)

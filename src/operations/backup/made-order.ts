@@ -3,10 +3,11 @@
  * A set that was made after sets with a later time names them in its manifest.
  */
 
-import type { LogPosition } from '../../engine/index.js'
+import { readRun } from '../../client/documents/log-state.js'
+import type { LogPosition, Run } from '../../engine/index.js'
 import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
-import { type History, isSameHistory } from './history.js'
+import type { History } from './history.js'
 import { isSafetySet, type Manifest } from './repository/manifest.js'
 import type { Repository, SetEntry } from './repository/repository.js'
 import { parseTimeNs, setTimeMs } from './set-id.js'
@@ -31,6 +32,27 @@ export interface SetOrigin extends SetEntry, MadeSet {
   readonly position: LogPosition | null
   /** It lacks no file. */
   readonly isWhole: boolean
+  readonly isSelection: boolean
+  readonly isSafety: boolean
+  readonly node: number
+  /** Its last record. */
+  readonly sequence: bigint
+  /** Empty when they are not known. */
+  readonly runs: readonly Run[]
+}
+
+const UNREADABLE = {
+  after: [],
+  instance: null,
+  restores: [],
+  databases: [],
+  position: null,
+  isWhole: false,
+  isSelection: false,
+  isSafety: false,
+  node: 0,
+  sequence: 0n,
+  runs: [],
 }
 
 export function placeOf({ id, time, position, log }: Manifest): Pick<SetOrigin, 'id' | 'timeNs' | 'position'> {
@@ -41,8 +63,9 @@ export function placeOf({ id, time, position, log }: Manifest): Pick<SetOrigin, 
 /** Returns the sets, the first one made first. */
 export function inOrderMade<T extends MadeSet>(sets: readonly T[]): T[] {
   let order: T[] = []
+  const passed = new Set(sets.flatMap(({ after }) => after))
   for (const set of [...sets].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    const younger = new Set(order.filter(({ after }) => after.includes(set.id)))
+    const younger = new Set(passed.has(set.id) ? order.filter(({ after }) => after.includes(set.id)) : [])
     if (younger.size === 0) order.push(set)
     else order = [...order.filter((each) => !younger.has(each)), set, ...younger]
   }
@@ -59,43 +82,36 @@ export function setsBefore({ id, parent, after }: Pick<Manifest, 'id' | 'parent'
  * only some databases, so the user must name it.
  */
 export async function readOrigins(repository: Repository): Promise<SetOrigin[]> {
+  return (await readAllOrigins(repository)).filter(({ isSafety }) => !isSafety)
+}
+
+/** With the safety sets. */
+export async function readAllOrigins(repository: Repository): Promise<SetOrigin[]> {
   const origins: SetOrigin[] = []
-  const safetyIds = new Set<string>()
+  // Sets share one object for each run, to save memory.
+  const runs = new Map<string, Run>()
   await runParallel(await repository.completeSets(), READ_COUNT_MAX, async (entry) => {
     try {
       const manifest = await repository.manifest(entry.id)
-      if (isSafetySet(manifest)) safetyIds.add(entry.id)
-      const { instance, restores = [], databases, missing } = manifest
-      const facts = { after: setsBefore(manifest), instance, restores, databases, isWhole: missing === undefined }
-      origins.push({ ...placeOf(manifest), ...entry, ...facts })
+      for (const run of manifest.runs ?? []) if (!runs.has(run.id)) runs.set(run.id, readRun(run))
+      origins.push({
+        after: setsBefore(manifest),
+        instance: manifest.instance,
+        restores: manifest.restores ?? [],
+        databases: manifest.databases,
+        isWhole: manifest.missing === undefined,
+        isSelection: manifest.selection !== null,
+        isSafety: isSafetySet(manifest),
+        node: manifest.node,
+        sequence: BigInt(manifest.log.lastSequence),
+        runs: manifest.runs?.map(({ id }) => runs.get(id)!) ?? [],
+        ...placeOf(manifest),
+        ...entry,
+      })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
-      const timeNs = BigInt(setTimeMs(entry.id)) * 1_000_000n
-      origins.push({
-        ...entry,
-        after: [],
-        timeNs,
-        instance: null,
-        restores: [],
-        databases: [],
-        position: null,
-        isWhole: false,
-      })
+      origins.push({ timeNs: BigInt(setTimeMs(entry.id)) * 1_000_000n, ...UNREADABLE, ...entry })
     }
   })
-  return inOrderMade(origins).filter(({ id }) => !safetyIds.has(id))
-}
-
-/**
- * Finds a set of another copy of the database, if both were backed up by turns. `historyOf` cuts a history off at the moment
- * in question: before the restore, both were one.
- */
-export function findOtherCopy(
-  sets: readonly SetOrigin[],
-  newest: SetOrigin,
-  historyOf: (history: History) => History,
-): SetOrigin | undefined {
-  const since = sets.slice(sets.findIndex(({ restores }) => isSameHistory(restores, newest.restores)))
-  const wanted = historyOf(newest.restores)
-  return since.findLast((set) => set.instance !== null && !isSameHistory(historyOf(set.restores), wanted))
+  return inOrderMade(origins)
 }

@@ -3,11 +3,12 @@
 import { bytesIn, decodeRegistry, fileEntryOf, rowsIn, shownMeasurement, tablesIn } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import { LogReader, wholeRecords, writtenRows } from './log-records.js'
-import { readOrigins } from './made-order.js'
 import type { Manifest } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { readSegments } from './repository/segments.js'
 import { contentOf } from './set-content.js'
+import { chooseRoutes } from './timelines/choose-routes.js'
+import { readTimelines } from './timelines/read-timelines.js'
 
 export interface TableContent {
   readonly database: string
@@ -39,9 +40,7 @@ export async function showSet(repository: Repository, id: string, warn: (text: s
 /** Finds a complete set; `latest` is the one that was made last, except for safety sets. Throws `missing`. */
 export async function findSet(repository: Repository, id: string): Promise<SetEntry> {
   const entry =
-    id === 'latest'
-      ? (await readOrigins(repository)).at(-1)
-      : (await repository.completeSets()).find((set) => set.id === id)
+    id === 'latest' ? await findLatest(repository) : (await repository.completeSets()).find((set) => set.id === id)
   if (entry !== undefined) return entry
   const { location } = repository.store
   throw new BackupError('missing', `${location} has no ${id === 'latest' ? 'complete set' : `set ${id}`}`, {
@@ -81,4 +80,16 @@ async function tablesOf(repository: Repository, { files, registry, log }: Manife
     warn(`the rows in the WAL are not all counted: ${(error as Error).message}`)
   }
   return [...tables].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, table]) => table)
+}
+
+/** The set that a restore would take. Where a restore would ask for the timeline, it is the last set made: looking at it does no harm. */
+async function findLatest(repository: Repository): Promise<SetEntry | undefined> {
+  const tree = await readTimelines(repository)
+  const last = tree.sets.findLast(({ isSafety }) => !isSafety)
+  try {
+    return chooseRoutes(tree, { kind: 'latest' }).at(0)?.set ?? last
+  } catch (error) {
+    if (error instanceof BackupError && error.kind === 'usage') return last
+    throw error
+  }
 }

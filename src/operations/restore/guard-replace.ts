@@ -15,6 +15,7 @@ import {
   readRecordHead,
   splitRecords,
 } from '../../engine/index.js'
+import { isInRuns } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
 import { type History, isFrom, isSameHistory, lastSharedSequence } from '../backup/history.js'
 import { wholeRecords } from '../backup/log-records.js'
@@ -24,7 +25,7 @@ import type { PlanOptions, RestorePlan, Shortfall } from './plan-restore.js'
 
 /** What the guard reads of a server or of a data directory. */
 export type TargetState = Pick<Checkpoint, 'registry' | 'wal' | 'release'> & {
-  readonly info: Pick<Checkpoint['info'], 'instanceId' | 'nodeId'>
+  readonly info: Pick<Checkpoint['info'], 'instanceId' | 'nodeId' | 'runs'>
 }
 
 export interface Replacement {
@@ -76,12 +77,14 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
   } finally {
     await state.release()
   }
+  if (shortfall?.isFailure && target.databases.length > 0)
+    throw refuseOlder(plan, shortfall, 'the asked moment is not reached')
 }
 
 /** Whoever asks for `latest` means to lose nothing. */
 function endOfArchive({ repository, end }: RestorePlan): Shortfall {
   const advice = `hyperbyte backup --repo ${repository.store.location} --log saves the newer changes, also with --data-dir`
-  return { text: `${formatTimeNs(end.untilNs)}: the repository ends there`, advice, isDamage: false }
+  return { text: `${formatTimeNs(end.untilNs)}: the repository ends there`, advice, isFailure: false }
 }
 
 function refuseOlder({ end, manifest, laterRecords }: RestorePlan, shortfall: Shortfall, loss: string): BackupError {
@@ -111,7 +114,10 @@ async function* storedRows({ manifest, end }: RestorePlan, state: TargetState): 
   const isRelated = state.info.instanceId === manifest.instance && isFrom(history, end.history)
   const isOriginal = isRelated && isSameHistory(history, end.history)
   // Sequences compare only within the WAL of one node. Elsewhere a record has its time, and a file has nothing to compare.
-  const isSameLog = isRelated && state.info.nodeId === manifest.node
+  const { runs = [] } = state.info
+  const isForked =
+    isOriginal && runs.length > 0 && end.run !== undefined && !isInRuns(runs, { run: end.run, sequence: end.sequence })
+  const isSameLog = isRelated && !isForked && state.info.nodeId === manifest.node
   const restoredSequence = isSameLog
     ? earlier(lastSharedSequence(history, end.history) ?? end.sequence, end.sequence)
     : -1n

@@ -1,7 +1,8 @@
 /** Finds the pieces of WAL that continue a set: its chain in the archive, and then the unflushed records in later sets. */
 
-import { decodeRegistry, EMPTY_META_STATE, earlier, type MetaState, metadataOf } from '../../engine/index.js'
-import { Archive, coverOf, describeGap } from '../backup/archive/archive.js'
+import { readRun } from '../../client/documents/log-state.js'
+import { decodeRegistry, EMPTY_META_STATE, earlier, type MetaState, metadataOf, type Run } from '../../engine/index.js'
+import { Archive, describeGap } from '../backup/archive/archive.js'
 import { type Chain, endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
 import { type History, isFrom, isLogContinued } from '../backup/history.js'
@@ -11,7 +12,7 @@ import type { Repository } from '../backup/repository/repository.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isLogCovering } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
-import type { LogGoal } from './choose-set.js'
+import type { LogGoal } from '../backup/timelines/choose-routes.js'
 
 export interface LogPiece {
   /** Its first record follows this one. */
@@ -19,6 +20,7 @@ export interface LogPiece {
   /** It has all changes up to this time. */
   readonly untilNs: bigint
   readonly history: History
+  readonly runs: readonly Run[]
   /** Null for the archive. */
   readonly set: Manifest | null
   /** The size of the records as they are stored. */
@@ -29,35 +31,32 @@ export interface LogPiece {
 
 export interface LogPieces {
   readonly pieces: readonly LogPiece[]
-  /** The first later set that was passed over because it has only some of what is restored; null = none. */
-  readonly narrowSet: string | null
+  /** The later sets that were passed over because they have only some of what is restored. */
+  readonly narrowSets: readonly Manifest[]
 }
 
 /** A later set counts when it has all that is restored. */
 export async function findPieces(
   repository: Repository,
   manifest: Manifest,
-  { chain, history, atNs, through }: LogGoal,
+  { chain, history, atNs, through, foreignSets }: LogGoal,
   selection: Selection | null,
 ): Promise<LogPieces> {
   const own: Manifest[] = []
+  const foreign = new Set(foreignSets)
   for (const { id } of atNs === null || through !== null ? [] : await repository.completeSets()) {
-    const next = id > manifest.id ? await repository.manifest(id) : null
+    const next = id > manifest.id && !foreign.has(id) ? await repository.manifest(id) : null
     if (next?.instance !== manifest.instance) continue
     if (isFrom(history, next.restores ?? []) && isLogContinued(manifest, next)) own.push(next)
   }
   const wide = own.filter((next) => isLogCovering(next.selection, [manifest.selection, selection]))
-  // A narrow set helps only if it continues the WAL of an earlier one.
-  const lastSequence = (before: Manifest) =>
-    BigInt((wide.findLast(({ id }) => id < before.id) ?? manifest).log.lastSequence)
-  const narrow = own.find((next) => !wide.includes(next) && BigInt(next.log.flushedSequence) <= lastSequence(next))
   const archived = chain && (await pieceOfChain(repository, chain, BigInt(manifest.log.lastSequence)))
   const sets = wide.map((set) => pieceOfSet(repository, set))
   const isArchived = ({ history: { length }, untilNs }: LogPiece): boolean =>
     archived !== null && length === archived.history.length && untilNs <= archived.untilNs
   return {
     pieces: [...(archived ? [archived] : []), ...sets.filter((set) => !isArchived(set))],
-    narrowSet: narrow?.id ?? null,
+    narrowSets: own.filter((next) => !wide.includes(next)),
   }
 }
 
@@ -66,12 +65,12 @@ export function pieceOfSet(repository: Repository, set: Manifest): LogPiece {
   const after = BigInt(log.flushedSequence)
   const byteCount = log.segments.reduce((sum, { size }) => sum + size, 0)
   const records = () => readRecords(wholeRecords(readSegments(repository, log)), after, BigInt(log.lastSequence))
-  return { after, untilNs: parseTimeNs(time), history, set, byteCount, records }
+  return { after, untilNs: parseTimeNs(time), history, runs: set.runs?.map(readRun) ?? [], set, byteCount, records }
 }
 
 async function pieceOfChain(repository: Repository, chain: Chain, after: bigint): Promise<LogPiece> {
   const archive = new Archive(repository)
-  const { cover, gaps } = coverOf(await archive.objects(chain), { after, last: chain.last })
+  const { cover, gaps } = await archive.cover(chain, after)
   const objects = cover.filter(({ first }) => gaps.length === 0 || first < gaps[0][0])
   /** The next object is fetched and unpacked while this one is used. */
   const fetch = (index: number): Promise<Uint8Array> | null => {
@@ -90,7 +89,7 @@ async function pieceOfChain(repository: Repository, chain: Chain, after: bigint)
     if (gaps.length > 0) throw new BackupError('damaged', describeGap(gaps[0]))
   }
   const byteCount = objects.reduce((sum, object) => sum + object.byteCount, 0)
-  return { after, untilNs: endNsOf(chain), history: chain.restores, set: null, byteCount, records }
+  return { after, untilNs: endNsOf(chain), history: chain.restores, runs: chain.runs, set: null, byteCount, records }
 }
 
 export async function readMetadata(repository: Repository, { registry }: Manifest): Promise<MetaState> {

@@ -5,7 +5,7 @@
 
 import { quoteName } from '../../engine/client.js'
 import { Archive, isDamage } from '../backup/archive/archive.js'
-import { setsIn } from '../backup/archive/chain.js'
+import { isInRuns, setsIn } from '../backup/archive/chain.js'
 import { placeOf } from '../backup/made-order.js'
 import type { RestorePlan } from './plan-restore.js'
 
@@ -44,7 +44,12 @@ export function printGrant({ user, database, privilege }: Grant): string {
 
 async function laterChanges({ repository, manifest, end }: RestorePlan) {
   const archive = new Archive(repository)
-  const chain = (await archive.chains()).findLast((each) => setsIn(each, [placeOf(manifest)]).length > 0)
-  if (chain === undefined) return []
+  const { run, sequence } = end
+  const [chain, other] = (await archive.chains()).filter(
+    (each) =>
+      setsIn(each, [placeOf(manifest)]).length > 0 && (run === undefined || isInRuns(each.runs, { run, sequence })),
+  )
+  // After a fork, the DROP of one timeline says nothing about the privileges on the other.
+  if (chain === undefined || other !== undefined) return []
   return await archive.changes(chain, end.sequence).catch((error) => (isDamage(error) ? [] : Promise.reject(error)))
 }

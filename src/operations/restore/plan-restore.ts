@@ -1,6 +1,7 @@
 /** Works out what a restore will give: its files, its WAL, its metadata, and whether it reaches the asked moment. It only reads. */
 
 import { type Database, decodeRegistry, fileEntryOf, tablesIn } from '../../engine/index.js'
+import { Archive } from '../backup/archive/archive.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { BytePace } from '../backup/byte-pace.js'
 import { selectRecords } from '../backup/log-records.js'
@@ -9,9 +10,10 @@ import type { Manifest, ManifestFile, Selection } from '../backup/repository/man
 import type { Repository } from '../backup/repository/repository.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isDatabaseIn, isFileIn, type Renames } from '../backup/selection.js'
-import { formatTimeNs } from '../backup/set-id.js'
-import type { ChosenSet, LogGoal, SetChoice } from './choose-set.js'
-import { findPieces, pieceOfSet, readMetadata } from './log-pieces.js'
+import { formatTimeNs, parseTimeNs } from '../backup/set-id.js'
+import type { LogGoal } from '../backup/timelines/choose-routes.js'
+import type { ChosenSet, SetChoice } from './choose-set.js'
+import { findPieces, type LogPieces, pieceOfSet, readMetadata } from './log-pieces.js'
 import { endOfSet, findEnd, type LogEnd, type LogGap, readLog } from './read-log.js'
 
 export interface PlanOptions {
@@ -27,7 +29,8 @@ export interface PlanOptions {
 export interface Shortfall {
   readonly text: string
   readonly advice: string
-  readonly isDamage: boolean
+  /** False for the usual gap between two sets of a repository without an archive. */
+  readonly isFailure: boolean
 }
 
 export interface RestorePlan {
@@ -65,10 +68,13 @@ export async function planRestore(
   // Rows in files take about as much as their packed records.
   const laterBytes = Math.min(end.byteCount, sources?.pieces.reduce((sum, { byteCount }) => sum + byteCount, 0) ?? 0)
   const plan = {
-    ...{ repository, manifest, end, ownRecords },
+    repository,
+    manifest,
+    end,
+    ownRecords,
     files: await selectFiles(repository, manifest, options),
     databases: [...end.meta.databases.values()].filter(({ name }) => isDatabaseIn(selection, name)),
-    shortfall: gap && shortfallOf(gap, end, sources!),
+    shortfall: gap && (await shortfallOf(gap, end, sources!)),
     logBytes: ownBytes * (1 + own.byteCount / Math.max(1, manifest.log.unpackedSize)) + laterBytes,
     laterRecords: end.sequence > BigInt(manifest.log.lastSequence) ? () => readLog(sources!, end) : null,
   }
@@ -89,20 +95,22 @@ async function selectFiles(repository: Repository, manifest: Manifest, options: 
   return files.filter(({ id }) => ids.has(id))
 }
 
-function shortfallOf(
+async function shortfallOf(
   { cause, isDamage }: LogGap,
-  { untilNs }: LogEnd,
-  { repository, goal, narrowSet }: { repository: Repository; goal: LogGoal; narrowSet: string | null },
-): Shortfall {
+  { untilNs, sequence }: LogEnd,
+  { repository, goal, narrowSets }: LogPieces & { repository: Repository; goal: LogGoal },
+): Promise<Shortfall> {
   const repo = `--repo ${repository.store.location}`
   const text = `${formatTimeNs(untilNs)}: ${cause ?? `no backup has the WAL from then up to ${formatTimeNs(goal.atNs ?? untilNs)}`}`
-  if (isDamage) return { text, advice: `hyperbyte backup verify ${repo} lists the damage`, isDamage }
+  if (isDamage) return { text, advice: `hyperbyte backup verify ${repo} lists the damage`, isFailure: true }
+  const isUseful = ({ log, time }: Manifest) => BigInt(log.flushedSequence) <= sequence && parseTimeNs(time) > untilNs
+  const narrowSet = narrowSets.find(isUseful)?.id ?? null
   const narrow = `The later set ${narrowSet} has only some of the databases or retention policies; to use it, restore only those with --database or --rp`
   const advice =
     cause !== null
       ? `hyperbyte backup list ${repo} --changes shows an exact --at for each destructive statement`
       : `If the server still has that WAL, hyperbyte backup ${repo} --log saves it${narrowSet === null ? '' : `. ${narrow}`}`
-  return { text, advice, isDamage: false }
+  return { text, advice, isFailure: await new Archive(repository).exists() }
 }
 
 async function checkNames(plan: RestorePlan, { selection, renames }: PlanOptions): Promise<void> {

@@ -23,7 +23,7 @@ import type { Manifest, Selection } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
 import { isRecordIn } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
-import type { LogGoal } from './choose-set.js'
+import type { LogGoal } from '../backup/timelines/choose-routes.js'
 import { type LogPiece, readMetadata } from './log-pieces.js'
 
 /** A place at which a restore can end. */
@@ -33,8 +33,9 @@ export interface LogEnd {
   readonly timeNs: bigint
   /** Nothing has changed between `timeNs` and this time. */
   readonly untilNs: bigint
-  /** That of the last record. */
+  /** The history and the run of the last record. The run may be unknown. */
   readonly history: History
+  readonly run: string | undefined
   readonly meta: MetaState
   /** The log has had every change of metadata since the set. */
   readonly hasNotes: boolean
@@ -64,7 +65,16 @@ const NO_MORE: LogGap = { cause: null }
 export function endOfSet({ log, time, restores: history = [], position }: Manifest, meta: MetaState): LogEnd {
   const timeNs = parseTimeNs(time)
   const hasNotes = position !== undefined
-  return { sequence: BigInt(log.lastSequence), timeNs, untilNs: timeNs, history, meta, hasNotes, byteCount: 0 }
+  return {
+    sequence: BigInt(log.lastSequence),
+    timeNs,
+    untilNs: timeNs,
+    history,
+    run: position?.run,
+    meta,
+    hasNotes,
+    byteCount: 0,
+  }
 }
 
 /** `gap` is null when the goal is reached. */
@@ -138,6 +148,7 @@ class Reading {
   async *#readPiece(piece: LogPiece, lastShared: bigint | null, laterMeta: MetaState | null) {
     const { goal, pace } = this.#sources
     const clock = new RecordClock()
+    let runIndex = -1
     for await (const record of piece.records()) {
       const head = clock.read(record)
       const { sequence, loggedNs, note } = head
@@ -165,7 +176,18 @@ class Reading {
       const byteCount = this.#place.byteCount + (isIn ? record.length : 0)
       const { meta } = this.#replay
       this.#stampNs = head.timeNs
-      this.#moveTo({ sequence, timeNs, untilNs: timeNs, history: piece.history, meta, hasNotes: !laterMeta, byteCount })
+      while (runIndex + 1 < piece.runs.length && piece.runs[runIndex + 1].after < sequence) runIndex++
+      const run = piece.runs[runIndex]?.id
+      this.#moveTo({
+        sequence,
+        timeNs,
+        untilNs: timeNs,
+        history: piece.history,
+        run,
+        meta,
+        hasNotes: !laterMeta,
+        byteCount,
+      })
       if (sequence === goal.through) return this.#stop(null)
     }
     return true

@@ -13,6 +13,7 @@ import { replaceFile } from '../../engine/client.js'
 import {
   abandonWal,
   assert,
+  type Checkpoint,
   decodeRegistry,
   type Engine,
   type EngineOptions,
@@ -31,6 +32,7 @@ import {
   UploadDirectory,
 } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
+import { Archive } from '../backup/archive/archive.js'
 import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { History } from '../backup/history.js'
@@ -41,12 +43,15 @@ import { withLock } from '../backup/repository/repository-lock.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { type Renames, toRegistrySelection } from '../backup/selection.js'
 import { formatTimeNs } from '../backup/set-id.js'
+import type { LogGoal } from '../backup/timelines/choose-routes.js'
 import { bytesBelow, freeBytesAt } from '../disk-space.js'
 import { runParallel } from '../run-parallel.js'
+import { archiveReplaced } from './archive-replaced.js'
 import { checkDirectory } from './check-directory.js'
-import { type ChosenSet, chooseSet, type LogGoal, newerChain } from './choose-set.js'
+import { type ChosenSet, chooseSet } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
 import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
+import { readTarget } from './read-target.js'
 import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
 import { writeStores } from './write-stores.js'
 
@@ -73,6 +78,10 @@ export interface RestoreDirectoryOptions extends PlanOptions {
   readonly isStage?: boolean
   /** Present: old files go into this bucket, under a new owner. */
   readonly tier?: RestoreTier
+  /** Replace the directory without archiving its last records. */
+  readonly isDiscarding?: boolean
+  /** Opens a checkpoint of the server that will get the rows. Its ancestry decides between timelines. */
+  readonly openCheckpoint?: () => Promise<Checkpoint>
   /** Called before anything is written. It refuses the restore by throwing. */
   readonly approve?: (plan: RestorePlan) => Promise<void>
   /** Opens the restored directory, which replays its WAL, and closes it. */
@@ -83,14 +92,14 @@ export interface RestoreDirectoryOptions extends PlanOptions {
   ) => Promise<T>
 }
 
-export interface RestoreOutcome extends RowCount {
+export interface RestoreOutcome extends RowCount, Pick<ChosenSet, 'timeline' | 'newerArchive'> {
   readonly set: string
   /** RFC 3339: the moment that the restored data is from. */
   readonly time: string
   /** Present when the restore has not reached the asked moment. */
   readonly shortfall?: Shortfall
-  /** RFC 3339: the end of the archive. Present when it has newer records than a set that was restored without a time. */
-  readonly newerArchive?: string
+  /** The records of a replaced directory that were archived first. */
+  readonly archivedRecords?: number
   readonly files: number
   readonly bytes: number
   readonly logRecords: number
@@ -167,18 +176,19 @@ class DirectoryRestore {
   async run(): Promise<RestoreOutcome> {
     const { isDryRun, selection, renames, pace, approve } = this.#options
     const unfinished = await this.#readState()
-    const { manifest, goal } = await this.#choose(unfinished)
+    const { manifest, goal, timeline, newerArchive } = await this.#choose(unfinished)
     const request = { set: manifest.id, selection, renames, tier: this.#options.tier?.options.store.location }
     // The files of a set serve any goal.
     const isUsable = unfinished !== null && isSame(unfinished, request)
-    const wholeStage =
-      isUsable && unfinished.isWhole && printJson(goalOf(unfinished)) === printJson(goal) ? unfinished : null
+    const wholeStage = isUsable && unfinished.isWhole && isSameGoal(goalOf(unfinished), goal) ? unfinished : null
     const plan = await planRestore(this.#repository, { manifest, goal }, this.#options)
     await approve?.(plan)
     const files = await this.#presentFiles(manifest, plan.files)
     const replacedAs =
       wholeStage !== null && !this.#isUntouched(wholeStage) ? wholeStage.replacedAs : await this.#checkTarget(plan)
     if (wholeStage === null) await this.#checkRoom(files, plan)
+    const isMoving = unfinished?.isWhole === true && !this.#isUntouched(unfinished)
+    const archivedRecords = replacedAs === null || isMoving ? 0 : await this.#archiveReplaced()
     const isKept = wholeStage !== null || (isUsable && !unfinished.isWhole)
     if (!isKept && !isDryRun) await rm(this.#stage, { recursive: true, force: true })
     const emptyStage = { ...request, goal, isWhole: false, replacedAs, isOldAside: replacedAs === null }
@@ -193,7 +203,9 @@ class DirectoryRestore {
       ...this.#outcome(plan, files, replacedAs !== null),
       ...rowCount,
       endedRepairs: stage?.endedRepairs,
-      ...(await this.#newerArchive(manifest)),
+      timeline,
+      newerArchive,
+      archivedRecords,
     }
   }
 
@@ -208,29 +220,25 @@ class DirectoryRestore {
     }
   }
 
-  async #choose(unfinished: StageState | null): Promise<Pick<ChosenSet, 'manifest' | 'goal'>> {
-    const { choice, isResumed, pace } = this.#options
+  async #choose(unfinished: StageState | null): Promise<ChosenSet> {
+    const { choice, isResumed, pace, openCheckpoint } = this.#options
     if (isResumed && unfinished !== null) {
       return { manifest: await this.#repository.manifest(unfinished.set), goal: goalOf(unfinished) }
     }
-    const chosen = await chooseSet(this.#repository, choice)
-    if (chosen.beforeRestore !== null) {
-      const copies = `the newest set ${chosen.manifest.id} and the earlier set ${chosen.beforeRestore} may be of different copies`
+    const chosen = await chooseSet(this.#repository, choice, openCheckpoint && (() => readTarget(openCheckpoint)))
+    if (chosen.successor !== undefined) {
       pace.warn(
-        `${copies}: the database was restored between them. If the restored server took the place of the old one, all is well`,
+        `another timeline has continued the one that --set names; for its changes, use --set ${chosen.successor}`,
       )
-    }
-    if (chosen.afterRestore !== undefined) {
-      const later = `for the changes since then, use --set ${chosen.afterRestore}`
-      pace.warn(`the set ${chosen.manifest.id} is from before a restore of its server; ${later}`)
     }
     return chosen
   }
 
-  async #newerArchive(manifest: Manifest): Promise<Pick<RestoreOutcome, 'newerArchive'>> {
-    const chain = this.#options.choice.kind === 'latest' ? await newerChain(this.#repository, manifest) : null
-    const hasMore = chain !== null && (chain.node !== manifest.node || chain.last > BigInt(manifest.log.lastSequence))
-    return hasMore ? { newerArchive: formatTimeNs(endNsOf(chain)) } : {}
+  async #archiveReplaced(): Promise<number> {
+    const { isStage, isDiscarding, isDryRun, waitLockMs, pace } = this.#options
+    const repository = this.#repository
+    if (isStage || isDiscarding || !(await new Archive(repository).exists())) return 0
+    return await archiveReplaced(this.#into, { repository, isDryRun, waitLockMs, pace })
   }
 
   /** Whether the old database is still in its place. A server may have used it since the stage was filled. */
@@ -474,6 +482,15 @@ class DirectoryRestore {
 
 function goalOf({ goal = null, atNs = null, history = [] }: StageState): LogGoal | null {
   return atNs === null ? goal : { history, chain: null, atNs: BigInt(atNs), after: 0n, through: null, doubt: null }
+}
+
+/** Once a chain has passed the goal, its further growth changes nothing. */
+function isSameGoal(a: LogGoal | null, b: LogGoal | null): boolean {
+  const essence = (goal: LogGoal | null) => {
+    if (!goal?.chain || (goal.through === null && endNsOf(goal.chain) < goal.atNs!)) return goal
+    return { ...goal, chain: goal.chain.id, foreignSets: [] }
+  }
+  return printJson(essence(a)) === printJson(essence(b))
 }
 
 /** An interrupted restore may have flushed rows of the WAL, which the next one replays again. */

@@ -15,6 +15,7 @@ import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { Target } from '../../client/target.js'
 import { replaceFile } from '../../engine/client.js'
+import type { Checkpoint } from '../../engine/index.js'
 import {
   ALL_TIME,
   COPIES_DATABASE,
@@ -31,7 +32,6 @@ import { ColumnWriter } from '../column-writer.js'
 import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
-import type { TargetState } from './guard-replace.js'
 import { describeLostRollup, type RollupName } from './lost-rollups.js'
 import { mergeBuckets } from './merge-buckets.js'
 import { type PlannedGrant, printGrant } from './plan-grants.js'
@@ -64,7 +64,7 @@ export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into'
   readonly stageIn: string
   /** The caller removes `stageIn`, so the restore cannot be resumed. */
   readonly isStageRemoved?: boolean
-  readonly openCheckpoint: () => Promise<TargetState>
+  readonly openCheckpoint: () => Promise<Checkpoint>
   /** Copies databases that the restore is about to replace; resolves with the place of the copy. Only `replace` needs this and the next two. */
   readonly safeguard?: (databases: readonly string[]) => Promise<string>
   /** The command that restores that copy. */

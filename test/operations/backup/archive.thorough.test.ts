@@ -3,11 +3,12 @@ import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Archive } from '../../../src/operations/backup/archive/archive.js'
 import { parsePlace } from '../../../src/operations/backup/archive/find-moment.js'
-import { listChanges } from '../../../src/operations/backup/archive/list-archive.js'
+import { listChanges } from '../../../src/operations/backup/archive/list-changes.js'
 import { copySets } from '../../../src/operations/backup/copy-sets.js'
 import { NO_RULES } from '../../../src/operations/backup/plan-retention.js'
 import { Repository } from '../../../src/operations/backup/repository/repository.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
+import { readTimelines } from '../../../src/operations/backup/timelines/read-timelines.js'
 import type { SetChoice } from '../../../src/operations/restore/choose-set.js'
 import { openTestRepository, type TestRepository, testPace } from './open-test-repository.js'
 
@@ -107,7 +108,8 @@ describe('a wrong clock', () => {
     await repo.source.ask('DROP MEASUREMENT m')
     await repo.archive()
     expect(await restored(first)).toBe('1: the clock of the server has shown that time again later')
-    const [{ at }] = await listChanges(await Repository.open(repo.store))
+    const repository = await Repository.open(repo.store)
+    const [{ at }] = await listChanges(repository, await readTimelines(repository))
     expect(await restored({ kind: 'place', ...parsePlace(at)! })).toBe(5)
   })
 })

@@ -117,8 +117,11 @@ test('a moment before a restore has what that history had, and one after it noth
   expect(await countsAt(latest)).toEqual({ p1: 5, p3: 12, p5: 3 })
   expect(await countsAt(undone)).toEqual({ p1: 5, p2: 5 })
   expect(warnings).toEqual([])
-  await restore('newest', {})
-  expect(warnings).toEqual([expect.stringContaining(`${fourth.id} and the earlier set ${third.id}`)])
+  expect(await restore('newest', {})).toMatchObject({
+    set: fourth.id,
+    timeline: expect.stringContaining('restored at'),
+  })
+  expect(warnings).toEqual([])
 })
 
 test('a moment that no set of its history reaches gives the set before it, and says so', async () => {
@@ -166,7 +169,7 @@ test('when a database and a copy of it are backed up by turns, a restore asks wh
   const ofSource = await backUp(source)
   await expect(restore('latest', {})).rejects.toMatchObject({
     kind: 'usage',
-    hint: expect.stringContaining('--set ID'),
+    hint: expect.stringMatching(`--set ${ofSource.id} .*original.*\n.*--set ${ofCopy.id} .*restored at`),
   })
   await expect(countsAt(apart)).rejects.toMatchObject({ kind: 'usage' })
   expect(await countsAt(apart, ofCopy.id)).toEqual({ p1: 1, p2: 2 })

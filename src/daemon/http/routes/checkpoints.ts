@@ -8,6 +8,7 @@
  *   DELETE /api/v1/checkpoints/ID                204
  */
 
+import { printRun } from '../../../client/documents/log-state.js'
 import { type Checkpoint, HyperbyteError } from '../../../engine/index.js'
 import { CHECKPOINT_EXPIRY_MS } from '../checkpoint-sessions.js'
 import type { Exchange } from '../exchange.js'
@@ -61,6 +62,7 @@ function describe(id: string, { info }: Checkpoint): string {
     flushed_sequence: String(info.flushedSequence),
     last_sequence: String(info.lastSequence),
     ...(info.position && { run: info.position.run, first_run: info.position.firstRun }),
+    runs: info.runs?.map(printRun),
     files: info.fileCount,
     file_bytes: String(info.fileByteCount),
   }

@@ -59,7 +59,7 @@ export class FeedHistory {
   /** The runs since the last one without notes. An earlier version continues the runs, but writes no notes. */
   get notedRuns(): Run[] {
     const runs = this.#note?.runs ?? []
-    return runs.slice(runs.findLastIndex(({ hasNotes }) => !hasNotes) + 1).map(({ id, after }) => ({ id, after }))
+    return runs.slice(runs.findLastIndex(({ hasNotes }) => !hasNotes) + 1).map(({ hasNotes: _, ...run }) => run)
   }
 
   /** Why a position may have a run that this directory does not know. */
@@ -193,7 +193,7 @@ export class FeedHistory {
   #newRun(hasNotes = false): FeedNote['runs'][number] {
     const { options, wal } = this.#state
     const id = Buffer.from(options.randomBytes(RUN_ID_BYTES)).toString('hex')
-    return { id, after: wal.acknowledgedSequence, ...(hasNotes && { hasNotes }) }
+    return { id, after: wal.acknowledgedSequence, ...(hasNotes && { hasNotes, startNs: options.nowNs() }) }
   }
 }
 

@@ -9,6 +9,8 @@ export interface Run {
   readonly id: string
   /** The last record of the WAL when the run began. */
   readonly after: bigint
+  /** Absent from the runs of version 0.6.0. */
+  readonly startNs?: bigint
 }
 
 /** The place after a whole record. */

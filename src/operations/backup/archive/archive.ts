@@ -24,6 +24,14 @@ export interface LogObject extends StoredBlob {
   readonly hasChanges: boolean
 }
 
+export interface Cover {
+  /** Ascending. */
+  readonly cover: LogObject[]
+  /** The first and last record of each range that no object has. */
+  readonly gaps: (readonly [bigint, bigint])[]
+  readonly unused: LogObject[]
+}
+
 export interface ArchivedChange extends Destruction {
   readonly sequence: bigint
   readonly timeNs: bigint
@@ -63,6 +71,11 @@ export class Archive {
 
   constructor({ store }: { readonly store: BlobStore }) {
     this.#store = store
+  }
+
+  async exists(): Promise<boolean> {
+    for await (const _ of this.#store.list(HEADS)) return true
+    return false
   }
 
   /** Leaves out a chain whose head is damaged; `strays` has its keys. */
@@ -125,6 +138,33 @@ export class Archive {
     })
   }
 
+  /**
+   * Chooses the objects with the chain's records after `after`. Each object begins where the one before it ends, so the search goes back
+   * from the head. That passes over the objects of an interrupted run, and those of an abandoned timeline.
+   */
+  async cover(chain: Chain, after = chain.after): Promise<Cover> {
+    const objects = (await this.objects(chain)).filter(({ first, last }) => last > after && first <= chain.last)
+    const found: Cover = { cover: [], gaps: [], unused: [] }
+    let end = chain.last
+    for (const object of objects.sort((a, b) => Number(b.last - a.last))) {
+      const rival = found.cover.at(-1)
+      if (rival?.last === object.last && (await this.#lastNs(object)) > (await this.#lastNs(rival))) {
+        found.unused.push(found.cover.pop()!)
+        end = object.last
+      }
+      if (object.last > end) {
+        found.unused.push(object)
+        continue
+      }
+      if (object.last < end) found.gaps.unshift([object.last + 1n, end])
+      found.cover.push(object)
+      end = object.first - 1n
+    }
+    if (end > after) found.gaps.unshift([after + 1n, end])
+    found.cover.reverse()
+    return found
+  }
+
   /** Returns the stored bytes. The object is read back, because the server may then remove the only other copy. */
   async writePage({ id }: Pick<Chain, 'id'>, { records, changes, ...bounds }: LogPage): Promise<number> {
     const key = `${ROOT}${id}/${[bounds.first, bounds.last].map((each) => String(each).padStart(20, '0')).join('-')}`
@@ -157,9 +197,8 @@ export class Archive {
   /** The chain's destructive statements after this record, oldest first. Without `onDamage`, it throws `damaged`. */
   async changes(chain: Chain, after: bigint, onDamage?: (reason: string) => void): Promise<ArchivedChange[]> {
     const found: ArchivedChange[] = []
-    for (const object of await this.objects(chain)) {
-      if (!object.hasChanges || object.last <= after) continue
-      const known = found.at(-1)?.sequence ?? after
+    for (const object of (await this.cover(chain, after)).cover) {
+      if (!object.hasChanges) continue
       const changes = await this.#readChanges(object).catch((error) => {
         if (onDamage === undefined || !isDamage(error)) throw error
         onDamage(error.message)
@@ -167,7 +206,7 @@ export class Archive {
       })
       pushAll(
         found,
-        changes.filter(({ sequence }) => sequence > known && sequence <= chain.last),
+        changes.filter(({ sequence }) => sequence > after),
       )
     }
     return found
@@ -176,6 +215,11 @@ export class Archive {
   async remove({ key, hasChanges }: LogObject): Promise<void> {
     if (hasChanges) await this.#store.remove(key + CHANGES)
     await this.#store.remove(key)
+  }
+
+  /** A damaged object counts as the newest, so that a reader meets the damage. */
+  async #lastNs(object: LogObject): Promise<bigint | number> {
+    return (await this.#readObject(object).catch(nullIfDamaged))?.lastNs ?? Number.POSITIVE_INFINITY
   }
 
   async #readChanges({ key }: LogObject): Promise<ArchivedChange[]> {
@@ -207,27 +251,17 @@ export class Archive {
   }
 }
 
-/** Chooses the objects with the records in `(after, last]`. `gaps` has the first and last record of each range that none has. */
-export function coverOf(objects: readonly LogObject[], { after, last }: Pick<Chain, 'after' | 'last'>) {
-  const cover: LogObject[] = []
-  const gaps: (readonly [bigint, bigint])[] = []
-  let end = after
-  for (const object of objects) {
-    if (end >= last || object.first > last) break
-    if (object.last <= end) continue
-    if (object.first > end + 1n) gaps.push([end + 1n, object.first - 1n])
-    cover.push(object)
-    end = object.last
-  }
-  return { cover, gaps: end < last ? [...gaps, [end + 1n, last] as const] : gaps }
-}
-
 export function describeGap([first, last]: readonly [bigint, bigint]): string {
   return `the archive lacks the records ${first} to ${last}`
 }
 
 export function isDamage(error: unknown): error is BackupError {
   return error instanceof BackupError && error.kind === 'damaged'
+}
+
+export function nullIfDamaged(error: unknown): null {
+  if (isDamage(error)) return null
+  throw error
 }
 
 function encode(kind: DocumentKind, content: unknown): Buffer {

@@ -3,7 +3,7 @@
 import { runParallel } from '../../run-parallel.js'
 import type { CopyOptions } from '../copy-sets.js'
 import type { Repository } from '../repository/repository.js'
-import { Archive, coverOf, describeGap, isDamage } from './archive.js'
+import { Archive, describeGap, isDamage } from './archive.js'
 import { type Chain, endOf, isInRuns, joinRuns } from './chain.js'
 
 export interface ArchiveCopy {
@@ -28,7 +28,7 @@ export async function copyArchive(
     const id = present.some((each) => each.id === chain.id) ? `${chain.id}-${chain.after}` : chain.id
     const joined = known === undefined ? { ...chain, id } : join(known, chain)
     const stored = new Set((await to?.objects(joined))?.map(({ first, last }) => `${first} ${last}`))
-    const { cover, gaps } = coverOf(await from.objects(chain), chain)
+    const { cover, gaps } = await from.cover(chain)
     const absent = cover.filter(({ first, last }) => last > joined.after && !stored.has(`${first} ${last}`))
     for (const gap of gaps) leaveOut(describeGap(gap))
     if (!isDryRun && known === undefined) await to!.writeHead(withoutRecords(joined))

@@ -3,6 +3,7 @@
  * records. So a run that is cut off anywhere leaves no gap, and the next one goes on at the head.
  */
 
+import { randomBytes } from 'node:crypto'
 import { ClientError } from '../../../client/client-error.js'
 import { HyperbyteError, type LogPosition, type LogSource, type LogState, later } from '../../../engine/index.js'
 import { bytesOf } from '../../../object-store/bytes-of.js'
@@ -10,7 +11,7 @@ import { BackupError } from '../backup-error.js'
 import type { BytePace } from '../byte-pace.js'
 import { isSameHistory } from '../history.js'
 import { RecordClock, readRecords } from '../log-records.js'
-import { readOrigins } from '../made-order.js'
+import { readOrigins, type SetOrigin } from '../made-order.js'
 import type { Repository } from '../repository/repository.js'
 import { withLock } from '../repository/repository-lock.js'
 import { formatTimeNs } from '../set-id.js'
@@ -50,6 +51,13 @@ export function extendArchive(options: ExtendOptions): Promise<Extension> {
       }
     },
   )
+}
+
+/** Throws what `extendArchive` would throw before its first change. */
+export async function checkExtensible({ repository, source }: ExtendOptions): Promise<void> {
+  const state = await source.state()
+  const chains = await new Archive(repository).chains()
+  if (!chains.some((chain) => isContinued(state, endOf(chain)))) await findStart(repository, state)
 }
 
 async function extend(options: ExtendOptions, confirm: () => Promise<void>): Promise<Extension> {
@@ -99,10 +107,15 @@ async function findChain(chains: readonly Chain[], state: LogState, options: Ext
   return null
 }
 
-async function beginChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain> {
-  const { repository, pace } = options
+async function findStart(repository: Repository, state: LogState): Promise<SetOrigin> {
   const set = (await readOrigins(repository)).find(({ position }) => isContinued(state, position))
   if (set === undefined) throw new NoStartError('conflict', `the WAL continues no set in ${repository.store.location}`)
+  return set
+}
+
+async function beginChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain> {
+  const { repository, pace } = options
+  const set = await findStart(repository, state)
   const { id, timeNs, restores } = set
   const { run, sequence } = set.position!
   const ends = chains.filter((chain) => isSameHistory(chain.restores, restores)).map(endNsOf)
@@ -112,9 +125,17 @@ async function beginChain(chains: readonly Chain[], state: LogState, options: Ex
       `the WAL does not continue the archive, which begins again at the set ${id}: the times ${times} cannot be restored`,
     )
   }
+  // A copy of this directory may have begun a chain at the same set.
+  const name = `${id}-${run.slice(0, 8)}`
   const chain: Chain = {
-    ...{ id: `${id}-${run.slice(0, 8)}`, instance: state.instanceId, node: state.nodeId, restores, set: id },
-    ...{ after: sequence, last: sequence, runs: state.runs.filter((each) => each.id === run) },
+    id: chains.some((other) => other.id === name) ? `${id}-${randomBytes(4).toString('hex')}` : name,
+    instance: state.instanceId,
+    node: state.nodeId,
+    restores,
+    set: id,
+    after: sequence,
+    last: sequence,
+    runs: state.runs.filter((each) => each.id === run),
     spans: [{ after: sequence, fromNs: timeNs, toNs: timeNs, isJump: false }],
   }
   await new Archive(repository).writeHead(chain)

@@ -11,10 +11,10 @@ export interface Moment {
   readonly isAmbiguous: boolean
 }
 
-/** `chains` are those of one history. Null when no span has the time: a jump has skipped it, or it is before the archive. */
+/** `chains` are those of one node on one timeline. Null when no span has the time: a jump has skipped it, or it is before the archive. */
 export function findMoment(chains: readonly Chain[], timeNs: bigint): Moment | null {
   const begun = chains
-    .toSorted((a, b) => a.node - b.node || Number(a.after - b.after))
+    .toSorted((a, b) => Number(a.after - b.after))
     .flatMap((chain) => chain.spans.map((span, i) => ({ chain, span, next: chain.spans.at(i + 1) })))
     .filter(({ span }) => span.fromNs <= timeNs)
   const within = begun.filter(({ span }) => timeNs <= span.toNs)
@@ -23,8 +23,7 @@ export function findMoment(chains: readonly Chain[], timeNs: bigint): Moment | n
   const found = within.at(0) ?? stopped ?? ended.at(0)
   if (found === undefined) return null
   const { chain, span, next } = found
-  const isLater = (other: typeof found): boolean =>
-    other !== found && other.chain.node === chain.node && other.span.after >= (next?.after ?? chain.last)
+  const isLater = (other: typeof found): boolean => other !== found && other.span.after >= (next?.after ?? chain.last)
   return { chain, span, through: next?.after ?? null, isAmbiguous: within.some(isLater) }
 }
 

@@ -5,7 +5,7 @@ import { runParallel } from '../../run-parallel.js'
 import { readRecords } from '../log-records.js'
 import type { Repository } from '../repository/repository.js'
 import type { Fault, VerifyOptions } from '../verify-repository.js'
-import { Archive, coverOf, describeGap, isDamage } from './archive.js'
+import { Archive, describeGap, isDamage } from './archive.js'
 
 export interface ArchiveReport {
   readonly objects: number
@@ -26,7 +26,7 @@ export async function verifyArchive(
   let [objects, checkedBytes] = [0, 0]
   for (const chain of chains) {
     const name = `log/${chain.id}`
-    const { cover, gaps } = coverOf(await archive.objects(chain), chain)
+    const { cover, gaps } = await archive.cover(chain)
     for (const gap of gaps) faults.push({ stage: 'files', name, reason: describeGap(gap) })
     if (!(await repository.hasSet(chain.set))) {
       faults.push({ stage: 'files', name, reason: `it starts from the set ${chain.set}, which is missing` })

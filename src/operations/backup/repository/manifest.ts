@@ -3,6 +3,7 @@
  * lie under `blobs/`, and sets share them. Sizes are bytes; 64-bit numbers are decimal text.
  */
 
+import type { RunDocument } from '../../../client/documents/log-state.js'
 import type { CheckpointInfo, PastRestore } from '../../../engine/index.js'
 import type { SegmentedBlob } from './segments.js'
 
@@ -101,6 +102,8 @@ export interface Manifest {
   readonly log: ManifestLog
   /** Present when later records can continue those of `log`. */
   readonly position?: CheckpointInfo['position']
+  /** The runs of the WAL up to the set, oldest first. Absent before version 0.7.0. */
+  readonly runs?: readonly RunDocument[]
   /** Of a safety set: `prune` keeps it for this long, and then removes it unless it is pinned. */
   readonly keepMs?: number
   readonly files: readonly ManifestFile[]
