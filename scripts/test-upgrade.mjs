@@ -1,5 +1,5 @@
 // `npm run test:upgrade`: builds each release with clusters from this repository's history, and upgrades a cluster of it to this build.
-// Arguments go to vitest.
+// It also restores generated repositories of the last release. Arguments go to vitest.
 
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -12,5 +12,6 @@ const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582', 'e2bd38fc', '448b7a16']
 const bins = RELEASES.map((commit) => path.join(buildRelease(commit), 'bin', 'run.js'))
 prepare()
 const env = { ...process.env, HYPERBYTE_TEST: 'all', HYPERBYTE_RELEASED_BINS: bins.join(path.delimiter) }
-const args = ['--no-install', 'vitest', 'run', 'test/cluster/upgrade.heavy.test.ts', ...process.argv.slice(2)]
+const files = ['test/cluster/upgrade.heavy.test.ts', 'test/operations/backup/timelines/generated.servers.test.ts']
+const args = ['--no-install', 'vitest', 'run', ...files, ...process.argv.slice(2)]
 process.exit(spawnSync('npx', args, { cwd: ROOT, stdio: 'inherit', env }).status ?? 1)

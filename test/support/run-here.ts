@@ -4,6 +4,7 @@
  * Use `runBin` where the process is the subject: signals, pipes, locks between commands, an unknown command, and bin/run.js itself.
  */
 
+import path from 'node:path'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { format } from 'node:util'
@@ -16,21 +17,25 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** These own their process. */
 const SPAWNED = ['serve', 'top']
 
-let config: Promise<Config> | undefined
+const configs = new Map<string, Config>()
 let last: Promise<unknown> = Promise.resolve()
 
 /** Rejects with an error that the command does not expect, such as a TypeError. */
-export function runHere(args: readonly string[], options: Omit<SpawnOptions, 'bin'> = {}): Promise<Outcome> {
+export function runHere(args: readonly string[], options: SpawnOptions = {}): Promise<Outcome> {
   if (SPAWNED.includes(args[0])) return runBin(args, options)
   const outcome = last.then(() => runAlone(args, options))
   last = outcome.catch(() => {})
   return outcome
 }
 
-async function runAlone(args: readonly string[], { stdin = '', environment, cwd }: SpawnOptions): Promise<Outcome> {
+async function runAlone(
+  args: readonly string[],
+  { stdin = '', environment, cwd, bin }: SpawnOptions,
+): Promise<Outcome> {
   settings.enableAutoTranspile = false
-  config ??= Config.load(ROOT)
-  const loaded = await config
+  const root = bin === undefined ? ROOT : path.join(bin, '../..')
+  const loaded = configs.get(root) ?? (await Config.load(root))
+  configs.set(root, loaded)
   const [stdout, stderr] = [capture('stdout', 'log'), capture('stderr', 'error')]
   const input = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)]) as never)
   const [argv, env, folder] = [process.argv, process.env, process.cwd()]

@@ -9,7 +9,7 @@ import { Archive } from '../../operations/backup/archive/archive.js'
 import { extendArchive } from '../../operations/backup/archive/extend-archive.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
-import { ownerOf, type SetOwner } from '../../operations/backup/history.js'
+import { ownerOf } from '../../operations/backup/history.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
 import { rememberLogRetention } from '../../operations/backup/repository/log-retention.js'
 import type { Manifest } from '../../operations/backup/repository/manifest.js'
@@ -199,7 +199,7 @@ export async function leaveNote(
 }
 
 /** The rules of one server say nothing about the sets of another one, nor a restored copy's about those of the original. */
-async function prune({ flags, pace, store }: BackupJob, of: SetOwner): Promise<PruneOutcome | null> {
+async function prune({ flags, pace, store }: BackupJob, of: Manifest): Promise<PruneOutcome | null> {
   if (!hasKeepFlag(flags) || flags['dry-run']) return null
   const [rules, keepLogMs] = [toRetentionRules(flags), toKeepLogMs(flags)]
   // A remembered 0 would make the nightly job remove each new archive.

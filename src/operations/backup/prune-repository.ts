@@ -10,7 +10,6 @@ import { type ArchivePlan, cutArchive, planArchiveCuts } from './archive/prune-a
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { checkPrune } from './check-prune.js'
-import { ownerOf, type SetOwner } from './history.js'
 import { inOrderMade, setsBefore } from './made-order.js'
 import { type DatedSet, horizonMs, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
 import { blobsOf, isSafetySet, lineOf } from './repository/manifest.js'
@@ -18,6 +17,8 @@ import { Repository, type SetEntry, setOfKey } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { contentOf } from './set-content.js'
 import { setTimeMs } from './set-id.js'
+import { readTimelines } from './timelines/read-timelines.js'
+import { type Timeline, type TimelineTree, timelineOf } from './timelines/timeline.js'
 
 /** Requests at a time; most of them wait for a disk or a network. */
 const JOB_COUNT = 8
@@ -27,8 +28,8 @@ export interface PruneOptions {
   readonly rules: RetentionRules
   /** How far back the archive stays; 0 removes it. Absent: it stays as it is. */
   readonly keepLogMs?: number | 'remembered'
-  /** Whose sets the rules may remove: those of one database and its history. Absent: all. */
-  readonly of?: SetOwner
+  /** The rules apply only to the timeline of this set. Absent: to all. */
+  readonly of?: { readonly id: string }
   /** Remove only what failed backups left; complete sets stay, whatever the rules say. */
   readonly isPartialOnly: boolean
   /** Remove these sets; the rules then decide nothing. Empty = go by the rules. */
@@ -43,7 +44,7 @@ export interface PruneOutcome {
   readonly kept: readonly { readonly id: string; readonly reasons: readonly string[] }[]
   readonly removed: readonly string[]
   readonly partial: readonly string[]
-  /** How many sets stay because they are not of the given database and history. */
+  /** How many sets stay because they are not on the given timeline. */
   readonly otherCount: number
   /** With the objects of the archive. */
   readonly removedBlobs: number
@@ -72,12 +73,14 @@ async function prune(
   const partial = sets.filter(({ state }) => state === 'partial').map(({ id }) => id)
   const needs = await readNeeds(repository, complete, pace)
   const isByRules = !isPartialOnly && setIds.length === 0
-  const dated = isByRules ? datedSets(complete, needs) : []
+  const tree = await readTimelines(repository)
+  const timeline = of && timelineOf(tree, of.id)
+  const dated = isByRules ? datedSets(complete, needs, tree) : []
   const ruled = dated.filter(({ keepMs }) => keepMs === undefined)
-  const own = of === undefined ? ruled : ruled.filter(({ owner }) => owner === ownerOf(of))
+  const own = of === undefined ? ruled : ruled.filter((set) => timeline !== undefined && set.timeline === timeline)
   const wished = isByRules ? withSafetySets(planRetention(own, rules), dated) : planNamed(repository, complete, setIds)
   const keepMs = isByRules ? (keepLogMs ?? null) : null
-  const archive = await planArchiveCuts(repository, { keepMs, of })
+  const archive = await planArchiveCuts(repository, tree, { keepMs, of })
   const plan = withBases(withStarts(wished, archive, needs, setIds), needs, setIds)
   tellGap(plan, pace)
   const removed = new Set(plan.removed)
@@ -200,7 +203,6 @@ function planNamed(repository: Repository, sets: readonly SetEntry[], ids: reado
 /** The part of a manifest that pruning needs. The full manifests of a year would not fit into memory. */
 interface SetNeeds {
   readonly after: readonly string[]
-  readonly owner: string
   readonly group: string
   readonly blobs: readonly string[]
   readonly isWhole: boolean
@@ -208,7 +210,7 @@ interface SetNeeds {
   readonly keepMs: number | undefined
 }
 
-type OwnedSet = DatedSet & Pick<SetNeeds, 'owner' | 'keepMs'>
+type OwnedSet = DatedSet & Pick<SetNeeds, 'keepMs'> & { readonly timeline: Timeline | undefined }
 
 /** A set whose manifest cannot be read has the error instead. */
 type NeedsOfSets = ReadonlyMap<string, SetNeeds | BackupError>
@@ -229,11 +231,10 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
       const manifest = await repository.manifest(id)
       const isWhole = (manifest.missing ?? []).length === 0
       const blobs = [...blobsOf(manifest).keys()].map(toOne)
-      const owner = ownerOf(manifest)
       // A safety set is never the latest, so it must not push out the set that is.
-      const group = `${owner} ${lineOf(manifest)} ${isSafetySet(manifest)}`
+      const group = `${lineOf(manifest)} ${isSafetySet(manifest)}`
       const { base } = contentOf(manifest)
-      needs.set(id, { after: setsBefore(manifest), owner, group, blobs, isWhole, base, keepMs: manifest.keepMs })
+      needs.set(id, { after: setsBefore(manifest), group, blobs, isWhole, base, keepMs: manifest.keepMs })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       needs.set(id, error)
@@ -244,19 +245,21 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
 }
 
 /**
- * Sets of the same part of the same database and history form a group: a restored copy does not push out the sets of the
+ * Sets of the same part of the same timeline form a group: a copy does not push out the sets of the
  * database. A set that cannot be read goes with the newest one.
  */
-function datedSets(sets: readonly SetEntry[], needs: NeedsOfSets): OwnedSet[] {
+function datedSets(sets: readonly SetEntry[], needs: NeedsOfSets, tree: TimelineTree): OwnedSet[] {
   const needsOf = (id: string): SetNeeds | null => {
     const found = needs.get(id)
     return found === undefined || found instanceof BackupError ? null : found
   }
-  const newest = sets.map(({ id }) => needsOf(id)).findLast((found) => found !== null)
+  const newestId = sets.findLast(({ id }) => needsOf(id) !== null)?.id ?? ''
   return sets.map(({ id, isPinned }) => {
     const { isWhole = true, after = [], keepMs } = needsOf(id) ?? {}
-    const { owner = '', group = '' } = needsOf(id) ?? newest ?? {}
-    return { id, after, timeMs: setTimeMs(id), isPinned, owner, group, isWhole, keepMs }
+    const knownId = needsOf(id) === null ? newestId : id
+    const timeline = timelineOf(tree, knownId)
+    const group = `${timeline && tree.timelines.indexOf(timeline)} ${needsOf(knownId)?.group}`
+    return { id, after, timeMs: setTimeMs(id), isPinned, timeline, group, isWhole, keepMs }
   })
 }
 

@@ -105,7 +105,7 @@ test('the rules of a restored copy remove no set of the original, and each of th
   ]
   await copy.engine.close()
   expect(await prune({ of: second })).toMatchObject({ removed: [first.id], otherCount: 3 })
-  expect(await prune({ of: { instance: 'another database' } })).toMatchObject({ removed: [], otherCount: 4 })
+  expect(await prune({ of: { id: 'of another repository' } })).toMatchObject({ removed: [], otherCount: 4 })
   expect(await prune({ isDryRun: true })).toMatchObject({ removed: ids.slice(0, 2), otherCount: 0 })
   await repo.restore('original', { choice: { kind: 'id', id: ids[2] } })
   expect(await repo.askRestored('original', 'SELECT v FROM m')).toEqual(['m | time=1 v=1'])

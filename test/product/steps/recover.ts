@@ -3,6 +3,7 @@
 import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { runHere } from '../../support/run-here.js'
 import { ask } from '../client.js'
 import type { Step } from '../history.js'
 import type { Model, Run } from '../run.js'
@@ -50,7 +51,8 @@ export class Recovery {
     if (this.#site === null) return false
     await this.#archive()
     const moments = [...this.#moments, { at: 'latest', model: run.model }]
-    const { at, model } = moments[choice % moments.length]
+    const chosen = moments[choice % moments.length]
+    const { at, model } = (await this.#wasNodeBehind(chosen.at)) ? moments.at(-1)! : chosen
     const fill = async (dataDir: string): Promise<void> => {
       const document = JSON.parse(
         await run.command(['restore', ...this.#repo, '--at', at, '--into', dataDir, '--json']),
@@ -62,6 +64,13 @@ export class Recovery {
     this.#site = null
     await newRepository(run)
     return true
+  }
+
+  /** A node's WAL does not show whether a change of metadata that follows its restart is from before the moment. */
+  async #wasNodeBehind(at: string): Promise<boolean> {
+    if (this.#run.site.urls.length === 1) return false
+    const args = ['restore', ...this.#repo, '--at', at, '--into', 'unused', '--dry-run']
+    return (await runHere(args, { cwd: this.#run.folder })).stderr.includes('was down or behind')
   }
 
   get #repo(): string[] {

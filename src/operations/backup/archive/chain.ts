@@ -33,6 +33,8 @@ export interface Chain {
   readonly runs: readonly Run[]
   /** At least one. */
   readonly spans: readonly Span[]
+  /** Absent when version 0.6.0 began the chain, and may have taken over the folder of another timeline. */
+  readonly hasOwnFolder?: true
 }
 
 export type PlacedSet = Pick<SetOrigin, 'id' | 'timeNs'> & { readonly position: LogPosition }

@@ -133,6 +133,7 @@ async function beginChain(chains: readonly Chain[], state: LogState, options: Ex
     node: state.nodeId,
     restores,
     set: id,
+    hasOwnFolder: true,
     after: sequence,
     last: sequence,
     runs: state.runs.filter((each) => each.id === run),

@@ -2,12 +2,12 @@
 
 import type { StoredBlob } from '../../../object-store/blob-store.js'
 import { runParallel } from '../../run-parallel.js'
-import { ownerOf, type SetOwner } from '../history.js'
-import { readOrigins, type SetOrigin } from '../made-order.js'
+import type { SetOrigin } from '../made-order.js'
 import { horizonMs } from '../plan-retention.js'
 import { readLogRetention } from '../repository/log-retention.js'
 import type { Repository } from '../repository/repository.js'
 import { isFull } from '../store/store-failures.js'
+import { type TimelineTree, timelineOf } from '../timelines/timeline.js'
 import { Archive, type LogObject } from './archive.js'
 import { type Chain, setsIn, startAt } from './chain.js'
 
@@ -28,18 +28,26 @@ export interface ArchivePlan {
 export interface ArchiveRules {
   /** 0 removes the archive. Null leaves it as it is. */
   readonly keepMs: number | 'remembered' | null
-  /** Absent: the chains of all servers. */
-  readonly of?: SetOwner | undefined
+  /** They apply only to the timeline of this set. Absent: to all. */
+  readonly of?: { readonly id: string } | undefined
 }
 
 const JOB_COUNT = 8
 
-export async function planArchiveCuts(repository: Repository, { keepMs, of }: ArchiveRules): Promise<ArchivePlan> {
+export async function planArchiveCuts(
+  repository: Repository,
+  tree: TimelineTree,
+  { keepMs, of }: ArchiveRules,
+): Promise<ArchivePlan> {
   const archive = new Archive(repository)
   const chains = await archive.chains()
   const strays = keepMs === null || of !== undefined ? [] : await archive.strays()
   if (chains.length + strays.length === 0) return { cuts: [], strays }
-  const sets = await readOrigins(repository)
+  const sets = tree.sets.filter(({ isSafety }) => !isSafety)
+  const timeline = of && timelineOf(tree, of.id)
+  // A chain that has lost all its sets is on no timeline.
+  const isRuled = ({ id, instance }: Chain): boolean =>
+    of === undefined || (instance === timeline?.instance && (timelineOf(tree, id) ?? timeline) === timeline)
   const keepMsOf = keepMs === 'remembered' ? await readLogRetention(repository.store) : () => keepMs
   const horizonOf = (chain: Chain | null): number => {
     const ageMs = keepMsOf(chain)
@@ -50,7 +58,7 @@ export async function planArchiveCuts(repository: Repository, { keepMs, of }: Ar
   }
   const cuts: ChainCut[] = []
   for (const chain of chains) {
-    if (keepMs === null || (of !== undefined && ownerOf(of) !== ownerOf(chain))) {
+    if (keepMs === null || !isRuled(chain)) {
       cuts.push({ chain, rest: chain, neededSets: [chain.set], objects: [] })
       continue
     }

@@ -33,13 +33,16 @@ export class RouteChecker {
   }
 
   async #findDoubt({ chain, atNs, after, through }: LogGoal): Promise<LogGoal['doubt']> {
-    if (chain === null || (atNs === null && (chain.node === 0 || through === chain.last))) return null
+    if (chain === null) return null
+    const mayBeOverwritten = atNs !== null && !chain.hasOwnFolder && chain.runs.length > 1
+    const mayBeBehind = chain.node !== 0 && (atNs !== null || through !== chain.last)
+    if (!mayBeOverwritten && !mayBeBehind) return null
     const reader = await this.readerOf(chain)
     try {
-      if (atNs !== null && (await reader.isOverwrittenAt(atNs))) {
+      if (mayBeOverwritten && (await reader.isOverwrittenAt(atNs))) {
         return { cause: 'the records of that time are of an abandoned timeline, whose chain was overwritten' }
       }
-      if (chain.node === 0) return null
+      if (!mayBeBehind) return null
       const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
       if (!(await isBehind(reader.recordsAround(sequence + 1n), { sequence, atNs }))) return null
       return { cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had` }

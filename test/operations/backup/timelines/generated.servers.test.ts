@@ -1,0 +1,31 @@
+/** Generated histories of a repository. `npm run test:upgrade` also lets the last release write them. */
+
+import path from 'node:path'
+import { afterAll, describe, expect, test } from 'vitest'
+import { countOf, SEED } from '../../../faults/harness/counts.js'
+import { openLab } from './open-lab.js'
+import { RepositoryHistory } from './repository-history.js'
+import { startCluster, startInProcess, startProcess } from './sites.js'
+
+const RELEASE = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter).at(-1)
+
+describe.each([
+  ['in this process', startInProcess, countOf('REPOSITORIES', { short: 5, long: 500 })],
+  ['with real servers', startProcess, countOf('SERVER_REPOSITORIES', { short: 1, long: 10 })],
+  ['with a real cluster', startCluster, countOf('CLUSTER_REPOSITORIES', { short: 1, long: 10 })],
+] as const)('%s', (site, startServer, count) => {
+  const exits: number[] = []
+
+  test.each(Array.from({ length: count }, (_, i) => SEED + i))(
+    'each restore of history %i is right, or fails',
+    async (seed) => {
+      exits.push(...(await new RepositoryHistory(openLab(startServer, RELEASE), seed, RELEASE).run()))
+    },
+  )
+
+  afterAll(() => {
+    const { length } = exits.filter((exit) => exit === 0)
+    console.log(`${site}: ${length} of ${exits.length} restores have succeeded`)
+    expect(length).toBeGreaterThanOrEqual(Math.floor(exits.length / 8))
+  })
+})

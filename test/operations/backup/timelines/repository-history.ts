@@ -1,0 +1,235 @@
+/**
+ * A generated history of one repository: writes, drops, sets, `--log`, prunes, kills, outages of a node, copies that go on, snapshots
+ * that are put back, and rollbacks. The model has the points of each timeline after each step. A restore must give the points of its
+ * moment and server, or exit with a code other than 0. With one timeline and a complete archive, it must succeed.
+ */
+
+import { rmSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect } from 'vitest'
+import { SeededRandom } from '../../../bench/seeded-random.js'
+import type { Lab } from './open-lab.js'
+
+const STEP_COUNT = 18
+const CHECK_COUNT = 6
+/** Usage, not reached, and no such set. */
+const REFUSALS = [2, 3, 6]
+
+type Points = readonly number[]
+
+interface ModelLine {
+  readonly source: Saved | null
+  /** By step, while its server ran. */
+  readonly states: Map<number, Points>
+  points: Points
+  /** The step of its last backup. */
+  savedStep: number
+  /** A set that no snapshot shares. */
+  ownSet: string | null
+}
+
+interface Saved {
+  readonly line: ModelLine
+  readonly step: number
+  readonly points: Points
+  readonly isSnapshot?: true
+}
+
+export class RepositoryHistory {
+  readonly #lab: Lab
+  readonly #random: SeededRandom
+  /** The release that writes the repository. It loses track of some timelines. */
+  readonly #release: string | undefined
+  readonly #lines: ModelLine[] = []
+  readonly #running = new Map<string, ModelLine>()
+  readonly #marks: string[] = []
+  #sets = new Map<string, Saved>()
+  #snapshot: Saved | null = null
+  #latest: Points[] = []
+  #prunedStep = 0
+  #hasOutage = false
+  #value = 0
+
+  constructor(lab: Lab, seed: number, release?: string) {
+    this.#lab = lab
+    this.#random = new SeededRandom(seed)
+    this.#release = release
+  }
+
+  /** Returns the exit codes of the restores. */
+  async run(): Promise<number[]> {
+    await this.#begin('a', null)
+    await this.#save('a', ' --log')
+    const steps = this.#chooseSteps()
+    for (let step = 0; step < STEP_COUNT; step++) {
+      const [kind, name] = [this.#random.choice(steps), this.#anyServer()]
+      this.#lab.transcript.push(`${step}: ${kind} ${name}`)
+      await this.#steps[kind](name)
+      for (const line of this.#running.values()) line.states.set(step, line.points)
+      this.#marks.push(await this.#lab.mark())
+    }
+    for (const name of this.#running.keys()) if (this.#random.below(4) > 0) await this.#save(name, ' --log')
+    const exits = [this.#judge(await this.#lab.restored('--at latest'), this.#latest, this.#lines.length === 1)]
+    for (const step of this.#random.sample(CHECK_COUNT, STEP_COUNT)) exits.push(await this.#check(step))
+    return exits
+  }
+
+  #chooseSteps(): string[] {
+    const usual = [
+      'write',
+      'write',
+      'write',
+      'drop',
+      'log',
+      'log',
+      'log',
+      'set',
+      ...(this.#random.below(3) ? [] : ['prune']),
+    ]
+    if (this.#lab.servers.get('a')!.toggleOutage) return [...usual, 'outage', 'outage']
+    return [...usual, 'restart', ...(this.#random.below(5) ? ['snapshot', 'putBack', 'putBack', 'rollBack'] : [])]
+  }
+
+  readonly #steps: Record<string, (name: string) => Promise<void>> = {
+    write: async (name) => {
+      const line = this.#running.get(name)!
+      await this.#lab.put(name, ++this.#value)
+      line.points = [...line.points, this.#value]
+    },
+    drop: async (name) => {
+      await this.#lab.ask(name, 'DROP MEASUREMENT temp')
+      this.#running.get(name)!.points = []
+      await this.#steps.write(name)
+    },
+    log: (name) => this.#save(name, ' --log'),
+    set: (name) => this.#save(name, ''),
+    prune: async () => {
+      await this.#lab.succeed('backup prune --keep-last 1 --keep-log 1ms --yes')
+      const { sets } = await this.#lab.succeed('backup list')
+      this.#sets = new Map([...this.#sets].filter(([id]) => sets.some((set) => set.id === id)))
+      this.#prunedStep = this.#marks.length
+      // An ID has only seconds, and a new set must not get that of a removed one.
+      await sleep(1000 - (Date.now() % 1000))
+    },
+    restart: (name) => this.#stop(name).then(() => this.#lab.start(name)),
+    outage: async (name) => {
+      this.#hasOutage = true
+      await this.#lab.servers.get(name)!.toggleOutage!(this.#random.choice([1, 1, 2]))
+    },
+    snapshot: async (name) => {
+      rmSync(this.#lab.pathOf('snapshot'), { recursive: true, force: true })
+      if (this.#random.below(2) === 0) this.#lab.servers.get(name)!.snapshot!(this.#lab.pathOf('snapshot'))
+      else {
+        await this.#stop(name)
+        this.#lab.copy(name, 'snapshot')
+        await this.#lab.start(name)
+      }
+      this.#snapshot = { isSnapshot: true, ...this.#now(name) }
+      this.#snapshot.line.ownSet = null
+    },
+    putBack: async (name) => {
+      if (this.#snapshot === null) return await this.#steps.snapshot(name)
+      const target = await this.#freeDirectory()
+      this.#lab.copy('snapshot', target)
+      await this.#begin(target, this.#snapshot)
+    },
+    rollBack: async () => {
+      const [id, source] = this.#random.choice([...this.#sets])
+      const target = await this.#freeDirectory()
+      const command = `restore --set ${id} --into ${target} --if-exists replace --no-verify`
+      const { exit } = await this.#lab.run(command, this.#release)
+      if (exit !== 0) await this.#lab.succeed(`${command} --discard-unarchived`)
+      else if (this.#running.has(target)) this.#latest.push(this.#running.get(target)!.points)
+      await this.#begin(target, source)
+    },
+  }
+
+  /** In the directory `b`, the new timeline runs beside the old one. */
+  async #freeDirectory(): Promise<string> {
+    const name = this.#random.choice(['a', 'a', 'b'])
+    if (this.#running.has(name)) await this.#stop(name)
+    return name
+  }
+
+  async #begin(name: string, source: Saved | null): Promise<void> {
+    this.#lab.transcript.push(`${name} begins with ${source?.points}`)
+    await this.#lab.start(name)
+    if (source === null) await this.#lab.ask(name, 'CREATE DATABASE db')
+    const line = { source, states: new Map(), points: source?.points ?? [], savedStep: -1, ownSet: null }
+    this.#lines.push(line)
+    this.#running.set(name, line)
+    await this.#steps.write(name)
+  }
+
+  async #save(name: string, flags: string): Promise<void> {
+    const document = await this.#lab.succeed(`backup @${name}${flags}`)
+    const [id, saved] = [document.id ?? document.new_set, this.#now(name)]
+    if (id !== null) this.#sets.set(id, saved)
+    Object.assign(saved.line, { savedStep: saved.step, ownSet: id ?? saved.line.ownSet })
+    this.#latest = [saved.points]
+  }
+
+  async #check(step: number): Promise<number> {
+    const at = `--at ${this.#marks[step]}`
+    this.#lab.transcript.push(`check of step ${step}`)
+    const isKnown = (line: ModelLine) => line.states.has(step) && line.savedStep > step && step >= this.#prunedStep
+    const mustSucceed = this.#lines.length === 1 && isKnown(this.#lines[0]) && !this.#hasOutage
+    // Without a later backup of the server that ran, the repository sees only a snapshot that was lying still.
+    const allowed = (lines: readonly ModelLine[]): Points[] =>
+      lines.some(isKnown) && this.#release === undefined
+        ? lines.filter(isKnown).map(({ states }) => states.get(step)!)
+        : lines.flatMap((line) => pointsOnDisk(line, step))
+    const ofServer = (line: ModelLine): Points[] => {
+      if (line.states.has(step)) return [line.states.get(step)!]
+      const family = ancestryOf(line)
+      if (family.some(isKnown) && this.#release === undefined) return allowed(family)
+      // Without backups of an ancestor, a start from its snapshot looks like its restart.
+      for (const other of this.#lines)
+        if (other.source?.isSnapshot && family.includes(other.source.line)) family.push(other)
+      return family.flatMap((each) => pointsOnDisk(each, step))
+    }
+    const name = this.#anyServer()
+    const line = this.#running.get(name)!
+    const kind = this.#random.below(3)
+    if (kind === 0) return this.#judge(await this.#merged(name, at, step), ofServer(line), mustSucceed)
+    if (kind === 1 && this.#sets.has(line.ownSet!)) {
+      return this.#judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line), mustSucceed)
+    }
+    const isAmbiguous = this.#release === undefined && this.#lines.filter(isKnown).length > 1
+    return this.#judge(await this.#lab.restored(at), isAmbiguous ? [] : allowed(this.#lines), mustSucceed)
+  }
+
+  async #merged(name: string, at: string, step: number): Promise<Points | number> {
+    const { exit } = await this.#lab.run(`restore @${name} ${at} -d db --to-database d${step} --temp-dir . --no-verify`)
+    return exit === 0 ? await this.#lab.ask(name, `SELECT v FROM d${step}..temp`) : exit!
+  }
+
+  #judge(result: Points | number, allowed: readonly Points[], mustSucceed: boolean): number {
+    const message = `${this.#lab.transcript.join('\n')}\nresult ${result}, allowed ${allowed.join(' | ')}`
+    expect(typeof result === 'number' && !mustSucceed ? REFUSALS : allowed, message).toContainEqual(result)
+    return typeof result === 'number' ? result : 0
+  }
+
+  #stop(name: string): Promise<void> {
+    return this.#lab.stop(name, this.#random.below(2) === 0)
+  }
+
+  #now(name: string): Saved {
+    const line = this.#running.get(name)!
+    return { line, step: this.#marks.length, points: line.points }
+  }
+
+  #anyServer(): string {
+    return this.#random.choice([...this.#running.keys()])
+  }
+}
+
+function ancestryOf(line: ModelLine): ModelLine[] {
+  return line.source === null ? [line] : [line, ...ancestryOf(line.source.line)]
+}
+
+/** The points of a running server, or of the snapshot from which it will start. */
+function pointsOnDisk({ states, source }: ModelLine, step: number): Points[] {
+  if (states.has(step)) return [states.get(step)!]
+  return source !== null && source.step <= step && step < Math.min(...states.keys()) ? [source.points] : []
+}
