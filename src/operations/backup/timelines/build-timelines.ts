@@ -45,12 +45,30 @@ export function buildTimelines({ sets, chains }: RepositoryContent, target: Targ
   if (target !== null && histories.has(ownerOf({ instance: target.instance }))) {
     contentOf(target.instance, target.restores).target = target
   }
-  for (const content of histories.values()) content.timelines = timelinesOf(content, runs)
+  for (const content of histories.values()) content.timelines = splitByMembership(content, runs)
   return { sets, chains, runs, timelines: [...histories.values()].flatMap(({ timelines }) => timelines) }
 }
 
+/** A single server may become a cluster, and a node a single server. If both then go on, one of them runs on a copy. */
+function splitByMembership(content: HistoryContent, runs: RunTree): Timeline[] {
+  const { sets, chains, target } = content
+  const [first, second] = [true, false].map((isFirst) => {
+    const isIn = ({ node }: { node: number }): boolean => ((node === 0) === (sets.at(0)?.node === 0)) === isFirst
+    return {
+      ...content,
+      sets: sets.filter(isIn),
+      chains: chains.filter(isIn),
+      target: target && isIn(target) ? target : null,
+    }
+  })
+  const beginNs = second.sets.at(0)?.timeNs
+  if (beginNs === undefined || lastBackupNs(first)! <= beginNs) return timelinesOf(content, runs)
+  const parents = timelinesOf(first, runs)
+  return [...parents, ...timelinesOf(second, runs, { origin: 'snapshot', beginNs, parents })]
+}
+
 /** The first timeline has the oldest branch of each node. Each further branch is a timeline, together with the nodes that have not forked. */
-function timelinesOf(content: HistoryContent, runs: RunTree): Timeline[] {
+function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginningOf(content, runs)): Timeline[] {
   const { instance, history, sets, chains, target } = content
   const ranges = rangesOf(content)
   const wals = [...new Set(ranges.map(({ node }) => node))].map((node) =>
@@ -79,7 +97,7 @@ function timelinesOf(content: HistoryContent, runs: RunTree): Timeline[] {
       ends: ends[index],
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
       ...places,
-      ...(index === 0 ? beginningOf(content, runs) : { origin: 'snapshot', beginNs: group[0].beginNs, parents }),
+      ...(index === 0 ? beginning : { origin: 'snapshot', beginNs: group[0].beginNs, parents }),
     })
   }
   return timelines

@@ -28,7 +28,7 @@ export default {
     },
     { at: '--measurement', rewrite: (command) => command.replace(/--at \S+/, `--at ${moment}`) },
     {
-      at: '--at latest',
+      at: '--at latest --into /var',
       async before(box) {
         await box.run(`${BACK_UP} --log`)
         await box.stop('serve')
