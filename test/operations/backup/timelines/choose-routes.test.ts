@@ -28,7 +28,7 @@ function yearWithForks(origin: 'restore' | 'snapshot') {
     for (let minute = 1; minute < LIFE; minute += DAY) {
       const [timeNs, sequence] = [timeOf(fork * LIFE + minute), after + BigInt(minute)]
       const place = { id: setIdOf(new Set(), timeNs), timeNs, sequence, position: { run, sequence } }
-      sets.push({ isWhole: true, ...place, ...server } as SetOrigin)
+      sets.push({ isWhole: true, databases: ['db'], ...place, ...server } as SetOrigin)
     }
     const { id: set, sequence, timeNs } = sets.at(-LIFE / DAY)!
     const spans = [{ after: sequence, fromNs: timeNs, toNs: timeOf((fork + 1) * LIFE - 1), isJump: false }]
