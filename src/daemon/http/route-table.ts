@@ -210,7 +210,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
-  ['/api/v1/clickhouse/shards', control(['POST'], serveAddShards)],
+  ['/api/v1/clickhouse/shards', api('admin', ['POST'], serveAddShards)],
   ['/api/v1/events', api('monitor', ['GET'], serveEvents)],
   ['/api/v1/jobs', api('monitor', ['GET'], serveJobs)],
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],

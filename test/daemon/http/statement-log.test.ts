@@ -78,6 +78,18 @@ test('routes that change something are logged too', async () => {
   )
 })
 
+test('a dry run of add-shards is no change', async () => {
+  const { lines, send } = await open()
+  await send('POST', '/api/v1/clickhouse/shards?dry_run=true')
+  await send('POST', '/api/v1/clickhouse/shards?dry_run=false')
+  await vi.waitFor(() =>
+    expect(lines.map(({ msg, statement }) => `${msg}: ${statement}`)).toEqual([
+      'change: POST /api/v1/clickhouse/shards?dry_run=false',
+      'change failed: POST /api/v1/clickhouse/shards?dry_run=false',
+    ]),
+  )
+})
+
 test('a long statement is cut, and control characters are masked', async () => {
   const { lines, ask } = await open()
   await ask(`DELETE FROM m WHERE a = '\x1b[2J${'x'.repeat(5000)}'`)

@@ -4,11 +4,14 @@ import { toSnakeNames } from '../../../client/documents/read-shape.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
+import { logChangeByRoute } from '../statement-log.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 
-export async function serveAddShards({ engine }: ServerContext, exchange: Exchange): Promise<void> {
-  if (engine.clickhouse === null) return exchange.error(400, 'the rows of this server are not in ClickHouse')
+export async function serveAddShards(context: ServerContext, exchange: Exchange): Promise<void> {
+  const { engine } = context
   const dryRun = exchange.param('dry_run') || 'false'
+  if (dryRun !== 'true') logChangeByRoute(context, exchange)
+  if (engine.clickhouse === null) return exchange.error(400, 'the rows of this server are not in ClickHouse')
   if (dryRun !== 'true' && dryRun !== 'false') return exchange.error(400, 'dry_run must be true or false')
   try {
     exchange.json(200, `${JSON.stringify(toSnakeNames(await engine.clickhouse.addShards(dryRun === 'true')))}\n`)
