@@ -3,6 +3,7 @@
  * directory of its node. It had overwritten one value, and dropped the measurement `gone` and the unit c.
  *
  * `clickhouse-COMMIT.tar.gz` has two shards, written by that release: `m,host=h0` to `h29`, with `v=1` in two weeks.
+ * For `clickhouse-grown.tar.gz`, 448b7a16 then added a third shard, and wrote a third week.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -77,3 +78,19 @@ needs('a spare shard').test.each(['2f0555ec', 'e2bd38fc'])(
     expect(await database.countByShard()).not.toContain(0)
   },
 )
+
+needs('a spare shard').test('shards that a release has grown keep the place of each point', async () => {
+  const database = TestDatabase.shared('all').extend()
+  const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-released-'))
+  onTestFinished(() => database.drop().then(() => rmSync(folder, { recursive: true })))
+  await loadFixture(database, folder, 'clickhouse-grown')
+  const { ask, write, engine } = await openAt(path.join(folder, 'data'), database.engineOptions())
+  onTestFinished(() => engine.close())
+  const counts = await database.countByShard()
+  expect(counts).not.toContain(0)
+  expect(await ask('SELECT count(v), sum(v) FROM m')).toEqual(['m | time=0 count=90 sum=90'])
+  for (const time of [1e18, 1.1e18, 1.2e18])
+    await write(Array.from({ length: 30 }, (_, i) => `m,host=h${i} v=2 ${time}`).join('\n'))
+  expect(await ask('SELECT count(v), sum(v) FROM m')).toEqual(['m | time=0 count=90 sum=180'])
+  expect(await database.countByShard()).toEqual(counts)
+})
