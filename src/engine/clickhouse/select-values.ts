@@ -38,8 +38,6 @@ export const READ_SETTINGS: Settings = {
   // The same series, field and time are always in one partition.
   do_not_merge_across_partitions_select_final: 1,
   optimize_move_to_prewhere_if_final: 1,
-  // The statistics of parts take milliseconds to load, and all conditions before FINAL are on the sort key.
-  allow_statistics_optimize: 0,
   // The id of a series does not tell its shard: it may have another one in each partition.
   optimize_skip_unused_shards: 0,
   optimize_distributed_group_by_sharding_key: 0,

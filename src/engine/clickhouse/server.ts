@@ -5,6 +5,7 @@ import type { EndSignal } from '../domain/work/ending.js'
 import type { ClickHouseAccess, HttpResponse } from '../ports/clickhouse-options.js'
 import { reasonOfEnd } from '../query/pace.js'
 import { type Block, decodeBlocks } from './native-format.js'
+import { PINNED_SETTINGS, WHOLE_RESULT } from './pinned-settings.js'
 
 export type Settings = Readonly<Record<string, string | number>>
 
@@ -54,26 +55,6 @@ const FIELD_BYTES_MAX = 100_000
 /** An external table has only hashes and small numbers, so a user cannot put this into it. */
 const BOUNDARY = 'hyperbyte-0f3c9a7e51d84b26a9c1e7305bd2f648'
 
-const OVERFLOW_MODES = ['read', 'result', 'timeout', 'group_by', 'sort', 'set', 'join', 'distinct', 'transfer']
-
-const SETTINGS: Settings = {
-  // A limit or a missing shard is an error, never a smaller answer.
-  ...Object.fromEntries(OVERFLOW_MODES.map((kind) => [`${kind}_overflow_mode`, 'throw'])),
-  skip_unavailable_shards: 0,
-  optimize_skip_unused_shards: 0,
-  use_query_cache: 0,
-  use_query_condition_cache: 0,
-  // Writes and reads use the same replica while it lives.
-  load_balancing: 'in_order',
-  // A replica that lacks rows is passed over. ClickHouse counts whole seconds, so 1 would also pass over replicas that are up to date.
-  max_replica_delay_for_distributed_queries: 2,
-  fallback_to_stale_replicas_for_distributed_queries: 0,
-  http_write_exception_in_output_format: 0,
-  max_query_size: 2 ** 26,
-  max_ast_elements: 2 ** 24,
-  max_expanded_ast_elements: 2 ** 24,
-}
-
 export class Server {
   readonly url: string
   readonly #access: ClickHouseAccess
@@ -90,12 +71,15 @@ export class Server {
 
   /** Resolves when the statement has ended. Throws `ClickHouseError`. */
   async run(statement: Statement): Promise<string> {
-    return await this.#text({ ...statement, settings: { ...SETTINGS, wait_end_of_query: 1, ...statement.settings } })
+    return await this.#text({
+      ...statement,
+      settings: { ...PINNED_SETTINGS, wait_end_of_query: 1, ...statement.settings },
+    })
   }
 
-  /** Has no settings, because an old server refuses those that it does not know. */
+  /** Has few settings, because an old server refuses those that it does not know. */
   async version(manner: Manner): Promise<string> {
-    return (await this.#text({ sql: 'SELECT version()', ...manner })).trim()
+    return (await this.#text({ sql: 'SELECT version()', settings: WHOLE_RESULT, ...manner })).trim()
   }
 
   /** For small results. All 64-bit integers are strings. */
@@ -108,7 +92,7 @@ export class Server {
   /** ClickHouse ends the query when the caller stops reading. Throws `ClickHouseError`, or the reason of the signal. */
   blocks(statement: Statement): AsyncGenerator<Block> {
     const own = { default_format: 'Native', readonly: 2, cancel_http_readonly_queries_on_client_close: 1 }
-    return this.#send({ ...statement, settings: { ...SETTINGS, ...statement.settings, ...own } }, decodeBlocks)
+    return this.#send({ ...statement, settings: { ...PINNED_SETTINGS, ...statement.settings, ...own } }, decodeBlocks)
   }
 
   /** Ends running statements with this error. `work` leaves the probe. */
