@@ -172,6 +172,7 @@ export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from '
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export { foldCase } from './sql-query/parse-sql.js'
 export {
+  type ListedTable,
   type SqlAuthorizer,
   type SqlEngine,
   SqlError,

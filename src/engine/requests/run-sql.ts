@@ -27,12 +27,12 @@ import { foldCase, parseSql, positionOf, type TableRef } from '../sql-query/pars
 import { readStatement, type StatementFacts } from '../sql-query/read-statement.js'
 import { checkSpliced, spliceRelations, withoutRelations } from '../sql-query/splice-relations.js'
 import {
+  type ListedTable,
   type SqlAuthorizer,
   type SqlEngine,
   SqlError,
   type SqlRequest,
   type SqlResult,
-  type SqlTable,
 } from '../sql-query/sql.js'
 import { refuseInfluxql, toSqlError } from '../sql-query/sql-errors.js'
 import { TIME_MACROS } from '../sql-query/time-macros.js'
@@ -67,7 +67,7 @@ export class SqlRunner implements SqlEngine {
     this.#parts = parts
   }
 
-  tables(database: string, authorizer: SqlAuthorizer | null): readonly SqlTable[] {
+  tables(database: string, authorizer: SqlAuthorizer | null): readonly ListedTable[] {
     return tablesOf(this.#parts.catalog, database, authorizer)
   }
 

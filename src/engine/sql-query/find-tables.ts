@@ -16,7 +16,7 @@ import type { TableColumn } from '../registry/file-entry.js'
 import { type Expression, foldCase, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 import { printNotice } from './rollup-notice.js'
-import { type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
+import { type ListedTable, type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
 
 /** The time in nanoseconds. Like `_series`, the column exists only in statements that name it. */
 export const TIME_NS_COLUMN = '_time_ns'
@@ -84,7 +84,8 @@ export function requireTable(catalog: Catalog, request: SqlRequest, use: Written
 
 export function measurementsIn(catalog: Catalog, policy: Policy): string[] {
   const names = catalog.measurementsOf(policy.database, policy.retentionPolicy)
-  return names.filter((measurement) => exists(catalog, { measurement, ...policy }))
+  const index = catalog.seriesIndex(policy.database)
+  return names.filter((measurement) => index.seriesCount(measurement) > 0)
 }
 
 /**
@@ -129,15 +130,17 @@ export function checkSpellings(columns: readonly TableColumn[], use: TableUse, f
   }
 }
 
-export function tablesOf(catalog: Catalog, database: string, authorizer: SqlAuthorizer | null): SqlTable[] {
+export function tablesOf(catalog: Catalog, database: string, authorizer: SqlAuthorizer | null): ListedTable[] {
   const policies = authorizer?.mayRead(database) === false ? undefined : catalog.database(database)?.retentionPolicies
   return (policies ?? [])
     .map(({ name }) => name)
     .sort()
     .flatMap((retentionPolicy) =>
-      measurementsIn(catalog, { database, retentionPolicy }).map((measurement) =>
-        describeTable(catalog, { database, retentionPolicy, measurement }),
-      ),
+      measurementsIn(catalog, { database, retentionPolicy }).map((measurement) => ({
+        retentionPolicy,
+        name: measurement,
+        columns: () => describeTable(catalog, { database, retentionPolicy, measurement }).columns,
+      })),
     )
 }
 

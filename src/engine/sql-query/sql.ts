@@ -65,13 +65,18 @@ export interface SqlTable {
   readonly columns: readonly (SqlColumn & { readonly kind: 'time' | 'tag' | 'field' })[]
 }
 
+/** Its columns cost nothing until they are asked for. */
+export interface ListedTable extends Omit<SqlTable, 'columns'> {
+  readonly columns: () => SqlTable['columns']
+}
+
 export interface SqlEngine {
   /** Plans the statement without reading rows. Only the types of `parameters` count, and some may be missing. Throws `SqlError`. */
   describe(request: SqlRequest): Promise<SqlDescription>
   /** Throws `SqlError`. The caller must close the result. */
   run(request: SqlRequest): Promise<SqlResult>
   /** Sorted by policy and name. Reads only memory. Empty when the database does not exist or the user may not read it. */
-  tables(database: string, authorizer: SqlAuthorizer | null): readonly SqlTable[]
+  tables(database: string, authorizer: SqlAuthorizer | null): readonly ListedTable[]
 }
 
 export class SqlError extends HyperbyteError {

@@ -170,11 +170,12 @@ test('SHOW and DESCRIBE list what the user may read', async () => {
 
 test('the list of tables has a new field at once', async () => {
   await db.write('cpu idle=1i 1', 'other')
-  expect(db.engine.sql.tables('other', null)[0].columns.map(({ name, type }) => `${name} ${type}`)).toEqual([
-    'time timestamptz',
-    'idle int8',
-    'usage float8',
-  ])
+  expect(
+    db.engine.sql
+      .tables('other', null)[0]
+      .columns()
+      .map(({ name, type }) => `${name} ${type}`),
+  ).toEqual(['time timestamptz', 'idle int8', 'usage float8'])
 })
 
 test.each([

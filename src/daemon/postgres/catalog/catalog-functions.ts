@@ -9,7 +9,7 @@ import { type Dialect, SERVER_VERSION } from '../session-settings.js'
 import { statementError } from '../sql-state.js'
 import { isIdentifier, scanTokens } from '../statements/scan-tokens.js'
 import type { ResultType } from '../values/types.js'
-import { PG_CATALOG } from './catalog-tables.js'
+import { type CatalogDefinition, PG_CATALOG, TABLE_NAMES } from './catalog-tables.js'
 import { LISTED_TYPES, PSEUDO_OIDS } from './catalog-types.js'
 import { KEYWORDS } from './keywords.js'
 import { oidOf, type SessionFacts, TRANSACTION_ID, tableKey, USER_OID } from './session-facts.js'
@@ -22,8 +22,8 @@ export interface Operand {
 
 export interface CallContext {
   readonly facts: SessionFacts
-  /** Adds a table of `pg_catalog` to the statement, and returns its name. */
-  table(name: string): string
+  /** Adds a table to the statement, by default one of `pg_catalog`, and returns its name. `narrowCatalog` must know each call for a table with `keys`. */
+  table(name: string, definition?: CatalogDefinition): string
 }
 
 type Expansion = (operands: readonly Operand[], context: CallContext) => string
@@ -140,7 +140,7 @@ const BY_RESULT: Partial<Record<CatalogFunction['type'], Readonly<Record<string,
   },
   bool: {
     pg_table_is_visible: ([oid], { facts, table }) =>
-      `${oid.sql} IN (SELECT oid FROM ${table('pg_class')} WHERE relnamespace = ${oidOf(facts.schema)})`,
+      `${oid.sql} IN (SELECT oid FROM ${table('names', TABLE_NAMES)} WHERE relnamespace = ${oidOf(facts.schema)})`,
     ...each('pg_type_is_visible pg_function_is_visible pg_collation_is_visible', () => 'true'),
     ...each(
       'pg_is_in_recovery pg_is_wal_replay_paused pg_is_other_temp_schema pg_relation_is_publishable',
@@ -198,7 +198,7 @@ export const CASTS: ReadonlyMap<string, Expansion> = new Map(
     regtype: ([{ sql, constant }]) => String(findType(constant ?? '') ?? formatType(sql)),
     regclass: ([{ sql, constant }], { facts, table }) => {
       if (constant === null) {
-        const names = `SELECT oid AS _oid, relname AS _name FROM ${table('pg_class')}`
+        const names = `SELECT oid AS _oid, relname AS _name FROM ${table('names', TABLE_NAMES)}`
         return `SELECT _name FROM (${names}) WHERE _oid = ${sql}`
       }
       const oid = /^\d+$/.test(constant) ? constant : findTable(constant, facts)

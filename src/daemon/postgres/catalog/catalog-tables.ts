@@ -7,12 +7,15 @@ import { TYPES } from '../values/types.js'
 import { PG_PROC, PG_TYPE } from './catalog-types.js'
 import { EMPTY_IN_INFORMATION_SCHEMA, EMPTY_IN_PG_CATALOG } from './empty-tables.js'
 import { KEYWORDS } from './keywords.js'
-import { CATALOG_OID, oidOf, type SessionFacts, tableKey, USER_OID } from './session-facts.js'
+import { CATALOG_OID, type CatalogTable, oidOf, type SessionFacts, tableKey, USER_OID } from './session-facts.js'
 
 export interface CatalogDefinition {
   /** `name:type` in the order of a row's values, with white space between two. A name without a type is text. */
   readonly columns: string
-  readonly rows?: (facts: SessionFacts) => readonly (readonly unknown[])[]
+  /** Set when each row is about one measurement: the columns that tell which. */
+  readonly keys?: { readonly oid?: string; readonly name?: string }
+  /** With `keys`, it gets the measurements that the statement needs. */
+  readonly rows?: (facts: SessionFacts, tables: readonly CatalogTable[]) => readonly (readonly unknown[])[]
   /** More columns, as a select list over those above. */
   readonly derived?: string
   /** The columns of the type `regproc`. They have the name of a function. */
@@ -26,14 +29,15 @@ function databaseRows({ databases }: SessionFacts) {
   return databases.map((name) => [oidOf(name), name])
 }
 
-function tablesOf(facts: SessionFacts) {
-  return [...facts.tables().values()]
+function columnsOf(tables: readonly CatalogTable[]) {
+  return tables.flatMap((table) => table.columns().map((column, index) => ({ table, number: index + 1, ...column })))
 }
 
-function columnsOf(facts: SessionFacts) {
-  return tablesOf(facts).flatMap((table) =>
-    table.columns.map((column, index) => ({ table, number: index + 1, ...column })),
-  )
+/** The part of `pg_class` that functions and casts look up. It has all measurements, and needs none of their columns. */
+export const TABLE_NAMES: CatalogDefinition = {
+  columns: 'oid:int relname relnamespace:int',
+  rows: (facts) =>
+    Array.from(facts.tables().values(), (table) => [table.oid, table.name, oidOf(table.retentionPolicy)]),
 }
 
 const ROLES: CatalogDefinition = {
@@ -64,8 +68,9 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     },
     pg_class: {
       columns: 'oid:int relname relnamespace:int relnatts:smallint',
-      rows: (facts) =>
-        tablesOf(facts).map((table) => [table.oid, table.name, oidOf(table.retentionPolicy), table.columns.length]),
+      keys: { oid: 'oid', name: 'relname' },
+      rows: (_, tables) =>
+        tables.map((table) => [table.oid, table.name, oidOf(table.retentionPolicy), table.columns().length]),
       derived: `0 reltype, 0 reloftype, ${USER_OID} relowner, 0 relam, 0 relfilenode, 0 reltablespace, 0 relpages, -1::real reltuples,
         0 reltoastrelid, false relhasindex, false relisshared, 'p' relpersistence, 'r' relkind, 0::smallint relchecks, false relhasrules,
         false relhastriggers, false relhassubclass, false relrowsecurity, false relforcerowsecurity, true relispopulated,
@@ -74,8 +79,9 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     },
     pg_attribute: {
       columns: 'attrelid:int attname atttypid:int attlen:smallint attnum:smallint attnotnull:bool',
-      rows: (facts) =>
-        columnsOf(facts).map(({ table, name, type, number, kind }) => {
+      keys: { oid: 'attrelid' },
+      rows: (_, tables) =>
+        columnsOf(tables).map(({ table, name, type, number, kind }) => {
           return [table.oid, name, TYPES[type].oid, TYPES[type].byteCount, number, kind === 'time']
         }),
       derived: `-1 attstattarget, 0 attndims, -1 atttypmod, 'p' attstorage, '' attcompression, false atthasdef, '' attidentity,
@@ -87,7 +93,8 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     pg_proc: PG_PROC,
     pg_tables: {
       columns: 'schemaname tablename tableowner',
-      rows: (facts) => tablesOf(facts).map((table) => [table.retentionPolicy, table.name, facts.user]),
+      keys: { name: 'tablename' },
+      rows: (facts, tables) => tables.map((table) => [table.retentionPolicy, table.name, facts.user]),
       derived: 'NULL::text AS tablespace, false hasindexes, false hasrules, false hastriggers, false rowsecurity',
     },
     pg_settings: {
@@ -106,8 +113,9 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     },
     pg_description: {
       columns: 'objoid:int classoid:int objsubid:int description',
-      rows: (facts) =>
-        columnsOf(facts).map(({ table, number, kind }) => [table.oid, oidOf('pg_catalog', 'pg_class'), number, kind]),
+      keys: { oid: 'objoid' },
+      rows: (_, tables) =>
+        columnsOf(tables).map(({ table, number, kind }) => [table.oid, oidOf('pg_catalog', 'pg_class'), number, kind]),
     },
     pg_tablespace: {
       columns: 'oid:int spcname',
@@ -174,15 +182,17 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
     },
     tables: {
       columns: TABLE_NAME,
-      rows: (facts) => tablesOf(facts).map((table) => [facts.database, table.retentionPolicy, table.name]),
+      keys: { name: 'table_name' },
+      rows: (facts, tables) => tables.map((table) => [facts.database, table.retentionPolicy, table.name]),
       derived: `'BASE TABLE' table_type, 'NO' is_insertable_into, 'NO' is_typed, NULL::text self_referencing_column_name,
         NULL::text reference_generation, NULL::text user_defined_type_catalog, NULL::text user_defined_type_schema,
         NULL::text user_defined_type_name, NULL::text commit_action`,
     },
     columns: {
       columns: `${TABLE_NAME} column_name ordinal_position:int is_nullable data_type udt_name`,
-      rows: (facts) =>
-        columnsOf(facts).map(({ table, name, type, number, kind }) => {
+      keys: { name: 'table_name' },
+      rows: (facts, tables) =>
+        columnsOf(tables).map(({ table, name, type, number, kind }) => {
           const isNullable = kind === 'time' ? 'NO' : 'YES'
           return [facts.database, table.retentionPolicy, table.name, name, number, isNullable, TYPES[type].title, type]
         }),

@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from 'node:zlib'
-import type { SqlTable } from '../../../engine/index.js'
+import type { ListedTable } from '../../../engine/index.js'
 import type { SessionSettings } from '../session-settings.js'
 
 export interface SessionFacts {
@@ -20,7 +20,7 @@ export interface SessionFacts {
   tables(): ReadonlyMap<string, CatalogTable>
 }
 
-export interface CatalogTable extends SqlTable {
+export interface CatalogTable extends ListedTable {
   readonly oid: number
 }
 
@@ -41,7 +41,7 @@ export function oidOf(...path: readonly string[]): number {
 }
 
 /** Of two tables with the same hash, the later one takes the next free number. */
-export function numberTables(tables: readonly SqlTable[]): Map<string, CatalogTable> {
+export function numberTables(tables: readonly ListedTable[]): Map<string, CatalogTable> {
   const taken = new Set<number>()
   const numbered = new Map<string, CatalogTable>()
   for (const table of tables) {

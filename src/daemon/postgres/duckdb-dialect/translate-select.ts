@@ -4,10 +4,13 @@
  * its list of allowed functions hold for all of it.
  */
 
-import type { SqlParameter } from '../../../engine/index.js'
+import { SqlError, type SqlParameter } from '../../../engine/index.js'
 import { KEYWORD_FUNCTIONS } from '../catalog/catalog-functions.js'
-import { compileTable } from '../catalog/catalog-tables.js'
+import { defineTables } from '../catalog/define-tables.js'
 import type { SessionFacts } from '../catalog/session-facts.js'
+import { DuckdbSyntax } from '../postgresql-dialect/syntax/syntax-reader.js'
+import type { Query } from '../postgresql-dialect/syntax/syntax-tree.js'
+import { parseStatement } from '../postgresql-dialect/translate-statement.js'
 import { statementError } from '../sql-state.js'
 import { keywordOf, scanTokens, type Token } from '../statements/scan-tokens.js'
 import { implicitName, selectItems } from '../statements/select-list.js'
@@ -33,9 +36,11 @@ export function translateSelect(source: string, given: readonly SqlParameter[], 
   const all = Array.from({ length: ownCount }, (_, index) => given[index] ?? { type: null, text: null })
   const rewriter = new Rewriter(source, all, facts)
   const body = rewriter.print(tokens)
-  const definitions = [...rewriter.tables].map(([name, table]) => {
-    all.push({ type: 'text', text: JSON.stringify(table.rows?.(facts) ?? []) })
-    return `${name} AS (${compileTable(table, `$${all.length}`)})`
+  const definitions = defineTables(rewriter.tables, {
+    facts,
+    parameters: given,
+    parse: () => parseIfStandard(source, tokens, facts),
+    bind: (text) => `$${all.push({ type: 'text', text })}`,
   })
   const printed = withDefinitions(body, definitions)
   const { text, indexOf } = renumber(printed, parametersIn(printed === source ? tokens : scanTokens(printed)))
@@ -46,6 +51,16 @@ export function translateSelect(source: string, given: readonly SqlParameter[], 
       .slice(0, ownCount)
       .map((_, at) => ({ index: indexOf.get(at + 1) ?? -1, isArray: rewriter.arrayIndexes.has(at) })),
     names: namesOf(tokens),
+  }
+}
+
+/** Returns null unless the statement has PostgreSQL's syntax. DuckDB decides whether that is an error. */
+function parseIfStandard(source: string, tokens: readonly Token[], facts: SessionFacts): Query | null {
+  try {
+    return parseStatement(source, tokens, facts)
+  } catch (error) {
+    if (error instanceof SqlError || error instanceof DuckdbSyntax) return null
+    throw error
   }
 }
 

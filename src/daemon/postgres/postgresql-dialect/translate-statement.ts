@@ -12,7 +12,8 @@ import {
   type SqlTranslation,
 } from '../../../engine/index.js'
 import { emptyQueryNames } from '../catalog/always-empty.js'
-import { type CatalogDefinition, compileTable, PG_CATALOG } from '../catalog/catalog-tables.js'
+import { type CatalogDefinition, PG_CATALOG } from '../catalog/catalog-tables.js'
+import { defineTables } from '../catalog/define-tables.js'
 import type { SessionFacts } from '../catalog/session-facts.js'
 import { statementError } from '../sql-state.js'
 import type { Token } from '../statements/scan-tokens.js'
@@ -126,9 +127,7 @@ function attempt(query: Query, { parameters, facts, nowNs, names, knownTypes }: 
   }
   const compiled = compileQuery(query, { statement, outer: null, relations: [], columns: [] }, true)
   const body = printResult(compiled, statement)
-  const definitions = [...tables].map(
-    ([name, table]) => `${name} AS (${compileTable(table, bind(JSON.stringify(table.rows?.(facts) ?? [])))})`,
-  )
+  const definitions = defineTables(tables, { facts, parameters, bind, parse: () => query })
   const text = withDefinitions(body, definitions)
   const { zone } = statement
   const columns = compiled.columns.map(({ name, type, operandsAt }) => ({

@@ -2,6 +2,7 @@
 
 import { quoteString } from '../../../../engine/index.js'
 import { findTable, findType, formatType, quoteIdent } from '../../catalog/catalog-functions.js'
+import { TABLE_NAMES } from '../../catalog/catalog-tables.js'
 import { PROCEDURES } from '../../catalog/catalog-types.js'
 import { CATALOG_OID, oidOf, USER_OID } from '../../catalog/session-facts.js'
 import { placedError } from '../placed-error.js'
@@ -32,7 +33,7 @@ export function compileOidOfName(type: Type, sql: string, context: Context): str
       sql,
     )
   // The name may have a schema, and each part may have quotes.
-  const [tables, schemas] = [context.table('pg_class'), context.table('pg_namespace')]
+  const [tables, schemas] = [context.table('names', TABLE_NAMES), context.table('pg_namespace')]
   const names = `SELECT c.oid AS _oid, n.nspname AS _schema, c.relname AS _name FROM ${tables} c JOIN ${schemas} n ON n.oid = c.relnamespace`
   const own = `CASE WHEN _schema = ${quoteString(context.facts.schema)} THEN replace(_name, '"', '') END`
   const found = `(SELECT min(_oid) FROM (${names}) WHERE replace(${sql}, '"', '') IN (replace(_schema || '.' || _name, '"', ''), ${own}))`
@@ -47,7 +48,7 @@ export function compileNameOfOid(type: Type, sql: string, context: Context): str
   if (type === 'regtype') return once([sql], (oid) => `coalesce(${formatType(oid)}, ${oid}::VARCHAR)`)
   if (type === 'regclass') {
     // A join would change the order of the rows.
-    const names = `(SELECT map(list(oid), list(${quoteIdent('relname')})) FROM ${context.table('pg_class')})`
+    const names = `(SELECT map(list(oid), list(${quoteIdent('relname')})) FROM ${context.table('names', TABLE_NAMES)})`
     return fill('coalesce($1[$2], $2::VARCHAR)', names, sql)
   }
   const pairs = [...oidsOf(type, context), ['-', 0] as const].map(([name, oid]) => [String(oid), quoteString(name)])

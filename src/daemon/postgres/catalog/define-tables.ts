@@ -1,0 +1,24 @@
+/** Makes the common table expressions for the catalog tables of one statement, in either dialect. */
+
+import type { Query } from '../postgresql-dialect/syntax/syntax-tree.js'
+import { type CatalogDefinition, compileTable } from './catalog-tables.js'
+import type { Bindings } from './match-tables.js'
+import { narrowCatalog } from './narrow-catalog.js'
+
+interface CatalogReader extends Bindings {
+  /** Returns null when the statement has no tree. Only a statement about measurements needs one. */
+  parse(): Query | null
+  /** Adds a parameter, and returns SQL for it. */
+  bind(text: string): string
+}
+
+/** `tables` are by their quoted names. */
+export function defineTables(tables: ReadonlyMap<string, CatalogDefinition>, reader: CatalogReader): string[] {
+  const { facts } = reader
+  const query = [...tables.values()].some(({ keys }) => keys !== undefined) ? reader.parse() : null
+  const needed = query && narrowCatalog(query, reader)
+  return Array.from(tables, ([name, table]) => {
+    const measurements = table.keys === undefined ? [] : (needed?.get(table) ?? [...facts.tables().values()])
+    return `${name} AS (${compileTable(table, reader.bind(JSON.stringify(table.rows?.(facts, measurements) ?? [])))})`
+  })
+}
