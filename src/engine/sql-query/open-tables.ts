@@ -14,6 +14,7 @@ import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation
 import { checkSpellings, columnsOf } from './find-tables.js'
 import { foldCase } from './parse-sql.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
+import { needsNoRows, type RowDemand, readDemand } from './read-demand.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
 import { rollupNotice } from './rollup-notice.js'
 import { compileTable } from './splice-relations.js'
@@ -64,10 +65,23 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
     checkLimit('max-select-series', seriesCount, maxSelectSeries)
     const fields = columns.filter(({ kind }) => kind === 'field')
     const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
-    const relation = await parts.openRelation({ table, range: ranges[i], series, fields, tagKeys }, query.ending)
+    const countRead = (relation: OpenRelation): number => {
+      // DuckDB does not tell how many rows it reads.
+      const own = Math.round((relation.estimatedRowCount * seriesCount) / Math.max(1, allCount))
+      return query.progress.readRowCount + own
+    }
+    const demand = readDemand(facts.tables[i], request.parameters)
+    const search = demand && {
+      end: demand.end,
+      isEnough: (part: OpenRelation) => {
+        checkLimit('max-select-point', countRead(part), maxSelectPoint)
+        return meetsDemand(parts.duckdb, compileTable(part, columns, facts), demand, reading)
+      },
+    }
+    const range = needsNoRows(facts.tables[i], request.parameters) ? { startNs: 0n, endNs: 0n } : ranges[i]
+    const relation = await parts.openRelation({ table, range, series, fields, tagKeys, search }, query.ending)
     opened.relations.push(relation)
-    // DuckDB does not tell how many rows it reads.
-    query.progress.readRowCount += Math.round((relation.estimatedRowCount * seriesCount) / Math.max(1, allCount))
+    query.progress.readRowCount = countRead(relation)
     checkLimit('max-select-point', query.progress.readRowCount, maxSelectPoint)
     selects.push(compileTable(relation, columns, facts))
     const notice = await rollupNotice(table, ranges[i], { catalog, pace })
@@ -103,6 +117,20 @@ async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableRe
   const found = new Map(values.map(([text], i) => [open[i], text === '' ? null : BigInt(text)]))
   return bounds.map((own) =>
     rangeOf(own.map((bound) => ({ ...bound, micros: bound.micros ?? found.get(bound) ?? null }))),
+  )
+}
+
+async function meetsDemand(
+  duckdb: Duckdb,
+  select: string,
+  { rowCount, condition }: RowDemand,
+  { request: { parameters, nowNs, timeZone }, query }: TableReading,
+): Promise<boolean> {
+  const text = `SELECT count(*)::VARCHAR FROM (SELECT 1 FROM (${select}) WHERE ${condition} LIMIT ${rowCount})`
+  // The condition may name an alias or a column of an outer query. The statement itself reports any other error.
+  return await readStrings(duckdb, { text, parameters, nowNs, timeZone }, query.ending).then(
+    ([[count]]) => Number(count) === rowCount,
+    () => false,
   )
 }
 

@@ -22,18 +22,23 @@ export interface Expression extends SyntaxNode {
   readonly column_names?: readonly string[]
   readonly function_name?: string
   readonly is_operator?: boolean
+  readonly filter?: Expression
   readonly order_bys?: { readonly orders?: readonly { readonly expression: Expression }[] }
   /** Of a star. `expr` is the argument of COLUMNS. */
   readonly relation_name?: string
   readonly exclude_list?: readonly string[]
   readonly replace_list?: readonly { readonly key: string }[]
+  readonly rename_list?: unknown
   readonly expr?: Expression
   /** Of a function. In `host.upper()` it is the first argument. */
   readonly schema?: string
   /** Of a parameter. */
   readonly identifier?: string
   /** Of a constant. Numbers are strings too. */
-  readonly value?: { readonly type: { readonly id: string }; readonly value?: unknown }
+  readonly value?: {
+    readonly type: { readonly id: string; readonly type_info?: { readonly scale?: number } }
+    readonly value?: unknown
+  }
   readonly child?: Expression
   readonly cast_type?: { readonly id: string; readonly type_info?: { readonly name?: string } }
   readonly left?: Expression
@@ -67,6 +72,19 @@ export interface QueryNode extends SyntaxNode {
   readonly from_table?: TableRef
   readonly where_clause?: Expression
   readonly sample?: unknown
+  readonly group_sets?: unknown
+  /** Tells GROUP BY ALL. */
+  readonly aggregate_handling?: string
+  readonly having?: Expression
+  readonly qualify?: Expression
+  readonly modifiers?: readonly Modifier[]
+}
+
+/** DISTINCT, ORDER BY or LIMIT. */
+interface Modifier extends SyntaxNode {
+  readonly orders?: readonly { readonly type: string; readonly expression: Expression }[]
+  readonly limit?: Expression
+  readonly offset?: Expression
 }
 
 interface Parsed {

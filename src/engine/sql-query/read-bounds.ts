@@ -33,7 +33,8 @@ const SIDES: Readonly<Record<string, readonly TimeBound['side'][]>> = {
 const STABLE_FUNCTION =
   /^(now|today|ago|trunc|timezone|date_?(trunc|part|bin|add)|time_bucket|epoch_[mu]s|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
 const CLOCK_KEYWORD = /^current_(timestamp|date)$/
-const PLAIN_TYPE = /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER)$/
+const PLAIN_TYPE =
+  /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER|BOOLEAN)$/
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,6}))?(?:Z|([+-]\d\d)(:\d\d)?)?)?$/
 /** A longer list seldom leaves out row groups. */
 const TAG_VALUE_COUNT_MAX = 256
@@ -110,13 +111,13 @@ function join(op: 'AND' | 'OR', operands: readonly Expr[]): Expr {
   return operands.reduce((lhs, rhs) => ({ kind: 'binary', op, lhs, rhs }))
 }
 
-function conjunctsOf(node: Expression | null): readonly Expression[] {
+export function conjunctsOf(node: Expression | null): readonly Expression[] {
   if (node === null) return []
   return node.type === 'CONJUNCTION_AND' ? (node.children ?? []).flatMap(conjunctsOf) : [node]
 }
 
 /** Returns the name of a column in lower case, or null unless it is certainly one of this table. */
-function columnOf(use: TableUse, node: Expression | undefined): string | null {
+export function columnOf(use: TableUse, node: Expression | undefined): string | null {
   const [column, table, ...qualifier] = (node?.column_names ?? []).map(foldCase).reverse()
   if (column === undefined) return null
   if (table === undefined) return use.isAlone ? column : null
@@ -146,7 +147,7 @@ function plainTimeOf(node: Expression | undefined, parameters: readonly SqlParam
 }
 
 /** Returns SQL for an expression that has one value for the whole statement, or null. */
-function printConstant(node: Expression | undefined): string | null {
+export function printConstant(node: Expression | undefined): string | null {
   switch (node?.class) {
     case 'PARAMETER':
       return `$${node.identifier}`
@@ -154,6 +155,8 @@ function printConstant(node: Expression | undefined): string | null {
       const { type, value } = node.value ?? {}
       if (typeof value !== 'string') return null
       if (type?.id === 'VARCHAR') return quoteString(value)
+      if (type?.id === 'DECIMAL')
+        return `(${value.replace(/\d+/, (digits) => withPoint(digits, type.type_info?.scale))})`
       return type?.id === 'INTEGER' || type?.id === 'BIGINT' ? `(${value})` : null
     }
     case 'COLUMN_REF': {
@@ -177,4 +180,10 @@ function printConstant(node: Expression | undefined): string | null {
     default:
       return null
   }
+}
+
+/** The tree has a decimal as an integer and a scale. */
+function withPoint(digits: string, scale = 0): string {
+  const padded = digits.padStart(scale + 1, '0')
+  return `${padded.slice(0, padded.length - scale)}.${padded.slice(padded.length - scale)}`
 }

@@ -28,6 +28,8 @@ export interface TableUse {
   readonly where: Expression | null
   /** Whether the FROM has no other relation, so that unqualified columns are those of this table. */
   readonly isAlone: boolean
+  /** The queries that have the table somewhere in their FROM, innermost first. */
+  readonly readers: readonly QueryNode[]
 }
 
 export interface StatementFacts {
@@ -109,6 +111,7 @@ class TreeWalk {
   readonly #isRelation: (call: Expression) => boolean
   readonly #filters = new Map<TableRef, Pick<TableUse, 'where' | 'isAlone'>>()
   readonly #uses = new Map<TableRef, TableUse>()
+  readonly #readers: QueryNode[] = []
   readonly #tableCalls = new Set<Expression>()
 
   constructor(text: string, isRelation: (call: Expression) => boolean) {
@@ -145,14 +148,16 @@ class TreeWalk {
       this.visit(value, scope, depth)
       scope.push(foldCase(key))
     }
-    const { from_table: from, where_clause: where } = node
+    const { from_table: from, where_clause: where = null } = node
     // A sample is drawn before the WHERE.
-    if (from !== undefined && where !== undefined && node.sample === undefined) {
+    if (from !== undefined && node.sample === undefined) {
       for (const table of filteredTables(from)) this.#filters.set(table, { where, isAlone: table === from })
     }
     for (const [key, child] of Object.entries(node)) {
       const isRecursive = key === 'right' && node.cte_name !== undefined
+      if (child === from) this.#readers.push(node)
       this.visit(child, isRecursive ? [...scope, foldCase(node.cte_name ?? '')] : scope, depth)
+      if (child === from) this.#readers.pop()
     }
     const tables = joinedTables(from).flatMap((joined) => this.#uses.get(joined) ?? [])
     for (const star of node.select_list ?? []) {
@@ -170,7 +175,14 @@ class TreeWalk {
     const name = nameOf(node)
     if (name.length === 1 && scope.includes(foldCase(name[0]))) return
     if (node.column_name_alias !== undefined) this.hasUnnamedColumns = true
-    const use = { node, name, where: null, isAlone: false, ...this.#filters.get(node) }
+    const use = {
+      node,
+      name,
+      where: null,
+      isAlone: false,
+      readers: this.#readers.toReversed(),
+      ...this.#filters.get(node),
+    }
     this.tables.push(use)
     this.#uses.set(node, use)
   }

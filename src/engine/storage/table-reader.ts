@@ -37,6 +37,7 @@ import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { FileNeeds } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
+import { growingRanges } from './cold/growing-ranges.js'
 import { digestFiles } from './digest/digest-files.js'
 import type { DigestQuery } from './digest/digest-rows.js'
 import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
@@ -66,6 +67,7 @@ import {
   type Source,
   type SourceSet,
   selectSources,
+  spanOf,
 } from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import { findDisorder } from './sql/find-disorder.js'
@@ -162,6 +164,24 @@ export class TableReader implements Scanner {
 
   /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
   async openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
+    const { table, range, search } = request
+    if (search === null || this.#parts.files.cold === null) return await this.#openRange(request, signal)
+    const cold = this.#select(table, range).sources.filter((source) => source.kind === 'file' && isCold(source.file))
+    for (const part of growingRanges(cold.map(spanOf), range, search.end)) {
+      const relation = await this.#openRange({ ...request, range: part }, signal)
+      let isEnough = false
+      try {
+        isEnough = relation.sql !== null && (await search.isEnough(relation))
+      } finally {
+        if (!isEnough) await relation.release()
+      }
+      if (isEnough) return relation
+      throwIfEnded(signal)
+    }
+    return await this.#openRange(request, signal)
+  }
+
+  async #openRange(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
     const { table, range, series, fields, tagKeys } = request
     const pinned = this.#open(table, range)
     const columnsOf = (file: FileEntry): string[] => neededColumns(file, fields, tagKeys)

@@ -6,6 +6,7 @@
 import type { TableName } from '../../domain/table-name.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { writeSeriesDictionary } from '../../parquet/write-series-dictionary.js'
+import type { TimeEnd } from '../cold/growing-ranges.js'
 import { estimateRows, type MemtableSource, type SourceSet, spanOf } from '../source-set.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { RelationField } from './compile-field.js'
@@ -22,6 +23,8 @@ export interface RelationRequest {
   readonly series: Uint32Array | null
   readonly fields: readonly RelationField[]
   readonly tagKeys: readonly string[]
+  /** Lets the relation have only a part of the range, from `end` on, if that saves cold files and `isEnough` accepts it. */
+  readonly search: { readonly end: TimeEnd; isEnough(part: OpenRelation): Promise<boolean> } | null
 }
 
 export interface OpenRelation {

@@ -1,0 +1,141 @@
+/**
+ * Recognises statements that need no row of a table, or only some rows from one end of its time: a tool's question for the columns, a
+ * preview, or the newest row. Any form that is not known here needs all rows.
+ */
+
+import type { SqlParameter } from '../domain/sql-values.js'
+import { quoteIdentifier } from '../duckdb/quote-sql.js'
+import type { TimeEnd } from '../storage/cold/growing-ranges.js'
+import { type Expression, foldCase, type QueryNode } from './parse-sql.js'
+import { columnOf, conjunctsOf, printConstant } from './read-bounds.js'
+import type { TableUse } from './read-statement.js'
+
+/** A range of time gives the whole result when it reaches `end`, and has `rowCount` rows that pass `condition`. */
+export interface RowDemand {
+  readonly end: TimeEnd
+  readonly rowCount: number
+  /** SQL over the columns of the table. */
+  readonly condition: string
+}
+
+const INFIXES: Readonly<Record<string, string>> = {
+  COMPARE_EQUAL: '=',
+  COMPARE_NOTEQUAL: '<>',
+  COMPARE_GREATERTHAN: '>',
+  COMPARE_GREATERTHANOREQUALTO: '>=',
+  COMPARE_LESSTHAN: '<',
+  COMPARE_LESSTHANOREQUALTO: '<=',
+  CONJUNCTION_AND: 'AND',
+  CONJUNCTION_OR: 'OR',
+}
+
+/** The tree does not tell a scalar function from an aggregate or from `unnest`. */
+const SCALAR_FUNCTION = /^([-+*/]|\|\||abs|round|floor|ceil|lower|upper|left|substr(ing)?|epoch(_[mun]s)?|timezone)$/
+
+export function needsNoRows({ readers }: TableUse, parameters: readonly SqlParameter[]): boolean {
+  return readers.some(
+    ({ where_clause: where = null, modifiers = [] }) =>
+      conjunctsOf(where).some(isFalse) || modifiers.some(({ limit }) => countOf(limit, parameters) === 0),
+  )
+}
+
+/** Returns null when the statement may need all rows. */
+export function readDemand(use: TableUse, parameters: readonly SqlParameter[]): RowDemand | null {
+  const [query] = use.readers
+  if (!use.isAlone || query.aggregate_handling !== 'STANDARD_HANDLING') return null
+  if (query.group_sets ?? query.having ?? query.qualify) return null
+  const rows = rowOfExtreme(use, query) ?? rowsOfLimit(use, query, parameters)
+  if (rows === null) return null
+  const condition = use.where === null ? 'true' : printCondition(use, use.where)
+  return condition === null ? null : { ...rows, condition }
+}
+
+function isFalse({ type, left, right, child, cast_type: cast }: Expression): boolean {
+  if (cast?.id === 'BOOLEAN') return child?.value?.value === 'f'
+  const [a, b] = [countOf(left, []), countOf(right, [])]
+  return a !== null && b !== null && type === (a === b ? 'COMPARE_NOTEQUAL' : 'COMPARE_EQUAL')
+}
+
+/** Returns the value of a literal or a parameter that is a natural number, or null. */
+function countOf(node: Expression | undefined, parameters: readonly SqlParameter[]): number | null {
+  const isInteger = (type = ''): boolean => type === 'INTEGER' || type === 'BIGINT'
+  const isCast = isInteger(node?.cast_type?.id)
+  const operand = isCast ? node?.child : node
+  if (isCast && operand?.value?.type.id !== 'VARCHAR') return countOf(operand, parameters)
+  const literal = isCast || isInteger(operand?.value?.type.id) ? operand?.value?.value : null
+  const text = operand?.class === 'PARAMETER' ? parameters[Number(operand.identifier) - 1]?.text : literal
+  return typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : null
+}
+
+type Rows = Omit<RowDemand, 'condition'>
+
+function rowOfExtreme(use: TableUse, { select_list: items = [] }: QueryNode): Rows | null {
+  if (items.length !== 1) return null
+  const [{ class: kind, function_name: name, children = [], filter, schema }] = items
+  if (kind !== 'FUNCTION' || (filter ?? schema) || children.length !== 1) return null
+  if (columnOf(use, children[0]) !== 'time' || (name !== 'max' && name !== 'min')) return null
+  return { end: name === 'max' ? 'newest' : 'oldest', rowCount: 1 }
+}
+
+function rowsOfLimit(use: TableUse, query: QueryNode, parameters: readonly SqlParameter[]): Rows | null {
+  const { modifiers = [], select_list: items = [] } = query
+  if (!/^(ORDER_MODIFIER,)?LIMIT_MODIFIER$/.test(modifiers.map(({ type }) => type).join())) return null
+  const [{ orders = [] }] = modifiers
+  const { limit, offset } = modifiers[modifiers.length - 1]
+  const [taken, skipped] = [countOf(limit, parameters), offset === undefined ? 0 : countOf(offset, parameters)]
+  if (taken === null || skipped === null || !items.every(isOfOneRow)) return null
+  if (!orders.every(({ expression }) => isOfOneRow(expression))) return null
+  if (orders.length > 0 && !isTimeKey(use, orders[0].expression, items)) return null
+  return { end: orders[0]?.type === 'DESCENDING' ? 'newest' : 'oldest', rowCount: taken + skipped }
+}
+
+/** Whether an expression has one value for each row, which depends on no other row. */
+function isOfOneRow(node: Expression): boolean {
+  if (node.class === 'STAR') return (node.expr ?? node.alias ?? node.replace_list ?? node.rename_list) === undefined
+  const isScalar =
+    node.class === 'FUNCTION'
+      ? SCALAR_FUNCTION.test(node.function_name ?? '')
+      : /^(COLUMN_REF|CONSTANT|PARAMETER|CAST|COMPARISON|CONJUNCTION|OPERATOR|BETWEEN)$/.test(node.class)
+  return isScalar && operandsOf(node).every(isOfOneRow)
+}
+
+/** In ORDER BY, a number or a plain name means a selected column first. */
+function isTimeKey(use: TableUse, key: Expression, items: readonly Expression[]): boolean {
+  const isTime = (node: Expression | undefined): boolean => columnOf(use, node) === 'time'
+  const position = key.class === 'CONSTANT' ? countOf(key, []) : null
+  if (position !== null) return !items.slice(0, position).some(hasStar) && isTime(items[position - 1])
+  const name = key.column_names?.length === 1 ? foldCase(key.column_names[0]) : null
+  const named = items.filter(({ alias, column_names: names }) => foldCase(alias ?? names?.at(-1) ?? '') === name)
+  return named.length === 0 ? isTime(key) : named.every(isTime)
+}
+
+function hasStar(node: Expression): boolean {
+  return node.class === 'STAR' || operandsOf(node).some(hasStar)
+}
+
+/** Returns SQL for comparisons of columns and constants, or null. */
+function printCondition(use: TableUse, node: Expression): string | null {
+  const constant = printConstant(node)
+  if (constant !== null) return constant
+  const column = columnOf(use, node)
+  if (column !== null) return quoteIdentifier(column)
+  const operands = operandsOf(node).map((operand) => printCondition(use, operand))
+  if (operands.includes(null)) return null
+  const [first, ...others] = operands
+  switch (node.type) {
+    case 'COMPARE_BETWEEN':
+      return `(${first} BETWEEN ${others.join(' AND ')})`
+    case 'COMPARE_IN':
+      return `(${first} IN (${others.join(', ')}))`
+    case 'OPERATOR_IS_NULL':
+      return `(${first} IS NULL)`
+    case 'OPERATOR_IS_NOT_NULL':
+      return `(${first} IS NOT NULL)`
+    default:
+      return node.type in INFIXES ? `(${operands.join(` ${INFIXES[node.type]} `)})` : null
+  }
+}
+
+function operandsOf({ children = [], child, left, right, input, lower, upper }: Expression): Expression[] {
+  return [...children, child, left, right, input, lower, upper].filter((node) => node !== undefined)
+}
