@@ -12,6 +12,8 @@
         <query>GRANT SELECT ON system.clusters</query>
         <query>GRANT SELECT ON system.disks</query>
         <query>GRANT SELECT ON system.parts</query>
+        <!-- Optional: makes deletes cheaper without a Keeper -->
+        <query>GRANT OPTIMIZE ON hyperbyte*.*</query>
         <!-- With clickhouse.cluster -->
         <query>GRANT REMOTE ON *.*</query>
         <query>GRANT TABLE ENGINE ON Distributed</query>

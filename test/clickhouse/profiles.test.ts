@@ -18,6 +18,7 @@ const PROFILES = {
     additional_table_filters: "{'altered.points':'f > 1','altered.points_local':'f > 1'}",
     apply_deleted_mask: 0,
     final: 1,
+    lightweight_delete_mode: 'lightweight_update_force',
     aggregate_functions_null_for_empty: 1,
     empty_result_for_aggregation_by_empty_set: 1,
     distributed_group_by_no_merge: 1,

@@ -4,6 +4,8 @@
  */
 
 import { activePartsOf, runMutation } from './delete-values.js'
+import { notGranted } from './examine-servers.js'
+import { ClickHouseError, type Server } from './server.js'
 import type { Servers } from './servers.js'
 import { stringLiteral } from './sql-text.js'
 
@@ -11,6 +13,7 @@ import { stringLiteral } from './sql-text.js'
 const REST_FACTOR = 4
 /** ClickHouse keeps a mutation that fails, and tries it again. Each further one would join its queue. */
 const RETRY_MS = 3_600_000
+const MERGE_SETTINGS = { optimize_throw_if_noop: 1, optimize_skip_merged_partitions: 0 }
 
 export class DeletedMasks {
   readonly #servers: Servers
@@ -40,12 +43,30 @@ export class DeletedMasks {
     if (!servers.stateOf(shard)?.facts?.hasMasks) return
     const table = servers.tables.localPoints
     await servers.use(shard, async (server) => {
-      const [oldest] = await server.rows<{ id: string }>(
-        `SELECT partition_id AS id FROM ${activePartsOf(table)} AND has_lightweight_delete ORDER BY modification_time LIMIT 1`,
+      const [oldest] = await server.rows<{ id: string; isMostlyMasked: number }>(
+        `SELECT partition_id AS id, 2 * sumIf(rows, has_lightweight_delete) >= sum(rows) AS isMostlyMasked
+        FROM ${activePartsOf(table)} GROUP BY id HAVING max(has_lightweight_delete)
+        ORDER BY minIf(modification_time, has_lightweight_delete) LIMIT 1`,
       )
       if (oldest === undefined) return
+      // Without replicas, a mutation visits all partitions. A merge stays in one, but also rewrites the parts that have no mask.
+      const prefersMerge = servers.replicaCount === 0 && oldest.isMostlyMasked
+      if (prefersMerge && (await tryMerge(server, table, oldest.id))) return
       const sql = `ALTER TABLE ${table} APPLY DELETED MASK IN PARTITION ID ${stringLiteral(oldest.id)}`
       await runMutation(server, { sql, settings: { mutations_sync: 1 } })
     })
+  }
+}
+
+/** Returns false when the user lacks the optional privilege, or ClickHouse refuses, as it does without space for the whole partition. */
+async function tryMerge(server: Server, table: string, partitionId: string): Promise<boolean> {
+  if ((await notGranted(server, [`OPTIMIZE ON ${table}`])).length > 0) return false
+  const sql = `OPTIMIZE TABLE ${table} PARTITION ID ${stringLiteral(partitionId)} FINAL`
+  try {
+    await server.run({ sql, settings: MERGE_SETTINGS })
+    return true
+  } catch (error) {
+    if (error instanceof ClickHouseError && error.number !== 0) return false
+    throw error
   }
 }

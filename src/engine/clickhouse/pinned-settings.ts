@@ -11,6 +11,8 @@ export const PINNED_SETTINGS = {
   additional_table_filters: '{}',
   apply_deleted_mask: 1,
   final: 0,
+  // The other modes can lose rows: docs/internals/decisions/deletes-in-clickhouse.md.
+  lightweight_delete_mode: 'alter_update',
   // Names, types and aggregates have their default meaning.
   aggregate_functions_null_for_empty: 0,
   empty_result_for_aggregation_by_empty_set: 0,
