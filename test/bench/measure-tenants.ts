@@ -21,7 +21,9 @@ export type TenantsResult = {
 }
 
 const HOUR_MS = 3_600_000
-const IDLE_SECONDS = 15
+const IDLE_SECONDS = 30
+/** A quiet server first flushes, merges and collects its garbage. */
+const SETTLE_MS = 60_000
 
 export async function measureTenants(
   kind: ServerKind,
@@ -72,8 +74,7 @@ export async function runTenants(
     isBodyKept: true,
   })
   if (!body.includes('"values"')) throw new Error(`the last rollup has no row: ${body}`)
-  // The server first collects its garbage.
-  await sleep(1000 * IDLE_SECONDS)
+  await sleep(SETTLE_MS)
   const idle = await costOf(nodes, () => sleep(1000 * IDLE_SECONDS))
   await Promise.all(nodes.map((node) => node.kill()))
   rmSync(folder, { recursive: true })

@@ -49,7 +49,7 @@ export interface MetaStatementContext extends DeletionContext, Pick<ViewPlanCont
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
   readonly views?: {
-    list(): readonly ViewStatus[]
+    list(database?: string): readonly ViewStatus[]
     prepareDrop(database: string, name: string, signal: EndSignal): Promise<void>
     decideKeptRows(database: string, name: string, signal: EndSignal): Promise<boolean>
   }

@@ -300,7 +300,7 @@ async function* createRollup(
   context: SelectContext,
   beforeChange: () => void,
 ): AsyncGenerator<SeriesFrame> {
-  const commands = await planCreateRollup(statement, stage.views?.list() ?? [], context)
+  const commands = await planCreateRollup(statement, stage.views?.list(statement.database) ?? [], context)
   if (statement.isPreview) return yield* (await stage.explainRollup?.(statement, context)) ?? []
   if (commands.length > 0) beforeChange()
   for (const command of commands) await stage.writer.applyMeta(command)

@@ -68,8 +68,9 @@ export class MetadataMemory {
     if (this.#parts.options.metadataBytesMax === undefined) return null
     const addedBytesMax = growthBound(write)
     if (addedBytesMax === 0) return null
-    const { use } = this
-    this.warnIfNear()
+    const used = this.#estimate()
+    const use = measureUse(used, this.#parts.options)
+    this.warnIfNear(used)
     if (use.byteCount + addedBytesMax <= use.byteCountMax) return null
     const { batch, refused } = admitRows(write, use)
     if (refused === null) return null
@@ -92,9 +93,9 @@ export class MetadataMemory {
     return sum
   }
 
-  warnIfNear(): void {
+  warnIfNear(used = this.#estimate()): void {
     const { log, monotonicMs } = this.#parts.options
-    const { shortage } = this
+    const shortage = findShortage(used, this.#parts.options, this.#removal)
     if (shortage === null || monotonicMs() - this.#warnedAtMs < WARNING_REPEAT_MS) return
     this.#warnedAtMs = monotonicMs()
     log.warn(shortage.text, { hint: shortage.hint })

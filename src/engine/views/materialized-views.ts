@@ -77,9 +77,10 @@ export class MaterializedViews {
     this.#parts = { ...parts, writeRows }
   }
 
-  /** In order of creation. */
-  list(): ViewStatus[] {
-    return this.#parts.state.changedBuckets.views().map((view) => this.#statusOf(view))
+  /** The views of one database or of all, in order of creation. */
+  list(database?: string): ViewStatus[] {
+    const views = database === undefined ? this.#parts.state.changedBuckets.views() : this.#viewsIn(database)
+    return views.map((view) => this.#statusOf(view))
   }
 
   /**
@@ -128,9 +129,7 @@ export class MaterializedViews {
     signal.addEventListener('abort', abort)
     try {
       for (;;) {
-        const view = state.changedBuckets
-          .views()
-          .find((each) => each.database === database && each.definition.name === name)
+        const view = this.#viewsIn(database).find(({ definition }) => definition.name === name)
         if (view === undefined || state.isReadOnly) return
         if (this.#obstacleOf(view) ?? view.progress.failure ?? this.#attemptsOf(view).serverError) return
         if (!isWaiting(view)) return
@@ -332,6 +331,10 @@ export class MaterializedViews {
       disputedCount: error === dispute ? definition.rollup!.dispute!.valueCount : 0,
       error,
     }
+  }
+
+  #viewsIn(database: string): PlacedView[] {
+    return (this.#parts.state.database(database)?.views ?? []).map((view) => ({ database, ...view }))
   }
 
   #obstacleOf({ database, definition }: PlacedView): string | null {

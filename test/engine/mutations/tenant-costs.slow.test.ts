@@ -83,6 +83,8 @@ test('idle views are neither planned nor stored, and a crash keeps their progres
   const lookups = vi.spyOn(ChangedBuckets.prototype, 'of')
   expect(await writtenBy(() => runTurns(db))).toBe('')
   expect(lookups).not.toHaveBeenCalled()
+  await db.ask('CREATE ROLLUP ON db EVERY 1h DURATION INF')
+  expect(lookups.mock.calls.filter(([database]) => database !== 'db')).toEqual([])
   const late = ['shop3', 'shop7']
   for (const database of late) {
     await db.write(`sales v=1 ${TEST_NOW_NS - HOUR_NS}`, database)

@@ -1,5 +1,6 @@
 /** SHOW MATERIALIZED VIEWS: one series for each database that the user may see. A time that a view does not have is empty. */
 
+import { groupBy } from '../../domain/collections/group-by.js'
 import type { RangeSet } from '../../domain/range-set.js'
 import { formatTime } from '../../influxql/print-expr.js'
 import type { SeriesFrame } from '../result.js'
@@ -30,9 +31,10 @@ export interface ViewStatus {
 
 export function* showViews(views: readonly ViewStatus[], { catalog, authorizer }: ShowContext): Iterable<SeriesFrame> {
   const printTime = (timeNs: bigint | null): string => (timeNs === null ? '' : formatTime(timeNs))
+  const byDatabase = groupBy(views, ({ database }) => database)
   for (const name of catalog.meta.databases.keys()) {
     if (authorizer?.isDatabaseVisible(name) === false) continue
-    const own = views.filter(({ database }) => database === name)
+    const own = byDatabase.get(name) ?? []
     const texts = (title: string, read: (view: ViewStatus) => string) => textColumn(title, own.map(read))
     const counts = own.map(({ waitingCount }) => BigInt(waitingCount))
     yield listFrame(name, [
