@@ -64,7 +64,10 @@ function splitByMembership(content: HistoryContent, runs: RunTree): Timeline[] {
   const beginNs = second.sets.at(0)?.timeNs
   if (beginNs === undefined || lastBackupNs(first)! <= beginNs) return timelinesOf(content, runs)
   const parents = timelinesOf(first, runs)
-  return [...parents, ...timelinesOf(second, runs, { origin: 'snapshot', beginNs, parents })]
+  return [
+    ...parents,
+    ...timelinesOf(second, runs, { origin: 'snapshot', beginNs, earliestNs: parents[0].earliestNs, parents }),
+  ]
 }
 
 /** The first timeline has the oldest branch of each node. Each further branch is a timeline, together with the nodes that have not forked. */
@@ -84,10 +87,13 @@ function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginni
   const timelines: Timeline[] = []
   for (const [index, group] of groups.entries()) {
     const isOn = ({ id }: { id: string }): boolean => homes.get(id)?.includes(index) ?? true
-    const isOwn = ({ id }: { id: string }): boolean => (homes.get(id) ?? groups).length === 1
-    const places = { sets: sets.filter(isOn), chains: chains.filter(isOn) }
-    const own = { sets: places.sets.filter(isOwn), chains: places.chains.filter(isOwn) }
+    const isOwn = ({ id }: { id: string }): boolean => isOn({ id }) && (homes.get(id) ?? groups).length === 1
+    // A chain can start from a set that an idle parent has taken after the fork.
+    const starts = new Set(chains.filter(isOn).map(({ set }) => set))
+    const places = { sets: sets.filter((set) => isOn(set) || starts.has(set.id)), chains: chains.filter(isOn) }
+    const own = { sets: sets.filter(isOwn), chains: chains.filter(isOwn) }
     const parents = timelines.filter((_, other) => groups[other].some((branch) => group[0].parents.includes(branch)))
+    const earliestNs = group.at(0)?.isBeginExact ? group[0].beginNs : beginning.earliestNs
     timelines.push({
       instance,
       history,
@@ -97,7 +103,7 @@ function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginni
       ends: ends[index],
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
       ...places,
-      ...(index === 0 ? beginning : { origin: 'snapshot', beginNs: group[0].beginNs, parents }),
+      ...(index === 0 ? beginning : { origin: 'snapshot', beginNs: group[0].beginNs, earliestNs, parents }),
     })
   }
   return timelines
@@ -157,8 +163,8 @@ function rangesOf({ sets, chains, target }: HistoryContent): WalRange[] {
 function beginningOf(
   { history, parent, sets }: HistoryContent,
   runs: RunTree,
-): Pick<Timeline, 'origin' | 'beginNs' | 'parents'> {
-  if (parent === null) return { origin: 'original', beginNs: null, parents: [] }
+): Pick<Timeline, 'origin' | 'beginNs' | 'earliestNs' | 'parents'> {
+  if (parent === null) return { origin: 'original', beginNs: null, earliestNs: null, parents: [] }
   const restore = history.at(-1)!
   const restoreNs = parseTimeNs(restore.time)
   const source = sourceOf(restore)
@@ -171,7 +177,7 @@ function beginningOf(
   const parents = parent.timelines.filter(fits)
   // The machine that ran the restore may have another clock than the server.
   const beginNs = earlier(restoreNs, sets.at(0)?.timeNs ?? restoreNs)
-  return { origin: 'restore', beginNs, parents: parents.length > 0 ? parents : parent.timelines }
+  return { origin: 'restore', beginNs, earliestNs: beginNs, parents: parents.length > 0 ? parents : parent.timelines }
 }
 
 /** The position that was restored; null when it is not recorded. */

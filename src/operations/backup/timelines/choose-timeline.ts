@@ -12,7 +12,10 @@ import { isOn, type Timeline, type TimelineTree } from './timeline.js'
 
 /** `timeNs` is null for the newest state. `of` is the ID of a set or chain. Returns null when nothing fits. Throws `usage`. */
 export function chooseTimeline(tree: TimelineTree, timeNs: bigint | null, of?: string): Timeline | null {
-  const given = tree.timelines.filter((timeline) => (of === undefined ? timeline.hasTarget : isOn(timeline, of)))
+  const named = tree.timelines.find(({ name }) => name === of)
+  const given = named
+    ? [named]
+    : tree.timelines.filter((timeline) => (of === undefined ? timeline.hasTarget : isOn(timeline, of)))
   const found = given.length === 0 ? currentOf(tree, tree.timelines, timeNs) : followAncestry(tree, given, timeNs)
   if (found.length > 1) throw askForTimeline(describeRivals(found), found)
   const [timeline = null] = found
@@ -22,7 +25,8 @@ export function chooseTimeline(tree: TimelineTree, timeNs: bigint | null, of?: s
 
 function followAncestry(tree: TimelineTree, given: readonly Timeline[], timeNs: bigint | null): Timeline[] {
   const isMeant = (timeline: Timeline): boolean =>
-    hasBegun(timeline, timeNs) && (timeline.endNs !== null || (timeNs !== null && tree.chains.length > 0))
+    (timeNs === null || (timeline.earliestNs ?? timeNs) <= timeNs) &&
+    (timeline.endNs !== null || (timeNs !== null && tree.chains.length > 0))
   const own = given.filter(isMeant)
   if (own.length > 0) return own.length === 1 ? own : currentOf(tree, own, timeNs)
   const visited = new Set(given)
@@ -51,7 +55,8 @@ function currentOf({ chains }: TimelineTree, timelines: readonly Timeline[], tim
 
 /** When only a relative of the target has backups of the moment, the user may mean that one. */
 function checkTarget({ timelines, chains }: TimelineTree, chosen: Timeline, timeNs: bigint): void {
-  if (chains.length === 0 || isAlive(chosen, timeNs) || (chosen.hasTarget && chosen.endNs !== null)) return
+  const isOwn = chosen.hasTarget && chosen.endNs !== null && hasBegun(chosen, timeNs)
+  if (chains.length === 0 || isOwn || isAlive(chosen, timeNs)) return
   const others = timelines.filter((other) => other.instance === chosen.instance && isAlive(other, timeNs))
   if (others.length === 0) return
   throw askForTimeline('the repository has that moment only for another timeline than that of the target', [

@@ -41,6 +41,16 @@ export class RunTree {
     return !this.leadsTo(a, b) && !this.leadsTo(b, a) && this.departure(a, b) !== null
   }
 
+  /**
+   * Whether a server was still idle at the position after a copy of it had started the WAL that ends at `end`. A start that is dated
+   * before the idle run itself shows only a wrong clock.
+   */
+  hasOutlived(position: LogPosition, seenNs: bigint, end: LogPosition): boolean {
+    const next = this.#pathTo(end).get(position.run)?.run
+    if (next?.startNs === undefined || next.after !== position.sequence) return false
+    return (this.#runs.get(position.run)?.startNs ?? 0n) < next.startNs && next.startNs < seenNs
+  }
+
   /** Null when no common run is known. */
   departure(end: LogPosition, other: LogPosition): Departure | null {
     const others = this.#pathTo(other)

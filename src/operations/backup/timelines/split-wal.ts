@@ -29,6 +29,8 @@ export interface Branch {
   readonly tips: WalRange[]
   /** Null for the branch that was there first. */
   beginNs: bigint | null
+  /** False: `beginNs` is only its first backup. */
+  isBeginExact: boolean
   parents: Branch[]
   /** Younger branches, and up to when they are the same as this one. */
   readonly twins: Map<Branch, bigint>
@@ -37,11 +39,15 @@ export interface Branch {
 /** Returns the oldest branch first. */
 export function splitWal(ranges: readonly WalRange[], runs: RunTree): Branch[] {
   const branches: Branch[] = []
-  for (const range of ranges.toSorted((a, b) => Number(b.end.sequence - a.end.sequence) || b.rank - a.rank)) {
-    const proven = branches.filter(({ tips }) => tips.some(({ end }) => runs.leadsTo(range.end, end)))
-    const homes = proven.length > 0 ? proven : branches.filter((branch) => mayPrecede(range, branch, runs))
+  const newestFirst = ranges.toSorted(
+    (a, b) => Number(b.end.sequence - a.end.sequence || b.toNs - a.toNs) || b.rank - a.rank,
+  )
+  for (const range of newestFirst) {
+    const possible = branches.filter((branch) => !hasOutlived(range, branch, runs))
+    const proven = possible.filter(({ tips }) => tips.some(({ end }) => runs.leadsTo(range.end, end)))
+    const homes = proven.length > 0 ? proven : possible.filter((branch) => mayPrecede(range, branch, runs))
     if (homes.length === 0) {
-      homes.push({ ranges: new Set(), tips: [], beginNs: null, parents: [], twins: new Map() })
+      homes.push({ ranges: new Set(), tips: [], beginNs: null, isBeginExact: false, parents: [], twins: new Map() })
       branches.push(homes[0])
     }
     for (const home of homes) {
@@ -52,6 +58,10 @@ export function splitWal(ranges: readonly WalRange[], runs: RunTree): Branch[] {
   for (const [index, branch] of branches.entries())
     for (const other of branches.slice(0, index)) link(branch, other, runs)
   return branches.sort((a, b) => Number((a.beginNs ?? 0n) - (b.beginNs ?? 0n)))
+}
+
+function hasOutlived({ end, toNs }: WalRange, { tips }: Branch, runs: RunTree): boolean {
+  return tips.some((tip) => runs.hasOutlived(end, toNs, tip.end))
 }
 
 function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): boolean {
@@ -67,13 +77,17 @@ function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): b
 /** The branch that has stayed in the common run for longer was there first. Otherwise it is the one that has started first. */
 function link(a: Branch, b: Branch, runs: RunTree): void {
   const [elder, younger] = [leave(a, b, runs), leave(b, a, runs)].sort(
-    (x, y) => Number(y.after - x.after) || Number(x.timeNs - y.timeNs),
+    (x, y) => Number(y.after - x.after) || Number(y.hasStayed) - Number(x.hasStayed) || Number(x.timeNs - y.timeNs),
   )
   const { branch, timeNs } = younger
-  if (branch.beginNs === null || timeNs > branch.beginNs) [branch.beginNs, branch.parents] = [timeNs, []]
+  if (branch.beginNs === null || timeNs > branch.beginNs) {
+    branch.beginNs = timeNs
+    branch.isBeginExact = younger.isExact
+    branch.parents = []
+  }
   if (timeNs === branch.beginNs) branch.parents.push(elder.branch)
   const isStopped = elder.isExact && younger.isExact && elder.after === younger.after
-  elder.branch.twins.set(branch, isStopped ? elder.timeNs : elder.sharedNs)
+  elder.branch.twins.set(branch, isStopped ? earlier(elder.timeNs, timeNs) : elder.sharedNs)
 }
 
 /** Without the start of its first own run, a branch counts from its first own backup. */
@@ -82,10 +96,21 @@ function leave(branch: Branch, other: Branch, runs: RunTree) {
     .flatMap((tip) => other.tips.flatMap(({ end }) => runs.departure(tip.end, end) ?? []))
     .at(0)
   let [seenNs, sharedNs] = [branch.tips[0].toNs, 0n]
+  let hasStayed = false
   for (const range of branch.ranges) {
     if (other.ranges.has(range)) sharedNs = later(sharedNs, range.fromNs)
-    else seenNs = earlier(seenNs, range.toNs)
+    else {
+      seenNs = earlier(seenNs, range.toNs)
+      hasStayed ||= hasOutlived(range, other, runs)
+    }
   }
   const startNs = departure?.run?.startNs
-  return { branch, after: departure?.after ?? 0n, timeNs: startNs ?? seenNs, isExact: startNs !== undefined, sharedNs }
+  return {
+    branch,
+    after: departure?.after ?? 0n,
+    timeNs: startNs ?? seenNs,
+    isExact: startNs !== undefined,
+    sharedNs,
+    hasStayed,
+  }
 }

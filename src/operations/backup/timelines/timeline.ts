@@ -16,6 +16,8 @@ export interface Timeline {
   readonly origin: 'original' | 'restore' | 'snapshot'
   /** Null for an original. */
   readonly beginNs: bigint | null
+  /** It may have begun as early as this. The two differ when only its first backup shows the fork. */
+  readonly earliestNs: bigint | null
   /** The time of its last backup; null when it has none of its own. */
   readonly endNs: bigint | null
   /** The timeline that it has left. There are several when it has left a part that they share. */
@@ -57,7 +59,7 @@ export interface TimelineTree extends RepositoryContent {
 
 /** The timeline on which a set or chain was made. */
 export function timelineOf({ timelines }: TimelineTree, id: string): Timeline | undefined {
-  return timelines.find((timeline) => isOn(timeline, id))
+  return timelines.find(({ name }) => name === id) ?? timelines.find((timeline) => isOn(timeline, id))
 }
 
 export function isOn({ sets, chains }: Timeline, id: string): boolean {

@@ -83,6 +83,27 @@ test.each([
   expect(await lab.restored('--at latest')).toEqual([1, ...values])
 })
 
+test('a copy of a running server is no continuation of it, although that server stays idle', async () => {
+  const lab = await openLive()
+  await putAndLog(lab, 'live', 1)
+  lab.servers.get('live')!.snapshot!(lab.pathOf('trial'))
+  await lab.start('trial')
+  const at = await lab.put('trial', 999).then(lab.mark)
+  await putAndLog(lab, 'live')
+  expect(await lab.run(`restore @trial --at ${at} --if-exists merge --temp-dir .`)).toMatchObject({ exit: 2 })
+})
+
+test('a copy from before the first backup does not pass for the past of its original', async () => {
+  const lab = await openLive()
+  await copyStopped(lab, 'live', 'trial')
+  await lab.start('trial')
+  await putAndLog(lab, 'trial', 997, 998, 999)
+  const at = await lab.mark()
+  await putAndLog(lab, 'trial')
+  await putAndLog(lab, 'live', 1)
+  expect(await lab.run(`restore @live --at ${at} --if-exists merge --temp-dir .`)).toMatchObject({ exit: 2 })
+})
+
 test('each moment before two rollbacks stays reachable, with the points that only the directory had', async () => {
   const lab = await openLive()
   const { put, mark, stop, start, succeed, restored } = lab

@@ -2,6 +2,9 @@
  * A generated history of one repository: writes, drops, sets, `--log`, prunes, kills, outages of a node, copies that go on, snapshots
  * that are put back, and rollbacks. The model has the points of each timeline after each step. A restore must give the points of its
  * moment and server, or exit with a code other than 0. With one timeline and a complete archive, it must succeed.
+ *
+ * The steps avoid two cases that a repository cannot tell from a single timeline: a snapshot from before a server's first backup, and a
+ * server that logs nothing between its snapshot and its next stop.
  */
 
 import { rmSync } from 'node:fs'
@@ -22,6 +25,8 @@ interface ModelLine {
   /** By step, while its server ran. */
   readonly states: Map<number, Points>
   points: Points
+  /** Those at its last snapshot without a stop. */
+  copiedPoints?: Points
   /** The step of its last backup. */
   savedStep: number
   /** A set that no snapshot shares. */
@@ -111,15 +116,21 @@ export class RepositoryHistory {
       // An ID has only seconds, and a new set must not get that of a removed one.
       await sleep(1000 - (Date.now() % 1000))
     },
-    restart: (name) => this.#stop(name).then(() => this.#lab.start(name)),
+    restart: async (name) => {
+      await this.#stop(name)
+      await this.#lab.start(name)
+    },
     outage: async (name) => {
       this.#hasOutage = true
       await this.#lab.servers.get(name)!.toggleOutage!(this.#random.choice([1, 1, 2]))
     },
     snapshot: async (name) => {
+      if (this.#running.get(name)!.savedStep < 0) await this.#save(name, ' --log')
       rmSync(this.#lab.pathOf('snapshot'), { recursive: true, force: true })
-      if (this.#random.below(2) === 0) this.#lab.servers.get(name)!.snapshot!(this.#lab.pathOf('snapshot'))
-      else {
+      if (this.#random.below(2) === 0) {
+        this.#lab.servers.get(name)!.snapshot!(this.#lab.pathOf('snapshot'))
+        this.#running.get(name)!.copiedPoints = this.#running.get(name)!.points
+      } else {
         await this.#stop(name)
         this.#lab.copy(name, 'snapshot')
         await this.#lab.start(name)
@@ -210,8 +221,10 @@ export class RepositoryHistory {
     return typeof result === 'number' ? result : 0
   }
 
-  #stop(name: string): Promise<void> {
-    return this.#lab.stop(name, this.#random.below(2) === 0)
+  async #stop(name: string): Promise<void> {
+    const line = this.#running.get(name)!
+    if (line.points === line.copiedPoints) await this.#steps.write(name)
+    await this.#lab.stop(name, this.#random.below(2) === 0)
   }
 
   #now(name: string): Saved {
