@@ -1,5 +1,5 @@
 /**
- * What ten times the tenants cost. Each has a database, a user, a token, an hourly rollup and a point in each hour. In a cluster,
+ * What ten times the tenants cost. Each has a database, a user, a token, an hourly rollup and a point. In a cluster,
  * each figure is the sum of all nodes.
  */
 
