@@ -52,7 +52,7 @@ export class RemoteCheckpoint implements Checkpoint {
       flushedSequence: BigInt(document.flushed_sequence),
       lastSequence: BigInt(document.last_sequence),
       ...(document.run !== undefined && { position: { run: document.run, firstRun: document.first_run! } }),
-      runs: document.runs?.map(readRun) ?? [],
+      ...(document.runs && { runs: document.runs.map(readRun) }),
       fileCount: document.files,
       fileByteCount: Number(document.file_bytes),
     }

@@ -127,15 +127,29 @@ export class Archive {
     return last === 0n ? this.#store.remove(key) : this.#store.write(key, piecesOf(encode('check', { last })))
   }
 
-  /** Ascending. After an interrupted run, two objects may overlap. */
-  async objects({ id }: Pick<Chain, 'id'>): Promise<LogObject[]> {
-    const blobs = new Map<string, StoredBlob>()
-    for await (const blob of this.#store.list(`${ROOT}${id}/`)) blobs.set(blob.key, blob)
-    return [...blobs.keys()].sort().flatMap((key) => {
-      const [, first, last] = OBJECT_KEY.exec(key) ?? []
-      if (first === undefined) return []
-      return { first: BigInt(first), last: BigInt(last), hasChanges: blobs.has(key + CHANGES), ...blobs.get(key)! }
-    })
+  /** Those with records after `after`, ascending. After an interrupted run, two objects may overlap. */
+  async objects({ id }: Pick<Chain, 'id'>, after = 0n): Promise<LogObject[]> {
+    const blobs: StoredBlob[] = []
+    const withChanges = new Set<string>()
+    const bound = printSequence(after)
+    for await (const blob of this.#store.list(`${ROOT}${id}/`)) {
+      const { key } = blob
+      if (key.endsWith(CHANGES)) withChanges.add(key.slice(0, -CHANGES.length))
+      else if (key.slice(-bound.length) > bound && OBJECT_KEY.test(key)) blobs.push(blob)
+    }
+    return blobs
+      .sort((a, b) => (a.key < b.key ? -1 : 1))
+      .map(({ key, byteCount, modifiedMs }) => {
+        const [, first, last] = OBJECT_KEY.exec(key)!
+        return {
+          key,
+          byteCount,
+          modifiedMs,
+          first: BigInt(first),
+          last: BigInt(last),
+          hasChanges: withChanges.has(key),
+        }
+      })
   }
 
   /**
@@ -143,7 +157,7 @@ export class Archive {
    * from the head. That passes over the objects of an interrupted run, and those of an abandoned timeline.
    */
   async cover(chain: Chain, after = chain.after): Promise<Cover> {
-    const objects = (await this.objects(chain)).filter(({ first, last }) => last > after && first <= chain.last)
+    const objects = (await this.objects(chain, after)).filter(({ first }) => first <= chain.last)
     const found: Cover = { cover: [], gaps: [], unused: [] }
     let end = chain.last
     for (const object of objects.sort((a, b) => Number(b.last - a.last))) {
@@ -167,7 +181,7 @@ export class Archive {
 
   /** Returns the stored bytes. The object is read back, because the server may then remove the only other copy. */
   async writePage({ id }: Pick<Chain, 'id'>, { records, changes, ...bounds }: LogPage): Promise<number> {
-    const key = `${ROOT}${id}/${[bounds.first, bounds.last].map((each) => String(each).padStart(20, '0')).join('-')}`
+    const key = `${ROOT}${id}/${[bounds.first, bounds.last].map(printSequence).join('-')}`
     const packed = await promisify(brotliCompress)(records, BROTLI)
     const header: ObjectHeader = {
       ...bounds,
@@ -262,6 +276,10 @@ export function isDamage(error: unknown): error is BackupError {
 export function nullIfDamaged(error: unknown): null {
   if (isDamage(error)) return null
   throw error
+}
+
+function printSequence(sequence: bigint): string {
+  return String(sequence).padStart(20, '0')
 }
 
 function encode(kind: DocumentKind, content: unknown): Buffer {

@@ -88,12 +88,16 @@ export class ChainReader {
   async #findOverwritten(): Promise<TimeRange[]> {
     const ranges: TimeRange[] = []
     for (const object of this.#unused) {
-      for (const { sequence, loggedNs } of (await this.#read(object).catch(nullIfDamaged)) ?? []) {
+      const records = (await this.#read(object).catch(nullIfDamaged)) ?? []
+      for (const { sequence, loggedNs } of records) {
         const own = await this.recordAt(sequence)
         if (own?.loggedNs === loggedNs) continue
         const run = this.#chain.runs.findLast(({ after }) => after < sequence)
         const start = own && run && (await this.recordAt(run.after + 1n))
-        if (start) ranges.push([loggedNs, start.loggedNs])
+        if (!start) break
+        // A copy that has run beside this timeline was alive until it stored the object.
+        const isConcurrent = records.at(-1)!.loggedNs > start.loggedNs
+        ranges.push([loggedNs, isConcurrent ? BigInt(Math.ceil(object.modifiedMs)) * 1_000_000n : start.loggedNs])
         break
       }
     }

@@ -40,7 +40,7 @@ export class RouteChecker {
     const reader = await this.readerOf(chain)
     try {
       if (mayBeOverwritten && (await reader.isOverwrittenAt(atNs))) {
-        return { cause: 'the records of that time are of an abandoned timeline, whose chain was overwritten' }
+        return { cause: 'another timeline was alive at that time, and version 0.6.0 has overwritten its chain' }
       }
       if (!mayBeBehind) return null
       const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
