@@ -21,6 +21,7 @@ const STAGES = {
   compaction: ['registry'],
   tier: ['registry'],
   query: ['influxql', 'metadata'],
+  flux: ['query'],
   storage: [
     'tier',
     'memtable',

@@ -1,0 +1,91 @@
+/**
+ * All that the language knows of stored data. `from()` returns a source. While the script is evaluated, each following step offers itself
+ * to that source (pushdown), and becomes a step of its own only if the source declines.
+ */
+
+import type { ColumnType } from '../domain/columns/column.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { SeriesRows } from '../query/catalog.js'
+import type { Cell, Chunks } from './table.js'
+
+export type BucketRef = { readonly name: string } | { readonly id: string }
+
+export interface BucketInfo {
+  readonly name: string
+  readonly id: string
+  readonly organizationId: string
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly isDefault: boolean
+  readonly durationNs: bigint
+}
+
+/** `from` and `to` throw for a bucket that is missing, or that the client may not use. */
+export interface FluxStorage {
+  from(bucket: BucketRef): Source
+  to(bucket: BucketRef): (rows: readonly SeriesRows[]) => Promise<void>
+  buckets(): readonly BucketInfo[]
+}
+
+/** Immutable, and can be read any number of times. */
+export interface Source {
+  /** Returns the source whose tables are the result of the operation, or null. */
+  pushDown(operation: Operation): Source | null
+  /**
+   * Throws without a range. `mayBeCoarser`: the rows only get labels or new values on their way to the client, so that a rollup may answer
+   * with longer windows. A step that counts, combines or stores rows must get the windows that the script names.
+   */
+  read(use: { readonly mayBeCoarser: boolean }): Chunks
+  /** One line for `from`, and one for each operation. */
+  describe(): readonly string[]
+}
+
+export type PushedFunction = 'count' | 'sum' | 'mean' | 'min' | 'max' | 'first' | 'last'
+
+/** Functions are offered only with their default columns, and `filter` only if it drops empty tables. */
+export type Operation =
+  | { readonly kind: 'range'; readonly range: TimeRange }
+  | { readonly kind: 'filter'; readonly predicate: Predicate }
+  /** With the mode `by`. */
+  | { readonly kind: 'group'; readonly columns: readonly string[] }
+  | { readonly kind: 'aggregate'; readonly function: PushedFunction }
+  | WindowAggregate
+  /** With the row key `_time` and the column key `_field`. */
+  | { readonly kind: 'pivot' }
+  /** The first rows of each table. */
+  | { readonly kind: 'limit'; readonly count: number }
+  /** Only the group keys are needed, so each table has one row. Without `needsFields`, one field of each series is enough. */
+  | { readonly kind: 'keys'; readonly needsFields: boolean }
+
+/** `aggregateWindow` whose period equals `every`. */
+export interface WindowAggregate {
+  readonly kind: 'window'
+  readonly function: PushedFunction
+  /** One of these two is 0. */
+  readonly everyNs: bigint
+  readonly everyMonths: number
+  /** It includes the fixed offset of the location. */
+  readonly offsetNs: bigint
+  /** An IANA name; null for UTC. */
+  readonly zone: string | null
+  readonly createsEmpty: boolean
+  readonly timeSource: '_start' | '_stop'
+  /** Flux's windows that overlap the range, ascending and not cut to it. */
+  windowsIn(range: TimeRange): Iterable<TimeRange>
+}
+
+/** A condition on `_measurement`, `_field`, `_value` and tags, with all variables replaced by their values. */
+export type Predicate =
+  | { readonly kind: 'constant'; readonly value: boolean }
+  | { readonly kind: 'and' | 'or'; readonly operands: readonly Predicate[] }
+  | { readonly kind: 'exists'; readonly column: string; readonly isNegated: boolean }
+  | { readonly kind: 'match'; readonly column: string; readonly regex: string; readonly isNegated: boolean }
+  | Comparison
+
+export interface Comparison {
+  readonly kind: 'compare'
+  readonly column: string
+  readonly operator: '==' | '!=' | '<' | '<=' | '>' | '>='
+  readonly type: ColumnType
+  readonly value: NonNullable<Cell>
+}
