@@ -28,6 +28,8 @@ export interface BackupSource {
   openCheckpoint(repository?: string | null): Promise<Checkpoint>
   /** Throws when the database has no WAL to archive. */
   log(): LogSource
+  /** The WALs of the servers that were named after the one in use. */
+  laterLogs?(): readonly LogSource[]
   /** For a database that has refused a checkpoint, because its rows are in ClickHouse. */
   tableBackups(): TableBackups
   /** Resolves with the last backups that the database knows, newest first. */
@@ -96,6 +98,7 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
       read: (from, through) => remoteLog(client).read(from, through),
       release: (repository, position) => remoteLog(client).release(repository, position),
     }),
+    laterLogs: () => clients.slice(clients.indexOf(client) + 1).map((other) => remoteLog(other)),
     tableBackups: () => remoteTableBackups(client),
     noteBackup: async (note) => {
       const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })

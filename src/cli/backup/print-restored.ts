@@ -91,7 +91,10 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
   const { databases, writtenRows, skippedSlices, expiredRows, keptBuckets, leftOut } = rows
   const lines = [`  wrote ${formatCounted(writtenRows, 'row')} into ${databases.join(', ')}`]
   if (skippedSlices > 0) lines.push('  continued an interrupted restore')
-  if (expiredRows > 0) lines.push(`  left out ${formatCount(expiredRows)} rows that are older than their policy keeps`)
+  if (expiredRows > 0)
+    lines.push(
+      `  left out ${formatCount(expiredRows)} rows that are older than their policy keeps; to get them, lengthen it and restore with --if-exists merge`,
+    )
   if (keptBuckets > 0) {
     const buckets = `${formatCount(keptBuckets)} rollup bucket${keptBuckets === 1 ? '' : 's'}`
     lines.push(`  kept ${buckets} of the target, whose values the set does not cover`)

@@ -1,5 +1,6 @@
 /** Runs `backup --log`: adds the new records of the WAL to the archive. When they continue no set, it takes one first. */
 
+import { ClientError } from '../../client/client-error.js'
 import { type LogSource, openSurvivingWal } from '../../engine/index.js'
 import { endNsOf } from '../../operations/backup/archive/chain.js'
 import { type Extension, extendArchive, NoStartError } from '../../operations/backup/archive/extend-archive.js'
@@ -45,14 +46,16 @@ async function archiveServer(source: BackupSource, job: BackupJob, program: stri
   const create = () => log.state().then(() => Repository.openOrCreate(job.store, job.pace.signal))
   const repository = (await Repository.openIfThere(job.store)) ?? (await create())
   try {
-    const extension = await extend(repository, log, job)
+    const extension = await extendWithStandIns(repository, source, job)
     if (!(await isEndCutOff(repository, extension.chain))) return { newSet: null, ...extension }
     job.pace.warn('backup verify has found damage in the archive, so a new set is taken')
   } catch (error) {
     if (!(error instanceof NoStartError)) throw error
     const last = (await repository.completeSets()).at(-1)
     if (last !== undefined)
-      job.pace.warn(`${error.message}, so a new set is taken; changes before it that no backup has cannot be restored`)
+      job.pace.warn(
+        `${error.message}, so a new set is taken; changes before it that no backup has cannot be restored. If this server is a restored copy for a trial, give it a repository of its own`,
+      )
   }
   const { manifest: newSet } = await takeSet(source, job, { selection: null, program })
   const extension = await extend(repository, log, job).catch((cause) => {
@@ -61,6 +64,24 @@ async function archiveServer(source: BackupSource, job: BackupJob, program: stri
     throw new BackupError('conflict', `the server has not kept its WAL since the new set ${newSet.id}`, { hint, cause })
   })
   return { newSet, ...extension }
+}
+
+/** A node that has stood in is the only one whose WAL has the end of the outage, so it is archived once more. */
+async function extendWithStandIns(repository: Repository, source: BackupSource, job: BackupJob): Promise<Extension> {
+  const first = await extend(repository, source.log(), job)
+  const others = first.standIns.length === 0 ? [] : (source.laterLogs?.() ?? [])
+  if (others.length === 0) return first
+  for (const log of others) {
+    try {
+      if (first.standIns.includes((await log.state()).nodeId)) await extend(repository, log, job)
+    } catch (error) {
+      if (!(error instanceof NoStartError || error instanceof ClientError)) throw error
+      job.pace.warn(`the archive may lack the end of an outage of node ${first.chain.node}: ${error.message}`)
+    }
+  }
+  // Now this chain is the newest again, so the next run leaves the others alone.
+  const last = await extend(repository, source.log(), job)
+  return { ...last, recordCount: first.recordCount + last.recordCount, addedBytes: first.addedBytes + last.addedBytes }
 }
 
 function extend(repository: Repository, source: LogSource, { flags, pace }: BackupJob): Promise<Extension> {

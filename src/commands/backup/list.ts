@@ -70,7 +70,7 @@ EXIT CODES
         talk.trouble('warning: the archive is damaged; see hyperbyte backup verify')
       for (const { at } of changes.filter(({ isReachable }) => !isReachable)) {
         talk.trouble(
-          `warning: the archive lacks changes from before ${at}, so a restore of that moment exits with code 3`,
+          `warning: the archive lacks changes from before ${at}, so a restore of that moment exits with code 3. In a cluster, run backup --log with the --host of a node that was up then, and list the changes again`,
         )
       }
       if (changes.length > 0) this.log(print.describeChanges(changes, tree, !flags['no-header']))

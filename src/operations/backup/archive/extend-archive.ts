@@ -29,6 +29,8 @@ export interface Extension {
   readonly chain: Chain
   readonly recordCount: number
   readonly addedBytes: number
+  /** The other nodes of the cluster that were archived since the chain's last extension. */
+  readonly standIns: readonly number[]
 }
 
 /** The WAL continues neither a chain nor a set of the repository, so the archive needs a new set. */
@@ -83,7 +85,13 @@ async function extend(options: ExtendOptions, confirm: () => Promise<void>): Pro
     await archive.writeHead(chain)
     await source.release(repository.id, endOf(chain))
   } while (chain.last < state.lastSequence)
-  return { chain, recordCount: Number(chain.last - found.last), addedBytes }
+  const standIns = chains
+    .filter(
+      (other) =>
+        other.node !== found.node && isSameHistory(other.restores, found.restores) && endNsOf(other) > endNsOf(found),
+    )
+    .map(({ node }) => node)
+  return { chain, recordCount: Number(chain.last - found.last), addedBytes, standIns }
 }
 
 function isContinued({ runs, floor, lastSequence }: LogState, position: LogPosition | null): boolean {

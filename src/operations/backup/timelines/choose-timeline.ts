@@ -82,5 +82,7 @@ function describeRivals(timelines: readonly Timeline[]): string {
 
 function askForTimeline(reason: string, timelines: readonly Timeline[]): BackupError {
   const choices = timelines.filter(({ name }) => name !== null).map((timeline) => `  ${describeChoice(timeline)}`)
-  return new BackupError('usage', reason, { hint: ['add the flag of the one that you mean:', ...choices].join('\n') })
+  return new BackupError('usage', reason, {
+    hint: ['add the flag of the one that you mean; without --at, it restores only that set:', ...choices].join('\n'),
+  })
 }

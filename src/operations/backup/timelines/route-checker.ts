@@ -45,7 +45,9 @@ export class RouteChecker {
       if (!mayBeBehind) return null
       const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
       if (!(await isBehind(reader.recordsAround(sequence + 1n), { sequence, atNs }))) return null
-      return { cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had` }
+      return {
+        cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had. Run backup --log with the --host of a node that was up`,
+      }
     } catch (error) {
       if (!isDamage(error)) throw error
       return { cause: error.message, isDamage: true }

@@ -26,3 +26,20 @@ test('a DROP during an outage of the archiving node is listed once, and is undon
   await succeed(`restore @live --at ${changes[0].at} -d db --measurement temp --if-exists merge --temp-dir .`)
   expect(await ask('live', 'SELECT v FROM temp')).toEqual([1, 2, 3, 4])
 })
+
+test('when the archiving node is back, the node that stood in is archived once more', async () => {
+  const { start, servers, ask, put, mark, succeed, restored } = openLab(startCluster)
+  await start('live')
+  const { urls, toggleOutage } = servers.get('live')!
+  const archive = () => succeed(`backup --log --host ${urls().join(' --host ')}`)
+  await ask('live', 'CREATE DATABASE db')
+  await put('live', 1).then(archive)
+  await toggleOutage!(1)
+  await put('live', 2).then(archive)
+  await put('live', 3)
+  await ask('live', 'DROP MEASUREMENT temp')
+  await toggleOutage!(1).then(mark)
+  expect(await archive()).toMatchObject({ node: 1 })
+  const { changes } = await succeed('backup list --changes')
+  expect(await restored(`--at ${changes[0].at}`)).toEqual([1, 2, 3])
+})
