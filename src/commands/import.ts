@@ -49,7 +49,7 @@ const LINE_FLAGS = { precision: 'give the unit of the times with --timestamp-uni
 export default class Import extends BaseCommand {
   static override summary = 'Import files: line protocol, InfluxDB exports, CSV, JSON, Parquet, .xlsx'
   static override description =
-    `The format comes from the name (.lp, .line, .csv, .tsv, .txt, .json, .jsonl, .parquet, .xlsx; text files may end in .gz) or from --format.
+    `The format comes from the name (.lp, .line, .csv, .tsv, .txt, .json, .jsonl, .parquet, .xlsx; text files may end in .gz), the content or --format.
 The columns of a table become fields unless --tags, --map or --timestamp-column say otherwise; --dry-run shows the result. When a table
 is ambiguous, for example with the date 01/02/2024, the import stops and names the flag that resolves it. With --resume, the same command
 resumes after an interruption. Importing a file twice changes nothing for points with timestamps.
@@ -72,7 +72,9 @@ EXIT CODES
     host: hostFlag([]),
     ...databaseFlags,
     ...lookupConsistencyFlag,
-    format: Flags.option({ options: FILE_FORMATS })({ summary: 'Format of the files [default: from their names].' }),
+    format: Flags.option({ options: FILE_FORMATS })({
+      summary: 'Format of the files [default: from name or content].',
+    }),
     precision: Flags.option({ options: ['ns', 'u', 'ms', 's', 'm', 'h'] as const })({
       default: 'ns' as const,
       summary: 'Unit of the timestamps of line protocol.',
@@ -110,7 +112,7 @@ EXIT CODES
     timezone: Flags.string({
       helpGroup: TABLE,
       helpValue: 'ZONE',
-      summary: 'Time zone of times without one, such as Europe/Zurich [default: UTC].',
+      summary: 'Time zone of times without one, such as Europe/Zurich or -08:00 [default: UTC].',
     }),
     'decimal-comma': Flags.boolean({
       allowNo: true,

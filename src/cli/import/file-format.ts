@@ -1,8 +1,8 @@
-/** Finds the format of a file from its name. */
+/** Finds the format of a file from its name, or else from its content. */
 
 import { existsSync } from 'node:fs'
 import { archiveOf } from '../../operations/transfer/archive-of.js'
-import { formatOfText } from '../../operations/transfer/format-of-text.js'
+import { evidentFormatOf, formatOfText } from '../../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../../operations/transfer/is-influx-export.js'
 import { readHead } from '../../operations/transfer/read-head.js'
 import type { TableFormat } from '../../operations/transfer/table/open-tables.js'
@@ -41,16 +41,22 @@ function endingOf(path: string): string {
   return path.replace(/\.gz$/i, '').split('.').pop()!.toLowerCase()
 }
 
-/** Stdin is line protocol. An export of InfluxDB may have any name. */
+/** Stdin is line protocol. */
 export function formatOfFile(path: string): FileFormat {
   if (path === '-') return 'line'
   const format = formatOfName(path)
   if (format !== null) return format
   if (!existsSync(path)) throw new OperationError(`cannot find ${path}`, { exit: 'usage', hint: 'check the path' })
   if (isInfluxExport(path)) return 'influx-export'
-  const archive = archiveOf(readHead(path) ?? Buffer.alloc(0))
+  const head = readHead(path) ?? Buffer.alloc(0)
+  const mark = head.toString('latin1', 0, 4)
+  if (mark === 'PAR1') return 'parquet'
+  if (mark === 'PK\x03\x04' && /\[Content_Types\]\.xml|xl\/(?:work|_rels)/.test(head.toString('latin1'))) return 'xlsx'
+  const archive = archiveOf(head)
   if (archive !== null) throw new OperationError(`${path} is ${archive.what}`, { exit: 'usage', hint: archive.hint })
-  throw new OperationError(`the name ${path} does not show the format of the file`, {
+  const evident = evidentFormatOf(path)
+  if (evident !== null) return evident
+  throw new OperationError(`the name ${path} does not show the format of the file, nor does its content`, {
     exit: 'usage',
     hint: endingOf(path) === 'xls' ? 'save it as .xlsx or CSV' : `add --format ${FILE_FORMATS.join('|')}`,
   })

@@ -20,6 +20,23 @@ export function formatOfText(path: string): 'line' | 'csv' | 'jsonl' {
   return /[,;\t|]/.test(lines[0]) || !lines.some((line) => LINE.test(line)) ? 'csv' : 'line'
 }
 
+/** A date or a Unix time at the start of a cell. */
+const TIME_CELL = /(?:^|[,;\t|])[" ]*(?:\d{1,4}[-/.]\w{1,3}[-/.]\d{2}|\d{10})/
+
+/** For a file whose name tells nothing; null unless its content is plainly of one format. */
+export function evidentFormatOf(path: string): 'line' | 'csv' | 'jsonl' | null {
+  const text = readStart(path)
+  if (text.includes('\0')) return null
+  const format = formatOfText(path)
+  if (format === 'jsonl' || isShellOutput(text) || /^#(?:datatype|constant|concat)\b/m.test(text)) return format
+  const lines = text.split(/\r?\n|\r/).filter((line) => line.trim() !== '' && !line.startsWith('#'))
+  if (format === 'line') return LINE.test(lines[0] ?? '') ? format : null
+  const widths = lines.map((line) => line.split(/[;\t|]/.test(line) ? /[;\t|]/ : ',').length)
+  return lines.some((line, at) => TIME_CELL.test(line) && widths[at] > 1 && widths[at] <= widths[at - 1])
+    ? format
+    : null
+}
+
 const UNIT_OF_DIGITS: ReadonlyMap<number, 's' | 'ms' | 'u'> = new Map([
   [10, 's'],
   [13, 'ms'],

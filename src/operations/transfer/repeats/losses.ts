@@ -4,11 +4,11 @@
  */
 
 import { quoteForShell } from '../../../client/text/quote-for-shell.js'
-import { isValid, type PointColumns, zoneOffsetOf } from '../../../engine/index.js'
+import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
-import { repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
+import { offsetsOf, repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
 import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
 
@@ -96,7 +96,7 @@ export class Losses {
     const times = table.describe(table.measurements[0]).filter(({ role }) => role === 'time')
     const { zone } = this.#wishes.time
     const { ns } = this.#first!
-    const isMidnight = (ns + zoneOffsetOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
+    const isMidnight = (ns + offsetsOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
     return [
       twice > 0 &&
         `${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that repeats when daylight saving time ends: only one file with both hours in order, or times with an offset such as +01:00, keep both`,

@@ -50,7 +50,7 @@ export function assignRoles(
     // InfluxDB's leading columns `name` and `tags` may share their name with a data column. A flag means the data column.
     else if (said[index]?.kind === 'measurement' || said[index]?.kind === 'tags')
       roles[names.lastIndexOf(names[index])] = role
-    else roles[index] = role
+    else roles[index] = withStatedType(role, said[index])
   }
   const times = timesOf(names, wishes.timestampColumns)
   const maps = wishes.maps.map(parseMap)
@@ -69,6 +69,11 @@ export function assignRoles(
     return isRowNumber(names, index, rows) ? { kind: 'skip' } : { kind: 'field', name, type: null }
   }
   return { roles: roles.map((role, index) => role ?? rest(names[index], index)), missing }
+}
+
+/** A field that a flag only renames keeps the type that the file states. */
+function withStatedType(role: Role, said: Role | null): Role {
+  return role.kind === 'field' && said !== null && 'type' in said ? { ...role, type: role.type ?? said.type } : role
 }
 
 /** True for a first column without a name that only counts the rows, as pandas and R write it. */

@@ -33,6 +33,10 @@ export interface Heading {
   readonly isTyped: boolean
   /** Columns in which the file writes a whole number as a float: `21.0`. */
   readonly floats?: ReadonlySet<number>
+  /** The zone that the file states for times without one. */
+  readonly zone?: string | undefined
+  /** The time has InfluxDB's data type `dateTime`: each cell is a text or a number, by default of nanoseconds. */
+  readonly hasDateTime?: boolean
 }
 
 export interface RowBlock {
@@ -50,6 +54,17 @@ const CELLS_PER_BLOCK = 2 ** 16
 export function rowsPerBlock(columnCount: number, rowsMax: number | null): number {
   const rows = Math.ceil(CELLS_PER_BLOCK / Math.max(1, columnCount))
   return rowsMax === null ? rows : Math.min(rows, rowsMax)
+}
+
+/** Number of cells, without empty and blank ones at the end. */
+export function widthOf(row: readonly Cell[]): number {
+  let width = row.length
+  while (width > 0 && isBlank(row[width - 1])) width--
+  return width
+}
+
+function isBlank(cell: Cell): boolean {
+  return cell === null || (typeof cell === 'string' && cell.trim() === '')
 }
 
 /** Gets lines that cannot be read as rows. */

@@ -15,6 +15,7 @@ import { explainHeading, mixedFieldsIn, readNote, readParquetNote, rolesIn } fro
 import type { DecimalSign } from './fields/column-profile.js'
 import { type ExistingTypes, FieldSurvey } from './fields/field-types.js'
 import { dataSetOf, partitionsOf } from './parquet/data-set.js'
+import { readInfluxMarks } from './parquet/influx-marks.js'
 import { ParquetTable } from './parquet/parquet-table.js'
 import type { PointTable } from './point-table.js'
 import { CsvSource } from './sources/csv-source.js'
@@ -131,11 +132,14 @@ async function openTable(
   const isForeignParquet = format === 'parquet' && note === null
   const dataSet = isForeignParquet ? dataSetOf(path) : null
   const partitions = isForeignParquet ? partitionsOf(path) : new Map<string, string | null>()
-  const measurement = told || note?.measurement || dataSet || measurementOf(path)
+  const marks = isForeignParquet ? await readInfluxMarks(path) : null
+  const measurement = told || note?.measurement || marks?.measurement || dataSet || measurementOf(path)
   for (const field of note === null ? [] : mixedFieldsIn(note)) survey.profileOf(measurement, field).isMixed = true
   const tagKeys = await tagKeysIn(place, measurement, dataSet === null ? [] : [...partitions.keys()])
   const explain = (heading: Heading): Heading =>
-    note === null ? heading : explainHeading(heading, note, roles.tags.length + roles.maps.length > 0)
+    note === null
+      ? (marks?.explain(heading) ?? heading)
+      : explainHeading(heading, note, roles.tags.length + roles.maps.length > 0)
   const named = new Set([...namesIn(roles), ...tagKeys].flatMap((name) => [name, name.replaceAll('.', '_')]))
   const isNamed = (name: string): boolean => named.has(name)
   const isMark = markTestOf(wishes.missingMarks)

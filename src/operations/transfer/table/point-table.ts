@@ -34,7 +34,7 @@ export interface PointTable {
   decide(fields: FieldSurvey, existing: ReadonlyMap<string, ExistingTypes>): void
   /** May be called several times, and always gives the same batches. */
   read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<RowBatch>
-  /** Some times name no zone. Known after `survey`. */
+  /** Some times have no zone from the file or from a flag. Known after `survey`. */
   readonly isLocal: boolean
   /** The file is of a data directory: a repeated point in it was written twice, and only one value counts. */
   readonly isDataFile: boolean

@@ -8,6 +8,7 @@ import { assignRoles, indexOfName, namesIn, type RoleWishes, TIMESTAMP_NAMES, ti
 import { type Heading, type Role, type RowBlock, TableFault } from './cell.js'
 import { layOut, type RowLayout } from './row-layout.js'
 import type { TimeWishes } from './values/decide-time.js'
+import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
 import type { TimeUnit } from './values/read-time.js'
 
 export interface TableColumnsOptions {
@@ -39,7 +40,7 @@ export class TableColumns {
   readonly #found = new Set<string>()
   #first: RowBlock | null = null
   #timeNames: readonly string[]
-  #layout: { readonly heading: Heading; readonly layout: RowLayout } | null = null
+  #layout: { readonly heading: Heading; readonly layout: RowLayout; readonly zone: string } | null = null
   /** Unit of times, when the file itself tells it. */
   timeUnit: TimeUnit = 'auto'
   readonly remarks = new Set<string>()
@@ -77,19 +78,29 @@ export class TableColumns {
     ]
   }
 
-  /** Throws `TableFault` when a flag names a column that does not exist. */
+  /** The zone of times without one, in the block of the last `layoutOf`; '' = neither the file nor a flag names it. */
+  get zone(): string {
+    return this.#layout?.zone ?? ''
+  }
+
+  /** Throws `TableFault` when the rows lack a column that each row needs. */
   layoutOf({ heading, rows, lines }: RowBlock): RowLayout {
     if (this.#layout?.heading === heading) return this.#layout.layout
     this.#first ??= { heading, rows: rows.slice(0, 100), lines }
     const { roles: wishes, tagKeys, isSparse, dedupColumn } = this.#options
     // The time column of the first block is used for the rest too, unless a heading names its own.
     const isSaid = heading.roles.some((role) => role?.kind === 'time')
-    const asked = isSaid ? wishes : { ...wishes, timestampColumns: this.#timeNames }
+    const isRenamed = !isSparse && this.#timeNames.some((name) => indexOfName(heading.names, name) === -1)
+    const asked = isSaid || isRenamed ? wishes : { ...wishes, timestampColumns: this.#timeNames }
     const { roles, missing } = assignRoles(heading, rows.slice(0, 100), asked, tagKeys)
     const lacking =
       dedupColumn === '' || indexOfName(heading.names, dedupColumn) !== -1 ? missing : [...missing, dedupColumn]
-    if (lacking.length > 0 && !isSparse) throw missingColumn(lacking[0], heading.names)
+    // A tag or a field may be in another table of the file.
+    const optional = namesIn({ ...wishes, timestampColumns: [] })
+    const needed = lacking.find((name) => name === dedupColumn || !optional.includes(name))
+    if (needed !== undefined && !isSparse) throw missingColumn(needed, heading.names)
     const layout = layOut(heading, roles)
+    if (isRenamed && layout.times.length === 0) throw missingColumn(this.#timeNames[0], heading.names)
     this.#checkParts(heading, rows, layout)
     for (const name of lacking) this.#missing.add(name)
     for (const name of [...namesIn(asked), dedupColumn])
@@ -102,8 +113,19 @@ export class TableColumns {
     if (this.#timeNames.length === 0) this.#timeNames = layout.times.map((index) => heading.names[index])
     for (const index of layout.times) this.#found.add(heading.names[index])
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
-    this.#layout = { heading, layout }
+    this.#layout = { heading, layout, zone: this.#zoneOf(heading, layout) }
     return layout
+  }
+
+  #zoneOf({ names, zone }: Heading, { times }: RowLayout): string {
+    const asked = this.#options.time.zone
+    const stated = zone ?? times.map((index) => zoneInName(names[index])).find((one) => one !== undefined)
+    // A performance log states only its first offset, so a zone from the user is more exact.
+    if (stated === undefined) return asked || (zoneOfPerformanceLog(names[0]) ?? '')
+    if (asked !== '' && asked !== stated) {
+      this.remarks.add(`the file states that its times are in ${stated}, so --timezone ${asked} does not apply to them`)
+    }
+    return stated
   }
 
   /** More than two parts of a time need a pattern. A part that is left out gets a remark. */
@@ -129,6 +151,7 @@ export class TableColumns {
     const names = [...this.#seen.values()].map(({ column }) => column)
     const isTimeMissing = this.#timeNames.some((name) => this.absent.includes(name))
     if (isTimeMissing) throw missingColumn(this.#timeNames[0], names, this.otherTimes)
+    if (!this.#options.isSparse && this.absent.length > 0) throw missingColumn(this.absent[0], names)
     if (hasRows && this.#timeNames.length === 0) {
       throw new TableFault(`no column is the time; name it with --timestamp-column (there are ${names.join(', ')})`, {
         answers: this.otherTimes.length > 0 ? this.otherTimes : ['--timestamp-column NAME'],

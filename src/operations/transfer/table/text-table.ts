@@ -15,7 +15,7 @@ import { TableColumns, type TableColumnsOptions } from './table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
 import { localToUtc } from './values/local-clock.js'
 import type { IsMark } from './values/missing-marks.js'
-import { readTime, type TimeFormat } from './values/read-time.js'
+import { type LocalToUtc, readTime, type TimeFormat } from './values/read-time.js'
 import { type TimeCell, timeCellOf } from './values/time-cell.js'
 
 export interface TextTableOptions extends TableColumnsOptions {
@@ -59,6 +59,8 @@ export class TextTable implements PointTable {
   #lost = new LostCells()
   /** The reason for rows without a time, with the first such cell as an example. */
   #noTimeReason: string | null = null
+  /** Some rows have no zone from the file or from a flag. */
+  #isZoneOpen = false
   readonly rowCount = null
   readonly isDataFile = false
 
@@ -74,7 +76,7 @@ export class TextTable implements PointTable {
   }
 
   get isLocal(): boolean {
-    return this.#times.isLocal
+    return this.#times.isLocal && this.#isZoneOpen
   }
 
   /** The first reading. Throws `TableFault` when a flag names a column that does not exist. */
@@ -86,6 +88,8 @@ export class TextTable implements PointTable {
       const layout = this.#columns.layoutOf(block)
       hasRows = true
       const { rows, lines, heading } = block
+      if (this.#columns.zone === '') this.#isZoneOpen = true
+      if (heading.hasDateTime) this.#times.isDateTime = true
       const isTimed = rows.map((row, index) =>
         this.#times.add(this.#timeCell(row, layout.times), lines[index], layout.times.length),
       )
@@ -136,10 +140,13 @@ export class TextTable implements PointTable {
   async *#timedBlocks(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<TimedBlock> {
     const format = this.#timeFormat!
     let series: () => string = () => ''
-    const toUtc = localToUtc(this.#options.time.zone, () => series(), this.#lost.unsureHours)
+    const clocks = new Map<string, LocalToUtc>()
     for await (const block of this.#blocks(refuse)) {
       signal.throwIfAborted()
       const layout = this.#columns.layoutOf(block)
+      const { zone } = this.#columns
+      const toUtc = clocks.get(zone) ?? localToUtc(zone, () => series(), this.#lost.unsureHours)
+      clocks.set(zone, toUtc)
       const times = new BigInt64Array(block.rows.length)
       const identity = identityOf(layout)
       const isTimed = block.rows.map((row, index) => {
@@ -179,7 +186,7 @@ export class TextTable implements PointTable {
   }
 
   get remarks(): readonly string[] {
-    const { source, time } = this.#options
+    const { source } = this.#options
     const columns = this.#columns.all.map(({ column }) => column)
     const isUnnamed = (column: string): boolean => source.unnamed.includes(column)
     const odd =
@@ -193,7 +200,7 @@ export class TextTable implements PointTable {
               (column) =>
                 `a column has values and no name, so it is called ${column}; --map ${column}=skip leaves it out`,
             )
-    if (time.zone === '' && this.#times.isLocal) odd.push(UTC_ASSUMED)
+    if (this.isLocal) odd.push(UTC_ASSUMED)
     return [...(source.remarks ?? []), ...odd, ...this.#columns.remarks, ...this.#fields.oddities]
   }
 

@@ -1,6 +1,8 @@
-/** Headings with columns that have no name, and tables without a heading. */
+/** Headings: missing names, several rows, time zones, and changes within a file. */
 
 import { expect, test } from 'vitest'
+import { checkTimeZone } from '../../../../src/operations/transfer/table/values/check-names.js'
+import { makeWorkbook } from './make-workbook.js'
 import { readTables, refusalOf } from './read-tables.js'
 
 const NS = '1704067200000000000'
@@ -44,3 +46,94 @@ test('of several headings, the user names the line of the right one', async () =
   expect(lines).toEqual(['m E-Total=1234.567,Pac=1.25 1705140000000000000'])
   expect(await refusalOf({ 'm.csv': text }, { headingLine: 9 })).toContain('too far down')
 })
+
+const T = '2024-01-01T00:00:00Z'
+const LOGGER = `"TOA5","Roof","CR300","7"\n"TIMESTAMP","Wind"\n"TS","m/s"\n"","Max"\n"${T}",4`
+const PANDAS = 'Price,Open,High\nTicker,QQ,QQ\nDate,,\n2024-01-01,1,2'
+
+test.each([
+  ['percentages', 'Timestamp,Clients,99%\n1704067200,1,2', ['Clients=1i,99%=2i']],
+  ['numbers', `time,400,550\n${T},1,2`, ['400=1i,550=2i']],
+  ['numbers beside an unknown name', `Zeit,400,550\n${T},1,2`, ['400=1i,550=2i']],
+  ['units', LOGGER, ['Wind=4i']],
+  ['two files of a logger', `${LOGGER}\n${LOGGER.replace('Wind', 'Gust')}`, ['Gust=4i', 'Wind=4i']],
+  ['two levels', PANDAS, ['Open=1i,High=2i']],
+  [
+    'two levels that are both needed',
+    'Price,Open,Open,Low,Low\nTicker,A,B,A,B\nDate,,,,\n2024-01-01,1,2,3,4',
+    ['Open_A=1i,Open_B=2i,Low_A=3i,Low_B=4i'],
+  ],
+  ['groups above', `,in,,out\ntime,t,h,t\n${T},1,2,3`, ['in_t=1i,in_h=2i,out_t=3i']],
+  ['merged cells', `time,in,,out\n,t,h,t\n${T},1,2,3`, ['in_t=1i,in_h=2i,out_t=3i']],
+  ['swapped columns', `time,a,b\n${T},1,2\ntime,b,a\n${T},3,4`, ['a=1i,b=2i', 'b=3i,a=4i']],
+  ['fewer columns', `time,a,b\n${T},1,2\ntime,b\n${T},3`, ['a=1i,b=2i', 'b=3i']],
+  ['more columns', `time,b\n${T},1\ntime,a,b\n${T},3,4`, ['a=3i,b=4i', 'b=1i']],
+  ['a table without rows', `time,a,b\ntime,b,a\n${T},3,4`, ['b=3i,a=4i']],
+  ['another name of the time', `Zeit,a,b\n${T},1,2\ntime,b,a\n${T},3,4`, ['a=1i,b=2i', 'b=3i,a=4i']],
+  ['a change beside an index', `,a,b\n${T},1,2\n,b,a\n${T},3,4`, ['a=1i,b=2i', 'b=3i,a=4i']],
+  ['an offset', '"Plot Title: pond"\n"Date Time, GMT-03:30",v\n12/31/23 08:30:00 PM,1', ['v=1i']],
+  ['an offset that changes', 'at (UTC+1),v\n2024-01-01 01:00,1\nat (UTC+2),v\n2024-01-01 02:00,2', ['v=1i', 'v=2i']],
+  ['an offset as a unit', 'time,v\nUTC+1,kW\n2024-01-01 01:00,1', ['v=1i']],
+  ['a bias', '"(PDH-CSV 4.0) (Eastern Standard Time)(300)","v"\n"12/31/2023 19:00:00.000","1"', ['v=1i']],
+])('a heading with %s needs no flag and no known extension', async (_, text, fields) => {
+  const lines = fields.map((some) => `m ${some} ${NS}`)
+  expect(await readTables({ 'm.dat': `${text}\n` }, { measurement: 'm' })).toMatchObject({
+    lines,
+    refused: [],
+    warnings: [],
+  })
+})
+
+test.each([
+  ['Date', PANDAS, 'Open=1i,High=2i'],
+  ['Price', PANDAS, 'Open=1i,High=2i'],
+  ['time', `time,400\n${T},1`, '400=1i'],
+])('--timestamp-column %s finds its column', async (timestampColumn, text, fields) => {
+  expect(await readTables({ 'm.csv': text }, { timestampColumn })).toMatchObject({
+    lines: [`m ${fields} ${NS}`],
+    refused: [],
+  })
+})
+
+test('of two lines that name the time, the user picks the heading', async () => {
+  const files = { 'm.csv': `time,a\ntime,b\n${T},1\n` }
+  expect(await refusalOf(files)).toContain('--header-line')
+  expect((await readTables(files, { headingLine: 1 })).lines).toEqual([`m a=1i ${NS}`])
+  expect((await readTables(files, { headingLine: 2 })).lines).toEqual([`m b=1i ${NS}`])
+})
+
+test('the offset in a heading overrides --timezone, with a warning', async () => {
+  const read = await readTables({ 'm.csv': '"At, GMT+10:00",v\n2024-01-01 10:00,1\n' }, { zone: 'Australia/Sydney' })
+  expect(read).toMatchObject({
+    lines: [`m v=1i ${NS}`],
+    warnings: [expect.stringContaining('its times are in +10:00')],
+  })
+})
+
+test.each(['-08:00', '-0800', 'GMT-08:00', 'UTC-8'])('--timezone takes the offset %s', async (name) => {
+  const { lines } = await readTables({ 'm.csv': 'time,v\n2023-12-31 16:00,1\n' }, { zone: checkTimeZone(name) })
+  expect(lines).toEqual([`m v=1i ${NS}`])
+})
+
+test('a sheet may change its heading, and a flag may name a column of one table', async () => {
+  const book = makeWorkbook({
+    S: [
+      ['time', 'a'],
+      [null, 'kW'],
+      [T, 1],
+      ['time', 'hall', 'b'],
+      [T, 'east', 2],
+    ],
+  })
+  const read = await readTables({ m: book }, { tags: ['hall'] })
+  expect(read).toMatchObject({ lines: [`m a=1i ${NS}`, `m,hall=east b=2i ${NS}`], refused: [] })
+})
+
+test.each([',date,3', 'restart', 'time,synced', 'Time,12:00', 'Total,,3'])(
+  'the row %j changes no name',
+  async (row) => {
+    const { lines, refused } = await readTables({ 'm.csv': `time,s,v\n${T},x,1\n${row}\n${T},y,2\n` })
+    expect(lines).toEqual([`m s="x",v=1i ${NS}`, `m s="y",v=2i ${NS}`])
+    expect(refused).toHaveLength(1)
+  },
+)

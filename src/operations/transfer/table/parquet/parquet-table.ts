@@ -46,6 +46,7 @@ export class ParquetTable implements PointTable {
   #columns: readonly ParquetColumn[] = []
   #layout!: RowLayout
   #format: TimeFormat = { kind: 'text', order: 'ymd' }
+  #zone = ''
   #fields: readonly DecidedField[] = []
   /** Index of a column → one of its values that a float would round. */
   readonly #rounded = new Map<number, string>()
@@ -85,6 +86,7 @@ export class ParquetTable implements PointTable {
     const heading = explain({ names, roles: names.map(() => null), isTyped: true })
     const roles = new TableColumns(this.#options)
     this.#layout = roles.layoutOf({ heading, rows: await this.#rows(texts, 'LIMIT 100'), lines: [] })
+    this.#zone = roles.zone
     roles.check(this.rowCount > 0)
     this.remarks.push(...roles.remarks)
     const columns: ParquetColumn[] = []
@@ -108,7 +110,7 @@ export class ParquetTable implements PointTable {
     const { time: wishes } = this.#options
     const times = this.#layout.times.map((index) => this.#columns[index])
     const [{ type, value }] = times
-    this.isLocal = type !== 'TIMESTAMP WITH TIME ZONE' && isInstantType(type)
+    this.isLocal = this.#zone === '' && type !== 'TIMESTAMP WITH TIME ZONE' && isInstantType(type)
     if (times.length === 1 && isInstantType(type)) return
     const profile = new TimeProfile(wishes.format)
     if (times.length === 1 && isNumberType(type)) {
@@ -124,8 +126,8 @@ export class ParquetTable implements PointTable {
       }
     }
     this.#format = profile.decide(times.map(({ name }) => name).join(' and '), wishes, others)
-    this.isLocal = profile.isLocal
-    if (profile.isLocal && wishes.zone === '') this.remarks.push(UTC_ASSUMED)
+    this.isLocal = profile.isLocal && this.#zone === ''
+    if (this.isLocal) this.remarks.push(UTC_ASSUMED)
   }
 
   async #surveyFields(fields: FieldSurvey): Promise<void> {
@@ -201,7 +203,7 @@ export class ParquetTable implements PointTable {
       columns,
       times: this.#layout.times.map((index) => columns[index]),
       format: this.#format,
-      zone: time.zone,
+      zone: this.#zone,
       timeCell: timeCellOf(time),
       tags: isShared ? [{ index: this.#measurementIndex, key: '' }, ...this.#layout.tags] : this.#layout.tags,
       fields: this.#fields,

@@ -26,6 +26,10 @@ const LINE_FEED = 0x0a
 const RETURN = 0x0d
 const SPACE = 0x20
 const EQUALS = 0x3d
+const HASH = 0x23
+
+/** In `#datatype "double:.,"`, the quotes of the first cell begin after the name of the annotation. */
+const ANNOTATION_BEFORE_QUOTE = /^#(?:datatype|default|constant|concat) +(?=")/
 
 /** An open quote would make the rest of the file one cell. */
 const ROW_CHARS_MAX = 32 * 2 ** 20
@@ -72,7 +76,9 @@ export class CsvCutter {
   /** Returns the index behind the row; -1 when its end has not come yet. Leaves `row` empty when the row is refused. */
   #cutRow(text: string, start: number, isEnd: boolean, row: Cell[]): number {
     const separator = this.#separator
-    let at = start
+    const lead =
+      text.charCodeAt(start) === HASH ? (ANNOTATION_BEFORE_QUOTE.exec(text.slice(start, start + 20))?.[0] ?? '') : ''
+    let at = start + lead.length
     for (;;) {
       if (this.#areBlanksSkipped) while (text.charCodeAt(at) === SPACE) at++
       if (text.charCodeAt(at) === QUOTE) {
@@ -81,7 +87,7 @@ export class CsvCutter {
           if (isEnd) throw new TableFault(`a quote in line ${this.#line} is never closed`)
           return -1
         }
-        const inside = text.slice(at + 1, close)
+        const inside = (row.length === 0 ? lead : '') + text.slice(at + 1, close)
         row.push(inside.includes('"') ? this.#unquote(inside) : inside)
         at = close + 1
         while (text.charCodeAt(at) === SPACE) at++

@@ -4,22 +4,18 @@
  */
 
 import { openInput } from '../../open-input.js'
-import {
-  type Cell,
-  type Heading,
-  type RefuseLine,
-  type RowBlock,
-  rowsPerBlock,
-  TableFault,
-  type TableSource,
-} from '../cell.js'
+import type { AnnotationOptions } from '../annotations/annotated-table.js'
+import { hasShorthand, isAnnotation } from '../annotations/parse-annotations.js'
+import { type Cell, type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
+import { isValue } from './cell-shapes.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
 import { findDialect } from './find-dialect.js'
-import { findHeading, headingIn, isNameOf, namesOf, widthOf } from './find-heading.js'
-import { type AnnotatedHeading, annotatedHeading, isAnnotation, knownRoles } from './known-headings.js'
+import { findHeading } from './find-heading.js'
+import type { NameTests } from './heading-levels.js'
+import { type RowRules, TableRows, tableStart } from './table-rows.js'
 import { decodeText, type EncodingName, findEncoding } from './text-encoding.js'
 
-export interface CsvSourceOptions {
+export interface CsvSourceOptions extends Omit<AnnotationOptions, 'remarks'>, NameTests {
   readonly path: string
   /** '' = find it. */
   readonly encoding: EncodingName
@@ -27,7 +23,6 @@ export interface CsvSourceOptions {
   readonly separator: string
   /** null = find the heading. */
   readonly headingLine: number | null
-  readonly isTimeName: (name: string) => boolean
   /** Whether `hyperbyte export` wrote a file with these columns; its dialect is known. */
   readonly isExported: (names: readonly string[]) => boolean
   /** null = no limit from the user. */
@@ -48,14 +43,15 @@ export class CsvSource implements TableSource {
   readonly #dialect: CsvDialect
   /** Rows before this line are titles, or the heading. */
   readonly #firstLine: number
-  readonly #heading: Heading
+  readonly #first: RowRules['first'] = null
+  readonly #remarks = new Set<string>()
   /** Every cell has quotes, so `""` means no value. */
-  readonly #isAllQuoted: boolean
+  readonly #isAllQuoted: boolean = false
   readonly isPointExpected: boolean
-  readonly unnamed: readonly string[]
+  readonly unnamed: readonly string[] = []
 
   private constructor(options: CsvSourceOptions, encoding: EncodingName, start: string, isWhole: boolean) {
-    const { separator, headingLine, isTimeName, isExported } = options
+    const { separator, headingLine, isExported } = options
     this.#options = options
     this.#encoding = encoding
     const exported = new CsvCutter(EXPORT_DIALECT, () => {}).push(start, isWhole)
@@ -63,31 +59,25 @@ export class CsvSource implements TableSource {
     if (isExported(exportedNames)) {
       this.#dialect = EXPORT_DIALECT
       this.#firstLine = exported.lines[1] ?? Number.POSITIVE_INFINITY
-      this.#heading = headingOf(exportedNames)
-      this.#isAllQuoted = false
+      this.#first = tableStart({ start: 0, end: 1, names: exportedNames, unnamed: [] }, [])
       this.isPointExpected = true
-      this.unnamed = []
       return
     }
     const { rows, lines, firstLine, ...dialect } = findDialect(start, isWhole, separator)
     this.#dialect = dialect
     this.isPointExpected = dialect.separator === ','
-    if (rows.some(isAnnotation)) {
+    if (isAnnotated(rows)) {
       // The first heading comes with the annotations.
       this.#firstLine = firstLine
-      this.#heading = { names: [], roles: [], isTyped: false }
-      this.#isAllQuoted = false
-      this.unnamed = []
       return
     }
     if (headingLine === null && rows[0].some((cell) => /^#datatype\b/i.test(String(cell)))) {
-      throw new TableFault('its annotation #datatype must be at the start of the line, in lower case')
+      throw new TableFault('its annotation #datatype must be at the start of the line')
     }
-    const { index, names, unnamed } =
-      headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, lines.indexOf(headingLine))
-    this.unnamed = unnamed
-    this.#firstLine = lines[index + 1] ?? Number.POSITIVE_INFINITY
-    this.#heading = headingOf(names, rows.slice(index + 1))
+    const found = findHeading(rows, headingLine === null ? null : lines.indexOf(headingLine), options)
+    this.unnamed = found.unnamed
+    this.#firstLine = found.end === 0 ? firstLine : lines[found.end - 1] + 1
+    this.#first = tableStart(found, rows)
     this.#isAllQuoted = areAllQuoted(start, dialect.separator)
   }
 
@@ -106,34 +96,32 @@ export class CsvSource implements TableSource {
 
   close(): void {}
 
-  /** Number of columns behind the last name, of which a row may have none. */
-  get #unnamedLast(): number {
-    const { names } = this.#heading
-    const named = names.findLastIndex((name) => !this.unnamed.includes(name))
-    return named === -1 ? 0 : names.length - 1 - named
+  get remarks(): readonly string[] {
+    return [...this.#remarks]
   }
 
   async *read(refuse: RefuseLine): AsyncGenerator<RowBlock> {
-    const { path, rowsPerBlockMax } = this.#options
+    const { path } = this.#options
     const refuseRow: RefuseLine = (line, text, reason) => line >= this.#firstLine && refuse(line, text, reason)
     const cutter = new CsvCutter(this.#dialect, refuseRow)
     const rules = {
-      unnamedLast: this.#unnamedLast,
+      ...this.#options,
+      first: this.#first,
+      remarks: this.#remarks,
+      isTyped: false,
       isAllQuoted: this.#isAllQuoted,
       areEmptyCellsSeen: this.#dialect.separator !== ' ',
-      rowsMax: rowsPerBlockMax,
     }
-    const table = new TableRows(this.#heading, rules, refuse)
+    const table = new TableRows(rules, refuse)
     for await (const { rows, lines, isLastOpen } of this.#cut(cutter, path)) {
       for (const [index, row] of rows.entries()) {
         if (lines[index] < this.#firstLine) continue
         const isOpen = isLastOpen && index === rows.length - 1
-        const block = table.add(row, { line: lines[index], isOpen })
-        if (block !== null) yield block
+        table.add({ cells: row, line: lines[index], isOpen })
       }
+      yield* table.take(false)
     }
-    const last = table.take()
-    if (last !== null) yield last
+    yield* table.take(true)
   }
 
   async *#cut(cutter: CsvCutter, path: string) {
@@ -145,117 +133,13 @@ export class CsvSource implements TableSource {
   }
 }
 
-function headingOf(names: readonly string[], rows?: readonly (readonly Cell[])[]): Heading {
-  return { names, roles: knownRoles(names, rows), isTyped: false }
+/** Whether the first table has annotations, which stand above its first row with several values. */
+function isAnnotated(rows: readonly (readonly Cell[])[]): boolean {
+  const isMarked = (row: readonly Cell[]): boolean => isAnnotation(row) || (hasShorthand(row) && !row.some(isValue))
+  return isMarked(rows.find((row) => isMarked(row) || row.filter(isValue).length > 1) ?? [])
 }
 
 function areAllQuoted(start: string, separator: string): boolean {
   const lines = start.split(/\r?\n|\r/, 4).filter((line) => line !== '')
   return lines.length > 1 && lines.every((line) => line.split(separator).every((cell) => /^\s*"|"\s*$/.test(cell)))
-}
-
-interface RowPlace {
-  readonly line: number
-  /** The row ends with the file, without a line end. */
-  readonly isOpen: boolean
-}
-
-interface RowRules {
-  /** Number of columns behind the last name, of which a row may have none. */
-  readonly unnamedLast: number
-  readonly isAllQuoted: boolean
-  /** False when blanks separate the cells: a row with an empty cell looks like a row with fewer cells. */
-  readonly areEmptyCellsSeen: boolean
-  /** null = no limit from the user. */
-  readonly rowsMax: number | null
-}
-
-/** Gathers rows into blocks. A new heading among the rows begins a new block. */
-class TableRows {
-  readonly #rules: RowRules
-  readonly #refuse: RefuseLine
-  #heading: Heading
-  #annotations: (readonly Cell[])[] = []
-  #annotated: AnnotatedHeading | null = null
-  #rows: Cell[][] = []
-  #lines: number[] = []
-
-  constructor(heading: Heading, rules: RowRules, refuse: RefuseLine) {
-    this.#heading = heading
-    this.#rules = rules
-    this.#refuse = refuse
-  }
-
-  /** Returns a block when this row completes it or belongs to the next one. */
-  add(row: Cell[], place: RowPlace): RowBlock | null {
-    if (isAnnotation(row)) {
-      this.#annotations.push(row)
-      return this.take()
-    }
-    if (this.#annotations.length > 0) {
-      this.#annotated = annotatedHeading(this.#annotations, row)
-      this.#heading = this.#annotated
-      this.#annotations = []
-      return null
-    }
-    if (this.#isHeading(row)) {
-      const block = this.take()
-      const names = namesOf(row)
-      if (this.#annotated === null && names.join('\n') !== this.#heading.names.join('\n'))
-        this.#heading = headingOf(names)
-      return block
-    }
-    if (this.#fit(row, place)) {
-      this.#rows.push(row)
-      this.#lines.push(place.line)
-    }
-    return this.#rows.length >= rowsPerBlock(row.length, this.#rules.rowsMax) ? this.take() : null
-  }
-
-  take(): RowBlock | null {
-    if (this.#rows.length === 0) return null
-    const block = { heading: this.#heading, rows: this.#rows, lines: this.#lines }
-    this.#rows = []
-    this.#lines = []
-    return block
-  }
-
-  /** Whether the row repeats the heading, or is another heading of InfluxDB. */
-  #isHeading(row: readonly Cell[]): boolean {
-    const { names } = this.#heading
-    if (row[0] === 'name' && names[0] === 'name') return row[1] === 'time' || row[2] === 'time'
-    return (
-      row[0] === (names[0] === 'column0' ? null : names[0]) &&
-      row.length >= names.length &&
-      row.some((cell) => cell !== null) &&
-      names.every((name, index) => isNameOf(row[index], name, index))
-    )
-  }
-
-  /** Makes the row as long as the heading. False when the row is empty or refused. */
-  #fit(row: Cell[], { line, isOpen }: RowPlace): boolean {
-    const { names } = this.#heading
-    const { isAllQuoted, unnamedLast, areEmptyCellsSeen } = this.#rules
-    if (isAllQuoted) for (let at = 0; at < row.length; at++) if (row[at] === '') row[at] = null
-    const filled = widthOf(row)
-    if (filled === 0) return false
-    const { defaults = [], constants = [] } = this.#annotated ?? {}
-    const width = names.length - constants.length
-    // A short row is fine, because spreadsheets leave out empty cells at the end. But at the end of a file it means
-    // that the file was cut off.
-    const isCutOff = isOpen && row.length < width - unnamedLast
-    const isShifted = !areEmptyCellsSeen && filled < width
-    if (filled > width || isCutOff || isShifted) {
-      const reason = isCutOff
-        ? 'the file ends within the row'
-        : `${isShifted ? 'fewer' : 'more'} cells than the header has columns (${width})`
-      this.#refuse(line, row.map((cell) => cell ?? '').join(' | '), reason)
-      return false
-    }
-    row.length = Math.min(row.length, width)
-    while (row.length < width) row.push(null)
-    for (const [at, cell] of defaults.entries()) if (cell !== null && at < width) row[at] ??= cell
-    row.push(...constants)
-    return true
-  }
 }

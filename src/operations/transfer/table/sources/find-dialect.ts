@@ -1,8 +1,11 @@
 /** Finds the sign that separates cells, from the beginning of a text file. Pure. */
 
-import { type Cell, TableFault } from '../cell.js'
+import { DATA_TYPES } from '../annotations/data-types.js'
+import { isAnnotation } from '../annotations/parse-annotations.js'
+import { type Cell, TableFault, widthOf } from '../cell.js'
+import { isValue } from './cell-shapes.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
-import { isValue, usualWidth, widthOf } from './find-heading.js'
+import { usualWidth } from './find-heading.js'
 
 const SEPARATORS = [',', ';', '\t', '|'] as const
 /** Only when no other sign separates cells: dates and texts have blanks too. */
@@ -24,8 +27,9 @@ export function findDialect(start: string, isWhole: boolean, separator: string):
   const firstEnd = start.search(/\r|\n/)
   const told = SEPARATOR_LINE.exec(start.slice(0, firstEnd === -1 ? start.length : firstEnd))?.[1] ?? ''
   const firstLine = told === '' ? 1 : 2
-  const isAsked = separator !== '' || told !== ''
-  const candidates = isAsked ? [separator || told] : SEPARATORS
+  const chosen = separator || told || separatorOfAnnotations(start)
+  const isAsked = chosen !== ''
+  const candidates = isAsked ? [chosen] : SEPARATORS
   const best = candidates
     .map((candidate) => tryDialect(start, isWhole, candidate, firstLine))
     .reduce((best, one) => (one.score > best.score ? one : best))
@@ -40,6 +44,16 @@ export function findDialect(start: string, isWhole: boolean, separator: string):
     )
   }
   return { ...found, firstLine }
+}
+
+const DATA_TYPE = `(?:${DATA_TYPES.join('|')})`
+const BESIDE_DATA_TYPE = new RegExp(`([,;\t])"?${DATA_TYPE}\\b|\\b${DATA_TYPE}([,;\t])`)
+
+/** The separator that annotations use; '' = they do not show it. Their formats may contain the other signs. */
+function separatorOfAnnotations(start: string): string {
+  const text = (start.match(/^#(?:datatype|constant|concat)\b.*/gm) ?? []).join('\n')
+  const [, before, after] = BESIDE_DATA_TYPE.exec(text) ?? []
+  return before ?? after ?? ''
 }
 
 const SAMPLE_ROWS = 200
@@ -71,7 +85,7 @@ function tryDialect(start: string, isWhole: boolean, separator: string, firstLin
 }
 
 function scoreOf(rows: readonly (readonly Cell[])[]): number {
-  const filled = rows.filter((row) => row.some((cell) => cell !== null && cell !== ''))
+  const filled = rows.filter((row) => !isAnnotation(row) && row.some((cell) => cell !== null && cell !== ''))
   const width = usualWidth(filled)
   if (width < 2) return 0
   const alike = filled.filter((row) => row.length === width)

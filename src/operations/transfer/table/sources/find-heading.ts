@@ -2,72 +2,82 @@
  * Finds the heading of a table: it is below titles and details of an export, and above units and rows of numbers. Pure.
  */
 
-import { type Cell, TableFault } from '../cell.js'
-import { KIND, kindOf } from '../values/read-number.js'
-import { parseTime } from '../values/read-time.js'
+import { type Cell, TableFault, widthOf } from '../cell.js'
+import { isClock, isDated, isValue, isWord, textOf } from './cell-shapes.js'
 import { isDayHeading } from './day-rows.js'
+import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
 
-export interface FoundHeading {
-  /** Index of the heading in the given rows; -1 = the table has none and begins with its first row. */
-  readonly index: number
-  readonly names: readonly string[]
-  /** Those of the names that only tell the position of the column. */
-  readonly unnamed: readonly string[]
+type Rows = readonly (readonly Cell[])[]
+
+/** `told`: the index of the row that the user named, -1 if there is no such row; null = find it. */
+export function findHeading(rows: Rows, told: number | null, tests: NameTests): FoundHeading {
+  if (told === -1) throw new TableFault('the line of --header-line is empty, or too far down')
+  const index = told ?? firstNamesIn(rows, tests)
+  if (index !== -1) return headingAt(rows, index, tests, told !== null)
+  const names = Array.from({ length: tableWidth(rows) }, (_, column) => `column${column}`)
+  return { start: 0, end: 0, names, unnamed: names }
 }
 
-/** `isTimeName`: whether a column of this name is the time, by our list or the user's flags. */
-export function findHeading(rows: readonly (readonly Cell[])[], isTimeName: (name: string) => boolean): FoundHeading {
-  // Rows may end with empty cells, in which some have a remark.
-  const width = Math.min(usualWidth(rows), Math.max(...rows.map(widthOf)))
-  const usual = Math.min(width, usualWidth(rows.map((row) => row.slice(0, widthOf(row)))))
-  const hasTime = (row: readonly Cell[]): boolean =>
-    countFilled(row) > 1 &&
-    row.some((cell) => typeof cell === 'string' && isTimeName(cell.trim())) &&
-    !row.some(isValue)
-  const named = rows.findIndex(hasTime)
-  if (named !== -1) return headingIn(rows, named)
+/** The clearest heading may be that of a later table. -1 = the first table has none. */
+function firstNamesIn(rows: Rows, tests: NameTests): number {
+  const index = clearestNamesIn(rows, tests)
+  const above = rows.slice(0, Math.max(0, index))
+  const data = above.filter((row) => widthOf(row) > 1 && row.some(isDated))
+  if (data.length === 0) return index
+  // The details of an export may have dates too, but not below the names of the table.
+  const isShared = (cell: Cell): boolean => cell !== null && rows[index].includes(cell)
+  const hasLikeNames = above
+    .slice(0, above.indexOf(data[0]))
+    .some(
+      (row) =>
+        row.filter(isShared).length > 1 || (widthOf(row) > 1 && isShared(row[data[0].findIndex(isDated)] ?? null)),
+    )
+  const timed = data.filter(
+    ([first, ...rest]) => isDated(first) && rest.some((cell) => isValue(cell) && !isDated(cell) && !isClock(cell)),
+  )
+  return hasLikeNames || timed.length > 1 ? firstNamesIn(above, tests) : index
+}
+
+function clearestNamesIn(rows: Rows, { isTimeName }: NameTests): number {
+  const timeIn = (row: readonly Cell[]): number => row.findIndex((cell) => isTimeName(textOf(cell)))
+  const named = rows.findIndex((row) => countFilled(row) > 1 && timeIn(row) !== -1 && !row.some(isValue))
+  if (named !== -1) return named
   const ofDays = rows.findIndex((row, at) => isDayHeading(row, rows[at + 1] ?? []))
-  if (ofDays !== -1) return headingIn(rows, ofDays)
+  if (ofDays !== -1) return ofDays
+  const numbered = rows.findIndex((row, at) => timeIn(row) !== -1 && hasNumbersAsNames(rows, at, timeIn(row)))
+  if (numbered !== -1) return numbered
+  const width = tableWidth(rows)
+  const usual = Math.min(width, usualWidth(rows.map((row) => row.slice(0, widthOf(row)))))
   const firstData = rows.findIndex((row) => widthOf(row) >= usual && widthOf(row) <= width && row.some(isValue))
   const above = rows.slice(0, firstData === -1 ? 1 : firstData)
   // Rows of group names or units have fewer different texts than the heading.
-  const counts = above.map((row) => (widthOf(row) >= usual - 1 ? new Set(row.filter((cell) => cell !== null)).size : 0))
-  const index = counts.indexOf(Math.max(...counts))
-  if (index !== -1 && counts[index] > 0) return headingIn(rows, index)
-  const names = Array.from({ length: width }, (_, column) => `column${column}`)
-  return { index: -1, names, unnamed: names }
+  const counts = above.map((row) =>
+    widthOf(row) >= usual - 1 && !row.some(isDated) ? new Set(row.filter((cell) => cell !== null)).size : 0,
+  )
+  const most = Math.max(0, ...counts)
+  const timeAt =
+    rows
+      .slice(firstData + 1)
+      .find((row) => row.some(isValue))
+      ?.findIndex(isDated) ?? -1
+  const isNumbered = firstData !== -1 && hasNumbersAsNames(rows, firstData, timeAt)
+  if (isNumbered && (most === 0 || (most < usual && isWord(rows[firstData][timeAt])))) return firstData
+  return most > 0 ? counts.indexOf(most) : -1
 }
 
-/** Throws when there is no such row. */
-export function headingIn(rows: readonly (readonly Cell[])[], index: number): FoundHeading {
-  if (rows[index] === undefined) throw new TableFault('the line of --header-line is empty, or too far down')
-  const names = namesOf(rows[index])
-  return { index, names, unnamed: names.filter((_, column) => isBlank(rows[index][column])) }
+/** Whether a row such as `time,10,20,50%` stands above data whose time is in the column `timeAt`. */
+function hasNumbersAsNames(rows: Rows, index: number, timeAt: number): boolean {
+  const row = rows[index]
+  if (!row.some(isValue) || row.some(isDated) || row.some(isClock) || isValue(row[timeAt])) return false
+  const below = rows.slice(index + 1).filter((one) => widthOf(one) > 0)
+  // A pair such as `Time,10` above another row of names is a detail of the export.
+  const data = (widthOf(row) > 2 ? below.find((one) => one.some(isValue)) : below[0]) ?? []
+  return isValue(data[timeAt]) && widthOf(data) <= widthOf(row)
 }
 
-/** Names of the columns, also of those behind the last name; a column without a name is named by its position. */
-export function namesOf(row: readonly Cell[]): string[] {
-  return row.map(nameOf)
-}
-
-function nameOf(cell: Cell, index: number): string {
-  const name = cell === null ? '' : String(cell).trim()
-  return name === '' ? `column${index}` : name
-}
-
-export function isNameOf(cell: Cell, name: string, index: number): boolean {
-  return nameOf(cell, index) === name
-}
-
-/** Number of cells, without empty and blank ones at the end. */
-export function widthOf(row: readonly Cell[]): number {
-  let width = row.length
-  while (width > 0 && isBlank(row[width - 1])) width--
-  return width
-}
-
-function isBlank(cell: Cell): boolean {
-  return cell === null || (typeof cell === 'string' && cell.trim() === '')
+/** Rows may end with empty cells, in which some have a remark. */
+function tableWidth(rows: Rows): number {
+  return Math.min(usualWidth(rows), Math.max(...rows.map(widthOf)))
 }
 
 function countFilled(row: readonly Cell[]): number {
@@ -83,12 +93,4 @@ export function usualWidth(rows: readonly (readonly Cell[])[]): number {
     if (count > best || (count === best && width > usual)) usual = width
   }
   return usual
-}
-
-/** Whether the cell is a number, a boolean or a time, and so no name of a column. */
-export function isValue(cell: Cell): boolean {
-  if (cell === null || cell === '') return false
-  if (typeof cell !== 'string') return true
-  const kind = kindOf(cell)
-  return (kind !== KIND.text && kind !== KIND.none) || parseTime(cell) !== null
 }

@@ -18,12 +18,21 @@ export class AnswerRow {
   /** In nanoseconds when it is a bigint; otherwise as InfluxDB writes it. */
   readonly time: unknown
   readonly values: JsonObject
+  /** The values that the answer declares as floats. */
+  readonly floats: readonly string[]
 
-  constructor(measurement: string | null, tags: JsonObject, time: unknown, values: JsonObject) {
+  constructor(
+    measurement: string | null,
+    tags: JsonObject,
+    time: unknown,
+    values: JsonObject,
+    floats: readonly string[] = [],
+  ) {
     this.measurement = measurement
     this.tags = tags
     this.time = time
     this.values = values
+    this.floats = floats
   }
 }
 
@@ -32,7 +41,10 @@ type Reader = (object: JsonObject) => Iterable<AnswerRow>
 /** null when the object is no such answer. Throws `TableFault` when it says that a query failed. */
 export function answerRows(object: JsonObject): Iterable<AnswerRow> | null {
   const { error } = object
-  if (typeof error === 'string' && ('statement_id' in object || Object.keys(object).length === 1)) {
+  if (
+    typeof error === 'string' &&
+    ('statement_id' in object || (error !== '' && Array.isArray(object['frames'])) || Object.keys(object).length === 1)
+  ) {
     throw new TableFault(`it is the response of a query that failed: ${error}`)
   }
   const read = readerOf(object)
@@ -41,6 +53,12 @@ export function answerRows(object: JsonObject): Iterable<AnswerRow> | null {
   const found = parts.map((part) => answerRows(part))
   if (!found.some((rows) => rows !== null) && !parts.some((part) => 'statement_id' in part)) return null
   return concat(found)
+}
+
+/** Whether an answer of InfluxDB says that more rows follow it. */
+export function isPartial({ results }: JsonObject): boolean {
+  const last = listIn(results).at(-1)
+  return last?.['partial'] === true || listIn(last?.['series']).at(-1)?.['partial'] === true
 }
 
 function* concat(parts: readonly (Iterable<AnswerRow> | null)[]): Generator<AnswerRow> {
@@ -103,6 +121,7 @@ function seriesTag(name: unknown): JsonObject {
 interface FrameField {
   readonly name: string
   readonly type?: string
+  readonly typeInfo?: { readonly frame?: string } | null
   readonly labels?: JsonObject | null
   readonly config?: { readonly displayNameFromDS?: string } | null
   readonly values?: readonly unknown[]
@@ -134,9 +153,10 @@ function* frameRows(frame: JsonObject): Generator<AnswerRow> {
     else known.indexes.push(index)
   }
   for (const { tags, indexes } of series.values()) {
+    const floats = indexes.flatMap((at) => (fields[at].typeInfo?.frame === 'float64' ? fields[at].name : []))
     for (const [row, ms] of (columns[time] ?? []).entries()) {
       const values = Object.fromEntries(indexes.map((index) => [fields[index].name, columns[index][row]]))
-      yield new AnswerRow(null, tags, toNs(cellOf(ms), Number.isInteger(nanos[row]) ? nanos[row] : 0), values)
+      yield new AnswerRow(null, tags, toNs(cellOf(ms), Number.isInteger(nanos[row]) ? nanos[row] : 0), values, floats)
     }
   }
 }

@@ -47,6 +47,10 @@ export class JsonBlock {
       this.#set('timestamp', 'time', { kind: 'time', unit: typeof row.time === 'bigint' ? 'ns' : 'auto' }, row.time)
       this.#setAll('tag', row.tags, asTag)
       this.#setAll('column', row.values, asColumn)
+      for (const name of row.floats) {
+        const column = this.#columns.get(`column ${name}`)
+        if (column !== undefined) this.#floats.add(column.index)
+      }
       return
     }
     const keys = pointKeysOf(row)

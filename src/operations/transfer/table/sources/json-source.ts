@@ -7,7 +7,7 @@ import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
 import { openInput } from '../../open-input.js'
 import { type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import { parseTime } from '../values/read-time.js'
-import { type AnswerRow, answerRows } from './json-answers.js'
+import { type AnswerRow, answerRows, isPartial } from './json-answers.js'
 import { JsonBlock } from './json-block.js'
 import { isObject, type JsonObject, parseObject } from './json-values.js'
 import { decodeText, type EncodingName, findEncoding } from './text-encoding.js'
@@ -58,6 +58,7 @@ export class JsonSource implements TableSource {
   async *read(refuse: RefuseLine): AsyncGenerator<RowBlock> {
     const { path, rowsPerBlockMax, isNamed } = this.#options
     const block = new JsonBlock(isNamed, rowsPerBlockMax)
+    let lastObject: JsonObject = {}
     const cut = this.#areLines ? cutLines : cutObjects
     for await (const pieces of cut(decodeText(openInput(path).pieces, this.#encoding), refuse)) {
       for (const { text, line } of pieces) {
@@ -66,12 +67,16 @@ export class JsonSource implements TableSource {
           refuse(line, text, 'no JSON')
           continue
         }
+        lastObject = object
         const hasMeasurement = NAMED_ROW.test(text)
         for (const row of this.#rowsOf(object, line)) {
           block.add(row, line, hasMeasurement)
           if (block.isFull) yield block.take()!
         }
       }
+    }
+    if (isPartial(lastObject)) {
+      this.#remarks.add('the response is marked as partial, so the source has more rows; query it with chunked=true')
     }
     const last = block.take()
     if (last !== null) yield last

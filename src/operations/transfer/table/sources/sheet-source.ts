@@ -4,18 +4,19 @@
  */
 
 import { readFileSync, statSync } from 'node:fs'
-import { type Cell, type Heading, type RowBlock, rowsPerBlock, TableFault, type TableSource } from '../cell.js'
+import type { AnnotationOptions } from '../annotations/annotated-table.js'
+import { type Cell, type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import { readSheet, type Sheet, type SheetRow, sheetFlags } from '../workbook/read-sheet.js'
-import { findHeading, headingIn, widthOf } from './find-heading.js'
-import { knownRoles } from './known-headings.js'
+import { findHeading } from './find-heading.js'
+import type { NameTests } from './heading-levels.js'
+import { type RowRules, TableRows, tableStart } from './table-rows.js'
 
-export interface SheetSourceOptions {
+export interface SheetSourceOptions extends Omit<AnnotationOptions, 'remarks'>, NameTests {
   readonly path: string
   /** Name or number from 1; '' = the first visible worksheet. */
   readonly sheet: string
   /** null = find the heading. */
   readonly headingLine: number | null
-  readonly isTimeName: (name: string) => boolean
   /** null = no limit from the user. */
   readonly rowsPerBlockMax: number | null
 }
@@ -25,7 +26,8 @@ const FILE_BYTES_MAX = 50 * 2 ** 20
 
 export class SheetSource implements TableSource {
   readonly #options: SheetSourceOptions
-  readonly #heading: Heading
+  readonly #rules: RowRules
+  readonly #width: number
   /** Index of the first row below the heading. */
   readonly #firstRow: number
   #sheet: Sheet | null
@@ -35,15 +37,24 @@ export class SheetSource implements TableSource {
   readonly remarks: string[]
 
   private constructor(options: SheetSourceOptions, sheet: Sheet) {
-    const { headingLine, isTimeName } = options
+    const { headingLine } = options
     const width = sheet.rows.reduce((most, { cells }) => Math.max(most, cells.length), 0)
     const first = sheet.rows.slice(0, 200)
     const rows = first.map((row) => cellsOf(row, width))
     const told = first.findIndex(({ line }) => line === headingLine)
-    const { index, names, unnamed } = headingLine === null ? findHeading(rows, isTimeName) : headingIn(rows, told)
+    const found = findHeading(rows, headingLine === null ? null : told, options)
+    const { names, unnamed } = found
     this.#options = options
-    this.#heading = { names, roles: knownRoles(names), isTyped: true }
-    this.#firstRow = index + 1
+    this.#rules = {
+      ...options,
+      first: tableStart(found, rows),
+      remarks: new Set(),
+      isTyped: true,
+      isAllQuoted: false,
+      areEmptyCellsSeen: true,
+    }
+    this.#width = width
+    this.#firstRow = found.end
     this.#sheet = sheet
     this.is1904 = sheet.is1904
     this.unnamed = unnamed
@@ -62,20 +73,14 @@ export class SheetSource implements TableSource {
     return new SheetSource(options, await openSheet(options))
   }
 
-  async *read(): AsyncGenerator<RowBlock> {
+  async *read(refuse: RefuseLine): AsyncGenerator<RowBlock> {
     this.#sheet ??= await openSheet(this.#options)
-    const all = this.#sheet.rows
-    const width = this.#heading.names.length
-    const step = rowsPerBlock(width, this.#options.rowsPerBlockMax)
-    for (let at = this.#firstRow; at < all.length; at += step) {
-      const rows = all.slice(at, at + step).filter((row) => widthOf(cellsOf(row, width)) > 0)
-      if (rows.length === 0) continue
-      yield {
-        heading: this.#heading,
-        rows: rows.map((row) => cellsOf(row, width)),
-        lines: rows.map(({ line }) => line),
-      }
+    const table = new TableRows(this.#rules, refuse)
+    for (const row of this.#sheet.rows.slice(this.#firstRow)) {
+      table.add({ cells: cellsOf(row, this.#width), line: row.line, isOpen: false })
+      for (const block of table.take(false)) yield block
     }
+    yield* table.take(true)
   }
 
   close(): void {

@@ -1,16 +1,14 @@
 /** Checks names of time zones and encodings that users give. */
 
 import { TableFault } from '../cell.js'
+import { parseZone } from './parse-zone.js'
 
 export function checkTimeZone(name: string): string {
-  try {
-    return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone
-  } catch (cause) {
-    throw new TableFault(`there is no time zone ${name}; examples are Europe/Zurich and UTC`, {
-      answers: ['--timezone Europe/Zurich'],
-      cause,
-    })
-  }
+  const zone = parseZone(name)
+  if (zone !== null) return zone
+  throw new TableFault(`there is no time zone ${name}; examples are Europe/Zurich, UTC and -08:00`, {
+    answers: ['--timezone Europe/Zurich'],
+  })
 }
 
 export function checkEncoding(name: string): string {

@@ -85,6 +85,9 @@ export class TimeProfile {
   /** The format that the user named; null = the cells decide. */
   readonly #told: TimeFormat | null
 
+  /** See `Heading.hasDateTime`. */
+  isDateTime = false
+
   constructor(format: string) {
     this.#told = format === '' ? null : formatOf(format)
   }
@@ -194,10 +197,14 @@ export class TimeProfile {
         { answers: [PATTERN_FLAG] },
       )
     }
-    if (this.#numberCount > this.#textCount) {
-      return { kind: 'number', unit: unit === 'auto' ? this.#unit(name, nowMs, others) : unit }
+    const unitOfNumbers = () => (unit === 'auto' ? this.#unit(name, nowMs, others) : unit)
+    const isMixed = this.isDateTime && this.#numberCount > 0 && this.#textCount > 0
+    if (this.#numberCount > this.#textCount && !isMixed) return { kind: 'number', unit: unitOfNumbers() }
+    return {
+      kind: 'text',
+      order: this.#openText === '' ? 'ymd' : this.#order(name),
+      ...(isMixed && { unit: unitOfNumbers() }),
     }
-    return { kind: 'text', order: this.#openText === '' ? 'ymd' : this.#order(name) }
   }
 
   #countFault(name: string, count: string, { order, sign, isYearShort }: WrittenDate): TableFault {
@@ -239,6 +246,7 @@ export class TimeProfile {
       this.#refuseMixed(name, unit, nowMs)
       return unit
     }
+    if (this.isDateTime) return 'ns'
     const isSerial = this.#extreme > 18_000 && this.#extreme < 80_000
     const serial = isSerial ? 'Spreadsheets keep days since 1900 like this: --timestamp-format excel. ' : ''
     const answers = isSerial ? ['--timestamp-format excel'] : TIMED_UNITS.map((one) => `--timestamp-unit ${one}`)

@@ -1,16 +1,23 @@
 /** Converts local times of a zone to UTC. When clocks are set back, they show an hour twice. */
 
 import { zoneOffsetOf } from '../../../../engine/index.js'
+import { fixedOffsetNs } from './parse-zone.js'
 import { type LocalToUtc, UTC } from './read-time.js'
 
 const DAY_NS = 86_400_000_000_000n
 const HOUR_NS = 3_600_000_000_000n
 
+/** The offset of the zone at each moment. Node 20 does not take an offset as a zone. */
+export function offsetsOf(zone: string): (ns: bigint) => bigint {
+  const fixedNs = fixedOffsetNs(zone)
+  return fixedNs === null ? zoneOffsetOf(zone) : () => fixedNs
+}
+
 /** The two moments at which clocks show a time; equal on nearly all days. null for a time that the zone skips. */
 type Moments = (localNs: bigint) => readonly [first: bigint, second: bigint] | null
 
 function momentsIn(zone: string): Moments {
-  const offsetAt = zoneOffsetOf(zone)
+  const offsetAt = offsetsOf(zone)
   return (localNs) => {
     // Clocks change months apart, so a day before and after has both offsets.
     const before = localNs - offsetAt(localNs - DAY_NS)
@@ -86,7 +93,7 @@ export function repeatedClocksOf(zone: string): (localNs: bigint) => boolean {
 /** Tells whether a moment is in an hour that the clocks of the zone show twice. */
 export function repeatedHoursOf(zone: string): (ns: bigint) => boolean {
   if (zone === '' || zone === 'UTC') return () => false
-  const offsetAt = zoneOffsetOf(zone)
+  const offsetAt = offsetsOf(zone)
   const isTwice = repeatedClocksOf(zone)
   return (ns) => isTwice(ns + offsetAt(ns))
 }

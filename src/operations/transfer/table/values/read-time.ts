@@ -15,7 +15,8 @@ export type TimeFormat =
   | { readonly kind: 'number'; readonly unit: Exclude<TimeUnit, 'auto'> }
   /** Days since 1900 or 1904, as spreadsheets keep times. */
   | { readonly kind: 'days'; readonly is1904: boolean }
-  | { readonly kind: 'text'; readonly order: DateOrder }
+  /** `unit`: that of numbers among the texts; without it, they are no times. */
+  | { readonly kind: 'text'; readonly order: DateOrder; readonly unit?: Exclude<TimeUnit, 'auto'> }
   | { readonly kind: 'pattern'; readonly pattern: TimePattern }
 
 /** Local time → UTC, both in nanoseconds; null for a local time that the zone skips when clocks change. */
@@ -66,7 +67,10 @@ function instantOf(cell: string | number | bigint, format: TimeFormat, toUtc: Lo
     case 'pattern':
       return format.pattern(String(cell).trim(), toUtc)
     case 'text':
-      return textToNs(String(cell), format.order, toUtc)
+      return (
+        textToNs(String(cell), format.order, toUtc) ??
+        (format.unit === undefined ? null : numberToNs(String(cell), format.unit))
+      )
   }
 }
 
@@ -220,7 +224,7 @@ export function parseStart(text: string): WrittenTime | null {
 }
 
 /** As in POSIX: years 69 to 99 are 1969 to 1999. */
-function wholeYear(year: number): number {
+export function wholeYear(year: number): number {
   return year + (year >= 69 ? 1900 : 2000)
 }
 
@@ -232,7 +236,7 @@ function withMonth(year: string, name: string, day: string, clock: string | unde
 }
 
 /** 0 when the name is no month. */
-function monthOf(name: string): number {
+export function monthOf(name: string): number {
   return MONTHS.indexOf(name.slice(0, 3).toLowerCase()) + 1
 }
 

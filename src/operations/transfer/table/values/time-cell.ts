@@ -1,6 +1,7 @@
 /** Makes one cell of the columns that hold a row's time, for `readTime`. */
 
 import type { Cell } from '../cell.js'
+import { fixedOffsetNs } from './parse-zone.js'
 import { compileTimePattern, parseTime, startOfPeriod, UTC } from './read-time.js'
 
 /** `times`: the indexes of the columns. null when the row has no time. */
@@ -22,7 +23,7 @@ export function timeCellOf({ format, zone }: { readonly format: string; readonly
     const usual = `${date} ${startOfPeriod(clock)}${/^(?:[01]?\d|2[0-4])$/.test(clock) ? ':00' : ''}`
     return pattern === null || pattern(usual, UTC) !== null ? usual : plain
   }
-  if (zone === '' || pattern !== null) return join
+  if (zone === '' || fixedOffsetNs(zone) !== null || pattern !== null) return join
   const offsets = abbreviationsOf(zone)
   return (row, times) => {
     const cell = join(row, times)

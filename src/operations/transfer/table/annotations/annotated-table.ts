@@ -1,0 +1,168 @@
+/**
+ * Applies the annotations of one table to its rows: fills in defaults and added columns, and turns each text into the
+ * value that its data type describes. A flag that says how to read a column overrides the annotation.
+ */
+
+import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import type { FieldType } from '../../../../engine/index.js'
+import { indexOfName, parseMap, type RoleWishes } from '../assign-roles.js'
+import { type Cell, type Heading, type Role, TableFault } from '../cell.js'
+import type { DecimalSign } from '../fields/column-profile.js'
+import type { TimeWishes } from '../values/decide-time.js'
+import { type IsMark, markTestOf } from '../values/missing-marks.js'
+import { isNoValue } from '../values/read-number.js'
+import { cellReaderOf, DATA_TYPES, type ReadCell, readLineValue, UNCHANGED } from './data-types.js'
+import type { AnnotatedColumn } from './parse-annotations.js'
+
+export interface AnnotationOptions {
+  readonly roles: RoleWishes
+  readonly time: TimeWishes
+  readonly decimalSign: DecimalSign | null
+  readonly missingMarks: readonly string[]
+  /** Collects warnings. */
+  readonly remarks: Set<string>
+}
+
+export class AnnotatedTable {
+  readonly #columns: readonly AnnotatedColumn[]
+  readonly #options: AnnotationOptions
+  readonly #isMark: IsMark | null
+  /** The roles that flags give, by the index of the column. */
+  readonly #asked: ReadonlyMap<number, Role>
+  readonly #readers: readonly ReadCell[]
+  /** Literal texts, and the indexes of the columns between them. */
+  readonly #templates: readonly (readonly (string | number)[] | null)[]
+  /** The columns that name the measurement and the field of a row. */
+  readonly #keyIndexes: readonly number[]
+  readonly #lineTypes = new Map<string, FieldType>()
+  /** The heading of the last row. It changes when a column of the data type `field` shows its type. */
+  heading: Heading
+
+  /** Throws `TableFault` when an annotation cannot be obeyed. */
+  constructor(columns: readonly AnnotatedColumn[], zone: string | undefined, options: AnnotationOptions) {
+    const names = columns.map(({ name }) => name)
+    const roles = columns.map(({ role }) => role)
+    const { tags, maps } = options.roles
+    const asked = [...tags.map((key) => [key, { kind: 'tag', key }] as const), ...maps.map(parseMap)]
+    this.heading = { names, roles, isTyped: false, zone, hasDateTime: columns.some(({ type }) => type === 'dateTime') }
+    this.#columns = columns
+    this.#options = options
+    this.#isMark = markTestOf(options.missingMarks)
+    this.#asked = new Map(asked.map(([name, role]) => [indexOfName(names, name), role]))
+    this.#keyIndexes = roles.flatMap((role, at) =>
+      role?.kind === 'measurement' || role?.kind === 'fieldName' ? at : [],
+    )
+    this.#refuseSeveralTimes()
+    this.#readers = columns.map((column, at) => this.#readerOf(column, this.#asked.get(at)))
+    this.#templates = columns.map(({ template }, at) =>
+      template === undefined ? null : parseTemplate(template, columns, at),
+    )
+  }
+
+  /** Returns the values of the row, or the reason for rejecting it. */
+  read(row: readonly Cell[], line: number): Cell[] | string {
+    const columns = this.#columns
+    const cells: Cell[] = columns.map(({ fallback }, at) => row[at] || fallback || (row[at] ?? null))
+    for (let at = row.length; at < columns.length; at++) {
+      const parts = this.#templates[at]?.map((part) => (typeof part === 'string' ? part : cells[part]))
+      if (parts !== undefined) cells[at] = parts.join('') || null
+    }
+    for (let at = 0; at < columns.length; at++) {
+      const text = cells[at]
+      if (typeof text !== 'string') continue
+      const value = columns[at].type === 'field' ? this.#lineValue(cells, at, line) : this.#readers[at](text)
+      if (value === undefined && !this.#isMissing(text)) {
+        return `${columns[at].name} does not fit its data type ${spell(columns[at])}`
+      }
+      cells[at] = value ?? null
+    }
+    return cells
+  }
+
+  #isMissing(text: string): boolean {
+    return isNoValue(text) || (this.#isMark?.(text) ?? false)
+  }
+
+  /** Two columns without a format are a date and a time of day, as in other tables. */
+  #refuseSeveralTimes(): void {
+    const times = this.#columns.filter(({ role }, at) => role?.kind === 'time' && !this.#asked.has(at))
+    if (times.length < 2 || times.every(({ format }) => format === '')) return
+    if (this.#options.roles.timestampColumns.length > 0 || this.#options.time.format !== '') return
+    const names = times.map(({ name }) => name)
+    throw new TableFault(`${names.join(' and ')} have the data type dateTime; name the time with --timestamp-column`, {
+      answers: names.map((name) => `--timestamp-column ${quoteForShell(name)}`),
+    })
+  }
+
+  #readerOf(column: AnnotatedColumn, asked: Role | undefined): ReadCell {
+    const { name, type, format } = column
+    const { time, decimalSign, roles, remarks } = this.#options
+    const role = asked ?? column.role
+    const askedType = asked?.kind === 'field' ? asked.type : null
+    if (role?.kind === 'skip' || role?.kind === 'tag' || askedType === 'string') return UNCHANGED
+    if (type === 'dateTime' && time.format !== '') return UNCHANGED
+    const isInteger = type === 'long' || type === 'unsignedLong'
+    if ((isInteger || type === 'double') && format === '' && decimalSign === 'comma') return UNCHANGED
+    const asFloat = `--map ${quoteForShell(`${name}=field:${name}:float`)}`
+    const read = cellReaderOf(
+      isInteger && askedType === 'float' ? { type: 'double', format: format.replace(/:?strict/, '') } : column,
+      () => remarks.add(`${name} has the data type ${type}, so its fractions are cut off; ${asFloat} keeps them`),
+    )
+    if (read !== null) return read
+    const isTimePart = type === 'dateTime' && roles.timestampColumns.some((list) => list.includes(','))
+    if (askedType !== null || isTimePart) return UNCHANGED
+    const advice = FORMAT_ADVICE.get(isInteger ? 'double' : type) ?? `the types are ${DATA_TYPES.join(', ')}`
+    throw new TableFault(`${name} has the data type ${spell(column)}, which is not valid; ${advice}`, {
+      answers: [type === 'dateTime' ? '--timestamp-format PATTERN' : asString(name)],
+    })
+  }
+
+  /** Reads a cell of the data type `field`, and notes its type in the heading. */
+  #lineValue(cells: readonly Cell[], at: number, line: number): Cell {
+    const text = String(cells[at])
+    const asked = this.#asked.get(at)
+    const role = this.heading.roles[at]
+    if (role === null || !('type' in role) || (asked !== undefined && asked.kind !== 'field')) return text
+    if (this.#isMissing(text)) return null
+    const { type, value } = readLineValue(text)
+    if (asked !== undefined && asked.type !== null) return asked.type === 'string' && type !== 'string' ? text : value
+    const key = [at, ...this.#keyIndexes.map((index) => cells[index])].join('\0')
+    const known = this.#lineTypes.get(key) ?? type
+    if (known !== type) {
+      const { name } = this.#columns[at]
+      throw new TableFault(
+        `${name} has ${known} values, and the ${type} ${text} in line ${line}; name its type with --map`,
+        {
+          answers: [asString(name)],
+        },
+      )
+    }
+    this.#lineTypes.set(key, type)
+    if (role.type !== type) this.heading = { ...this.heading, roles: this.heading.roles.with(at, { ...role, type }) }
+    return value
+  }
+}
+
+const FORMAT_ADVICE: ReadonlyMap<string, string> = new Map([
+  ['dateTime', 'a layout shows how 2006-01-02 15:04:05 would be written, and needs the year'],
+  ['boolean', 'list the true and the false values, as in boolean:yes:no'],
+  ['double', 'the decimal sign comes first, and then the signs to ignore'],
+])
+
+function spell({ type, format }: AnnotatedColumn): string {
+  return format === '' ? type : `${type}:${format}`
+}
+
+function asString(name: string): string {
+  return `--map ${quoteForShell(`${name}=field:${name}:string`)}`
+}
+
+/** `own`: the index of the template's column. Of the other templates, it may use only earlier ones. */
+function parseTemplate(template: string, columns: readonly AnnotatedColumn[], own: number): (string | number)[] {
+  return template.split(/\$\{([^}]*)\}/).map((part, position) => {
+    if (position % 2 === 0) return part
+    const index = columns.findIndex((one, at) => one.name === part && (at < own || one.template === undefined))
+    if (index === -1) throw new TableFault(`#concat uses the column ${part}, which the table does not have`)
+    return index
+  })
+}

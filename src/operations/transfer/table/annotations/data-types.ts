@@ -1,0 +1,127 @@
+/**
+ * The data types of annotated CSV, such as `double:,.` and `boolean:y:n`, and how each reads a cell. Pure.
+ * Source: "Extended annotated CSV" in InfluxDB's documentation, and the README of its package csv2lp.
+ */
+
+import { parseGoDuration } from '../../../../client/text/parse-go-duration.js'
+import type { FieldType } from '../../../../engine/index.js'
+import type { Cell } from '../cell.js'
+import { isNoValue, readInteger } from '../values/read-number.js'
+import { compileGoLayout } from './go-layout.js'
+
+export const FIELD_TYPE: ReadonlyMap<string, FieldType> = new Map([
+  ['double', 'float'],
+  ['long', 'integer'],
+  ['unsignedLong', 'unsigned'],
+  ['boolean', 'boolean'],
+  ['string', 'string'],
+  ['duration', 'integer'],
+  ['base64Binary', 'string'],
+])
+
+export const DATA_TYPES = ['measurement', 'tag', 'dateTime', 'field', 'ignored', ...FIELD_TYPE.keys()]
+
+const TYPE_OF_NAME: ReadonlyMap<string, string> = new Map([
+  ...DATA_TYPES.map((type) => [type.toLowerCase(), type] as const),
+  ['time', 'dateTime'],
+  ['ignore', 'ignored'],
+])
+
+export interface DataType {
+  /** '' = the file names none. */
+  readonly type: string
+  /** The text after the colon. A blank at its end may be a separator of thousands. */
+  readonly format: string
+}
+
+export function parseDataType(text: string): DataType {
+  const [first, ...rest] = text.split(':')
+  return { type: TYPE_OF_NAME.get(first.trim().toLowerCase()) ?? first.trim(), format: rest.join(':') }
+}
+
+/** Returns undefined when the text contradicts the data type. */
+export type ReadCell = (text: string) => Cell | undefined
+
+/** Leaves a cell to the rules for tables without annotations. */
+export const UNCHANGED: ReadCell = (text) => text
+
+/** null when the type or its format is not valid. `onTruncated` is called when an integer loses a fraction. */
+export function cellReaderOf({ type, format }: DataType, onTruncated: () => void): ReadCell | null {
+  switch (type) {
+    case 'double':
+    case 'long':
+    case 'unsignedLong':
+      return numberReader({ type, format }, onTruncated)
+    case 'boolean':
+      return format === '' ? readInitial : booleanReader(format)
+    case 'dateTime':
+      return timeReader(format.trim())
+    case 'duration':
+      return format === '' ? readDuration : null
+    default:
+      return format === '' && (type === '' || DATA_TYPES.includes(type)) ? UNCHANGED : null
+  }
+}
+
+const FLOAT = /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i
+
+function numberReader({ type, format }: DataType, onTruncated: () => void): ReadCell | null {
+  const signs = type === 'double' ? format : format.replace(/^strict|:?strict$/, '')
+  const isStrict = signs !== format
+  const [point = '.', ...ignored] = signs
+  if (/[\p{L}\d]/u.test(point) || ignored.includes(point)) return null
+  const readWhole = (plain: string): bigint | undefined => {
+    const [, whole, fraction = ''] = /^([-+]?\d+)(?:\.(\d*))?$/.exec(plain) ?? []
+    if (whole === undefined || (isStrict && fraction !== '')) return undefined
+    if (/[1-9]/.test(fraction)) onTruncated()
+    return readInteger(whole, false, type === 'unsignedLong') ?? undefined
+  }
+  return (text) => {
+    const digits = ignored.reduce((rest, sign) => rest.replaceAll(sign, ''), text.trim())
+    if (point !== '.' && digits.includes('.')) return undefined
+    const plain = digits.replace(point, '.')
+    const value = type !== 'double' ? readWhole(plain) : FLOAT.test(plain) ? Number(plain) : undefined
+    return value ?? (format === '' ? text : undefined)
+  }
+}
+
+function readInitial(text: string): Cell {
+  if (/^[ty1]/i.test(text)) return true
+  return /^[fn0]/i.test(text) && !isNoValue(text) ? false : text
+}
+
+/** An empty list stands for all other values. */
+function booleanReader(format: string): ReadCell | null {
+  const lists = format.split(':').map((list) => (list === '' ? [] : list.split(',').map((word) => word.trim())))
+  if (lists.length !== 2) return null
+  const [truthy, falsy] = lists
+  const other = falsy.length === 0 ? false : truthy.length === 0 ? true : undefined
+  return (text) => (falsy.includes(text.trim()) ? false : truthy.includes(text.trim()) ? true : other)
+}
+
+function timeReader(format: string): ReadCell | null {
+  if (['', 'number', 'RFC3339', 'RFC3339Nano'].includes(format)) return UNCHANGED
+  const read = compileGoLayout(format)
+  return read === null ? null : (text) => read(text.trim()) ?? undefined
+}
+
+/** Flux writes nanoseconds, and `influx write` takes Go's notation. */
+function readDuration(raw: string): bigint | undefined {
+  const text = raw
+    .trim()
+    .replace(/[µμ]/g, 'u')
+    .replace(/(?<!\d)\./g, '0.')
+  if (/^[-+]?\d+$/.test(text)) return readInteger(text, false, false) ?? undefined
+  if (!/^[-+]?(?:\d+(?:\.\d+)?(?:[num]?s|m|h))+$/.test(text)) return undefined
+  return readInteger(parseGoDuration(text) * (text.startsWith('-') ? -1n : 1n), false, false) ?? undefined
+}
+
+/** Reads a cell of the data type `field`: a value of line protocol. Any other text is a string. */
+export function readLineValue(raw: string): { readonly type: FieldType; readonly value: Cell } {
+  const text = raw.trim()
+  if (FLOAT.test(text)) return { type: 'float', value: Number(text) }
+  if (/^-?\d+i$/.test(text)) return { type: 'integer', value: BigInt(text.slice(0, -1)) }
+  if (/^\d+u$/.test(text)) return { type: 'unsigned', value: BigInt(text.slice(0, -1)) }
+  if (/^(?:t|true|f|false)$/i.test(text)) return { type: 'boolean', value: /^t/i.test(text) }
+  return { type: 'string', value: /^".*"$/s.test(text) ? text.slice(1, -1).replace(/\\(["\\])/g, '$1') : raw }
+}

@@ -1,0 +1,265 @@
+/**
+ * Gathers the rows of a text file or a sheet into blocks, each with the heading that stands above it. A row that may
+ * belong to a new heading is held back until the next row of data shows what it is.
+ */
+
+import { AnnotatedTable, type AnnotationOptions } from '../annotations/annotated-table.js'
+import {
+  type Annotation,
+  hasShorthand,
+  isAnnotation,
+  isPositional,
+  parseAnnotation,
+  parseColumns,
+  zoneOf,
+} from '../annotations/parse-annotations.js'
+import { type Cell, type Heading, type RefuseLine, type RowBlock, rowsPerBlock, TableFault, widthOf } from '../cell.js'
+import { isDated, isValue, isWord, textOf } from './cell-shapes.js'
+import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
+import { knownRoles } from './known-headings.js'
+import { type CurrentTable, isHeading, mayBeHeading, repeats, resemblesHeading } from './later-heading.js'
+
+export interface RowRules extends AnnotationOptions, NameTests {
+  /** null = the first heading comes with annotations among the rows. */
+  readonly first: TableStart | null
+  /** The file is a sheet: it has real numbers, and no annotations. */
+  readonly isTyped: boolean
+  /** Every cell has quotes, so `""` means no value. */
+  readonly isAllQuoted: boolean
+  /** False when blanks separate the cells: a row with an empty cell looks like a row with fewer cells. */
+  readonly areEmptyCellsSeen: boolean
+  /** null = no limit from the user. */
+  readonly rowsPerBlockMax: number | null
+}
+
+interface TableStart extends FoundHeading {
+  readonly roles: Heading['roles']
+  /** The columns in which the first row has a date. */
+  readonly dated: readonly number[]
+  /** The first cells of the rows above the heading. */
+  readonly titles: readonly Cell[]
+}
+
+/** `rows`: those in which the heading was found. */
+export function tableStart(found: FoundHeading, rows: readonly (readonly Cell[])[]): TableStart {
+  const { names, start, end } = found
+  return {
+    ...found,
+    roles: knownRoles(names, rows.slice(end)),
+    dated: [...names.keys()].filter((at) => isDated(rows[end]?.[at])),
+    titles: rows
+      .slice(0, start)
+      .map(([cell]) => cell)
+      .filter(isWord),
+  }
+}
+
+export interface FileRow {
+  readonly cells: Cell[]
+  readonly line: number
+  /** The row ends with the file, without a line end. */
+  readonly isOpen: boolean
+}
+
+/** More rows than the titles and the heading of a table have. */
+const HELD_ROWS_MAX = 200
+
+export class TableRows {
+  readonly #rules: RowRules
+  readonly #refuse: RefuseLine
+  #heading: Heading = { names: [], roles: [], isTyped: false }
+  /** Its names are those of the file's own columns, without added ones. */
+  #table: CurrentTable
+  /** A row that ends the file before this many cells was cut off. */
+  #namedCount = 0
+  #annotations: Annotation[] = []
+  #annotated: AnnotatedTable | null = null
+  /** The next row has the names for the annotations. */
+  #areNamesNext: boolean
+  /** No data has followed the annotated names yet. */
+  #mayUnitsFollow = false
+  #zone: string | undefined
+  #isFailure = false
+  #held: FileRow[] = []
+  #block: { readonly heading: Heading; readonly rows: Cell[][]; readonly lines: number[] } | null = null
+  #complete: RowBlock[] = []
+
+  constructor(rules: RowRules, refuse: RefuseLine) {
+    const { first, isTimeName } = rules
+    this.#rules = rules
+    this.#refuse = refuse
+    this.#table = { names: [], timeAt: -1, isTimeName }
+    this.#areNamesNext = first === null
+    if (first !== null) this.#beginPlain(first)
+  }
+
+  /** Throws `TableFault` when it is not clear what the columns of the following rows are. */
+  add(row: FileRow): void {
+    const { cells } = row
+    if (this.#rules.isAllQuoted) for (let at = 0; at < cells.length; at++) if (cells[at] === '') cells[at] = null
+    if (widthOf(cells) === 0) return
+    if (this.#isFailure) throw new TableFault(`it is the response of a query that failed: ${cells.find(isWord)}`)
+    if ((this.#areNamesNext || this.#annotated !== null) && isComment(cells)) return
+    if (isErrorHeading(cells)) this.#isFailure = true
+    else if (!this.#rules.isTyped && isAnnotation(cells)) this.#annotate(parseAnnotation(cells))
+    else if (this.#areNamesNext) this.#beginAnnotated(row)
+    else if (mayBeHeading(cells, this.#table) || this.#repeatsTitle(cells)) {
+      if (this.#held.push(row) >= HELD_ROWS_MAX) this.#settle([])
+    } else {
+      this.#settle(cells)
+      this.#addData(row)
+    }
+  }
+
+  /** Returns the blocks that are complete; at the end of the file, all of them. */
+  take(isEnd: boolean): RowBlock[] {
+    if (isEnd) {
+      this.#settle([])
+      this.#endBlock()
+    }
+    return this.#complete.splice(0)
+  }
+
+  /** An annotation below rows begins a new table. Only the zone stays. */
+  #annotate(annotation: Annotation): void {
+    this.#settle([])
+    if (!this.#areNamesNext) this.#annotations = []
+    this.#areNamesNext = true
+    this.#annotations.push(annotation)
+    if (annotation.name === 'timezone') this.#zone = zoneOf(annotation)
+  }
+
+  #beginAnnotated(row: FileRow): void {
+    const { cells, line } = row
+    const [unknown] = /^#[a-z]+(?=:|\s|$)/i.exec(textOf(cells[0])) ?? []
+    if (unknown !== undefined) {
+      throw new TableFault(`${unknown} in line ${line} is not an annotation; a comment begins with # and a space`)
+    }
+    if (this.#annotations.length === 0 && !hasShorthand(cells)) {
+      if (cells.some(isValue)) this.#reject(row, 'a row above the annotations')
+      return
+    }
+    if (cells.some(isDated))
+      throw new TableFault(`line ${line} has data, but the names of the columns must follow the annotations`)
+    this.#annotated = new AnnotatedTable(parseColumns(this.#annotations, cells), this.#zone, this.#rules)
+    this.#areNamesNext = false
+    const { names, roles } = this.#annotated.heading
+    const timeAt = roles.slice(0, cells.length).findIndex((role) => role?.kind === 'time')
+    this.#table = { ...this.#table, names: names.slice(0, cells.length), timeAt }
+    this.#namedCount = widthOf(cells)
+    this.#mayUnitsFollow = timeAt !== -1
+  }
+
+  #beginPlain({ names, unnamed, zone, roles, dated }: TableStart): void {
+    const { isTyped, isTimeName } = this.#rules
+    if (names.join('\n') === this.#heading.names.join('\n') && (zone === undefined || zone === this.#heading.zone))
+      return
+    const timeAt = dated.find((at) => isTimeName(names[at])) ?? dated[0] ?? names.findIndex(isTimeName)
+    this.#heading = { names, roles, isTyped, zone }
+    this.#table = { names, timeAt, isTimeName }
+    this.#namedCount = names.findLastIndex((name) => !unnamed.includes(name)) + 1 || names.length
+  }
+
+  /** Decides about the rows that were held back. `data`: the row below them; empty = none. */
+  #settle(data: readonly Cell[]): void {
+    while (this.#held.length > 0) {
+      const held = this.#held
+      const index = held.findIndex(({ cells }) => this.#isShorthand(cells) || isHeading(cells, data, this.#table))
+      if (index !== -1) this.#held = held.slice(this.#changeHeading(held, index, data))
+      else {
+        const rows = [this.#table.names, ...held.map(({ cells }) => cells), data]
+        const unitCount = this.#mayUnitsFollow ? headingAt(rows, 0, this.#rules, true).end - 1 : 0
+        for (const row of held.splice(0).slice(unitCount)) this.#addOddRow(row, data)
+      }
+    }
+    this.#mayUnitsFollow = false
+  }
+
+  #repeatsTitle(cells: readonly Cell[]): boolean {
+    return (this.#rules.first?.titles.includes(cells[0]) ?? false) && !isValue(cells[this.#table.timeAt])
+  }
+
+  #isShorthand(cells: readonly Cell[]): boolean {
+    return !this.#rules.isTyped && hasShorthand(cells) && !cells.some(isValue)
+  }
+
+  /** Returns the number of held rows that it has used. */
+  #changeHeading(held: readonly FileRow[], index: number, data: readonly Cell[]): number {
+    const rows = [...held.map(({ cells }) => cells), data]
+    const found = headingAt(rows, index, this.#rules)
+    for (const row of held.slice(0, found.start)) {
+      const isTitle = this.#repeatsTitle(row.cells) || (widthOf(row.cells) === 1 && !row.cells.some(isValue))
+      if (!isTitle) this.#addData(row)
+    }
+    const { cells, line } = held[index]
+    if (this.#isShorthand(cells)) this.#annotations = this.#annotations.filter((one) => !isPositional(one))
+    else if (this.#annotated === null) {
+      this.#beginPlain(tableStart(found, rows))
+      return found.end
+    } else if (repeats(cells, this.#table.names)) return index + 1
+    else if (
+      this.#annotations.some(isPositional) ||
+      this.#annotated.heading.roles.some((role, at) => role !== null && at < this.#table.names.length)
+    ) {
+      throw new TableFault(
+        `the header in line ${line} has other columns than the annotations describe; give it its own #datatype`,
+      )
+    }
+    this.#beginAnnotated(held[index])
+    return index + 1
+  }
+
+  #addOddRow(row: FileRow, data: readonly Cell[]): void {
+    if (!/^\d/.test(textOf(row.cells[this.#table.timeAt])) && resemblesHeading(row.cells, data, this.#table)) {
+      throw new TableFault(`is line ${row.line} a new header? If so, split the file there; if not, delete the line`)
+    }
+    this.#addData(row)
+  }
+
+  #addData(row: FileRow): void {
+    const values = this.#fit(row) ?? this.#annotated?.read(row.cells, row.line) ?? row.cells
+    if (typeof values === 'string') {
+      this.#reject(row, values)
+      return
+    }
+    const heading = this.#annotated?.heading ?? this.#heading
+    if (this.#block?.heading !== heading) this.#endBlock()
+    this.#block ??= { heading, rows: [], lines: [] }
+    this.#block.lines.push(row.line)
+    if (this.#block.rows.push(values) >= rowsPerBlock(values.length, this.#rules.rowsPerBlockMax)) this.#endBlock()
+  }
+
+  /** Makes the row as long as the heading. Returns the reason when it cannot, else null. */
+  #fit({ cells, isOpen }: FileRow): string | null {
+    const width = this.#table.names.length
+    const filled = widthOf(cells)
+    // A short row is fine, because spreadsheets leave out empty cells at the end. But at the end of a file it means
+    // that the file was cut off.
+    if (isOpen && cells.length < this.#namedCount) return 'the file ends within the row'
+    if (filled > width || (filled < width && !this.#rules.areEmptyCellsSeen)) {
+      return `${filled < width ? 'fewer' : 'more'} cells than the header has columns (${width})`
+    }
+    if (cells.length > width) cells.length = width
+    while (cells.length < width) cells.push(null)
+    return null
+  }
+
+  #reject({ cells, line }: FileRow, reason: string): void {
+    this.#refuse(line, cells.map((cell) => cell ?? '').join(' | '), reason)
+  }
+
+  #endBlock(): void {
+    if (this.#block !== null) this.#complete.push(this.#block)
+    this.#block = null
+  }
+}
+
+function isComment(cells: readonly Cell[]): boolean {
+  return cells[0] === '#' ? widthOf(cells) === 1 : typeof cells[0] === 'string' && /^#[\s#]/.test(cells[0])
+}
+
+/** Flux reports an error as a table with these two columns, also after rows of results. */
+function isErrorHeading(cells: readonly Cell[]): boolean {
+  const at = cells[0] === null ? 1 : 0
+  return cells[at] === 'error' && cells[at + 1] === 'reference' && widthOf(cells) === at + 2
+}

@@ -1,0 +1,40 @@
+/** Reads time zones as flags and headings write them. A zone is an IANA name, or an offset such as `-08:00`. Pure. */
+
+const OFFSET = /^(?:UTC|GMT)? ?([-+−]) ?(0?\d|1\d|2[0-3])(?::?([0-5]\d))?$/i
+
+/** null when the text is no zone. */
+export function parseZone(text: string): string | null {
+  const [, sign, hours, minutes = '00'] = OFFSET.exec(text) ?? []
+  if (sign !== undefined) return offsetZone((sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)))
+  try {
+    return new Intl.DateTimeFormat('en-US', { timeZone: text }).resolvedOptions().timeZone
+  } catch {
+    return null
+  }
+}
+
+function offsetZone(minutes: number): string {
+  const clock = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16)
+  return minutes === 0 ? 'UTC' : `${minutes < 0 ? '-' : '+'}${clock}`
+}
+
+/** null for a zone that has a name. */
+export function fixedOffsetNs(zone: string): bigint | null {
+  const [, sign, hours, minutes] = /^([-+])(\d\d):(\d\d)$/.exec(zone) ?? []
+  return sign === undefined ? null : (BigInt(sign + hours) * 60n + BigInt(sign + minutes)) * 60_000_000_000n
+}
+
+/** Not `CET` or `EST`: people write them above times with daylight saving time too. */
+const ZONE_AT_END = /(?:^|[\s,_([])((?:UTC|GMT)(?: ?[-+−] ?[\d:]+)?|[-+]\d\d:?\d\d|[a-z]+\/[\w/+-]+)[)\]]?$/i
+
+/** The zone at the end of the name of a time column: `Date Time, GMT-08:00`, `time (UTC)`. */
+export function zoneInName(name: string): string | undefined {
+  const [, text] = ZONE_AT_END.exec(name.trim()) ?? []
+  return text === undefined ? undefined : (parseZone(text) ?? undefined)
+}
+
+/** A performance log of Windows names the minutes by which UTC was ahead when the log began. */
+export function zoneOfPerformanceLog(name: string): string | undefined {
+  const [, bias] = /^\(PDH-[CT]SV [\d.]+\).*\((-?\d{1,3})\)$/.exec(name) ?? []
+  return bias === undefined ? undefined : offsetZone(-Number(bias))
+}
