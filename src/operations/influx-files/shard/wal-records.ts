@@ -19,6 +19,8 @@ import { ALWAYS } from './tombstones.js'
 
 const [WRITE, DELETE, DELETE_SPAN] = [1, 2, 3]
 const HEAD_BYTES = 5
+/** Snappy shortens a run of zeros, so a record that ends with so many has not reached the disk. */
+const UNWRITTEN_BYTES_MIN = 64
 /** By their numbers, which differ from those in TSM files. */
 const WAL_TYPES = [undefined, 'float', 'integer', 'boolean', 'string', 'unsigned'] as const
 
@@ -54,7 +56,10 @@ export function* readSegment(file: OpenFile, isLast: boolean, damages: DamageLog
 /** Whether influxd was still writing these last bytes, and so has not acknowledged them. A power cut may leave zeros. */
 function isUnfinished(rest: Buffer): boolean {
   if (rest.length < HEAD_BYTES || rest.every((byte) => byte === 0)) return true
-  const isCutOff = rest[0] >= WRITE && rest[0] <= DELETE_SPAN && HEAD_BYTES + rest.readUInt32BE(1) > rest.length
+  if (rest[0] < WRITE || rest[0] > DELETE_SPAN) return false
+  const end = HEAD_BYTES + rest.readUInt32BE(1)
+  const zerosStart = rest.findLastIndex((byte) => byte !== 0) + 1
+  const isCutOff = end > rest.length || end - zerosStart >= UNWRITTEN_BYTES_MIN
   // If the content is whole, the length is damaged.
   return isCutOff && !startsWithSnappy(rest.subarray(HEAD_BYTES))
 }

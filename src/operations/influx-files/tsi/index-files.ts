@@ -36,8 +36,12 @@ export function readIndexedIds(folder: string): IndexedIds | null {
     const [deleted, listed] = [new IdSet(), new IdSet()]
     for (const file of files) {
       if (isLog(file)) {
-        readLog(file, true, (id, isDeleted) => deleted.set(id, isDeleted))
-        readLog(file, false, (id) => deleted.has(id) || listed.set(id))
+        const ids: number[] = []
+        readLog(file, (id, isDeleted) => {
+          deleted.set(id, isDeleted)
+          ids.push(id)
+        })
+        for (const id of ids) if (!deleted.has(id)) listed.set(id)
         continue
       }
       for (const id of decodeRoaring(readPart(file, 'deleted'))) deleted.set(id)
@@ -60,13 +64,13 @@ export function stateOfDeletes(folder: string): string | null {
 function hasDeletes(file: OpenFile): boolean {
   if (!isLog(file)) return !decodeRoaring(readPart(file, 'deleted')).next().done
   let isFound = false
-  readLog(file, false, (_, isDeleted) => {
+  readLog(file, (_, isDeleted) => {
     isFound ||= isDeleted
   })
   return isFound
 }
 
-/** Null if the files are damaged. It tries again, because a running influxd may be appending to a file or replacing it. */
+/** Null if the files are damaged. It tries again, because a running influxd may be replacing a file. */
 function withFiles<T>(folder: string, read: (files: readonly OpenFile[]) => T, retryCount = 2): T | null {
   const files: OpenFile[] = []
   try {
@@ -104,17 +108,19 @@ function isLog({ path }: OpenFile): boolean {
   return path.endsWith('.tsl')
 }
 
-function readLog(file: OpenFile, isChecked: boolean, onSeries: (id: number, isDeleted: boolean) => void): void {
+/** A log ends before its first short entry or wrong checksum, as it does for influxd, which leaves such bytes in the file. */
+function readLog(file: OpenFile, onSeries: (id: number, isDeleted: boolean) => void): void {
   const reader = new ByteReader(readBytes(file, 0, file.byteCount))
-  while (reader.restCount > 0) {
-    const start = reader.pos
-    const flag = reader.unsigned(1)
-    const id = reader.varint()
-    for (let text = 0; text < 3; text++) reader.skip(reader.varint())
-    const checksum = reader.unsigned(4)
-    if (isChecked && checksum !== crc32(reader.bytes.subarray(start, reader.pos - 4))) throw malformed()
-    if (flag === LOG_FLAGS.added || flag === LOG_FLAGS.deleted) onSeries(id, flag === LOG_FLAGS.deleted)
-  }
+  unlessMalformed(() => {
+    while (reader.restCount > 0) {
+      const start = reader.pos
+      const flag = reader.unsigned(1)
+      const id = reader.varint()
+      for (let text = 0; text < 3; text++) reader.skip(reader.varint())
+      if (crc32(reader.bytes.subarray(start, reader.pos)) !== reader.unsigned(4)) return
+      if (flag === LOG_FLAGS.added || flag === LOG_FLAGS.deleted) onSeries(id, flag === LOG_FLAGS.deleted)
+    }
+  })
 }
 
 function readPart(file: OpenFile, part: keyof typeof PARTS): Buffer {

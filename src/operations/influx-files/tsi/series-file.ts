@@ -47,17 +47,18 @@ function decodeName(reader: ByteReader, escaped: RegExp): string {
   return escaped.test(name) ? name.replace(escaped, '\\$&') : name
 }
 
+/** As for influxd, any unknown flag ends the segment. A crash within an id leaves an entry with another id and no key. */
 function* readSegment(path: string, onEntry: OnEntry): Generator<void> {
   for (let offset = 0; ; yield) {
     const reader = new ByteReader(readWindow(path, offset))
     if (offset === 0 && reader.key(HEADER.length) !== HEADER) throw malformed()
     while (reader.pos < WINDOW_BYTES) {
       const flag = reader.restCount === 0 ? FLAGS.end : reader.unsigned(1)
-      if (flag === FLAGS.end) return
-      if (flag > FLAGS.dropped) throw malformed()
+      if (flag !== FLAGS.added && flag !== FLAGS.dropped) return
       const id = reader.unsigned(4) * 2 ** 32 + reader.unsigned(4)
       const end = (flag === FLAGS.added ? reader.varint() : 0) + reader.pos
-      onEntry(id, flag === FLAGS.added ? reader : null)
+      if (flag === FLAGS.dropped) onEntry(id, null)
+      else if (end > reader.pos) onEntry(id, reader)
       if (reader.pos > end) throw malformed()
       reader.skip(end - reader.pos)
     }

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, sta
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { findHiddenSeries } from '../../../../src/operations/influx-files/tsi/find-hidden-series.js'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
 import { startHyperbyte } from '../../../conformance/hyperbyte.js'
 import { startInfluxd } from '../../../conformance/influxd.js'
@@ -19,6 +20,13 @@ const SERIES = ['dropped', 'again', 'moved', 'part', 'here', 'emptied', 'late', 
 
 const cut = (bytes: Uint8Array) => bytes.subarray(0, 5)
 const flipEnd = (bytes: Uint8Array) => bytes.map((byte, at) => (at === bytes.length - 1 ? byte ^ 1 : byte))
+
+function withSeriesEntry(...entry: number[]) {
+  return (segment: Buffer) => {
+    segment.set(entry, segment.indexOf(Buffer.alloc(64)))
+    return segment
+  }
+}
 
 for (const [form, logSize, ending] of [
   ['logs', '1m', '.tsl'],
@@ -111,12 +119,35 @@ for (const [form, logSize, ending] of [
       ['flipped_index', ending, flipEnd],
       ['cut_manifest', 'MANIFEST', cut],
       ['cut_series', '0000', cut],
-    ])('a damaged index hides nothing, and the run fails: %s', async (name, end, damage) => {
-      await source.stop()
+    ])(
+      'a damaged index fails the run, and hides only by log entries before the damage: %s',
+      async (name, end, damage) => {
+        await source.stop()
+        cpSync(join(folder, 'old'), join(folder, name), { recursive: true })
+        for (const path of filesIn(name, end)) writeFileSync(path, damage(readFileSync(path)))
+        expect(await copy(name)).toMatchObject({ exit: 3, stderr: expect.stringContaining('the index is unreadable') })
+        const isDeleteRead = end === '.tsl' && damage === flipEnd
+        expect(JSON.stringify(await query(target, 'SHOW SERIES', name)).includes('"dropped,h=a"')).toBe(!isDeleteRead)
+      },
+    )
+
+    test.each([
+      ['short_entry', '.tsl', (bytes: Buffer) => Buffer.concat([bytes, Buffer.of(1, 9, 0, 0, 0)])],
+      ['zeros', '.tsl', (bytes: Buffer) => Buffer.concat([bytes, Buffer.alloc(100)])],
+      ['wrong_checksum', '.tsl', (bytes: Buffer) => Buffer.concat([bytes, Buffer.of(1, 9, 0, 0, 0, 1, 2, 3, 4)])],
+      ['id_without_key', '0000', withSeriesEntry(1, 0, 0, 0, 0, 0, 0, 0, 9)],
+      ['unknown_flag', '0000', withSeriesEntry(7)],
+    ])('the entries before a torn end still count: %s', (name, end, tear) => {
       cpSync(join(folder, 'old'), join(folder, name), { recursive: true })
-      for (const path of filesIn(name, end)) writeFileSync(path, damage(readFileSync(path)))
-      expect(await copy(name)).toMatchObject({ exit: 3, stderr: expect.stringContaining('the index is unreadable') })
-      expect(JSON.stringify(await query(target, 'SHOW SERIES', name))).toContain('"dropped,h=a"')
+      const hidden = () => {
+        const steps = findHiddenSeries(join(folder, name, 'data/db/autogen/1/index'))
+        for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value
+      }
+      const whole = hidden()
+      expect(whole.keys).toContain('dropped,h=a')
+      for (const path of filesIn(name, end)) writeFileSync(path, tear(readFileSync(path)))
+      expect(hidden()).toEqual(whole)
+      rmSync(join(folder, name), { recursive: true })
     })
 
     test('a survey of 0.5.0 does not hide a damaged index', async () => {

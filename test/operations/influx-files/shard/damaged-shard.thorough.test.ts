@@ -136,6 +136,17 @@ describe('the WAL', () => {
     }
   })
 
+  test('a last record whose end a power cut has left as zeros is no damage', () => {
+    const long = walWrite(
+      'm#!~#v',
+      'float',
+      Array.from({ length: 100 }, (_, i) => [i + 5, Math.sqrt(i)]),
+    )
+    const torn = Buffer.concat([first, long.fill(0, 12)])
+    expect(outcome({ '1.wal': torn })).toEqual([[1], []])
+    expect(outcome({ '1.wal': Buffer.concat([torn, third]) })).toEqual([[1], ['shard/1.wal']])
+  })
+
   test('a record that is cut off in an earlier segment is reported', () => {
     const cut = Buffer.concat([first, second.subarray(0, -1)])
     expect(outcome({ '1.wal': cut, '2.wal': third })).toEqual([[1, 3], ['shard/1.wal']])

@@ -1,0 +1,74 @@
+/** Kills a real influxd with a tsi1 index while it adds and drops series, and switches from the files that it leaves. */
+
+import { mkdtempSync, rmSync, watch } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished } from 'vitest'
+import { query, write } from '../../operations/backfill/from-influxd.js'
+import { OldServer } from '../../operations/backfill/old-server.js'
+import { needs } from '../../support/needs.js'
+import { repetitions } from '../../support/repetitions.js'
+import { serveBin, stopServed } from '../../support/serve-bin.js'
+
+const TSI1 = { INFLUXDB_DATA_INDEX_VERSION: 'tsi1', INFLUXDB_EXP_TSI_PARTITIONS: '2' }
+/** Each partition then logs more than influxd's buffer of 4 KiB, so a kill can cut an entry. */
+const SERIES_COUNT = 1200
+/** The kill follows a write to one of these folders. */
+const WATCHED = ['data/db/autogen/1/index/0', 'wal/db/autogen/1', 'data/db/autogen/1/index/1', 'data/db/_series/03']
+
+const pointsOf = (server: { readonly url: string }) => query(server, 'SELECT v FROM m GROUP BY *', 'db')
+
+async function crash(old: OldServer, round: number): Promise<void> {
+  await old.start(TSI1)
+  const server = old.process
+  let time = 0
+  const add = (count: number) =>
+    write(
+      server,
+      '',
+      Array.from({ length: count }, () => `m,g=${++time % 100},h=${1e6 + time} v=${time} ${time}`),
+      'db',
+    )
+  const drop = (group: number) => query(server, `DROP SERIES WHERE g = '${group}'`, 'db')
+  await query(server, 'CREATE DATABASE db')
+  await add(200)
+  if (round % 3 === 1) await old.backup(join(old.folder, '../backup'), '-portable')
+  await drop(0)
+  let killed: Promise<unknown> | undefined
+  const watcher = watch(join(old.folder, WATCHED[Math.floor(round / 2) % WATCHED.length]), () => {
+    killed ??= server.kill()
+  })
+  try {
+    for (let step = round; killed === undefined; step++) await (step % 2 === 0 ? add(SERIES_COUNT) : drop(step))
+  } catch (error) {
+    if (killed === undefined) throw error
+  } finally {
+    watcher.close()
+  }
+  await killed
+  await old.stop()
+}
+
+async function pointsAfterSwitch(old: OldServer, dataDir: string) {
+  const server = await serveBin(['--from-influxdb', old.folder, '--data-dir', dataDir])
+  return await pointsOf(server).finally(() => stopServed(server, 'SIGKILL'))
+}
+
+for (let round = 0; round < repetitions({ short: 2, long: 20 }); round++) {
+  needs('influxd').test(
+    `a switch has the points of influxd, with and without a start after kill ${round}`,
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'hyperbyte-crashed-'))
+      const old = new OldServer(join(folder, 'influxdb'))
+      onTestFinished(() => old.stop().then(() => rmSync(folder, { recursive: true })))
+      await crash(old, round)
+      const withoutStart = await pointsAfterSwitch(old, join(folder, 'first'))
+      await old.start(TSI1)
+      const expected = await pointsOf(old.process)
+      await old.stop()
+      expect(JSON.stringify(expected)).toContain('1000099')
+      expect(withoutStart).toEqual(expected)
+      expect(await pointsAfterSwitch(old, join(folder, 'second'))).toEqual(expected)
+    },
+  )
+}
