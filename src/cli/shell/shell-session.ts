@@ -199,14 +199,19 @@ export class ShellSession {
     }
     if (line.trim() === '') throw new OperationError('there is no point to insert', { exit: 'usage' })
     const precision = this.settings.precision === 'rfc3339' ? 'ns' : this.settings.precision
-    await this.#target.write({
-      database,
-      retentionPolicy: place?.retentionPolicy ?? this.settings.retentionPolicy,
-      precision,
-      body: Buffer.from(`${line}\n`),
-      isCompressed: false,
-    })
     const warning = precision === 'ns' ? checkPrecision(line, 'precision') : null
+    try {
+      await this.#target.write({
+        database,
+        retentionPolicy: place?.retentionPolicy ?? this.settings.retentionPolicy,
+        precision,
+        body: Buffer.from(`${line}\n`),
+        isCompressed: false,
+      })
+    } catch (cause) {
+      const isTooOld = cause instanceof ClientError && cause.message.includes('points beyond retention policy')
+      throw isTooOld && warning !== null ? new ClientError(cause.kind, cause.message, { hint: warning, cause }) : cause
+    }
     if (warning !== null) talk.trouble(`warning: ${warning}`)
   }
 

@@ -17,6 +17,7 @@ import { recordClient } from './record-client.js'
 import { refuseMisdirected } from './refuse-misdirected.js'
 import { refuseUnread } from './refuse-unread.js'
 import { findRoute, type Route } from './route-table.js'
+import { serveFrontPage, wantsFrontPage } from './routes/front-page.js'
 import type { ServerContext } from './server-context.js'
 import { STATUS_OF_ERROR } from './status-of-error.js'
 
@@ -33,7 +34,8 @@ export function handleRequest(
   const method = req.method ?? ''
   context.settings.accessLog?.watch(exchange, routeUse(route))
   if (refuseMisdirected(context.settings.cluster, exchange)) return
-  if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
+  if (wantsFrontPage(exchange)) serveFrontPage(exchange)
+  else if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
   else if (method === 'OPTIONS') answerPreflight(exchange)
   else return serveCounted(context, exchange, route)
 }

@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { consoleOfProcess } from '../../../src/cli/repair/repair-console.js'
 import { ShellSession } from '../../../src/cli/shell/shell-session.js'
 import { SHELL_DEFAULTS } from '../../../src/cli/shell/shell-settings.js'
+import { ClientError } from '../../../src/client/client-error.js'
 import type { QueryCall, WriteCall } from '../../../src/client/http-client.js'
 import type { QueryAnswer } from '../../../src/client/query-answer.js'
 import type { Target } from '../../../src/client/target.js'
@@ -144,4 +145,12 @@ test('timing says how long statements took', async () => {
 test('exit ends the session', async () => {
   await run('exit')
   expect(session.isEnded).toBe(true)
+})
+
+test('a point in seconds that is refused for its age gets the hint about precision', async () => {
+  const refusal = new ClientError('partial', 'partial write: points beyond retention policy dropped=1')
+  first.write = () => Promise.reject(refusal)
+  const hinted = { kind: 'partial', message: refusal.message, hint: expect.stringContaining('"precision s"') }
+  await expect(run('use telegraf', 'insert cpu v=1 1700000000')).rejects.toMatchObject(hinted)
+  await expect(run('insert cpu v=1 1700000000000000000')).rejects.toBe(refusal)
 })

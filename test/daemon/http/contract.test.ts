@@ -233,6 +233,24 @@ const CASES: readonly Case[] = [
   { name: 'asynchronous query', target: '/query?q=x&async=true', status: 204 },
   { name: 'query URL of 20 KB', target: `/query?q=${'x'.repeat(20_000)}`, status: 200, body: QUERY_EMPTY },
   {
+    name: 'the root in a browser',
+    target: '/',
+    options: { headers: { accept: 'text/html,*/*;q=0.8', 'user-agent': 'Mozilla/5.0' } },
+    status: 200,
+    headers: { 'content-type': 'text/html; charset=utf-8', 'content-security-policy': /^default-src 'none'/ },
+  },
+  ...[
+    ['curl/8.0', '*/*'],
+    ['Java/17', 'text/html, image/gif'],
+    ['Mozilla/5.0', 'application/json'],
+  ].map(([agent, accept]) => ({
+    name: `the root for ${agent} with ${accept}`,
+    target: '/',
+    options: { headers: { accept, 'user-agent': agent } },
+    status: 404,
+    body: '404 page not found\n',
+  })),
+  {
     name: 'unknown path',
     target: '/nope',
     status: 404,
