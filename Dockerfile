@@ -23,8 +23,11 @@ FROM program AS influxdb
 # Health checks of existing compose files call curl, wget or influx.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget \
   && rm -rf /var/lib/apt/lists/* \
-  && for name in hyperbyte influx influxd; do ln -s /opt/hyperbyte/bin/influxdb-image.js /usr/local/bin/$name; done
+  && for name in hyperbyte influx influxd influx_inspect; do ln -s /opt/hyperbyte/bin/influxdb-image.js /usr/local/bin/$name; done
 COPY deploy/influxdb/hyperbyte.toml /etc/hyperbyte/
+COPY deploy/influxdb/influxdb.conf /etc/influxdb/
+# The entry tells by this copy whether a user has changed the file.
+COPY deploy/influxdb/influxdb.conf /opt/hyperbyte/deploy/influxdb/
 # These are not links, because a script that a user mounts over a link would replace its target.
 COPY deploy/influxdb/entrypoint.sh deploy/influxdb/init-influxdb.sh /
 ENV NODE_ENV=production \

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The entry of the image that replaces influxdb:1.8, where it is also installed as influxd, influx and hyperbyte.
+// The entry of the image that replaces influxdb:1.8, where it is also installed as influxd, influx, influx_inspect and hyperbyte.
 
 // With a listener, Node holds a signal until this file has ended. By then, run.js has added the real listeners.
 const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM']

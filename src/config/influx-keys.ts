@@ -3,6 +3,7 @@
  * One warning lists all other keys.
  */
 
+import { isLoopback } from './option-parsers.js'
 import type { ConfigValues } from './option-table.js'
 import { refusalOfInfluxKey } from './protective-settings.js'
 
@@ -17,6 +18,13 @@ export interface InfluxKeys {
 
 export function isTsi1(key: string, raw: unknown): boolean {
   return key === 'data.index-version' && raw === 'tsi1'
+}
+
+/** The address of InfluxDB's backup port, if other machines can reach it. The variable wins over the files. */
+export function findOpenBackupPort(variable: string | undefined, files: readonly InfluxKeys[]): string | undefined {
+  const address = variable || files.map(({ entries }) => entries.get('bind-address')).find(Boolean)
+  if (typeof address !== 'string') return undefined
+  return isLoopback(address.replace(/:\d*$|[[\]]/g, '')) ? undefined : address
 }
 
 export function judgeInfluxKeys(

@@ -10,7 +10,7 @@ import { withoutCredentials } from '../client/address-login.js'
 import { fitCache, fitValue, MEMORY_PARTS } from './fit-tuning.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, type InfluxFolders, influxName, isInfluxFile, presentNameOf } from './influx-file.js'
-import { INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
+import { findOpenBackupPort, INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { INPUT_KINDS, inputRows } from './inputs/input-options.js'
 import { type Input, type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
 import { boolean, describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
@@ -63,6 +63,8 @@ export interface LoadedConfig {
   readonly warnings: readonly string[]
   /** The listeners of the inputs that `http.insecure` covers after a switch. */
   readonly openInputs?: readonly string[]
+  /** See `findOpenBackupPort`. */
+  readonly openBackupPort?: string
   /** Present with `isFromInfluxdb`. */
   readonly influxFolders?: InfluxFolders
 }
@@ -119,7 +121,14 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   if (sources.faults !== undefined) sources.faults.push(...findings.faults)
   else if (findings.faults.length > 0) throw new ConfigError(findings.faults)
   const inputs = loadInputs(findings.inputSections, sources)
-  return { ...loaded, ...ofSource, inputs, warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)] }
+  const openBackupPort = findOpenBackupPort(sources.environment[influxName('bind-address')], findings.influxKeys)
+  return {
+    ...loaded,
+    ...ofSource,
+    openBackupPort,
+    inputs,
+    warnings: [...findings.warnings, ...inputs.flatMap(warningsOfInput)],
+  }
 }
 
 export interface LoadedConnection {

@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { measureSections, STORE_SECTIONS } from '../client/sections/sections.js'
 import type { ClusterNode } from '../cluster/run-node.js'
-import type { Input } from '../config/inputs/load-inputs.js'
+import { type Input, isTcpInput } from '../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../config/load-config.js'
 import { printListenAddress } from '../config/option-parsers.js'
 import type { ConfigValues } from '../config/option-table.js'
@@ -97,7 +97,6 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const reloads: Reloads = new Set([(next) => log.setLevel(next['logging.level'])])
   const configurationText = renderConfig({ ...config, values }, { isOriginShown: true, areSecretsShown: false })
   for (const warning of config.warnings) log.warn(warning)
-  for (const { text, hint } of options.switchTroubles?.() ?? []) log.warn(`${text}; ${hint}`)
   if (config.values['postgres.bind-address'] !== null && config.origins['postgres.dialect'].kind === 'default') {
     log.warn(
       'postgres.dialect is not set, so PostgreSQL clients get the dialect of DuckDB, where 7 / 2 is 3.5 and the time zone is UTC; set it to "postgresql", or to "duckdb" to keep that',
@@ -166,6 +165,8 @@ async function serve(
   )
   try {
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
+    const troubles = options.switchTroubles?.(engine.backups.list().length > 0) ?? []
+    for (const { text, hint } of troubles) log.warn(`${text}; ${hint}`)
     if (signals.received() !== null) return
     paceCompiler()
     limitYoungGeneration(values['memory.limit'])
@@ -248,10 +249,18 @@ async function serveClients(
     if (first !== null) renewals.push(new CertificateRenewal(first, read, server.setCertificate, log))
     return server.url
   }
+  const startInputs = async (chosen: readonly Input[]): Promise<void> => {
+    for (const input of chosen.filter(({ values }) => values.enabled)) {
+      const running = await parts.startInput(services, input, values)
+      if (running !== null) keep(running, running.certificate, running.readCertificate)
+    }
+  }
   const starting = 'the server is starting its listeners'
   services.unbound.add(starting)
   let demoWrites: RunningService | undefined
   try {
+    // Scripts send to an input as soon as /ping answers, and a datagram to a closed port is lost.
+    await startInputs(inputs.filter((input) => !hasPortOfServer(input, values)))
     const httpSettings = { ...http, certificate, accessLog, cluster: cluster ?? undefined }
     const url = keep(await parts.startHttpServer(services, httpSettings), certificate, readCertificate)
     const postgresUrl =
@@ -262,10 +271,7 @@ async function serveClients(
             postgresSettings.certificate,
             readPostgresCertificate,
           )
-    for (const input of inputs.filter(({ values }) => values.enabled)) {
-      const running = await parts.startInput(services, input, values)
-      if (running !== null) keep(running, running.certificate, running.readCertificate)
-    }
+    await startInputs(inputs.filter((input) => hasPortOfServer(input, values)))
     services.unbound.delete(starting)
     demoWrites = demo?.writer.keepWriting(url, log)
     void services.engine.files?.warmUp(values['data.warm-up-max'])
@@ -288,6 +294,13 @@ async function serveClients(
     if (accessLog !== null) reloads.delete(accessLog.reopen)
     await accessLog?.close()
   }
+}
+
+/** Such an input starts last, so that a conflict turns off the input and not the server. */
+function hasPortOfServer(input: Input, values: ConfigValues): boolean {
+  const { port } = input.values['bind-address']
+  const taken = [values['http.bind-address'].port, values['postgres.bind-address']?.port]
+  return isTcpInput(input) && port !== 0 && taken.includes(port)
 }
 
 function openAccessLog(values: ConfigValues, log: DaemonLog): AccessLog | null {

@@ -57,4 +57,11 @@ test('top shows the work of all nodes, ends a query on another one, and goes on 
   await cluster.stop(3, 'SIGKILL')
   const once = await runBin(['top', '--once', '--json', ...hosts])
   expect(JSON.parse(once.stdout).host).toBe(cluster.urlOf(2))
+
+  // The source was given only the first node.
+  await expect
+    .poll(async () => (await source.sample(60_000)).sample.nodes.map(({ listenUrl }) => listenUrl))
+    .toContain(cluster.urlOf(2))
+  await cluster.stop(1, 'SIGKILL')
+  await expect.poll(async () => (await source.sample(60_000)).host).toBe(cluster.urlOf(2))
 })

@@ -106,13 +106,13 @@ test('development mode has a directory of its own that is gone afterwards', asyn
   expect(existsSync(recording.dataDir)).toBe(false)
 })
 
-test('the server is ready only when its last listener is bound', async () => {
+test('inputs listen before HTTP unless they want its port, and the server is ready when its last listener is bound', async () => {
   let url = ''
   const readiness = () =>
     Promise.all(['/ready', '/health/ready?queries'].map(async (route) => (await fetch(url + route)).status))
-  const whileBinding: number[] = []
+  const whileBinding: (number | string)[] = []
   const bind = async () => {
-    whileBinding.push(...(await readiness()))
+    whileBinding.push(...(url === '' ? ['before HTTP'] : await readiness()))
     return { url: '', certificate: null, readCertificate: () => null, setCertificate: () => {}, close: async () => {} }
   }
   const parts: DaemonParts = {
@@ -129,11 +129,13 @@ test('the server is ready only when its last listener is bound', async () => {
   const config = quietConfig({
     HYPERBYTE_POSTGRES_BIND_ADDRESS: '127.0.0.1:0',
     HYPERBYTE_UDP_0_ENABLED: 'true',
-    HYPERBYTE_UDP_0_BIND_ADDRESS: '127.0.0.1:0',
+    HYPERBYTE_UDP_0_BIND_ADDRESS: '127.0.0.1:8086',
+    HYPERBYTE_GRAPHITE_0_ENABLED: 'true',
+    HYPERBYTE_GRAPHITE_0_BIND_ADDRESS: '127.0.0.1:8086',
   })
   const running = run({ parts }, true, config)
   await expect.poll(readiness).toEqual([200, 200])
   process.emit('SIGTERM')
   await running
-  expect(whileBinding).toEqual([503, 503, 503, 503])
+  expect(whileBinding).toEqual(['before HTTP', 503, 503, 503, 503])
 })

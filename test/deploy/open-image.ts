@@ -15,7 +15,7 @@ export function openImage(variables: Record<string, string> = {}, volumeName = '
   chmodSync(cwd, 0o755)
   const [volume, links] = [join(cwd, volumeName), join(cwd, 'bin')]
   for (const folder of [volume, links]) mkdirSync(folder)
-  for (const name of ['entry', 'influxd', 'influx'])
+  for (const name of ['entry', 'influxd', 'influx', 'influx_inspect'])
     symlinkSync(join(dirname(BIN), 'influxdb-image.js'), join(links, name))
   cpSync(join(BIN, '../../deploy/influxdb/hyperbyte.toml'), join(cwd, 'hyperbyte/config.toml'))
   writeFileSync(join(cwd, 'influxdb-empty.conf'), '')

@@ -11,6 +11,7 @@ export type GoFlags<S extends Shape> = { readonly [name in keyof S]?: S[name] ex
 export function parseGoFlags<S extends Shape>(
   words: readonly string[],
   shape: S,
+  hint?: string,
 ): { flags: GoFlags<S>; args: string[] } {
   const flags: Record<string, string | boolean | undefined> = {}
   const args = [...words]
@@ -18,10 +19,10 @@ export function parseGoFlags<S extends Shape>(
     const word = args.shift()!
     if (word === '--') break
     const [, name, given] = /^--?([^=]*)(?:=(.*))?$/s.exec(word)!
-    if (!Object.hasOwn(shape, name)) throw usageError(`there is no flag -${name}`)
+    if (!Object.hasOwn(shape, name)) throw usageError(`there is no flag -${name}`, hint)
     const value = shape[name] === 'switch' ? SWITCH_VALUES.get(given ?? 'true') : (given ?? args.shift())
     if (value === undefined)
-      throw usageError(`-${name} needs ${shape[name] === 'switch' ? 'true or false' : 'a value'}`)
+      throw usageError(`-${name} needs ${shape[name] === 'switch' ? 'true or false' : 'a value'}`, hint)
     flags[name] = value === '' ? undefined : value
   }
   return { flags: flags as GoFlags<S>, args }

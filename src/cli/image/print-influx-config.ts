@@ -3,10 +3,11 @@
  * comments, because many depend on the machine.
  */
 
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { LoadedConfig } from '../../config/load-config.js'
 import { configDocument } from '../../config/render-config.js'
 import { readConfigFromFlags } from '../flags/config-flags.js'
+import { usageError } from './parse-go-flags.js'
 import { findVolume } from './volume.js'
 
 /** Scripts change these lines with sed, which would have no effect in a comment. */
@@ -24,6 +25,22 @@ export function influxFoldersOf({ influxFolders = {} }: LoadedConfig) {
     meta: influxFolders['meta.dir'] ?? join(volume, 'meta'),
     data: influxFolders['data.dir'] ?? join(volume, 'data'),
     wal: influxFolders['data.wal-dir'] ?? join(volume, 'wal'),
+  }
+}
+
+/** Commands work on the server's data, so a flag must not name the folders of another InfluxDB. */
+export async function refuseOtherFolders(flags: {
+  readonly metadir?: string
+  readonly datadir?: string
+}): Promise<void> {
+  const own = influxFoldersOf(await readImageConfig())
+  for (const part of ['meta', 'data'] as const) {
+    const given = flags[`${part}dir`]
+    if (given === undefined || resolve(given) === resolve(own[part])) continue
+    throw usageError(
+      `-${part}dir ${given} is not the server's directory ${own[part]}`,
+      'for another volume, set HYPERBYTE_FROM_INFLUXDB to it, and HYPERBYTE_DATA_DIR to the folder hyperbyte in it',
+    )
   }
 }
 

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
@@ -30,7 +30,7 @@ import { formatCounted } from '../progress/format-quantity.js'
 import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
 import { type ChosenBackup, chooseBackups, type RestoreJob } from './choose-backups.js'
 import { type GoFlags, parseGoFlags, usageError } from './parse-go-flags.js'
-import { influxFoldersOf, readImageConfig } from './print-influx-config.js'
+import { influxFoldersOf, readImageConfig, refuseOtherFolders } from './print-influx-config.js'
 import { findVolume, makeDataDirectory } from './volume.js'
 
 const FLAGS = {
@@ -80,7 +80,7 @@ async function restoreOnline(job: Job): Promise<void> {
     if (filled.length > 0) {
       throw new OperationError(`nothing is restored, because the server already has points in ${filled.join(', ')}`, {
         exit: 'conflict',
-        hint: 'drop the database first, or restore it under another name with -db NAME -newdb OTHER',
+        hint: `drop the database first, or restore it under another name with -db NAME -newdb OTHER. A script that moves or erases data, meta and wal must do the same with ${findVolume().dataDir}, while the server is stopped`,
       })
     }
     await writeBackups(target, backups, job)
@@ -89,17 +89,8 @@ async function restoreOnline(job: Job): Promise<void> {
 
 async function restoreOffline(job: Job): Promise<void> {
   const { dataDir } = findVolume()
-  const { meta, data } = influxFoldersOf(await readImageConfig())
-  for (const [name, own] of [
-    ['metadir', meta],
-    ['datadir', data],
-  ] as const) {
-    if (resolve(job[name] ?? own) === resolve(own)) continue
-    throw usageError(
-      `-${name} ${job[name]} is not the server's directory ${own}`,
-      'for another volume, set HYPERBYTE_FROM_INFLUXDB to it, and HYPERBYTE_DATA_DIR to the folder hyperbyte in it',
-    )
-  }
+  await refuseOtherFolders(job)
+  const { meta } = influxFoldersOf(await readImageConfig())
   const isNew = !isDataDirectory(dataDir)
   if (isNew && existsSync(join(meta, 'meta.db'))) {
     const hint = 'start the server once, or restore into an empty volume'

@@ -1,5 +1,5 @@
 /**
- * The command line of the image influxdb:1.8: `influxd`, `influx`, its two scripts, and any other program. The server runs in
+ * The command line of the image influxdb:1.8: `influxd`, `influx`, `influx_inspect`, its two scripts, and any other program. The server runs in
  * this process, which gets the signals. Nothing is awaited before it starts, because `bin/run.js` sizes the thread pool.
  */
 
@@ -12,18 +12,19 @@ import { becomeOwner } from './volume.js'
 
 type Call =
   | { readonly kind: 'hyperbyte' | 'server'; readonly args: readonly string[] }
-  | { readonly kind: 'tool' | 'program'; readonly name: string; readonly args: readonly string[] }
+  | { readonly kind: 'tool' | 'inspect' | 'program'; readonly name: string; readonly args: readonly string[] }
 
-const PROGRAMS = ['influxd', 'influx', 'hyperbyte']
+const PROGRAMS = ['influxd', 'influx', 'influx_inspect', 'hyperbyte']
 const CONFIG = '/etc/influxdb/influxdb.conf'
 
 /** `root` is the folder of package.json. */
 export async function startImage(root: string, runHyperbyte: (args: readonly string[]) => void): Promise<void> {
   const call = translate(root, basename(process.argv[1]), process.argv.slice(2))
-  if (existsSync(CONFIG)) process.env['INFLUXDB_CONFIG_PATH'] ||= CONFIG
+  if (existsSync(CONFIG) && !isConfigOfImage(root)) process.env['INFLUXDB_CONFIG_PATH'] ||= CONFIG
   try {
     if (call.kind === 'program') return await runProgram(call.name, call.args)
     if (call.kind === 'tool') return await (await import('./run-tool.js')).runTool(call.name, call.args)
+    if (call.kind === 'inspect') return await (await import('./run-inspect.js')).runInspect(call.name, call.args)
     const args = call.kind === 'server' ? ['serve', ...applyPidFile(call.args)] : call.args
     if (args[0] === 'serve') process.env['HYPERBYTE_HTTP_OWNER_SOCKET_ENABLED'] ||= 'true'
     if (args[0] === 'serve' || args[0] === 'doctor') becomeOwner()
@@ -38,9 +39,20 @@ export async function startImage(root: string, runHyperbyte: (args: readonly str
   }
 }
 
+/** The image's own file names the default folders, which would contradict a `HYPERBYTE_FROM_INFLUXDB` with another volume. */
+function isConfigOfImage(root: string): boolean {
+  try {
+    return readFileSync(CONFIG).equals(readFileSync(join(root, 'deploy/influxdb/influxdb.conf')))
+  } catch {
+    // A command that needs the file reports why it cannot be read.
+    return false
+  }
+}
+
 function translate(root: string, program: string, words: readonly string[]): Call {
   if (program === 'hyperbyte') return { kind: 'hyperbyte', args: words }
   if (program === 'influx') return { kind: 'hyperbyte', args: ['shell', '--as-influx', ...words] }
+  if (program === 'influx_inspect') return { kind: 'inspect', name: words[0] ?? 'help', args: words.slice(1) }
   const [first = 'run', ...rest] = words
   if (PROGRAMS.includes(basename(first))) return translate(root, basename(first), rest)
   if (first === '-h' || first === '-help') return { kind: 'tool', name: 'help', args: rest }

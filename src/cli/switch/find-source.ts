@@ -1,12 +1,13 @@
 /** Finds the files that `serve --from-influxdb` copies, from its directory and from InfluxDB's own settings. */
 
-import { join, resolve } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import type { InfluxFolders } from '../../config/influx-file.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { layoutOf, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
 import { walkSource } from '../../operations/influx-files/walk-source.js'
+import { isSwitched } from '../../operations/switch/switch-record.js'
 import { liesIn } from '../backfill/open-source.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -42,11 +43,15 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
   }
   if (layout !== null && layout.kind !== 'backup') return { place, files: await findInfluxFiles(place) }
   // A volume may hold backups and scripts. In any other directory, such files suggest a wrong path, and so do shards in a subfolder.
-  const isNew = liesIn(dataDir, influxDir) ? !hasShardsBelow(influxDir) : isEmpty(influxDir, dataDir)
+  const stray = liesIn(dataDir, influxDir) ? findStrayShards(influxDir) : null
+  const isNew = liesIn(dataDir, influxDir) ? stray === null : isEmpty(influxDir, dataDir)
   if (parts.every((folder) => isEmpty(folder, dataDir)) && isNew) return { place, files: null }
   throw new OperationError(`${place.path} is neither empty nor a data directory of InfluxDB`, {
     exit: 'missing',
-    hint: HINT,
+    hint:
+      stray === null
+        ? HINT
+        : `${stray} has shards. To start without them, move it out of the volume. Otherwise ${HINT}`,
   })
 }
 
@@ -59,8 +64,11 @@ export function partsOf(influxDir: string, folders: InfluxFolders): string[] {
   ]
 }
 
-function hasShardsBelow(folder: string): boolean {
-  return [...walkSource(folder)].some(({ kind }) => kind === 'tsm' || kind === 'wal')
+/** A folder of the volume with shards. Beside the data directory of an earlier switch, they were set aside on purpose. */
+function findStrayShards(volume: string): string | null {
+  const file = [...walkSource(volume)].find(({ kind }) => kind === 'tsm' || kind === 'wal')
+  if (file === undefined || namesIn(volume).some((name) => isSwitched(join(volume, name)))) return null
+  return join(volume, relative(volume, file.path).split(sep)[0])
 }
 
 function placeOf(influxDir: string, folders: InfluxFolders): InfluxPlace {

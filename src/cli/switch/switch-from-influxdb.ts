@@ -42,7 +42,7 @@ import { planSetup, runSetup } from './first-setup.js'
 import { lossesOf, notesOf, refuseLosses } from './losses.js'
 import { Obstacles } from './obstacles.js'
 import { refuseSmallDisk } from './refuse-small-disk.js'
-import { findTemporaryDirectory } from './watch-switch.js'
+import { backupPortTroubles, findTemporaryDirectory } from './watch-switch.js'
 
 export interface SwitchCall {
   readonly influxDir: string
@@ -92,7 +92,9 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
       (signal) => checkShards({ place: source.place, files, areLossesAccepted: false, reporter, signal }),
     ).finally(() => reporter.finish())
   }
-  return files ? notesOf(files) : []
+  // A server logs this trouble by itself.
+  const ofPort = call.isCheck ? backupPortTroubles(config).map(({ text, hint }) => `${text}; ${hint}`) : []
+  return [...(files ? notesOf(files) : []), ...ofPort]
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
@@ -209,7 +211,7 @@ async function planFill(
 async function fillDirectory(
   dataDir: string,
   { place, files }: SwitchSource,
-  { values, openInputs = [] }: LoadedConfig,
+  { values, openInputs = [], openBackupPort }: LoadedConfig,
   fill: Fill,
   { accepted }: SwitchCall,
 ): Promise<void> {
@@ -230,6 +232,7 @@ async function fillDirectory(
         hadNoFiles: files === null,
         users: userStates(files?.users ?? []),
         openInputs,
+        openBackupPort,
         areLossesAccepted: accepted === 'losses',
         finishedAtMs: Date.now(),
       })

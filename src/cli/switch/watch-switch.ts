@@ -11,6 +11,7 @@ import type { LoadedConfig } from '../../config/load-config.js'
 import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'
 import { checkLifetime } from '../../operations/switch/check-lifetime.js'
 import { findSourceChanges } from '../../operations/switch/find-source-changes.js'
+import { readRecord } from '../../operations/switch/switch-record.js'
 import { partsOf } from './find-source.js'
 
 const START_DELAY_MS_MAX = 3000
@@ -32,6 +33,13 @@ export function findTemporaryDirectory(
   return trouble === null ? [] : [trouble]
 }
 
+export function backupPortTroubles({ openBackupPort }: Pick<LoadedConfig, 'openBackupPort'>): SwitchTrouble[] {
+  if (openBackupPort === undefined) return []
+  const text = `this server lacks InfluxDB's backup port ${openBackupPort}, so influxd backup fails on other machines and in other containers`
+  const hint = 'change such jobs to hyperbyte backup --host URL --repo DIR. The first backup ends this warning'
+  return [{ code: 'backup_port_closed', severity: 'warning', text, hint }]
+}
+
 /** For `serve --check`. It also lists the accepted changes. */
 export async function checkOnce(config: LoadedConfig, influxDir: string | undefined) {
   return [
@@ -46,10 +54,16 @@ export async function watchSwitch(
   config: LoadedConfig,
   influxDir: string | undefined,
   signal: AbortSignal,
-): Promise<() => SwitchTrouble[]> {
+): Promise<(hasBackup: boolean) => SwitchTrouble[]> {
   const { 'data.dir': dataDir, 'status.accept-influxdb-changes': accepted } = config.values
   const ofDirectory = directoryTroubles(config, influxDir)
-  const ownTroubles = () => [...ofDirectory, ...findUnfinishedRestores(dataDir, 'online')]
+  // `findSourceChanges` reports a record that cannot be read.
+  const ofPort = await readRecord(dataDir).then(backupPortTroubles, () => [])
+  const ownTroubles = (hasBackup: boolean) => [
+    ...ofDirectory,
+    ...(hasBackup ? [] : ofPort),
+    ...findUnfinishedRestores(dataDir, 'online'),
+  ]
   if (accepted === 'all') return ownTroubles
   let ofSource = [COMPARING]
   const compare = async (): Promise<void> => {
@@ -66,7 +80,7 @@ export async function watchSwitch(
     setTimeout(compare, INTERVAL_MS).unref()
   }
   await Promise.race([compare(), sleep(START_DELAY_MS_MAX, null, { ref: false })])
-  return () => [...ownTroubles(), ...ofSource]
+  return (hasBackup) => [...ownTroubles(hasBackup), ...ofSource]
 }
 
 /** A new mount would hide the data that the directory has by now. */

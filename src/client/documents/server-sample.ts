@@ -134,6 +134,8 @@ const work = object({
 const node = object({
   id: text,
   address: text,
+  /** The URL of the HTTP listener as it is bound, such as `http://[::]:8086`. Empty before 0.7.0. */
+  listenUrl: text,
   /** `silent`: the node has not answered in time, but does not count as down yet. */
   state: oneOf('active', 'lagging', 'down', 'joining', 'draining', 'read-only', 'silent'),
   role: oneOf('single', 'leader', 'follower'),

@@ -202,3 +202,7 @@ export function describeInputsOff(inputs: readonly Input[]): string | null {
 function describeFaults({ kind, values, faults }: Input): string {
   return `[[${kind}]] on ${printListenAddress(values['bind-address'])} stays off: ${faults.join('; ')}`
 }
+
+export function isTcpInput(input: Input): boolean {
+  return input.kind === 'opentsdb' || (input.kind === 'graphite' && input.values.protocol === 'tcp')
+}

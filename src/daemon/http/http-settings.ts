@@ -64,7 +64,7 @@ export interface HttpSettings extends ServiceSettings {
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
   /** Absent unless the server has replaced an InfluxDB. */
-  readonly switchTroubles?: (() => readonly SwitchTrouble[]) | undefined
+  readonly switchTroubles?: ((hasBackup: boolean) => readonly SwitchTrouble[]) | undefined
   /** When the last backup of everything is older than this, or there is none, a backup is overdue; null = never. */
   readonly backupAgeMsMax: number | null
   /** 0 = any free port. */

@@ -72,6 +72,8 @@ export async function startHttpServer(services: ListenerServices, settings: Http
   ]
   const address = server.address() as AddressInfo
   const bindAddress = hostOf(address)
+  const url = `${settings.certificate === null ? 'http' : 'https'}://${bindAddress}`
+  context.status.listenUrl = url
   const unreport = engine.observe.reports.add({
     statistics: () => [
       ...serverStatistics({ engine, requests: context.metrics, bindAddress }),
@@ -79,7 +81,7 @@ export async function startHttpServer(services: ListenerServices, settings: Http
     ],
   })
   return {
-    url: `${settings.certificate === null ? 'http' : 'https'}://${bindAddress}`,
+    url,
     address,
     setCertificate: (certificate) => {
       replaceCertificate(server, certificate)

@@ -1,6 +1,6 @@
 /** Starts the listener of one section of the configuration: a socket, the parser of its protocol, and a batcher. */
 
-import type { Input, InputOf } from '../../config/inputs/load-inputs.js'
+import { type Input, type InputOf, isTcpInput } from '../../config/inputs/load-inputs.js'
 import { readInputCertificate, readPasswords, readTypes } from '../../config/inputs/read-input-files.js'
 import { printListenAddress } from '../../config/option-parsers.js'
 import type { ConfigValues } from '../../config/option-table.js'
@@ -35,7 +35,7 @@ export async function startInput(
   values: ConfigValues,
 ): Promise<RunningInput | null> {
   const { kind, values: own } = input
-  const isTcp = kind === 'opentsdb' || (kind === 'graphite' && input.values.protocol === 'tcp')
+  const isTcp = isTcpInput(input)
   const counters = services.inputs.add(kind, `${isTcp ? 'tcp' : 'udp'}://${printListenAddress(own['bind-address'])}`)
   if (input.faults.length > 0) {
     counters.fault = input.faults.join('; ')

@@ -56,6 +56,7 @@ export interface SampleSources {
 interface SampleFacts extends SampleSources {
   readonly nowMs: number
   readonly address: string
+  readonly listenUrl: string
   readonly writeLatency: HistogramSample
   readonly queryLatency: HistogramSample
   readonly slow: SlowFacts
@@ -102,6 +103,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
   return {
     id,
     address: facts.address,
+    listenUrl: facts.listenUrl,
     state: stats.isReadOnly ? 'read-only' : 'active',
     role: refusal === undefined ? 'single' : 'follower',
     version: facts.version,

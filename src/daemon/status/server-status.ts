@@ -25,6 +25,8 @@ export interface StatusSources extends SampleSources {
 }
 
 export class ServerStatus implements NodeServer {
+  /** Empty until the server listens. */
+  listenUrl = ''
   readonly #sources: StatusSources
   readonly #facts: ProcessFacts
   readonly #growth = new GrowthHistory()
@@ -94,7 +96,7 @@ export class ServerStatus implements NodeServer {
       backupAgeMsMax,
       requestCounts: requests.counts,
       inputs: this.#sources.inputs,
-      switchTroubles: this.#sources.switchTroubles?.() ?? [],
+      switchTroubles: this.#sources.switchTroubles?.(this.#sources.engine.backups.list().length > 0) ?? [],
       clients,
       cluster,
       refusal: this.#sources.cluster?.refusalOf('writes') ?? null,
@@ -110,7 +112,15 @@ export class ServerStatus implements NodeServer {
       readHistogram(requests.writeLatency.histogram),
       readHistogram(requests.queryLatency.histogram),
     ])
-    const measured = { nowMs, address, slow, writeLatency, queryLatency, growth: this.#growth }
+    const measured = {
+      nowMs,
+      address,
+      listenUrl: this.listenUrl,
+      slow,
+      writeLatency,
+      queryLatency,
+      growth: this.#growth,
+    }
     return buildSample({ ...this.#sources, ...measured, refusal: cluster?.refusalOf('writes') })
   }
 

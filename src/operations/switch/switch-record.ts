@@ -34,6 +34,8 @@ export interface SwitchRecord {
   readonly users?: Readonly<Record<string, string>>
   /** See `applyConsent`. */
   readonly openInputs?: readonly string[]
+  /** The address at which other machines could take backups of InfluxDB. */
+  readonly openBackupPort?: string
   readonly areLossesAccepted?: boolean
   /** The end of the copy, or the time of a later check that has passed. */
   readonly finishedAtMs?: number

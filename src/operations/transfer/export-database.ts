@@ -43,6 +43,8 @@ export interface ExportOptions {
   readonly isDaily: boolean
   /** null: stdout. */
   readonly directory: string | null
+  /** Gets the rows of a text format in place of stdout. The caller writes the headings, and ends the file. */
+  readonly sharedFile?: OutputFile
   /** Keep files that exist, and go on with the others. */
   readonly isResumed: boolean
   readonly tempDir: string
@@ -273,10 +275,11 @@ async function openOutput(table: TableFields, path: string | null, options: Expo
 
 function openText(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals): Output {
   const formatter = FORMATTERS[options.format as TextFormat](table)
-  const file = new OutputFile(path, options.isCompressed)
+  const ownFile = options.sharedFile ? null : new OutputFile(path, options.isCompressed)
+  const file = ownFile ?? options.sharedFile!
   let isBegun = false
   const begin = async () => {
-    if (!isBegun) await file.write(formatter.heading)
+    if (!isBegun) await ownFile?.write(formatter.heading)
     isBegun = true
   }
   return {
@@ -289,10 +292,10 @@ function openText(table: TableFields, path: string | null, options: ExportOption
     },
     finish: async () => {
       await begin()
-      await file.finish()
+      await ownFile?.finish()
       totals.formulaCount += formatter.formulaCount ?? 0
     },
-    abandon: () => file.abandon(),
+    abandon: async () => await ownFile?.abandon(),
   }
 }
 

@@ -33,12 +33,13 @@ export async function* measure(
 }
 
 async function sampleAnyHost(source: SampleSource, waitMs: number): Promise<HeardSample> {
-  const first = source.host
+  const asked = new Set<string>()
   for (;;) {
+    asked.add(source.host)
     try {
       return await source.sample(waitMs)
     } catch (error) {
-      if (source.host === first) throw error
+      if (asked.has(source.host)) throw error
     }
   }
 }

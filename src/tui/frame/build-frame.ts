@@ -4,12 +4,13 @@
  * charts, and the table last.
  */
 
+import { isBlind } from '../model/freshness.js'
 import type { TopState } from '../model/top-state.js'
 import { cutLine, type Line, lineOf, span, toned, wrap } from '../text/line.js'
 import type { Panel } from '../views/view.js'
 import { missingText, type ShownTable, shownTable, VIEWS } from '../views/views.js'
 import { footLine } from './foot-line.js'
-import { crumbLine, headerLine, isStale, type Tab, tabLine } from './head-lines.js'
+import { crumbLine, headerLine, type Tab, tabLine } from './head-lines.js'
 import { helpLines } from './help-lines.js'
 import { type PlacedColumn, type TableWindow, tableLines } from './table-lines.js'
 
@@ -76,7 +77,7 @@ function bodyOf(state: TopState, width: number, height: number): Body {
   const missing = missingText(state)
   if (missing !== null) return textBody([[], ...wrap(missing, width - 2).map((text) => lineOf(` ${text}`))], height)
   const body = viewBody(state, width, height)
-  const isDimmed = state.connection.kind !== 'live' || isStale(state)
+  const isDimmed = isBlind(state)
   return isDimmed && state.replay === null ? { ...body, lines: body.lines.map((line) => toned(line, 'dim')) } : body
 }
 

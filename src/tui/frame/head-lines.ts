@@ -1,18 +1,12 @@
 /** The first lines of every frame: the server, its health, the age of the sample, and the tabs. */
 
+import { isStale } from '../model/freshness.js'
 import { refreshName } from '../model/palette.js'
 import type { TopState } from '../model/top-state.js'
 import { INFLUXDB_VIEWS, keyOfView, VIEW_IDS, VIEW_TITLES, type ViewId } from '../model/view-id.js'
 import { clean, cut, cutLine, type Line, lineOf, lineWidth, type Span, span, spread } from '../text/line.js'
 import { markOf } from '../text/state-mark.js'
 import { lookOf } from '../views/views.js'
-
-/** After so many missing samples the frame is marked as old. */
-const MISSED_MAX = 3
-
-export function isStale({ nowMs, sampledAtMs, settings, sample, replay }: TopState): boolean {
-  return sample !== null && replay === null && nowMs - sampledAtMs > MISSED_MAX * settings.refreshMs + 1000
-}
 
 export function headerLine(state: TopState, width: number): Line {
   const { sample, settings, nowMs } = state
@@ -77,6 +71,7 @@ function statusSpans(state: TopState): Span[] {
   }
   if (connection.kind === 'denied') return [span(`✗ DENIED: ${clean(connection.reason)}`, 'critical')]
   if (sample === null) return [span('◌ connecting', 'dim')]
+  if (isStale(state)) return [span('▲ NO ANSWER', 'warning')]
   const { sign, tone } = markOf(health.word)
   const word = health.word === 'healthy' ? 'healthy' : health.word.toUpperCase()
   const spans = [span(`${sign} ${word}`, tone), ...(health.reason === '' ? [] : [span(` (${health.reason})`, tone)])]

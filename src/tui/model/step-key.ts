@@ -6,6 +6,7 @@
 import { buildFrame } from '../frame/build-frame.js'
 import { lookOf, type ShownTable, shownTable, VIEWS } from '../views/views.js'
 import { type Effect, NOTICE_MS, only, type Step } from './effect.js'
+import { BLIND_TEXT, isBlind } from './freshness.js'
 import { WINDOWS_MS } from './history.js'
 import type { Key } from './key.js'
 import { CHART_NAMES, completions, WINDOW_NAMES } from './palette.js'
@@ -181,7 +182,7 @@ function nextWindow(state: TopState): Step {
 
 function nextAttention(state: TopState): Step {
   const { attention } = state
-  if (attention.length === 0) return notice(state, 'nothing needs attention')
+  if (attention.length === 0) return notice(state, isBlind(state) ? BLIND_TEXT : 'nothing needs attention')
   const attentionIndex = (state.attentionIndex + 1) % attention.length
   const { view, rowId, text } = attention[attentionIndex]
   const shown = setLook({ ...state, view, crumbs: [], attentionIndex }, rowId === '' ? {} : { selectedId: rowId })

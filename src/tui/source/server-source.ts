@@ -1,11 +1,13 @@
 /**
  * Gets samples from a running server. Each host has its own connection, so that a slow or dead host does not delay the
- * others. After a failure the next host is asked. A server without our API is asked as an InfluxDB 1.x.
+ * others. After a failure the next host is asked: first the named ones, then the other nodes of their cluster.
+ * A server without our API is asked as an InfluxDB 1.x.
  */
 
 import { ClientError } from '../../client/client-error.js'
 import type { VerdictFacts } from '../../client/documents/debug-documents.js'
 import {
+  type NodeSample,
   readColumnList,
   readMeasurementList,
   readServerSample,
@@ -17,6 +19,7 @@ import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { DetailAnswer, DetailRequest, ServerAction } from '../model/top-state.js'
 import { sampleInfluxdb } from './influxdb-sample.js'
 import type { HeardSample, SampleSource } from './sample-source.js'
+import { spareHostOf } from './spare-hosts.js'
 
 const SAMPLE_PATH = '/api/v1/top'
 
@@ -25,23 +28,26 @@ export class ServerSource implements SampleSource {
   readonly #clients = new Map<string, HttpClient>()
   /** Hosts that answered without our API. */
   readonly #others = new Set<string>()
-  #hostIndex = 0
+  /** The members of the cluster, each as it was when it last told its URL. */
+  #members: readonly NodeSample[] = []
   #isClosed = false
+  host: string
 
   constructor(options: ClientOptions) {
     this.#options = options
-  }
-
-  get host(): string {
-    return this.#options.hosts[this.#hostIndex]
+    this.host = options.hosts[0]
   }
 
   async sample(waitMs: number): Promise<HeardSample> {
     const { host } = this
     try {
-      return { sample: await within(waitMs, host, this.#sampleOf(host)), host }
+      const sample = await within(waitMs, host, this.#sampleOf(host))
+      this.#learnMembers(host, sample)
+      return { sample, host }
     } catch (error) {
-      this.#hostIndex = (this.#hostIndex + 1) % this.#options.hosts.length
+      const spares = this.#members.flatMap((node) => spareHostOf(node, this.#options) ?? [])
+      const hosts = [...new Set([...this.#options.hosts, ...spares])]
+      this.host = hosts[(hosts.indexOf(host) + 1) % hosts.length]
       throw error
     }
   }
@@ -86,12 +92,25 @@ export class ServerSource implements SampleSource {
     }
     for (const client of this.#clients.values()) void client.close()
     this.#clients.clear()
+    // A spare host that was safe without a login may not be safe with one.
+    if (!this.#options.hosts.includes(this.host)) this.host = this.#options.hosts[0]
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     // Do not wait for running requests, because one that hangs would delay the exit.
     await Promise.all([...this.#clients.values()].map((client) => client.abandon()))
+  }
+
+  #learnMembers(host: string, { nodes }: ServerSample): void {
+    const known = (node: NodeSample) =>
+      this.#members.find(({ id, address }) => id === node.id && address === node.address)
+    if (!this.#options.hosts.includes(host) && !nodes.some(known)) {
+      throw new ClientError('unexpected', `${host} is not a node of this cluster`)
+    }
+    this.#members = nodes
+      .filter(({ role }) => role !== 'single')
+      .map((node) => (node.listenUrl === '' ? (known(node) ?? node) : node))
   }
 
   async #sampleOf(host: string): Promise<ServerSample> {

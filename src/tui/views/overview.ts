@@ -7,6 +7,7 @@ import {
   type NodeSample,
   type ServerSample,
 } from '../../client/documents/server-sample.js'
+import { BLIND_TEXT, isBlind } from '../model/freshness.js'
 import { valuesOf } from '../model/history.js'
 import { eventsOf } from '../model/node-work.js'
 import { NO_RATES } from '../model/rates.js'
@@ -152,7 +153,8 @@ function chartSummary(state: TopState, width: number): Line {
 
 function attentionPanel(state: TopState, width: number): Panel {
   const lines: Line[] = [[], lineOf(span(' ATTENTION', 'dim'))]
-  if (state.attention.length === 0) lines.push(lineOf(' ', span('✓', 'ok'), ' nothing needs attention'))
+  if (isBlind(state)) lines.push(lineOf(' ', span('▲', 'warning'), ' ', cut(BLIND_TEXT, Math.max(1, width - 4))))
+  else if (state.attention.length === 0) lines.push(lineOf(' ', span('✓', 'ok'), ' nothing needs attention'))
   state.attention.forEach(({ severity, text }, i) => {
     const { sign, tone } = markOf(severity)
     const marker = i === state.attentionIndex ? '▸' : ' '
