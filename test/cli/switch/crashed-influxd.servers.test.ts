@@ -11,8 +11,8 @@ import { repetitions } from '../../support/repetitions.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 
 const TSI1 = { INFLUXDB_DATA_INDEX_VERSION: 'tsi1', INFLUXDB_EXP_TSI_PARTITIONS: '2' }
-/** Each partition then logs more than influxd's buffer of 4 KiB, so a kill can cut an entry. */
-const SERIES_COUNT = 1200
+/** influxd writes its log in blocks of 4 KiB. Only a batch of many blocks lasts long enough for a kill to cut an entry. */
+const LONG_BATCH = 40_000
 /** The kill follows a write to one of these folders. */
 const WATCHED = ['data/db/autogen/1/index/0', 'wal/db/autogen/1', 'data/db/autogen/1/index/1', 'data/db/_series/03']
 
@@ -34,12 +34,14 @@ async function crash(old: OldServer, round: number): Promise<void> {
   await add(200)
   if (round % 3 === 1) await old.backup(join(old.folder, '../backup'), '-portable')
   await drop(0)
+  const watched = WATCHED[Math.floor(round / 2) % WATCHED.length]
   let killed: Promise<unknown> | undefined
-  const watcher = watch(join(old.folder, WATCHED[Math.floor(round / 2) % WATCHED.length]), () => {
+  const watcher = watch(join(old.folder, watched), () => {
     killed ??= server.kill()
   })
   try {
-    for (let step = round; killed === undefined; step++) await (step % 2 === 0 ? add(SERIES_COUNT) : drop(step))
+    for (let step = round; killed === undefined; step++)
+      await (step % 2 === 0 ? add(step === round && watched.includes('index') ? LONG_BATCH : 1200) : drop(step))
   } catch (error) {
     if (killed === undefined) throw error
   } finally {
