@@ -95,7 +95,20 @@ export { decodeBytes } from './line-protocol/decode-bytes.js'
 export { unescapeName } from './line-protocol/parse-fields.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
+export {
+  aliasesOf,
+  type Bucket as NamedBucket,
+  bucketIdOf,
+  findBucket,
+  findBucketById,
+  idOfBucketName,
+  isAlias,
+  listBuckets,
+  ORGANIZATION_ID,
+  placeOfBucket,
+} from './metadata/buckets.js'
 export type {
+  BucketAlias,
   Database,
   MetaCommand,
   MetaState,
@@ -111,6 +124,7 @@ export {
   EMPTY_META_STATE,
   GONE_NODES_LEVEL,
   hasAdmin,
+  JWT_TOLERANCE_MS,
 } from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { COPIES_DATABASE } from './metadata/repair.js'
@@ -123,6 +137,7 @@ export {
   type ScramVerifier,
 } from './metadata/scram-verifier.js'
 export { decodeSeriesKey } from './metadata/series/series-key.js'
+export { isSetupAllowed, requireSetupAllowed } from './metadata/setup.js'
 export { findToken, hasToken } from './metadata/tokens.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
@@ -143,6 +158,7 @@ export type { WriteFormat, WriteOutcome, WriteRequest } from './ports/write-requ
 export type { Catalog, QueryAuthorizer, QueryLimits, QueryObserver, QueryRequest } from './query/catalog.js'
 export { selectOver } from './query/continuous/due-statement.js'
 export { type PastQuery, readPastQuery } from './query/continuous/past-query.js'
+export { planBucket } from './query/ddl/plan-database-change.js'
 export { groupWindow } from './query/plan/group-window.js'
 export type { QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
 export { RestoredBuckets } from './query/rollups/restored-buckets.js'

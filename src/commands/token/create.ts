@@ -12,9 +12,10 @@ export default class TokenCreate extends BaseCommand {
   static override summary = 'Create a token that can do only what you allow'
   static override description =
     `Prints the token's value. Save it now, because the server keeps only a hash. With several names, each line has a name and its value.
-Clients send "Authorization: Token VALUE", or use the token's name as user and its value as password.
+Clients send "Authorization: Token VALUE", or use the value as the password of any user name.
 
 append:DB writes points, and cannot read or delete them. read:DB queries. write:DB writes and deletes.
+read-all and write-all cover all databases, also later ones. admin allows everything.
 monitor is for /metrics, top --readonly and debug status. backup takes backups, and so reads everything.
 
 EXIT CODES
@@ -33,7 +34,8 @@ EXIT CODES
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'SCOPE',
-      summary: 'append:DB, read:DB, write:DB, monitor or backup; repeat it for several scopes.',
+      summary:
+        'append:DB, read:DB, write:DB, read-all, write-all, monitor, backup or admin; repeat it for several scopes.',
     }),
     expires: Flags.custom<number>({ parse: parseDurationFlag })({
       helpValue: 'DURATION',

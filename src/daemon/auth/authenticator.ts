@@ -23,7 +23,7 @@ import { CheckedPasswords } from './checked-passwords.js'
 import { FailureThrottle } from './failure-throttle.js'
 import { type Identity, isExpired } from './identity.js'
 import { type Credentials, readCredentials } from './read-credentials.js'
-import { hashTokenValue, isTokenValue } from './token-value.js'
+import { hashTokenValue, isShortToken, isTokenValue } from './token-value.js'
 import { SECRET_BYTES_MIN, verifyJwt } from './verify-jwt.js'
 
 export type Authentication =
@@ -50,6 +50,7 @@ export interface AuthenticationRequest {
 }
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }
+export const UNPARSED: Authentication = { kind: 'refused', text: 'unable to parse authentication credentials' }
 const FAILED: Authentication = { kind: 'refused', text: 'authorization failed' }
 const UNKNOWN_TOKEN: Authentication = { kind: 'refused', text: 'the token is unknown or revoked' }
 const UNCHECKED: Authentication = {
@@ -89,7 +90,7 @@ export class Authenticator {
     const credentials = readCredentials(request.authorization, request.params)
     switch (credentials.kind) {
       case 'none':
-        return { kind: 'refused', text: 'unable to parse authentication credentials' }
+        return UNPARSED
       case 'bearer':
       case 'token':
         return this.#checkToken(credentials, request.address, meta)
@@ -107,31 +108,54 @@ export class Authenticator {
     address: string,
     isRight: (user: User | undefined) => boolean,
   ): Promise<Authentication> {
+    return await this.#checkThrottled(username, address, () => {
+      const user = this.#userOf(username)
+      return isRight(user) && user !== undefined ? { kind: 'user', user } : FAILED
+    })
+  }
+
+  /** Waits for the throttle, and then calls `check`. `FAILED` counts as a wrong guess. */
+  async #checkThrottled(username: string, address: string, check: () => Authentication): Promise<Authentication> {
     const startMs = performance.now()
     for (;;) {
       const waitMs = this.#throttle.waitMs(address, username, performance.now())
       if (waitMs === 0) break
       if (!(await waitPatiently(waitMs, startMs))) return UNCHECKED
     }
-    const user = this.#userOf(username)
-    if (isRight(user) && user !== undefined) return { kind: 'user', user }
-    this.#throttle.fail(address, username, performance.now())
-    return FAILED
+    const outcome = check()
+    if (outcome === FAILED) this.#throttle.fail(address, username, performance.now())
+    return outcome
   }
 
-  /** A right token never waits for the throttle: it cannot be guessed, and a whole fleet may share one address. */
+  /** A right token waits for the throttle only if it is short. A long one cannot be guessed, and a whole fleet may share one address. */
   #checkToken({ kind, token: value }: Extract<Credentials, { token: string }>, address: string, meta: MetaState) {
-    const token = findToken(meta, hashTokenValue(value))
-    if (token !== undefined) return admitToken(token)
-    if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value, meta)
+    if (!isShortToken(value) || meta.tokens === undefined) {
+      const found = this.#lookUp(value)
+      if (found !== null) return found
+      if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value, meta)
+      if (!isTokenValue(value)) return UNPARSED
+    }
     const fingerprint = this.#checked.fingerprintOf('', value, '')
-    return this.#checked.isWrong(fingerprint) ? UNKNOWN_TOKEN : this.#refuseToken(fingerprint, address)
+    // A repeated value is no further guess, and its token may exist by now.
+    if (this.#checked.isWrong(fingerprint)) return this.#lookUp(value) ?? UNKNOWN_TOKEN
+    return this.#checkGuess(value, fingerprint, address)
   }
 
-  async #refuseToken(fingerprint: string, address: string): Promise<Authentication> {
-    if ((await this.checkProof('', address, () => false)) === UNCHECKED) return UNCHECKED
+  async #checkGuess(value: string, fingerprint: string, address: string): Promise<Authentication> {
+    const outcome = await this.#checkThrottled('', address, () => this.#lookUp(value) ?? FAILED)
+    if (outcome !== FAILED) return outcome
     this.#checked.addWrong(fingerprint)
     return UNKNOWN_TOKEN
+  }
+
+  #lookUp(value: string): Authentication | null {
+    const token = findToken(this.#options.meta(), hashTokenValue(value))
+    return token === undefined ? null : admitToken(token)
+  }
+
+  /** As in InfluxDB 2.x, a token is a password for any name. A chosen token with a colon looks like a name and a password. */
+  #asToken(username: string, password: string): Authentication {
+    return this.#lookUp(password) ?? this.#lookUp(`${username}:${password}`) ?? FAILED
   }
 
   #checkJwt(token: string, meta: MetaState): Authentication {
@@ -146,11 +170,11 @@ export class Authenticator {
   }
 
   #checkPassword(credentials: Password, address: string): Authentication | Promise<Authentication> {
-    if (credentials.username === '') return { kind: 'refused', text: 'username required' }
-    if (this.#userOf(credentials.username) === undefined) {
-      const token = findToken(this.#options.meta(), hashTokenValue(credentials.password))
-      if (token?.name === credentials.username) return admitToken(token)
-    }
+    const { username, password } = credentials
+    // A user's own password comes first.
+    const found = this.#userOf(username) !== undefined || isShortToken(password) ? null : this.#lookUp(password)
+    if (found !== null) return found
+    if (username === '') return { kind: 'refused', text: 'username required' }
     return this.#known(credentials) ?? this.#verifyOnce(credentials, address)
   }
 
@@ -159,7 +183,7 @@ export class Authenticator {
     const user = this.#userOf(username)
     const fingerprint = this.#checked.fingerprintOf(username, password, hashOf(user))
     if (user !== undefined && this.#checked.isRight(username, fingerprint)) return this.#admit(user, password)
-    return this.#checked.isWrong(fingerprint) ? FAILED : null
+    return this.#checked.isWrong(fingerprint) ? this.#asToken(username, password) : null
   }
 
   /** A client that sends its request again shares its first place in the queue, and does not wait for the logins in between. */
@@ -206,9 +230,10 @@ export class Authenticator {
     const isRight = await this.#options.verify(password, storedHash)
     if (user === undefined || !isRight) {
       for (const decoy of otherDecoys(storedHash, this.#options.meta())) await this.#options.verify(password, decoy)
-      this.#throttle.fail(address, username, performance.now())
+      const outcome = this.#asToken(username, password)
+      if (outcome === FAILED) this.#throttle.fail(address, username, performance.now())
       this.#checked.addWrong(fingerprint)
-      return FAILED
+      return outcome
     }
     this.#checked.addRight(user.name, fingerprint)
     return this.#admit(user, password)

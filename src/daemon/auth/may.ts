@@ -32,6 +32,7 @@ export function may(identity: Identity, action: ServerAction): boolean
 export function may(identity: Identity, action: DatabaseAction, database: string, meta: MetaState): boolean
 export function may(identity: Identity, action: ServerAction | DatabaseAction, database = '', meta?: MetaState) {
   if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return true
+  if (identity.kind === 'token' && identity.token.scopes.includes('admin')) return true
   if (isOfServer(action)) {
     const { users, scopes }: Rule = SERVER_ACTIONS[action]
     if (identity.kind !== 'token') return users === 'all'
@@ -62,5 +63,7 @@ function isGranted({ grants }: User, action: DatabaseAction, database: string): 
 }
 
 function isInScope({ scopes }: Token, action: DatabaseAction, database: string): boolean {
-  return DATABASE_ACTIONS[action].scopes.some((kind) => scopes.includes(`${kind}:${database}`))
+  return DATABASE_ACTIONS[action].scopes.some(
+    (kind) => scopes.includes(`${kind}:${database}`) || (kind !== 'append' && scopes.includes(`${kind}-all`)),
+  )
 }

@@ -24,10 +24,12 @@ export function readCredentials(authorization: string | undefined, params: Param
   switch (scheme) {
     case 'Bearer':
       return value === '' || value.includes(' ') ? { kind: 'none' } : { kind: 'bearer', token: value }
-    case 'Token':
+    case 'Token': {
       if (isTokenValue(value.trimStart())) return { kind: 'token', token: value.trimStart() }
       // Node gives a header as one character for each byte.
-      return splitPair(Buffer.from(value.replace(/^[ \t]+/, ''), 'latin1'))
+      const bytes = Buffer.from(value.replace(/^[ \t]+/, ''), 'latin1')
+      return bytes.length === 0 || bytes.includes(':') ? splitPair(bytes) : { kind: 'token', token: decodeLogin(bytes) }
+    }
     default:
       return scheme.toLowerCase() === 'basic' ? readBasic(value) : { kind: 'none' }
   }

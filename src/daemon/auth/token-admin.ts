@@ -12,7 +12,7 @@ import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
 
 /** A name is also a user name of Basic authentication, so it has no colon. */
 const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
-const SCOPE = /^(?:monitor|backup|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
+const SCOPE = /^(?:monitor|backup|admin|read-all|write-all|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
 const SHA256 = /^[A-Za-z0-9+/]{43}=$/
 /** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
 const SCOPES_CHARACTERS_MAX = 1000
@@ -63,7 +63,7 @@ function checkOrder({ names, scopes, expires_in_s: lifeS, value, hashes, ...rest
   if (names.length > NAME_COUNT_MAX) return `create at most ${NAME_COUNT_MAX} tokens at once`
   if (new Set(names).size < names.length) return 'a name is given twice'
   if (!isListOf(SCOPE, scopes)) {
-    return 'each scope must be append:DATABASE, read:DATABASE, write:DATABASE, monitor or backup, without a retention policy'
+    return 'each scope must be append:DATABASE, read:DATABASE, write:DATABASE, read-all, write-all, monitor, backup or admin, without a retention policy'
   }
   if (scopes.join().length > SCOPES_CHARACTERS_MAX) {
     return `the scopes of a token can have at most ${SCOPES_CHARACTERS_MAX} characters`

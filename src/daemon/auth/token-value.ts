@@ -11,6 +11,11 @@ export function isTokenValue(text: string): boolean {
   return /^[!-9;-~]{32,1024}$/.test(text)
 }
 
+/** Only the setup and InfluxDB 2.x make such tokens. They may be guessed, like passwords. */
+export function isShortToken(value: string): boolean {
+  return value.length < 32
+}
+
 export function hashTokenValue(value: string): string {
   return hash('sha256', value, 'base64')
 }

@@ -8,6 +8,7 @@ import type { ServerResponse } from 'node:http'
 import { promisify } from 'node:util'
 import type { EngineLog } from '../../engine/index.js'
 import { readCredentials } from '../auth/read-credentials.js'
+import { REDACTED } from '../clients/harmless-text.js'
 import type { Use } from '../clients/refusal.js'
 import { OnceAMinute } from '../once-a-minute.js'
 import { openStderr } from '../open-log.js'
@@ -46,7 +47,7 @@ export class AccessLog {
   }
 
   /** Call it before the answer begins. The line is written when the answer has ended. */
-  watch(exchange: Exchange, use: Use): void {
+  watch(exchange: Exchange, use: Use, isToken: (text: string) => boolean): void {
     if (use === 'write' && this.#settings.isWriteSuppressed) return
     const { req, res, params } = exchange
     const { headers } = req
@@ -56,13 +57,17 @@ export class AccessLog {
       const status = res.headersSent ? res.statusCode : CLIENT_LEFT
       if (!this.#isWanted(status)) return
       const credentials = readCredentials(headers.authorization, params)
+      const user = credentials.kind === 'password' ? credentials.username : exchange.user
+      const target = req.url ?? ''
       const line = formatAccessLine({
         address: plainAddress(req.socket.remoteAddress),
         forwardedFor: String(headers['x-forwarded-for'] ?? ''),
-        user: credentials.kind === 'password' ? credentials.username : exchange.user,
+        user: isToken(user) ? REDACTED : user,
         start,
         method: req.method ?? '',
-        target: req.url ?? '',
+        target: isToken(exchange.param('u'))
+          ? target.replace(/([?&;]u=)[^&]*/g, `$1${encodeURIComponent(REDACTED)}`)
+          : target,
         httpVersion: req.httpVersion,
         status,
         bodyBytes: sent.byteCount,

@@ -3,11 +3,13 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { HyperbyteError, hasToken } from '../../engine/index.js'
-import type { Authentication } from '../auth/authenticator.js'
+import { findToken, HyperbyteError, hasToken } from '../../engine/index.js'
+import { type Authentication, UNPARSED } from '../auth/authenticator.js'
 import { type Identity, nameOf } from '../auth/identity.js'
 import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { readCredentials } from '../auth/read-credentials.js'
+import { hashTokenValue } from '../auth/token-value.js'
+import { REDACTED } from '../clients/harmless-text.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
 import { Exchange } from './exchange.js'
@@ -32,7 +34,7 @@ export function handleRequest(
   exchange.isLastOnConnection = isClosing
   const route = findRoute(path)
   const method = req.method ?? ''
-  context.settings.accessLog?.watch(exchange, routeUse(route))
+  context.settings.accessLog?.watch(exchange, routeUse(route), (text) => isStoredToken(context, text))
   if (refuseMisdirected(context.settings.cluster, exchange)) return
   if (wantsFrontPage(exchange)) serveFrontPage(exchange)
   else if (route === undefined || !route.methods.includes(method)) refuseUnrouted(context, exchange, route)
@@ -169,7 +171,8 @@ function refuseLogin(context: ServerContext, exchange: Exchange, failure: Exclud
   const { kind, text } = failure
   const { authorization } = exchange.req.headers
   const credentials = readCredentials(authorization, exchange.params)
-  if (credentials.kind === 'password') exchange.user = credentials.username
+  if (credentials.kind === 'password')
+    exchange.user = isStoredToken(context, credentials.username) ? REDACTED : credentials.username
   if (kind === 'unchecked') {
     refuseUnread(exchange, 503, text)
     return
@@ -180,11 +183,17 @@ function refuseLogin(context: ServerContext, exchange: Exchange, failure: Exclud
   const reasons = {
     none: authorization === undefined ? 'no credentials' : UNREADABLE_HEADER,
     bearer: text,
-    token: text,
+    token: failure === UNPARSED ? UNREADABLE_HEADER : text,
     password: meta.users.has(exchange.user) || hasToken(meta, exchange.user) ? 'wrong password' : 'unknown user',
   }
   exchange.refusal = { cause: 'login', reason: failure.name ? text : reasons[credentials.kind] }
   refuseUnread(exchange, 401, text)
+}
+
+/** A misconfigured client may send its token in place of a name. Only the hash identifies a value that a user has chosen. */
+function isStoredToken({ engine }: ServerContext, text: string): boolean {
+  const { meta } = engine.catalog
+  return meta.tokens !== undefined && findToken(meta, hashTokenValue(text)) !== undefined
 }
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }

@@ -3,12 +3,14 @@
  * says when credentials are required: never, always, or only when monitoring or pings are protected.
  */
 
+import { ALIASES_PATH } from '../../client/documents/alias-documents.js'
 import { HASHES_PATH } from '../../client/documents/hash-documents.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
 import type { Identity } from '../auth/identity.js'
 import type { ServerAction } from '../auth/may.js'
 import type { Exchange } from './exchange.js'
 import type { HttpSettings } from './http-settings.js'
+import { serveAliases } from './routes/aliases.js'
 import { serveBackups } from './routes/backups.js'
 import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { serveChanges } from './routes/changes.js'
@@ -206,6 +208,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/cluster', CLUSTER],
   ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
   [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
+  [ALIASES_PATH, api(({ req }) => (req.method === 'GET' ? 'query' : 'admin'), ['GET', 'POST'], serveAliases)],
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],
   ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],

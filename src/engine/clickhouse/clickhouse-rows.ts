@@ -39,6 +39,7 @@ const TICK_MS = 1000
 const STALE_MS = 2000
 
 const USER_COMMANDS: readonly MetaCommand['kind'][] = [
+  'set-up',
   'create-user',
   'drop-user',
   'set-password',
@@ -269,7 +270,8 @@ export class ClickHouseRows implements RowStore, SharedNames {
    */
   async #applyMeta(command: MetaCommand): Promise<void> {
     if (this.#meta.fault !== null) throw new HyperbyteError('unavailable', this.#meta.fault)
-    if (command.kind === 'create-database' && this.#meta.revision < 0) await this.#meta.save()
+    const isNewDatabase = command.kind === 'create-database' || command.kind === 'set-up'
+    if (isNewDatabase && this.#meta.revision < 0) await this.#meta.save()
     const isOfUsers = USER_COMMANDS.includes(command.kind)
     if (isOfUsers) this.checkReadable()
     await this.#changes.propose(this.#withPolicyId(command))
@@ -280,7 +282,8 @@ export class ClickHouseRows implements RowStore, SharedNames {
   }
 
   #withPolicyId(command: MetaCommand): MetaCommand {
-    if (command.kind !== 'create-database' && command.kind !== 'create-retention-policy') return command
+    if (command.kind !== 'create-database' && command.kind !== 'create-retention-policy' && command.kind !== 'set-up')
+      return command
     const id = makePolicyId(command.policy, this.#state.options.randomBytes(8))
     return { ...command, policy: { ...command.policy, id } }
   }

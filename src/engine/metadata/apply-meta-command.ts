@@ -4,6 +4,7 @@ import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Privilege } from '../influxql/ast.js'
 import { withNote } from './backup-note.js'
+import { refuseAliasName, withAlias } from './buckets.js'
 import { nextClickHouseState } from './clickhouse-state.js'
 import { withPolicyChange, withViewChange } from './materialized-view.js'
 import {
@@ -22,6 +23,7 @@ import {
 import type { RepairCommand } from './repair.js'
 import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
+import { requireSetupAllowed, stepsOfSetup } from './setup.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
 import { hasToken, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
@@ -56,6 +58,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
   switch (command.kind) {
     case 'create-database':
       if (databases.has(command.name)) throw new HyperbyteError('conflict', `database already exists: ${command.name}`)
+      for (const name of [command.name, `${command.name}/${command.policy.name}`]) refuseAliasName(state, name)
       databases = withEntry(databases, command.name, {
         name: command.name,
         retentionPolicies: [command.policy],
@@ -102,6 +105,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'alter-retention-policy':
     case 'drop-retention-policy': {
       const before = requireDatabase(databases, command.database)
+      if (command.kind === 'create-retention-policy') refuseAliasName(state, `${before.name}/${command.policy.name}`)
       databases = withEntry(databases, command.database, withPolicyChange(before, withChange(before, command)))
       break
     }
@@ -117,6 +121,11 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       )
       break
     }
+    case 'set-alias':
+      return withAlias(state, command)
+    case 'set-up':
+      requireSetupAllowed(state)
+      return stepsOfSetup(command).reduce(withCommand, state)
     case 'create-tokens':
     case 'revoke-token':
       return withTokenCommand(state, command)
@@ -185,7 +194,11 @@ function withChange(database: Database, command: DatabaseCommand): Database {
         ...database,
         retentionPolicies: policies.map((policy) =>
           policy.name === command.policy.name
-            ? { ...command.policy, ...(policy.id !== undefined && { id: policy.id }) }
+            ? {
+                ...command.policy,
+                ...(policy.id !== undefined && { id: policy.id }),
+                ...(policy.alias && { alias: policy.alias }),
+              }
             : policy,
         ),
         defaultRetentionPolicy: command.isDefault ? command.policy.name : database.defaultRetentionPolicy,

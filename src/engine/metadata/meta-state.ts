@@ -28,6 +28,14 @@ export interface RetentionPolicy extends ShardDurations {
   /** A write refuses points that are further in the future, or in the past, than these limits. Absent: no limit. */
   readonly futureLimitNs?: bigint
   readonly pastLimitNs?: bigint
+  readonly alias?: BucketAlias
+}
+
+/** The name and ID under which clients of InfluxDB 2.x know a policy. */
+export interface BucketAlias {
+  readonly name: string
+  /** 16 hexadecimal digits. */
+  readonly id: string
 }
 
 export interface Database {
@@ -81,7 +89,13 @@ export interface User {
   readonly jwtsAfterMs?: number
 }
 
-export type Scope = `${'append' | 'read' | 'write'}:${string}` | 'monitor' | 'backup'
+export type Scope =
+  | `${'append' | 'read' | 'write'}:${string}`
+  | 'read-all'
+  | 'write-all'
+  | 'admin'
+  | 'monitor'
+  | 'backup'
 
 export interface Token {
   readonly name: string
@@ -103,6 +117,8 @@ export interface MetaState {
   readonly droppedUsers?: readonly { readonly name: string; readonly atMs: number }[]
   /** In order of creation; absent: none. */
   readonly tokens?: readonly Token[]
+  /** A policy has, or once had, an alias. Without this, no lookup searches for one. */
+  readonly hasHadAliases?: true
   /** Only in a cluster, ascending. */
   readonly removals?: readonly RowRemoval[]
   /** Removals up to this index are no longer in `removals`, so no record comes in whose writer did not know of them. */
@@ -171,6 +187,8 @@ export const DIGEST_TREE_LEVEL = 8
 export const TOKENS_LEVEL = 8
 /** From this level on, a node's registry may store the changed parts of the metadata under their own keys. */
 export const METADATA_PARTS_LEVEL = 9
+/** From this level on, nodes know aliases, the setup, short tokens, and the scopes `read-all`, `write-all` and `admin`. */
+export const ALIASES_LEVEL = 9
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
@@ -239,8 +257,27 @@ type Change =
     }
   | ViewCommand
   | RepairCommand
+  | SetAlias
+  | SetUp
   | TokenCommand
   | UserCommand
+
+export interface SetAlias {
+  readonly kind: 'set-alias'
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly alias: BucketAlias
+}
+
+/** Creates the first admin, token and database at once. `name` is that of the database. */
+export interface SetUp {
+  readonly kind: 'set-up'
+  readonly name: string
+  readonly policy: RetentionPolicy
+  readonly alias: BucketAlias
+  readonly admin: Pick<User, 'name' | 'passwordHash' | 'jwtsAfterMs'>
+  readonly token: Token
+}
 
 export type TokenCommand =
   | { readonly kind: 'create-tokens'; readonly tokens: readonly Token[] }

@@ -6,15 +6,17 @@
  */
 
 import { pushAll } from '../domain/collections/push-all.js'
+import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { SerialQueue } from '../domain/work/serial-queue.js'
 import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
 import { hasRollups, hasTimedBuckets, hasViews } from '../metadata/materialized-view.js'
-import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import { ALIASES_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
 import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
+import { needsAliasesLevel, servesVersion2 } from '../metadata/setup.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -52,6 +54,13 @@ export class MetadataChanges {
   /** Completes a client's command and carries it out. In a cluster, the nodes agree on it in between. */
   async propose(command: MetaCommand): Promise<void> {
     const { agreement } = this.#state.options
+    if (needsAliasesLevel(command) && !this.#state.hasLevel(ALIASES_LEVEL)) {
+      const subject = command.kind === 'create-tokens' ? 'these scopes' : 'buckets of InfluxDB 2.x'
+      throw new HyperbyteError(
+        'unsupported',
+        `${subject} need a newer version on all nodes of the cluster; finish the upgrade first`,
+      )
+    }
     if (agreement !== undefined) {
       // A new shard duration begins after the last shard group, which another node may have made. A node that cannot get the rows
       // goes on without them: a shorter policy makes room on its full disk.
@@ -71,6 +80,7 @@ export class MetadataChanges {
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
     if (meta.tokens) await registry.setFeature('tokens', true)
+    if (servesVersion2(meta)) await registry.setFeature('influxdb-2', true)
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
@@ -165,7 +175,11 @@ export class MetadataChanges {
     const before = this.#state.meta
     const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
     const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
-    if (isAdoption || ['create-view', 'create-repair', 'create-tokens'].includes(command.kind))
+    if (
+      isAdoption ||
+      needsAliasesLevel(command) ||
+      ['create-view', 'create-repair', 'create-tokens'].includes(command.kind)
+    )
       await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
@@ -174,7 +188,7 @@ export class MetadataChanges {
     this.#state.meta = state
     const noting = this.#state.redo.logChange(note)
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
-    if (command.kind === 'create-database') this.#state.addRuntime(command.name)
+    if (command.kind === 'create-database' || command.kind === 'set-up') this.#state.addRuntime(command.name)
     if (command.kind === 'create-repair' && !this.#state.runtimes.has(COPIES_DATABASE))
       this.#state.addRuntime(COPIES_DATABASE)
     this.onChange()
@@ -196,6 +210,7 @@ export class MetadataChanges {
     if (repairsOf(meta).some(isRunning)) needed.push('repairs')
     if (hasJournals(meta)) needed.push('journals')
     if (meta.tokens) needed.push('tokens')
+    if (servesVersion2(meta)) needed.push('influxdb-2')
     if (needed.length === 0) return
     await commits.takeTurn(async () => {
       const stored = await registry.features()
@@ -208,6 +223,7 @@ export class MetadataChanges {
   async dropFeature(): Promise<void> {
     const { meta, registry, isReadOnly } = this.#state
     if (meta.tokens === undefined) await registry.setFeature('tokens', false)
+    if (!servesVersion2(meta)) await registry.setFeature('influxdb-2', false)
     if (!isReadOnly) await registry.joinDocuments()
   }
 

@@ -36,6 +36,8 @@ const FEATURES = [
   'field-names',
   /** There are tokens. A program that does not know them would respond with 401, and collectors would discard their points. */
   'tokens',
+  /** There are aliases of buckets, or scopes for all databases. A program that does not know them would refuse their writes. */
+  'influxdb-2',
   /** Parts of the metadata have their own keys. A program that does not know them would miss recent changes. Backups do not have this feature. */
   'metadata-parts',
 ] as const

@@ -156,7 +156,9 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     if (name === null) continue
     const retentionPolicies = database.retentionPolicies.flatMap((policy) => {
       const newName = policyName(oldName, policy.name)
-      return newName === null ? [] : [{ ...policy, name: newName }]
+      if (name === oldName && newName === policy.name) return [policy]
+      // The clients of a bucket must not reach a renamed copy.
+      return newName === null ? [] : [{ ...policy, name: newName, alias: undefined }]
     })
     const renamedDefault = policyName(oldName, database.defaultRetentionPolicy)
     const defaultRetentionPolicy = renamedDefault ?? retentionPolicies[0]?.name ?? database.defaultRetentionPolicy

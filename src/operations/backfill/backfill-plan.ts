@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto'
 import { toCamelNames, toSnakeNames } from '../../client/documents/read-shape.js'
-import { ALL_TIME, type FieldType, type TimeRange } from '../../engine/index.js'
+import { ALL_TIME, type BucketAlias, type FieldType, type TimeRange } from '../../engine/index.js'
 import type { InfluxFiles, InfluxPlace } from '../influx-files/influx-files.js'
 
 const PLAN_SCHEMA = 'hyperbyte.backfill.plan/2'
@@ -70,6 +70,7 @@ export interface PlannedPolicy {
   readonly futureLimit?: string
   readonly pastLimit?: string
   readonly isDefault: boolean
+  readonly alias?: BucketAlias
   /** Times of the shard groups: half-open, ascending. */
   readonly ranges: readonly PlannedRange[]
 }

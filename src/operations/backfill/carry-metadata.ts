@@ -10,7 +10,9 @@ import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
 import { quoteName, quoteText } from '../../engine/client.js'
+import { BackupError } from '../backup/backup-error.js'
 import type { InfluxDatabase } from '../influx-files/influx-files.js'
+import { carryAliases } from '../metadata/carry-aliases.js'
 import { carryDefinitions, type Definitions } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
@@ -51,6 +53,13 @@ export async function carryPolicies(
     return false
   })
   if (first !== undefined) await carryDefault(target, first.name, database, onWarning)
+  // The clients of a bucket must not reach a renamed copy.
+  if (database !== plan.source.database) return
+  for (const { subject, reason, isConflict } of await carryAliases(target, database, plan.policies)) {
+    const hint = 'drop that one in the target, or copy without the bucket name, with --database and --to-database'
+    if (isConflict) throw new BackupError('conflict', reason, { hint })
+    onWarning(`${subject} is not carried over: ${reason}`)
+  }
 }
 
 async function carryDefault(

@@ -4,11 +4,13 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { HttpClient } from '../../client/http-client.js'
 import { listOwnDatabases, listPolicies } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
+import { readAliases } from '../metadata/carry-aliases.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
 import { clipRanges } from '../rows/time-ranges.js'
 import {
@@ -119,12 +121,14 @@ async function discoverPolicies(source: Target, options: DiscoverOptions): Promi
   const names = policies.map(({ name }) => name)
   if (areNamesChecked) refuseUnknown('retention policy', retentionPolicies, names)
   const groups = await listShardGroups(source)
+  const aliases = source instanceof HttpClient ? await readAliases(source, database) : null
   return policies
     .filter(({ name }) => retentionPolicies.length === 0 || retentionPolicies.includes(name))
     .map(({ futureLimit, pastLimit, isDefault, ...policy }) => {
       const times = clipRanges(shardRanges(groups, { database, retentionPolicy: policy.name }), window)
       const ranges = times.map(({ startNs, endNs }) => ({ startNs: `${startNs}`, endNs: `${endNs}` }))
-      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ranges }
+      const alias = aliases?.get(policy.name)
+      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ...(alias && { alias }), ranges }
     })
 }
 

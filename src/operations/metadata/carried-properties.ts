@@ -27,6 +27,8 @@ export const POLICY_CARRIERS = {
   shardGroupDurationNs: BOTH,
   futureLimitNs: BOTH,
   pastLimitNs: BOTH,
+  /** Not into a renamed copy. */
+  alias: BOTH,
   /** It has no effect, and a backfill sets it to 1. */
   replication: ['restore'],
   /** These two describe where the source has stored its rows. */

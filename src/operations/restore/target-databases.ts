@@ -16,6 +16,7 @@ import {
   type ViewStatus,
 } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
+import { carryAliases } from '../metadata/carry-aliases.js'
 import { carryDefinitions, printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
@@ -160,7 +161,7 @@ export class TargetDatabases {
     }
   }
 
-  /** Sets write limits, and creates the views, continuous queries and subscriptions that the target lacks. Resolves with those it refused, and why. */
+  /** Sets aliases and write limits, and creates the views, continuous queries and subscriptions that the target lacks. Resolves with those it refused, and why. */
   async define(
     database: Database,
     states: readonly ViewStatus[],
@@ -172,6 +173,7 @@ export class TargetDatabases {
     const early = views.filter(({ definition }) => !definition.keepsNames && !stateOf(definition.name)?.error)
     const limits = limitsOf(database).filter((policy) => !keptPolicies.includes(policy.name))
     const refusals = await carryDefinitions(this.#target, name, { continuousQueries })
+    refusals.push(...(await carryAliases(this.#target, name, database.retentionPolicies)))
     // Creating the same view again is no error.
     for (const { definition } of new Set([...early, ...views])) {
       const text = printView(database, definition, stateOf(definition.name))

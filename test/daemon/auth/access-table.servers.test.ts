@@ -72,6 +72,10 @@ beforeAll(async () => {
     ...['db', 'other'].map((name) => `CREATE DATABASE ${name}`),
     ...USERS.slice(0, 4).map((name) => `CREATE USER "${name}" WITH PASSWORD 'p'`),
     ...USERS.slice(1, 4).map((name) => `GRANT ${name} ON db TO "${name}"`),
+    ...['read', 'write'].flatMap((right) => [
+      `CREATE USER "${right}-both" WITH PASSWORD 'p'`,
+      ...['db', 'other'].map((name) => `GRANT ${right} ON ${name} TO "${right}-both"`),
+    ]),
   ])
     expect((await send('admin:p', `POST /query q=${text}`)).text).not.toContain('error')
   for (const name of ['db', 'other']) await send('admin:p', `POST /write?db=${name} cpu v=1`)
@@ -111,10 +115,20 @@ test.each([
   [['read:db'], 'read'],
   [['write:db'], 'write'],
   [['read:db', 'write:db'], 'all'],
+  [['read-all'], 'read-both'],
+  [['write-all'], 'write-both'],
 ])('a token with %j gets the statuses of the user %s', async (scopes, user) => {
   const value = await createToken(scopes)
   for (const request of REQUESTS) {
     expect((await send(value, request)).status, request).toBe((await send(`${user}:p`, request)).status)
+  }
+})
+
+test('a token with admin is refused only where an admin is', async () => {
+  const value = await createToken(['admin', 'monitor'])
+  for (const request of REQUESTS) {
+    const { status } = await send(value, request)
+    if (status === 401 || status === 403) expect((await send('admin:p', request)).status, request).toBe(status)
   }
 })
 

@@ -16,7 +16,7 @@ import { readBucket } from './write.js'
 const KEYS = ['start', 'stop', 'predicate']
 
 export async function serveDelete(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const bucket = readBucket(exchange)
+  const bucket = readBucket(exchange, context.engine.catalog.meta)
   if (bucket.kind === 'refused') return refuseUnread(exchange, bucket.status, bucket.text)
   if (exchange.params.has('predicate'))
     return refuseUnread(exchange, 400, 'the predicate belongs in the body, not in the URL')

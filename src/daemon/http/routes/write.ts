@@ -5,8 +5,11 @@
 
 import {
   type AskedConsistency,
+  aliasesOf,
   type Engine,
+  findBucketById,
   HyperbyteError,
+  type MetaState,
   type Precision,
   type WriteFormat,
 } from '../../../engine/index.js'
@@ -71,13 +74,13 @@ export function readV1Target(exchange: Exchange): TargetOutcome {
   return { kind: 'target', target: { database, retentionPolicy: exchange.param('rp'), precision } }
 }
 
-export function readV2Target(exchange: Exchange): TargetOutcome {
+export function readV2Target(exchange: Exchange, meta: MetaState): TargetOutcome {
   const precisionText = exchange.param('precision')
   const precision = V2_PRECISIONS.get(precisionText)
   if (precision === undefined) {
     return refuse(400, `invalid precision ${JSON.stringify(precisionText)} (use ns, us, ms or s)`)
   }
-  const bucket = readBucket(exchange)
+  const bucket = readBucket(exchange, meta)
   return bucket.kind === 'refused'
     ? bucket
     : { kind: 'target', target: { database: bucket.database, retentionPolicy: bucket.retentionPolicy, precision } }
@@ -92,8 +95,11 @@ export interface Bucket {
   readonly retentionPolicy: string
 }
 
-export function readBucket(exchange: Exchange): Bucket | Refused {
+/** The parameter is an alias, `db`, `db/rp` or an ID. */
+export function readBucket(exchange: Exchange, meta: MetaState): Bucket | Refused {
   const bucket = exchange.param('bucket')
+  const known = aliasesOf(meta).get(bucket) ?? (meta.databases.has(bucket) ? undefined : findBucketById(meta, bucket))
+  if (known !== undefined) return { kind: 'bucket', database: known.database.name, retentionPolicy: known.policy.name }
   if (bucket === '') {
     return refuse(404, 'bucket name "" is missing a slash; not in "database/retention-policy" format')
   }
@@ -115,23 +121,25 @@ export async function serveWrite(
   context: ServerContext,
   exchange: Exchange,
   identity: Identity,
-  readTarget: (exchange: Exchange) => TargetOutcome,
+  readTarget: (exchange: Exchange, meta: MetaState) => TargetOutcome,
   write: Engine['write'] = (request) => context.engine.write(request),
 ): Promise<void> {
-  const outcome = readTarget(exchange)
-  if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
-  const { target } = outcome
-  const { database } = target
   const { engine, settings } = context
-  const isMissing = (): boolean => engine.catalog.database(database) === undefined
+  const outcome = readTarget(exchange, engine.catalog.meta)
+  if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
+  let { target } = outcome
+  const isMissing = (): boolean => engine.catalog.database(target.database) === undefined
   let refusal = checkWrite(identity, target, engine.catalog.meta)
-  if (settings.isDatabaseCreatedOnWrite && refusal === null && isMissing()) await createOnWrite(engine, database)
+  if (settings.isDatabaseCreatedOnWrite && refusal === null && isMissing()) await createOnWrite(engine, target.database)
   if (settings.cluster !== undefined && (refusal !== null || isMissing())) {
     const doubt = await settings.cluster.learnNames()
     if (doubt !== null) return refuseUnread(exchange, 503, doubt)
+    // The node may have learned an alias.
+    const learned = readTarget(exchange, engine.catalog.meta)
+    if (learned.kind === 'target') target = learned.target
     refusal = checkWrite(identity, target, engine.catalog.meta)
   }
-  if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(database))
+  if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(target.database))
   if (refusal !== null) return refuseUnread(exchange, 403, refusal)
 
   const {

@@ -6,6 +6,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
+import { placeOfBucket } from '../../metadata/buckets.js'
 import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
 import { checkName } from './check-name.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs, writeLimits } from './policy-durations.js'
@@ -36,6 +37,14 @@ export function planCreateDatabase(statement: CreateDatabase, state: MetaState):
   }
   checkSame(existing, asked)
   return null
+}
+
+/** The database and policy for a new bucket of InfluxDB 2.x. Throws `invalid`. */
+export function planBucket(bucket: string, durationNs: bigint): { name: string; policy: RetentionPolicy } {
+  const { database, retentionPolicy } = placeOfBucket(bucket)
+  for (const name of [database, retentionPolicy]) checkName(name)
+  checkDuration(durationNs)
+  return { name: database, policy: newPolicy({ ...ANY_POLICY, name: retentionPolicy, durationNs }) }
 }
 
 export function planDropDatabase(statement: DropDatabase, state: MetaState): MetaCommand | null {
