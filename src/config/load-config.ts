@@ -25,7 +25,7 @@ import {
   optionRow,
 } from './option-table.js'
 import { AUTH_SWITCH, isOff, isOn, mayAskForProtection, refusalOfVariable } from './protective-settings.js'
-import { unknownName } from './suggest-name.js'
+import { unknownName } from './unknown-name.js'
 
 export interface ConfigFile {
   readonly path: string

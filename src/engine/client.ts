@@ -17,6 +17,7 @@ export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './d
 export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js'
 export { SHARED_LABEL } from './domain/table-name.js'
+export { suggestName } from './domain/text/suggest-name.js'
 export {
   ALL_TIME,
   earlier,

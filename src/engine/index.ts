@@ -62,6 +62,8 @@ export type {
 } from './domain/sql-values.js'
 export { isStampField } from './domain/stamp-field.js'
 export { sharedTableOf, shownMeasurement, type TableName, tableKey } from './domain/table-name.js'
+export { TIME_BYTES_MAX, TimeText, type ZoneOffset } from './domain/text/time-text.js'
+export { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits, writeUint64 } from './domain/text/write-number.js'
 export { ALL_TIME, earlier, later, type TimeRange } from './domain/time-range.js'
 export { Ending } from './domain/work/ending.js'
 export { Semaphore } from './domain/work/semaphore.js'

@@ -9,7 +9,7 @@ import {
   size,
 } from '../../src/config/option-parsers.js'
 import { CONFIG_KEYS, optionRow } from '../../src/config/option-table.js'
-import { suggestName } from '../../src/config/suggest-name.js'
+import { suggestName } from '../../src/engine/client.js'
 
 function parsed<T>(parser: OptionParser<T>, raw: string | number | boolean): T | null {
   const result = parser.parse(raw)

@@ -4,7 +4,7 @@
  */
 
 import { Flags } from '@oclif/core'
-import { suggestName } from '../../config/suggest-name.js'
+import { suggestName } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 import { renderTable } from './render-table.js'
 

@@ -3,7 +3,7 @@
  * nearest valid one. Recognises errors by their names, because oclif exports them under no stable path. Pure.
  */
 
-import { suggestName } from '../../config/suggest-name.js'
+import { suggestName } from '../../engine/client.js'
 import { flagOfSynonym } from './flag-synonyms.js'
 
 export interface CommandShape {

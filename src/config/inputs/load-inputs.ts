@@ -10,7 +10,7 @@ import type { ConfigSources, LoadedConfig, Origin } from '../load-config.js'
 import { describeFault, isLoopback, isRawValue, printListenAddress } from '../option-parsers.js'
 import type { Machine, OptionRow } from '../option-table.js'
 import { isOn } from '../protective-settings.js'
-import { unknownName } from '../suggest-name.js'
+import { unknownName } from '../unknown-name.js'
 import { INPUT_KINDS, type InputKind, type InputValues, inputRows, inputVariable } from './input-options.js'
 
 export interface InputOf<Kind extends InputKind> {

@@ -4,12 +4,12 @@
  * only the error, as in influxd. Later, the error follows the series that are already sent.
  */
 
+import type { TimeText } from '../../../engine/index.js'
 import { HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { type ColumnView, viewColumns } from './column-view.js'
 import { marshalFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import type { TimeText } from './time-text.js'
 import { timeTextOf } from './time-text-of.js'
 import { writeJsonRows } from './write-json-rows.js'
 

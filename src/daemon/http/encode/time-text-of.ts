@@ -3,7 +3,7 @@
  * the last day.
  */
 
-import { TimeText } from './time-text.js'
+import { TimeText } from '../../../engine/index.js'
 import { zoneOffsetsOf } from './zone-offsets.js'
 
 const UTC = new TimeText()

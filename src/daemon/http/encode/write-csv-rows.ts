@@ -3,10 +3,10 @@
  * stopped at, as writeJsonRows does.
  */
 
+import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeUint64 } from '../../../engine/index.js'
 import { type ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { BOOLEAN, type ColumnView, FLOAT, fillRows, LIST, STRING, UNSIGNED } from './column-view.js'
 import { csvField } from './csv-field.js'
-import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeUint64 } from './write-number.js'
 
 const COMMA = 44
 const NEWLINE = 10

@@ -3,6 +3,7 @@
  * thousand values at a time, so that other requests get a turn of the event loop; long strings end a call early.
  */
 
+import { TIME_BYTES_MAX, type TimeText, writeFloat, writeInt64, writeUint64 } from '../../../engine/index.js'
 import { type ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import {
   BOOLEAN,
@@ -15,9 +16,7 @@ import {
   UNSIGNED,
   unsupportedValue,
 } from './column-view.js'
-import { TIME_BYTES_MAX, type TimeText } from './time-text.js'
 import { writeJsonStringAt } from './write-json-string.js'
-import { writeFloat, writeInt64, writeUint64 } from './write-number.js'
 
 const COMMA = 44
 const OPEN = 91

@@ -1,7 +1,7 @@
 /** Returns UTC offsets of a time zone, each valid for a quarter of an hour, as in the engine. */
 
+import type { ZoneOffset } from '../../../engine/index.js'
 import { zoneOffsetOf } from '../../../engine/index.js'
-import type { ZoneOffset } from './time-text.js'
 
 const QUARTER_NS = 900_000_000_000n
 

@@ -4,8 +4,8 @@
  */
 
 import type { SqlType, SqlValues, SqlVector } from '../../../engine/index.js'
+import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits } from '../../../engine/index.js'
 import { type ByteWriter, LOOP_LENGTH_MAX } from '../../http/encode/byte-writer.js'
-import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits } from '../../http/encode/write-number.js'
 import { writeInt16, writeInt32 } from '../protocol/write-message.js'
 import { encodeNumeric } from './binary-numeric.js'
 import { encodePrinted } from './encode-printed.js'

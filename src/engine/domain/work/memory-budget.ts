@@ -44,6 +44,10 @@ export class MemoryShare {
     this.#budget = budget
   }
 
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
   /** Throws `limit-exceeded`. */
   take(byteCount: number): void {
     this.#budget.take(byteCount)

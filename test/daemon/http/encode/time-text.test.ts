@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { TimeText } from '../../../../src/daemon/http/encode/time-text.js'
 import { zoneOffsetsOf } from '../../../../src/daemon/http/encode/zone-offsets.js'
+import { TimeText } from '../../../../src/engine/domain/text/time-text.js'
 import { fc } from '../../../support/fixed-random.js'
 
 const bytes = Buffer.alloc(64)

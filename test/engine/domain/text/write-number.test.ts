@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { writeFloat, writeInt64, writeUint64 } from '../../../../src/daemon/http/encode/write-number.js'
+import { writeFloat, writeInt64, writeUint64 } from '../../../../src/engine/domain/text/write-number.js'
 import { fc } from '../../../support/fixed-random.js'
 
 const bytes = Buffer.alloc(64)

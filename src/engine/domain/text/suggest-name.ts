@@ -32,8 +32,3 @@ function editDistance(a: string, b: string): number {
   }
   return previous[b.length]
 }
-
-export function unknownName(name: string, known: readonly string[]): string {
-  const suggestion = suggestName(name, known)
-  return `unknown option ${name}` + (suggestion === null ? '' : `; did you mean ${suggestion}?`)
-}
