@@ -1,0 +1,106 @@
+/** Reads the text of `csv.from`. Each run of rows with one key becomes a chunk. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { Pieces } from '../../domain/work/steps.js'
+import { convert } from '../evaluate/convert.js'
+import { fail } from '../script-error.js'
+import type { Cell, Chunk, Table } from '../table.js'
+import { COLUMN_TYPES } from '../tables/cells.js'
+import { chunkOf } from '../tables/chunks.js'
+import { dataHeading, keyHeading, tableOf } from '../tables/schemas.js'
+import { DATATYPES } from './datatypes.js'
+
+/** Annotations, a header and rows. */
+interface Block {
+  readonly annotations: Map<string, readonly string[]>
+  readonly lines: (readonly string[])[]
+}
+
+const FIELD = /(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|$)/y
+/** After the columns for annotations, result and table. */
+const FIRST_COLUMN = 3
+
+/** All columns are strings. */
+export function* decodeRawCsv(text: string): Pieces<Chunk> {
+  const lines = []
+  for (const line of linesOf(text)) {
+    lines.push(line)
+    requireLength(line, lines[0])
+    yield null
+  }
+  const [names, ...rows] = lines
+  if (names !== undefined)
+    yield chunkOf(
+      tableOf(names.map((name) => dataHeading(name, 'string'))),
+      rows.map((row) => row.map((cell) => cell || null)),
+    )
+}
+
+export function* decodeAnnotatedCsv(text: string): Pieces<Chunk> {
+  let block: Block = { annotations: new Map(), lines: [] }
+  for (const line of linesOf(text)) {
+    const first = line[0].trim()
+    if (first.startsWith('#')) {
+      if (block.lines.length > 0) {
+        yield* decodeBlock(block)
+        block = { annotations: new Map(), lines: [] }
+      }
+      block.annotations.set(first, line)
+    } else if (line.length > 1 || first !== '') block.lines.push(line)
+    yield null
+  }
+  if (block.lines.length > 0) yield* decodeBlock(block)
+}
+
+function* decodeBlock({ annotations, lines: [names, ...lines] }: Block): Pieces<Chunk> {
+  const datatypes =
+    annotations.get('#datatype') ??
+    fail('missing expected annotation datatype; for CSV without annotations, use mode: "raw"')
+  const defaults = annotations.get('#default') ?? []
+  for (const line of [...annotations.values(), ...lines]) requireLength(line, names)
+  if (names[1] === 'error') fail(`the CSV contains an error: ${lines[0]?.[1]}`)
+  const columns = [...names.keys()].slice(FIRST_COLUMN).map((place) => {
+    const type = typeOfDatatype(datatypes[place])
+    const read = (line: readonly string[]) => convert(line[place] || defaults[place] || null, 'string', type) as Cell
+    return { name: names[place], place, type, isKey: annotations.get('#group')?.[place] === 'true', read }
+  })
+  const tableFor = (line: readonly string[]): Table =>
+    tableOf(
+      columns.map(({ name, type, isKey, read }) =>
+        isKey ? keyHeading(name, type, read(line)) : dataHeading(name, type),
+      ),
+    )
+  const data = columns.filter(({ isKey }) => !isKey)
+  const rows: Cell[][] = []
+  if (lines.length === 0) yield chunkOf(tableFor([]), [])
+  for (const [i, line] of lines.entries()) {
+    rows.push(data.map(({ read }) => read(line)))
+    const next = lines[i + 1]
+    const isLast = next === undefined || columns.some(({ isKey, place }) => isKey && next[place] !== line[place])
+    yield isLast ? chunkOf(tableFor(line), rows.splice(0)) : null
+  }
+}
+
+function typeOfDatatype(datatype: string): ColumnType {
+  if (/^dateTime(:RFC3339Nano)?$/.test(datatype)) return 'time'
+  return COLUMN_TYPES.find((type) => DATATYPES[type] === datatype) ?? fail(`unsupported data type "${datatype}"`)
+}
+
+function requireLength(line: readonly string[], names: readonly string[]): void {
+  if (line.length !== names.length)
+    fail(`a line of the CSV has ${line.length} fields, but its header has ${names.length}`)
+}
+
+/** Skips empty lines. */
+function* linesOf(text: string): Generator<string[]> {
+  let line: string[] = []
+  for (let at = 0; at < text.length || line.length > 0; ) {
+    FIELD.lastIndex = at
+    const [whole, quoted, plain, separator] = FIELD.exec(text) ?? fail('the CSV has a misplaced quote')
+    at += whole.length
+    line.push(plain ?? quoted.replaceAll('""', '"').replaceAll('\r\n', '\n'))
+    if (separator === ',') continue
+    if (line.length > 1 || plain !== '') yield line
+    line = []
+  }
+}

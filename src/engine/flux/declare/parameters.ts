@@ -1,0 +1,142 @@
+/**
+ * The types of parameters. Each checks an argument, and converts it to what the implementation takes. A default is an expression of Flux,
+ * which the manual shows as it is.
+ */
+
+import { checkArguments, type Formal, type Signature } from '../evaluate/check-arguments.js'
+import type { Run } from '../evaluate/evaluation.js'
+import { type Callable, type Entries, failType, type Properties, type Type, type Value } from '../evaluate/value.js'
+import { didYouMean, fail } from '../script-error.js'
+import type { Stream } from '../streams/stream.js'
+import type { Expression } from '../syntax/ast.js'
+import { typeName } from '../tables/cells.js'
+import { addDuration, clampTime, locationOf } from '../time/calendar.js'
+import { approximateNs, type Duration, SECOND_NS } from '../time/duration.js'
+
+export interface Parameter<T> extends Formal {
+  /** The type, as the manual shows it. */
+  readonly label: string
+  readonly defaultText?: string
+  /** With a null here, a pure function returns null. */
+  readonly spreadsNull?: boolean
+  read(value: Value, run: Run): T
+}
+
+export type Parameters = Readonly<Record<string, Parameter<unknown>>>
+export type Arguments<P extends Parameters> = { readonly [Name in keyof P]: ReturnType<P[Name]['read']> }
+
+function parameter<T>(label: string, types: readonly Type[], read: Parameter<T>['read']): Parameter<T> {
+  const require = (type: string) => types.includes(type as Type) || failType(label, type)
+  return {
+    label,
+    isPipe: false,
+    isRequired: true,
+    read(value, run) {
+      require(value.type)
+      return read(value, run)
+    },
+    inspect(node) {
+      if (node.kind === 'literal') require(node.value.type)
+      else if (['array', 'record', 'dictionary', 'function'].includes(node.kind)) require(node.kind)
+    },
+  }
+}
+
+const plain = <T>(type: Type) => parameter(typeName(type), [type], ({ raw }) => raw as T)
+
+export const refined = <T, R>(base: Parameter<T>, refine: (value: T, run: Run) => R): Parameter<R> => ({
+  ...base,
+  read: (value, run) => refine(base.read(value, run), run),
+})
+export const optional = <T>(base: Parameter<T>): Parameter<T | undefined> => ({ ...base, isRequired: false })
+export const or = <T>(base: Parameter<T>, defaultText: string): Parameter<T> => ({
+  ...base,
+  isRequired: false,
+  defaultText,
+})
+export const piped = <T>(base: Parameter<T>): Parameter<T> => ({ ...base, isPipe: true })
+export const refused = (refusal: string): Parameter<unknown> => ({ ...optional(any), refusal })
+
+export const any: Parameter<Value> = { label: 'any', isPipe: false, isRequired: true, read: (value) => value }
+export const string = plain<string>('string')
+export const bool = plain<boolean>('boolean')
+export const float: Parameter<number> = { ...plain<number>('float'), spreadsNull: true }
+export const int64 = plain<bigint>('integer')
+export const uint64 = plain<bigint>('unsigned')
+export const int = refined(int64, Number)
+export const time = plain<bigint>('time')
+export const duration = plain<Duration>('duration')
+export const regexp = plain<string>('regexp')
+export const array = plain<readonly Value[]>('array')
+export const record = plain<Properties>('record')
+export const dictionary = plain<Entries>('dictionary')
+export const stream = plain<Stream>('stream')
+
+export const listOf = <T>(item: Parameter<T>) =>
+  parameter(`[${item.label}]`, ['array'], (value, run) => array.read(value, run).map((each) => item.read(each, run)))
+export const between = (base: Parameter<number>, least: number, most: number) =>
+  refined(base, (n) => (n >= least && n <= most ? n : fail(`must be between ${least} and ${most}`)))
+export const named = (name: string) => or(string, `"${name}"`)
+
+export const strings = listOf(string)
+export const tables = piped(stream)
+export const flag = or(bool, 'false')
+export const column = named('_value')
+export const columns = or(strings, '["_value"]')
+export const timeColumn = named('_time')
+export const count = refined(int, (n) => (n >= 0 ? n : fail('must not be negative')))
+export const positive = refined(int, (n) => (n > 0 ? n : fail('must be greater than 0')))
+/** In nanoseconds. */
+export const length = refined(duration, (value) =>
+  approximateNs(value) > 0n ? approximateNs(value) : fail('must be greater than 0s'),
+)
+export const unit = or(length, '1s')
+
+/** A duration counts from now. */
+export const moment = parameter('time or duration', ['time', 'duration'], (value, run) =>
+  value.type === 'duration' ? addDuration(run.nowNs, value.raw) : time.read(value, run),
+)
+
+/** An integer counts seconds since 1970. */
+export const bound = parameter('time, duration or int', ['time', 'duration', 'integer'], (value, run) =>
+  value.type === 'integer' ? clampTime(value.raw * SECOND_NS) : moment.read(value, run),
+)
+
+export const location = or(
+  refined(record, (properties, run) => {
+    const [zone, offset] = ['zone', 'offset'].map(
+      (name) => properties.get(name) ?? fail(`record is missing label ${name}`),
+    )
+    return locationOf(string.read(zone, run), approximateNs(duration.read(offset, run)))
+  }),
+  'location',
+)
+
+export function oneOf<const T extends string>(...choices: T[]): Parameter<T> {
+  const label = choices.map((each) => `"${each}"`).join(' or ')
+  const choose = (text: string) =>
+    choices.find((each) => each === text) ?? fail(`expected ${label} but found "${text}"${didYouMean(text, choices)}`)
+  const inspect = (node: Expression) =>
+    node.kind === 'literal' && node.value.type === 'string' ? choose(node.value.raw) : string.inspect!(node)
+  return { ...refined(string, choose), label, inspect }
+}
+
+/** The first one is the default. */
+export const choice = <const T extends string>(...choices: T[]) => or(oneOf(...choices), `"${choices[0]}"`)
+
+/** A function that is called with these arguments. `<-` stands for the pipe. */
+export function callback(...names: string[]): Parameter<Callable> {
+  const base = plain<Callable>('function')
+  const label = `(${names.join(', ')}) => …`
+  const given = new Set(names.filter((name) => name !== '<-'))
+  function fitting<T extends { readonly parameters: Signature }>(candidate: T): T {
+    return checkArguments(candidate.parameters, given, given.size < names.length) === null
+      ? candidate
+      : fail(`expected a function ${label}`)
+  }
+  return {
+    ...refined(base, fitting),
+    label,
+    inspect: (node) => (node.kind === 'function' ? fitting(node) : base.inspect!(node)),
+  }
+}

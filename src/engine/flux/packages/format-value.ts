@@ -1,0 +1,86 @@
+/** Any value as text: for people, and as JSON. Properties and keys are sorted. */
+
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
+import type { Steps } from '../../domain/work/steps.js'
+import { convert } from '../evaluate/convert.js'
+import { isBasic, type Raw, type Value } from '../evaluate/value.js'
+import { requireWithin } from '../limits.js'
+import { fail } from '../script-error.js'
+import { compareCells } from '../tables/cells.js'
+import { formatShortTime } from '../time/calendar.js'
+
+/** Longer lists get a line for each item. */
+const INLINE_ITEMS_MAX = 3
+
+export function* display(value: Value, indent = '\n'): Steps<string> {
+  const inner = `${indent}    `
+  const items = yield* formatItems(
+    value,
+    (item) => display(item, inner),
+    (key) => `${key}: `,
+  )
+  if (items === null) return plainText(value)
+  const body = items.length > INLINE_ITEMS_MAX ? inner + items.join(`,${inner}`) + indent : items.join(', ')
+  if (value.type === 'record') return `{${body}}`
+  return value.type === 'dictionary' && items.length === 0 ? '[:]' : `[${body}]`
+}
+
+export function* encodeJson(value: Value): Steps<string> {
+  const items = yield* formatItems(value, encodeJson, (key) => `${quote(key)}:`)
+  if (items !== null) return value.type === 'array' ? `[${items}]` : `{${items}}`
+  switch (value.type) {
+    case 'null':
+      return 'null'
+    case 'integer':
+    case 'unsigned':
+    case 'boolean':
+      return String(value.raw)
+    case 'float':
+      return Number.isFinite(value.raw) ? String(value.raw) : fail(`JSON has no ${plainText(value)}`)
+    case 'time':
+      return quote(formatShortTime(value.raw))
+    case 'bytes':
+      return quote(value.raw.toString('base64'))
+    default:
+      return isBasic(value.type) ? quote(plainText(value)) : fail(`cannot encode a ${value.type}`)
+  }
+}
+
+/** Returns null for a value without items. */
+function* formatItems(
+  value: Value,
+  format: (item: Value) => Steps<string>,
+  label: (key: string) => string,
+): Steps<string[] | null> {
+  if (!('weight' in value)) return null
+  const texts: string[] = []
+  let length = 0
+  function* add(prefix: string, item: Value): Steps<void> {
+    const text = prefix + (yield* format(item))
+    requireWithin('string', (length += text.length + 1))
+    texts.push(text)
+    yield null
+  }
+  if (value.type === 'array') for (const item of value.raw) yield* add('', item)
+  else if (value.type === 'record')
+    for (const name of yield* sortListInSteps([...value.raw.keys()], compareCells))
+      yield* add(label(name), value.raw.get(name)!)
+  else
+    for (const [, [key, item]] of yield* sortListInSteps([...value.raw], ([a], [b]) => compareCells(a, b)))
+      yield* add(label(plainText(key)), item)
+  return texts
+}
+
+function plainText(value: Value): string {
+  if (value.type === 'bytes') return `0x${value.raw.toString('hex')}`
+  if (value.type === 'regexp') return value.raw
+  return isBasic(value.type) ? (convert(value.raw as Raw, value.type, 'string') as string) : `<${value.type}>`
+}
+
+/** Like Go, it also escapes what is special in HTML. */
+function quote(text: string): string {
+  return JSON.stringify(text).replace(
+    /[<>&\u2028\u2029]/g,
+    (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}

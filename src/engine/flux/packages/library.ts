@@ -1,0 +1,134 @@
+/** Every name that a script can use. A package or function that is not here is refused. */
+
+import { composed } from '../declare/functions.js'
+import { duration, or, strings, tables, unit } from '../declare/parameters.js'
+import { Scope } from '../evaluate/scope.js'
+import type { Package, Properties, Value } from '../evaluate/value.js'
+import { didYouMean, fail } from '../script-error.js'
+import { WINDOW_AGGREGATES } from '../steps/aggregate-window.js'
+import { AGGREGATES } from '../steps/aggregates.js'
+import { ROW_CHOICES } from '../steps/choose-rows.js'
+import { COLUMN_STEPS, fillTables, setColumns } from '../steps/columns.js'
+import { DIFFERENCES } from '../steps/differences.js'
+import { filter } from '../steps/filter.js'
+import { FINDERS } from '../steps/find.js'
+import { databases, onlyKeys } from '../steps/from.js'
+import { extendGroup, GROUPS } from '../steps/groups.js'
+import { join } from '../steps/hash-join.js'
+import { HISTOGRAMS } from '../steps/histograms.js'
+import { holtWinters } from '../steps/holt-winters.js'
+import { INDICATORS } from '../steps/indicators.js'
+import { INTEGRALS, interpolateLinear } from '../steps/integrals.js'
+import { LISTINGS } from '../steps/listings.js'
+import { MAPS } from '../steps/map.js'
+import { JOIN, joinOnTime } from '../steps/merge-join.js'
+import { pivot, unpivot } from '../steps/pivot.js'
+import { eventDuration, STATES } from '../steps/states.js'
+import { STATISTICS } from '../steps/statistics.js'
+import { alignTime, TIMES } from '../steps/times.js'
+import { wideTo } from '../steps/to.js'
+import { window } from '../steps/window.js'
+import { ARRAY, ARRAY_CASTS, CSV, DICT } from './collections.js'
+import { BOUNDARIES, DATE, TIMEZONE } from './date.js'
+import { INFLUXDB, SCHEMA, TASKS } from './influxdb.js'
+import { MATH } from './math.js'
+import { REGEXP } from './regexp.js'
+import { SAMPLEDATA } from './sampledata.js'
+import { STRINGS } from './strings.js'
+import { DEBUG, JSON_PACKAGE, objectKeys, RUNTIME, SYSTEM, TYPES, VALUE_FUNCTIONS } from './value-functions.js'
+
+type Members = Readonly<Record<string, Value>>
+
+/** The names that need no import, by the sections of the manual. */
+export const SECTIONS: Readonly<Record<string, Members>> = {
+  'Read and write': INFLUXDB,
+  'Rows and times': { filter, ...TIMES, ...ROW_CHOICES },
+  Columns: { ...MAPS, ...COLUMN_STEPS, ...LISTINGS },
+  'Groups, windows and joins': { ...GROUPS, window, ...WINDOW_AGGREGATES, pivot, join },
+  'Aggregates and selectors': { ...AGGREGATES, ...STATISTICS, ...INTEGRALS, ...HISTOGRAMS },
+  'Changes over time': { ...DIFFERENCES, ...STATES, ...INDICATORS, holtWinters },
+  Values: { ...VALUE_FUNCTIONS, ...FINDERS },
+}
+
+export const PRELUDE: Properties = new Map(Object.values(SECTIONS).flatMap((members) => Object.entries(members)))
+
+const rate = composed(
+  'The mean rate of counters in each window, summed over each group.',
+  { tables, every: duration, groupColumns: or(strings, '[]'), unit },
+  `tables
+    |> derivative(unit: unit, nonNegative: true)
+    |> aggregateWindow(every: every, fn: (column, tables=<-) =>
+      tables |> mean() |> group(columns: array.concat(arr: groupColumns, v: ["_start", "_stop"])) |> sum())`,
+)
+
+const MEMBERS: Readonly<Record<string, Members>> = {
+  array: ARRAY,
+  csv: CSV,
+  date: DATE,
+  dict: DICT,
+  interpolate: { linear: interpolateLinear },
+  join: JOIN,
+  json: JSON_PACKAGE,
+  math: MATH,
+  regexp: REGEXP,
+  runtime: RUNTIME,
+  sampledata: SAMPLEDATA,
+  strings: STRINGS,
+  system: SYSTEM,
+  timezone: TIMEZONE,
+  types: TYPES,
+  'influxdata/influxdb': INFLUXDB,
+  'influxdata/influxdb/schema': SCHEMA,
+  'influxdata/influxdb/tasks': TASKS,
+  'influxdata/influxdb/v1': { ...SCHEMA, databases },
+  experimental: {
+    addDuration: DATE.add,
+    subDuration: DATE.sub,
+    alignTime,
+    group: extendGroup,
+    join: joinOnTime,
+    objectKeys,
+    set: setColumns,
+    to: wideTo,
+    unpivot,
+  },
+  'experimental/aggregate': { rate },
+  'experimental/array': { ...ARRAY, ...ARRAY_CASTS },
+  'experimental/date/boundaries': BOUNDARIES,
+  'experimental/table': { fill: fillTables },
+  'contrib/tomhollingworth/events': { duration: eventDuration },
+  'internal/debug': DEBUG,
+  universe: Object.fromEntries([...PRELUDE].filter(([name]) => !Object.hasOwn(INFLUXDB, name))),
+}
+
+export const PACKAGES: ReadonlyMap<string, Package> = new Map(
+  Object.entries(MEMBERS).map(([path, members]) => [path, { path, members: new Map(Object.entries(members)) }]),
+)
+
+const OUTWARD =
+  /(^|\/)(http|requests|sql|socket|kafka|mqtt|secrets|sample|monitor|slack|pagerduty|pushbullet|discord|telegram|teams)$/
+
+export function requirePackage(path: string): Package {
+  const found = PACKAGES.get(path)
+  if (found !== undefined) return found
+  const longer = [...PACKAGES.keys()].find((each) => each.endsWith(`/${path}`))
+  const reason = OUTWARD.test(path)
+    ? ': a script cannot reach the network, files or secrets'
+    : didYouMean(longer ?? path, PACKAGES.keys())
+  return fail(`the package "${path}" is not supported${reason}`)
+}
+
+/** What the library's own expressions import. The check of names keeps scripts from using these. */
+const IMPORTS = {
+  array: 'array',
+  date: 'date',
+  joins: 'join',
+  math: 'math',
+  sampledata: 'sampledata',
+  table: 'experimental/table',
+}
+
+export const LIBRARY_SCOPE = new Scope<Value>(null).define('onlyKeys', onlyKeys)
+for (const [name, value] of PRELUDE) LIBRARY_SCOPE.define(name, value)
+for (const [name, path] of Object.entries(IMPORTS))
+  LIBRARY_SCOPE.define(name, { type: 'package', raw: requirePackage(path) })

@@ -1,0 +1,183 @@
+/** The package `math`, with the special cases of Go's. A null argument gives null. */
+
+import { builtin, pure } from '../declare/functions.js'
+import { between, float, int, uint64 } from '../declare/parameters.js'
+import { power } from '../evaluate/apply-operator.js'
+import { recordFrom, scalar, type Value } from '../evaluate/value.js'
+import { INT64_MAX } from '../time/duration.js'
+import { besselJ, besselY, erf, erfc, erfinv, gamma, logGamma } from './special-functions.js'
+
+const INFINITY = Number.POSITIVE_INFINITY
+const PHI = (1 + Math.sqrt(5)) / 2
+const AS_IN_GO = "As in Go's package `math`."
+const NATIVE = [
+  'abs',
+  'acos',
+  'acosh',
+  'asin',
+  'asinh',
+  'atan',
+  'atanh',
+  'cbrt',
+  'ceil',
+  'cos',
+  'cosh',
+  'exp',
+  'expm1',
+  'floor',
+  'log',
+  'log10',
+  'log1p',
+  'log2',
+  'sin',
+  'sinh',
+  'sqrt',
+  'tan',
+  'tanh',
+  'trunc',
+] as const
+
+const CONSTANTS = {
+  pi: Math.PI,
+  e: Math.E,
+  phi: PHI,
+  sqrt2: Math.SQRT2,
+  sqrte: Math.sqrt(Math.E),
+  sqrtpi: 1.772453850905516,
+  sqrtphi: Math.sqrt(PHI),
+  ln2: Math.LN2,
+  log2e: Math.LOG2E,
+  ln10: Math.LN10,
+  log10e: Math.LOG10E,
+  maxfloat: Number.MAX_VALUE,
+  smallestNonzeroFloat: Number.MIN_VALUE,
+}
+
+const UNARY: Record<string, (x: number) => number> = {
+  ...Object.fromEntries(NATIVE.map((name) => [name, Math[name]])),
+  erf,
+  erfc,
+  erfinv,
+  gamma,
+  logb,
+  erfcinv: (x) => erfinv(1 - x),
+  exp2: (x) => 2 ** x,
+  j0: (x) => besselJ(0, x),
+  j1: (x) => besselJ(1, x),
+  y0: (x) => besselY(0, x),
+  y1: (x) => besselY(1, x),
+  round: (x) => copySign(Math.round(Math.abs(x)), x),
+  roundtoeven: (x) => (Math.abs(x % 1) === 0.5 ? 2 * Math.round(x / 2) : Math.round(x)),
+}
+
+const BINARY: Record<string, (x: number, y: number) => number> = {
+  atan2: (x, y) => Math.atan2(y, x),
+  copysign: copySign,
+  dim: (x, y) => Math.max(x - y, 0),
+  mMax: Math.max,
+  mMin: Math.min,
+  mod: (x, y) => x % y,
+  nextafter: nextAfter,
+  pow: power,
+  remainder,
+}
+
+const FLOAT = new Float64Array(1)
+const BITS = new BigUint64Array(FLOAT.buffer)
+
+const [x, f] = [float, float]
+const real = (value: number) => scalar('float', value)
+const whole = (value: number) => scalar('integer', BigInt(value))
+const each = <T>(table: Record<string, T>, declare: (entry: T) => Value) =>
+  Object.fromEntries(Object.entries(table).map(([name, entry]) => [name, declare(entry)]))
+const bessel = (of: typeof besselJ) =>
+  pure('The Bessel functions, of an order up to 1,000.', { n: between(int, -1000, 1000), x }, 'float', ({ n, x }) =>
+    of(n, x),
+  )
+
+export const MATH = {
+  ...each(CONSTANTS, real),
+  maxint: scalar('integer', INT64_MAX),
+  minint: scalar('integer', -INT64_MAX - 1n),
+  maxuint: scalar('unsigned', 2n ** 64n - 1n),
+  ...each(UNARY, (of) => pure(AS_IN_GO, { x }, 'float', ({ x }) => of(x))),
+  ...each(BINARY, (of) => pure(AS_IN_GO, { x, y: float }, 'float', ({ x, y }) => of(x, y))),
+  ilogb: pure(AS_IN_GO, { x }, 'integer', ({ x }) =>
+    BigInt(Number.isFinite(x) ? Math.max(logb(x), -(2 ** 31)) : 2 ** 31 - 1),
+  ),
+  signbit: pure(AS_IN_GO, { x }, 'boolean', ({ x }) => copySign(1, x) < 0),
+  jn: bessel(besselJ),
+  yn: bessel(besselY),
+  hypot: pure('The hypotenuse.', { p: float, q: float }, 'float', ({ p, q }) => Math.hypot(p, q)),
+  ldexp: pure('`frac` times 2 to the power of `exp`.', { frac: float, exp: int }, 'float', ({ frac, exp }) =>
+    scaleByTwo(frac, exp),
+  ),
+  pow10: pure('10 to the power of `n`.', { n: int }, 'float', ({ n }) => Number(`1e${n}`)),
+  NaN: pure('Not a number.', {}, 'float', () => Number.NaN),
+  mInf: pure('Infinity with that sign.', { sign: int }, 'float', ({ sign }) => copySign(INFINITY, sign)),
+  isNaN: pure('Tests for NaN.', { f }, 'boolean', ({ f }) => Number.isNaN(f)),
+  isInf: pure(
+    'Tests for infinity. The sign 0 means both.',
+    { f, sign: int },
+    'boolean',
+    ({ f, sign }) => (sign >= 0 && f === INFINITY) || (sign <= 0 && f === -INFINITY),
+  ),
+  float64bits: pure('The bits of a float.', { f }, 'unsigned', ({ f }) => bitsOf(f)),
+  float64frombits: pure('The float with these bits.', { b: uint64 }, 'float', ({ b }) => floatOf(b)),
+  frexp: builtin('A record with `frac` and `exp`.', { f }, ({ f }) => {
+    const exponent = f === 0 || !Number.isFinite(f) ? 0 : logb(f) + 1
+    return recordFrom({ frac: real(scaleByTwo(f, -exponent)), exp: whole(exponent) })
+  }),
+  modf: builtin('A record with `int` and `frac`.', { f }, ({ f }) =>
+    recordFrom({ int: real(Math.trunc(f)), frac: real(f % 1) }),
+  ),
+  sincos: builtin('A record with `sin` and `cos`.', { x }, ({ x }) =>
+    recordFrom({ sin: real(Math.sin(x)), cos: real(Math.cos(x)) }),
+  ),
+  lgamma: builtin('A record with `lgamma` and `sign`.', { x }, ({ x }) =>
+    recordFrom({ lgamma: real(logGamma(x)), sign: whole(x % 2 < 0 && x % 2 > -1 ? -1 : 1) }),
+  ),
+}
+
+function bitsOf(value: number): bigint {
+  FLOAT[0] = value
+  return BITS[0]
+}
+
+function floatOf(bits: bigint): number {
+  BITS[0] = bits
+  return FLOAT[0]
+}
+
+function copySign(magnitude: number, sign: number): number {
+  return sign < 0 || Object.is(sign, -0) ? -Math.abs(magnitude) : Math.abs(magnitude)
+}
+
+function logb(value: number): number {
+  if (value === 0 || !Number.isFinite(value)) return Math.log2(Math.abs(value))
+  const biased = Number(bitsOf(Math.abs(value)) >> 52n)
+  return biased === 0 ? logb(value * 2 ** 64) - 64 : biased - 1023
+}
+
+/** In three factors, because the power alone can overflow where the product does not. */
+function scaleByTwo(value: number, exponent: number): number {
+  const bounded = Math.max(-3000, Math.min(exponent, 3000))
+  const third = Math.trunc(bounded / 3)
+  return value * 2 ** third * 2 ** third * 2 ** (bounded - 2 * third)
+}
+
+function nextAfter(from: number, towards: number): number {
+  if (from === towards) return from
+  if (Number.isNaN(from - towards)) return Number.NaN
+  return from === 0
+    ? copySign(Number.MIN_VALUE, towards)
+    : floatOf(bitsOf(from) + (towards > from === from > 0 ? 1n : -1n))
+}
+
+/** IEEE 754's remainder, whose quotient is rounded to even. */
+function remainder(dividend: number, divisor: number): number {
+  const size = Math.abs(divisor)
+  let rest = Math.abs(dividend) % (2 * size)
+  if (rest > size / 2) rest -= rest - size >= size / 2 ? 2 * size : size
+  return copySign(1, dividend) * rest
+}

@@ -1,0 +1,138 @@
+/**
+ * Finds the faults that show without a run: unknown names, packages and functions that we refuse, wrong arguments, and bad regexes.
+ * It infers no types. It knows a name's value only if that is a package, a function, or another such name.
+ */
+
+import { requireRegex } from '../evaluate/apply-operator.js'
+import { checkArguments, type Signature } from '../evaluate/check-arguments.js'
+import { requireMember } from '../evaluate/evaluate.js'
+import { Scope } from '../evaluate/scope.js'
+import type { Package, Value } from '../evaluate/value.js'
+import { requireWithin } from '../limits.js'
+import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
+import { PACKAGES, PRELUDE, requirePackage } from '../packages/library.js'
+import { didYouMean, fail, locate, ScriptError, type Span } from '../script-error.js'
+import { childrenOf, type Expression, type NodeOf, type Program, type Statement } from '../syntax/ast.js'
+
+interface Known {
+  readonly package?: Package
+  readonly parameters?: Signature
+  readonly mayWrite?: boolean
+  readonly isOption?: boolean
+}
+
+const PROBLEM_COUNT_MAX = 20
+const UNKNOWN: Known = {}
+const KNOWN_PRELUDE = new Scope<Known>(null)
+for (const [name, value] of PRELUDE) KNOWN_PRELUDE.define(name, knownOf(value))
+
+export function checkProgram(
+  { imports, body }: Program,
+  knownNames: readonly string[],
+): { problems: ScriptError[]; mayWrite: boolean } {
+  const checker = new Checker()
+  const imported = new Scope(KNOWN_PRELUDE)
+  for (const name of knownNames) imported.define(name, UNKNOWN)
+  for (const { name, path, at } of imports)
+    imported.define(name, checker.attempt(at, () => knownOf({ type: 'package', raw: requirePackage(path) })) ?? UNKNOWN)
+  const scope = new Scope(imported)
+  for (const statement of body) checker.statement(statement, scope)
+  return checker
+}
+
+function knownOf(value: Value): Known {
+  if (value.type === 'function') return value.raw
+  return value.type === 'package'
+    ? { package: value.raw, mayWrite: [...value.raw.members.values()].some((member) => knownOf(member).mayWrite) }
+    : UNKNOWN
+}
+
+class Checker {
+  readonly problems: ScriptError[] = []
+  mayWrite = false
+  #depth = 0
+  #regexCost = 0
+  #isOver = false
+
+  /** Notes the fault of a check, so that the next check can run. */
+  attempt<T>(at: Span, check: () => T, suffix = ''): T | undefined {
+    try {
+      return this.#isOver ? undefined : check()
+    } catch (error) {
+      if (!(error instanceof ScriptError)) throw error
+      locate(error, at)
+      error.message += suffix
+      this.#isOver = this.problems.push(error) >= PROBLEM_COUNT_MAX || error.code === 'limit-exceeded'
+      return undefined
+    }
+  }
+
+  statement(statement: Statement, scope: Scope<Known>): void {
+    const known = this.#expression(statement.value, scope)
+    if (statement.kind === 'expression') return
+    const { name } = statement
+    const isOption = statement.kind === 'option'
+    this.attempt(statement.at, () => {
+      if (isOption && statement.packageName !== null) {
+        const path = scope.find(statement.packageName)?.package?.path
+        if (`${path}.${name}` !== LAST_SUCCESS_OPTION) fail(`option ${statement.packageName}.${name} is not supported`)
+      } else if (scope.hasOwn(name) && !(isOption && scope.find(name)!.isOption)) fail(`variable "${name}" reassigned`)
+      else scope.define(name, { ...known, isOption })
+    })
+  }
+
+  #expression(node: Expression, scope: Scope<Known>): Known {
+    this.#depth++
+    const known = this.attempt(node.at, () => this.#resolve(node, scope)) ?? UNKNOWN
+    this.#depth--
+    this.mayWrite ||= known.mayWrite === true
+    return known
+  }
+
+  #resolve(node: Expression, scope: Scope<Known>): Known {
+    requireWithin('depth', this.#depth)
+    if (node.kind === 'name')
+      return scope.find(node.name) ?? fail(`undefined identifier ${node.name}${hintFor(node.name, scope)}`)
+    if (node.kind === 'function') return this.#function(node, scope)
+    if (node.kind === 'call') return this.#call(node, scope)
+    if (node.kind === 'member' && node.object.kind === 'name') {
+      const owner = scope.find(node.object.name)?.package
+      if (owner !== undefined) return knownOf(requireMember(owner, node.name))
+    }
+    if (node.kind === 'literal' && node.value.type === 'regexp')
+      requireWithin('regexes', (this.#regexCost += requireRegex(node.value.raw).cost))
+    for (const child of childrenOf(node)) this.#expression(child, scope)
+    return UNKNOWN
+  }
+
+  #function({ parameters, body, result }: NodeOf<'function'>, outer: Scope<Known>): Known {
+    const declared = new Scope(outer)
+    for (const [name, { fallback }] of parameters) {
+      if (fallback !== null) this.#expression(fallback, outer)
+      declared.define(name, UNKNOWN)
+    }
+    const scope = new Scope(declared)
+    for (const statement of body) this.statement(statement, scope)
+    this.#expression(result, scope)
+    return { parameters }
+  }
+
+  #call({ piped, callee, properties }: NodeOf<'call'>, scope: Scope<Known>): Known {
+    if (piped !== null) this.#expression(piped, scope)
+    const { parameters } = this.#expression(callee, scope)
+    const given = new Set<string>()
+    for (const { name, value, at } of properties) {
+      if (given.has(name)) fail(`the argument ${name} is given twice`, at)
+      given.add(name)
+      this.#expression(value, scope)
+      this.attempt(value.at, () => parameters?.get(name)?.inspect?.(value), ` (argument ${name})`)
+    }
+    const problem = parameters && checkArguments(parameters, given, piped !== null)
+    return problem ? fail(problem) : UNKNOWN
+  }
+}
+
+function hintFor(name: string, scope: Scope<Known>): string {
+  const path = [...PACKAGES.keys()].find((each) => each === name || each.endsWith(`/${name}`))
+  return path === undefined ? didYouMean(name, scope.names()) : `; add import "${path}"`
+}

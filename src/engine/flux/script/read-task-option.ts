@@ -1,0 +1,53 @@
+/** Reads `option task` from the tree of a script. As in InfluxDB, its values must be literals. */
+
+import { fail, withPosition } from '../script-error.js'
+import type { Expression } from '../syntax/ast.js'
+import { parseScript } from '../syntax/parse-script.js'
+import { type Duration, scaleDuration } from '../time/duration.js'
+
+/** A property that the option lacks is null. */
+export interface TaskOption {
+  readonly name: string | null
+  readonly every: WrittenDuration | null
+  readonly cron: string | null
+  readonly offset: WrittenDuration | null
+}
+
+type WrittenDuration = Duration & { readonly text: string }
+
+/** Returns null without the option. Throws `invalid`. */
+export function readTaskOption(text: string): TaskOption | null {
+  try {
+    const option = parseScript(text).body.findLast(
+      (each) => each.kind === 'option' && each.packageName === null && each.name === 'task',
+    )?.value
+    if (option === undefined) return null
+    if (option.kind !== 'record' || option.base !== null)
+      fail('option task must be a record such as {name: "a", every: 1h}', option.at)
+    const properties = new Map(option.properties.map(({ name, value }) => [name, value]))
+    const read = <T>(name: string, convert: (node: Expression) => T) =>
+      properties.has(name) ? convert(properties.get(name)!) : null
+    const written = (node: Expression) => ({ text: text.slice(node.at!.start, node.at!.end), ...durationOf(node) })
+    return {
+      name: read('name', stringOf),
+      every: read('every', written),
+      cron: read('cron', stringOf),
+      offset: read('offset', written),
+    }
+  } catch (error) {
+    throw withPosition(error, text)
+  }
+}
+
+function stringOf(node: Expression): string {
+  return node.kind === 'literal' && node.value.type === 'string'
+    ? node.value.raw
+    : fail('option task needs a string literal here', node.at)
+}
+
+function durationOf(node: Expression): Duration {
+  if (node.kind === 'unary' && node.operator === '-') return scaleDuration(durationOf(node.operand), -1n)
+  return node.kind === 'literal' && node.value.type === 'duration'
+    ? node.value.raw
+    : fail('option task needs a duration literal here', node.at)
+}

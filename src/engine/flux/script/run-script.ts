@@ -1,0 +1,104 @@
+/** Evaluates a script to its graph of streams. Then it reads the results one after the other, or describes them. */
+
+import { callback, location, moment, time } from '../declare/parameters.js'
+import { evaluate } from '../evaluate/evaluate.js'
+import { Evaluation, type Run, type ScriptContext } from '../evaluate/evaluation.js'
+import { Scope } from '../evaluate/scope.js'
+import { scalar, type Value } from '../evaluate/value.js'
+import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
+import { LIBRARY_SCOPE, requirePackage } from '../packages/library.js'
+import { locate, withPosition } from '../script-error.js'
+import { describeResults } from '../streams/describe-results.js'
+import { Graph } from '../streams/graph.js'
+import { Reading } from '../streams/reading.js'
+import type { Stream } from '../streams/stream.js'
+import type { Program, Statement } from '../syntax/ast.js'
+import type { FluxEvent } from '../table.js'
+import { perform, type Work } from '../work.js'
+import type { Script } from './compile-script.js'
+
+/** Frees its memory and closes its sources when it ends, also through `return()`. */
+export async function* runScript({ program, text }: Script, context: ScriptContext): AsyncGenerator<FluxEvent> {
+  const { pace } = context
+  const evaluation = startEvaluation(context, false)
+  let reading: Reading | undefined
+  try {
+    const results = await perform(evaluateProgram(program, evaluation), pace)
+    reading = new Reading(results.values(), pace)
+    evaluation.run.graph.readDepth++
+    for (const [name, stream] of results) {
+      yield { kind: 'result', name }
+      for await (const chunk of reading.read(stream, true)) {
+        yield { kind: 'chunk', chunk }
+        if (pace.isPauseDue) await pace.pause()
+      }
+    }
+  } catch (error) {
+    throw withPosition(error, text)
+  } finally {
+    reading?.close()
+    evaluation.memory.release()
+  }
+}
+
+/** Reads only what `findRecord` and its kin need, and stores nothing. */
+export async function explainScript({ program, text }: Script, context: ScriptContext): Promise<string[]> {
+  const evaluation = startEvaluation(context, true)
+  try {
+    return describeResults(await perform(evaluateProgram(program, evaluation), context.pace))
+  } catch (error) {
+    throw withPosition(error, text)
+  } finally {
+    evaluation.memory.release()
+  }
+}
+
+function startEvaluation(context: ScriptContext, isDry: boolean): Evaluation {
+  const { nowNs, lastSuccessNs = null } = context
+  const library = new Scope(LIBRARY_SCOPE).define(LAST_SUCCESS_OPTION, scalar('time', lastSuccessNs))
+  const run: Run = { context, graph: new Graph(), library, isDry, nowNs }
+  return new Evaluation(run, context.pace.memory.open())
+}
+
+function* evaluateProgram({ imports, body }: Program, evaluation: Evaluation): Work<ReadonlyMap<string, Stream>> {
+  const { library, graph } = evaluation.run
+  const imported = new Scope(library)
+  for (const { name, path } of imports) imported.define(name, { type: 'package', raw: requirePackage(path) })
+  const scope = new Scope(imported)
+  for (const statement of [...body.filter(isFixedNow), ...body]) {
+    try {
+      yield* execute(statement, scope, evaluation)
+    } catch (error) {
+      throw locate(error, statement.at)
+    }
+  }
+  return graph.finish()
+}
+
+/** `option now = () => TIME` also applies to the statements before it. */
+function isFixedNow(statement: Statement): boolean {
+  const { value } = statement
+  return (
+    statement.kind === 'option' &&
+    statement.name === 'now' &&
+    value.kind === 'function' &&
+    value.body.length === 0 &&
+    value.result.kind === 'literal'
+  )
+}
+
+function* execute(statement: Statement, scope: Scope<Value>, evaluation: Evaluation): Work<void> {
+  const { run } = evaluation
+  const value = yield* evaluate(statement.value, scope, evaluation)
+  if (statement.kind === 'expression') {
+    if (value.type === 'stream') run.graph.addStatement(value.raw)
+  } else if (statement.kind === 'assignment') scope.define(statement.name, value)
+  else if (statement.packageName !== null)
+    run.library.define(LAST_SUCCESS_OPTION, scalar('time', moment.read(value, run)))
+  else if (statement.name === 'now')
+    run.nowNs = time.read(yield* callback().read(value, run).call(new Map(), evaluation), run)
+  else if (statement.name === 'location') {
+    location.read(value, run)
+    run.library.define('location', value)
+  } else scope.define(statement.name, value)
+}

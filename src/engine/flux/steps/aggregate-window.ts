@@ -1,0 +1,162 @@
+/**
+ * `aggregateWindow` means: make a table for each window, apply `fn`, stamp the rows, and merge the windows again. If `fn` turns out to
+ * add one plain aggregate, storage is offered the whole. If it declines, one step keeps a reducer for each window, and holds no rows.
+ */
+
+import { isInside, type TimeRange } from '../../domain/time-range.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
+import { pieceRows } from '../../domain/work/steps.js'
+import { builtin, composed, evaluateText, streamValue } from '../declare/functions.js'
+import { bool, callback, column, duration, named, or, stream, tables, timeColumn } from '../declare/parameters.js'
+import { callFunction } from '../evaluate/evaluate.js'
+import { scalar } from '../evaluate/value.js'
+import { requireWithin } from '../limits.js'
+import type { WindowAggregate } from '../storage-port.js'
+import { merging, perTable } from '../streams/operators.js'
+import type { Reducer, Reduction, Start } from '../streams/stream.js'
+import type { Cell } from '../table.js'
+import { compareCells } from '../tables/cells.js'
+import { chunkOf } from '../tables/chunks.js'
+import { boundHeadings, dataHeading, isInKey, requireColumn, withHeadings } from '../tables/schemas.js'
+import type { Windows } from '../time/windows.js'
+import { bindReduction } from './aggregates.js'
+import { keepTimes } from './times.js'
+import { cutWindow, planWindows, WINDOW_SHAPE, windowRuns, windowStep } from './window.js'
+
+interface Plan {
+  readonly windows: Windows
+  readonly bounds: TimeRange
+  readonly createEmpty: boolean
+  readonly reduction: Reduction
+  readonly timeSource: '_start' | '_stop'
+}
+
+const PARAMETERS = {
+  tables,
+  every: duration,
+  fn: callback('<-', 'column'),
+  ...WINDOW_SHAPE,
+  column,
+  timeSrc: named('_stop'),
+  timeDst: timeColumn,
+  createEmpty: or(bool, 'true'),
+}
+const MERGE_WINDOWS = `(if createEmpty then tables |> table.fill() else tables)
+  |> duplicate(column: timeSrc, as: timeDst)
+  |> window(every: inf, timeColumn: timeDst)`
+
+/** With these functions, Flux ignores rows outside the bounds. With the others, it puts them into their windows. */
+const BOUNDED_FUNCTIONS: readonly unknown[] = ['count', 'sum', 'mean']
+const REDUCER_BYTES = 600
+
+export const WINDOW_AGGREGATES = {
+  aggregateWindow: builtin(
+    'Applies `fn` to each window, and stamps the result with its end.',
+    PARAMETERS,
+    function* (args, evaluation) {
+      const { tables: input, timeSrc, timeDst } = args
+      const windowing = planWindows(args, input, evaluation.run)
+      const { windows, bounds, createEmpty } = windowing
+      const windowed = evaluation.addStep([input], windowStep(windowing))
+      const applied = yield* callFunction(
+        args.fn,
+        new Map([['column', scalar('string', args.column)]]),
+        streamValue(windowed),
+        evaluation,
+      )
+      const { inputs, step } = stream.read(applied, evaluation.run)
+      const reduction = inputs[0] === windowed ? step?.reduction : undefined
+      if (
+        reduction !== undefined &&
+        windows !== null &&
+        !input.mixesBounds &&
+        timeDst === '_time' &&
+        (timeSrc === '_start' || timeSrc === '_stop')
+      ) {
+        const plan: Plan = { windows, bounds, createEmpty, reduction, timeSource: timeSrc }
+        const start = merging(reduceWindows(plan), (table) => isInKey(table, '_time'))
+        return streamValue(evaluation.addStep([input], { start, offer: offerOf(plan) }))
+      }
+      const variables = {
+        tables: applied,
+        createEmpty: scalar('boolean', createEmpty),
+        timeSrc: scalar('string', timeSrc),
+        timeDst: scalar('string', timeDst),
+      }
+      return yield* evaluateText(MERGE_WINDOWS, Object.entries(variables), evaluation)
+    },
+  ),
+  timedMovingAverage: composed(
+    'The mean over `period`, once in each `every`.',
+    { tables, every: duration, period: duration, column },
+    'tables |> aggregateWindow(every: every, period: period, column: column, fn: mean, createEmpty: false)',
+  ),
+}
+
+function offerOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowAggregate | null {
+  const { every, period, offset, location } = windows.shape
+  if (reduction.pushed === null || reduction.column !== '_value') return null
+  if (every.ns !== period.ns || every.months !== period.months || offset.months !== 0) return null
+  return {
+    kind: 'window',
+    function: reduction.pushed,
+    everyNs: every.ns,
+    everyMonths: every.months,
+    offsetNs: offset.ns - location.offsetNs,
+    zone: location.zone?.name ?? null,
+    createsEmpty: createEmpty,
+    timeSource,
+    windowsIn: (range) => windows.within(range),
+  }
+}
+
+function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: Plan): Start {
+  return perTable((table, memory) => {
+    const timeIndex = requireColumn(table, '_time', ['time'])
+    const { output: reduced, create, rowOf } = bindReduction(reduction, withHeadings(table, boundHeadings(bounds)))
+    const output = withHeadings(reduced, [dataHeading('_time', 'time')])
+    const places = [...output.schema.keys()].filter((place) => !output.schema[place].isKey)
+    const reducers = new Map<bigint, Reducer>()
+    const reducerAt = (index: bigint): Reducer => {
+      if (reducers.has(index)) return reducers.get(index)!
+      requireWithin('distinct', reducers.size)
+      memory.take(REDUCER_BYTES + 32 * places.length)
+      return reducers.set(index, create()).get(index)!
+    }
+    return {
+      *add(whole) {
+        const chunk = BOUNDED_FUNCTIONS.includes(reduction.pushed)
+          ? keepTimes(whole, timeIndex, (timeNs) => isInside(bounds, timeNs))
+          : whole
+        for (const { index, from, to } of windowRuns(chunk, timeIndex, windows)) {
+          reducerAt(index).add(chunk, from, to)
+          yield null
+        }
+      },
+      *end() {
+        const rows: Cell[][] = []
+        const filled = yield* sortListInSteps([...reducers.keys()], compareCells)
+        for (const index of mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])) {
+          const cells = rowOf(reducers.get(index) ?? create())
+          const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
+          if (cells !== null || createEmpty)
+            rows.push(
+              places.map((place) => (output.schema[place].name === '_time' ? timeNs : (cells?.[place] ?? null))),
+            )
+          yield rows.length >= pieceRows(places.length) ? chunkOf(output, rows.splice(0)) : null
+        }
+        if (rows.length > 0) yield chunkOf(output, rows)
+      },
+    }
+  })
+}
+
+/** The union of two ascending lists. */
+function* mergeIndexes(filled: readonly bigint[], all: Iterable<{ readonly index: bigint }>): Generator<bigint> {
+  let next = 0
+  for (const { index } of all) {
+    for (; next < filled.length && filled[next] <= index; next++) if (filled[next] < index) yield filled[next]
+    yield index
+  }
+  yield* filled.slice(next)
+}

@@ -1,0 +1,106 @@
+/** Aggregates keep the group key and one value of each table. Selectors keep one whole row. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import { step } from '../declare/functions.js'
+import { choice, column } from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import type { PushedFunction } from '../storage-port.js'
+import { perTable } from '../streams/operators.js'
+import type { Reducer, Reduction, Step } from '../streams/stream.js'
+import type { Cell, Table } from '../table.js'
+import { COLUMN_TYPES, NUMERIC_TYPES } from '../tables/cells.js'
+import { chunkOf } from '../tables/chunks.js'
+import { dataHeading, isInKey, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
+import { countReducer, meanReducer, momentReducer, selectorReducer, spreadReducer, sumReducer } from './reducers.js'
+
+const ORDERED_TYPES: readonly ColumnType[] = [...NUMERIC_TYPES, 'time']
+const STATISTIC = { pushed: null, types: NUMERIC_TYPES, resultType: 'float' } as const
+
+const aggregate = (text: string, reduction: Omit<Reduction, 'column'>) =>
+  step(text, { column }, ({ column }) => reducing({ column, ...reduction }))
+
+const selector = (
+  text: string,
+  pushed: PushedFunction,
+  types: readonly ColumnType[],
+  isBetter: Parameters<typeof selectorReducer>[1],
+) =>
+  aggregate(text, {
+    pushed,
+    types,
+    resultType: null,
+    create: (index) => selectorReducer(index, isBetter, pushed === 'first'),
+  })
+
+export const AGGREGATES = {
+  count: aggregate('Counts the rows, also those with null.', {
+    pushed: 'count',
+    types: COLUMN_TYPES,
+    resultType: 'integer',
+    create: countReducer,
+  }),
+  sum: aggregate('The sum.', { ...STATISTIC, pushed: 'sum', resultType: 'same', create: sumReducer }),
+  mean: aggregate('The arithmetic mean.', { ...STATISTIC, pushed: 'mean', create: meanReducer }),
+  spread: aggregate('The maximum minus the minimum.', { ...STATISTIC, resultType: 'same', create: spreadReducer }),
+  skew: aggregate('The skewness.', {
+    ...STATISTIC,
+    create: (index) => momentReducer(index, (count, squares, cubes) => (Math.sqrt(count) * cubes) / squares ** 1.5),
+  }),
+  stddev: step('The standard deviation.', { column, mode: choice('sample', 'population') }, ({ column, mode }) => {
+    const deviation = (count: number, squares: number) => Math.sqrt(squares / (mode === 'sample' ? count - 1 : count))
+    return reducing({ column, create: (index) => momentReducer(index, deviation), ...STATISTIC })
+  }),
+  first: selector('The first row with a value.', 'first', COLUMN_TYPES, () => false),
+  last: selector('The last row with a value.', 'last', COLUMN_TYPES, () => true),
+  min: selector('The first row with the least value.', 'min', ORDERED_TYPES, (value, best) => value < best),
+  max: selector('The first row with the greatest value.', 'max', ORDERED_TYPES, (value, best) => value > best),
+}
+
+/** The group key and one more column. */
+export function summaryTable(table: Table, name: string, type: ColumnType): Table {
+  if (isInKey(table, name)) fail('cannot aggregate columns that are part of the group key')
+  return tableOf([...keyOf(table), dataHeading(name, type)])
+}
+
+export interface BoundReduction {
+  readonly output: Table
+  create(): Reducer
+  /** Returns a cell for each column of `output`, or null without a row. */
+  rowOf(reducer: Reducer): readonly Cell[] | null
+}
+
+export function bindReduction({ column, types, resultType, create }: Reduction, table: Table): BoundReduction {
+  const index = requireColumn(table, column, types)
+  const output =
+    resultType === null
+      ? table
+      : summaryTable(table, column, resultType === 'same' ? table.schema[index].type : resultType)
+  return {
+    output,
+    create: () => create(index),
+    rowOf: (reducer) => (resultType === null ? reducer.result() : output.key.with(-1, reducer.result()![0])),
+  }
+}
+
+function reducing(reduction: Reduction): Step {
+  const { pushed, column } = reduction
+  const start = perTable((table) => {
+    const { output, create, rowOf } = bindReduction(reduction, table)
+    const reducer = create()
+    return {
+      add(chunk) {
+        reducer.add(chunk, 0, chunk.rowCount)
+        return []
+      },
+      end() {
+        const row = rowOf(reducer)?.filter((_, index) => !output.schema[index].isKey)
+        return [chunkOf(output, row === undefined ? [] : [row])]
+      },
+    }
+  })
+  return {
+    start,
+    reduction,
+    offer: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
+  }
+}

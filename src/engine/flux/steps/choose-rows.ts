@@ -1,0 +1,103 @@
+/** Steps that sort the rows of each table, or keep some by their position. */
+
+import { composed, step } from '../declare/functions.js'
+import { column, columns, count, flag, int, or, positive, strings, tables } from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import { perChunk, perTable, perWholeTable } from '../streams/operators.js'
+import type { Chunk } from '../table.js'
+import { CellIndex } from '../tables/cell-index.js'
+import { cellAt, chunkBytes, keepRows, sliceChunk } from '../tables/chunks.js'
+import { indexOf, requireColumn } from '../tables/schemas.js'
+import { sortedOrder, takePieces } from '../tables/whole-table.js'
+
+const SLICE = { n: count, offset: or(count, '0') }
+
+const ranking = (end: 'top' | 'bottom', reducer: string) =>
+  composed(
+    `The \`${end}\` groups by their \`${reducer}\`.`,
+    { tables, n: count, column, groupColumns: or(strings, '[]') },
+    `tables |> group(columns: groupColumns) |> ${reducer}(column: column) |> group() |> ${end}(n: n, columns: [column])`,
+  )
+
+export const ROW_CHOICES = {
+  sort: step('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
+    isCosmetic: true,
+    start: perWholeTable(function* (rows, memory) {
+      const indexes = columns.map((name) => indexOf(rows.table, name))
+      yield* takePieces(rows, yield* sortedOrder(rows, indexes, memory, desc))
+    }),
+  })),
+  limit: step('The first rows of each table.', SLICE, ({ n, offset }) => ({
+    offer: offset === 0 && n > 0 ? { kind: 'limit', count: n } : null,
+    start: perTable(() => {
+      let seenCount = 0
+      return {
+        add(chunk) {
+          const from = offset - seenCount
+          seenCount += chunk.rowCount
+          return n > 0 && chunk.rowCount > 0 && from >= chunk.rowCount ? [] : [sliceChunk(chunk, from, from + n)]
+        },
+      }
+    }),
+  })),
+  tail: step('The last rows of each table.', SLICE, ({ n, offset }) =>
+    perTable((_, memory) => {
+      const held: Chunk[] = []
+      let heldCount = 0
+      return {
+        add(chunk) {
+          memory.take(chunkBytes(chunk))
+          held.push(chunk)
+          heldCount += chunk.rowCount
+          while (held.length > 1 && heldCount - held[0].rowCount >= n + offset) {
+            heldCount -= held[0].rowCount
+            memory.take(-chunkBytes(held.shift()!))
+          }
+          return []
+        },
+        *end() {
+          for (const chunk of held) {
+            yield sliceChunk(chunk, heldCount - offset - n, heldCount - offset)
+            heldCount -= chunk.rowCount
+          }
+        },
+      }
+    }),
+  ),
+  sample: step(
+    'Every `n`th row from `pos` on. With a negative `pos`, the clock chooses the first.',
+    { n: positive, pos: or(int, '-1'), column },
+    ({ n, pos, column }, run) => {
+      if (pos >= n) fail(`pos must be less than n, but ${pos} >= ${n}`)
+      const first = pos >= 0 ? pos : Math.abs(Number(run.context.nowNs / 1_000_000n)) % n
+      return perChunk((table) => {
+        requireColumn(table, column)
+        let seenCount = 0
+        return (chunk) => keepRows(chunk, () => seenCount++ % n === first)
+      })
+    },
+  ),
+  unique: step('The first row with each value.', { column }, ({ column }) =>
+    perChunk((table, memory) => {
+      const index = requireColumn(table, column)
+      const seen = new CellIndex(memory)
+      return (chunk) => keepRows(chunk, (row) => seen.addIfNew(cellAt(chunk, index, row)))
+    }),
+  ),
+  top: composed(
+    'The `n` greatest rows.',
+    { tables, n: count, columns },
+    'tables |> sort(columns: columns, desc: true) |> limit(n: n)',
+  ),
+  bottom: composed(
+    'The `n` least rows.',
+    { tables, n: count, columns },
+    'tables |> sort(columns: columns) |> limit(n: n)',
+  ),
+  highestMax: ranking('top', 'max'),
+  highestAverage: ranking('top', 'mean'),
+  highestCurrent: ranking('top', 'last'),
+  lowestMin: ranking('bottom', 'min'),
+  lowestAverage: ranking('bottom', 'mean'),
+  lowestCurrent: ranking('bottom', 'last'),
+}

@@ -1,0 +1,116 @@
+/** Functions that turn a table into values. They alone read streams while the script is evaluated. */
+
+import { builtin, streamValue } from '../declare/functions.js'
+import { callback, int, string, tables } from '../declare/parameters.js'
+import type { Evaluation } from '../evaluate/evaluation.js'
+import { RowFunction, rowRecord } from '../evaluate/row-function.js'
+import { arrayOf, type Callable, recordOf, requireType, scalar, type Value } from '../evaluate/value.js'
+import { requireWithin } from '../limits.js'
+import { fail } from '../script-error.js'
+import { generating } from '../streams/operators.js'
+import { Reading } from '../streams/reading.js'
+import type { Stream } from '../streams/stream.js'
+import type { Chunk, Table } from '../table.js'
+import { cellAt, chunkBytes, chunkOf } from '../tables/chunks.js'
+import { indexOf, keyOf, tableOf } from '../tables/schemas.js'
+import { Memory, perform, type Work, waitFor } from '../work.js'
+
+const fn = callback('key')
+
+export const FINDERS = {
+  tableFind: builtin('The first table whose key matches.', { tables, fn }, function* ({ tables, fn }, evaluation) {
+    const chunks = yield* waitFor(readTable(tables, fn, evaluation))
+    if (chunks.length === 0) fail('no table found')
+    return streamValue(evaluation.addStep([], { start: generating(() => chunks), bounds: tables.bounds }))
+  }),
+  getColumn: builtin(
+    'A column of a table, as an array.',
+    { table: tables, column: string },
+    function* ({ table, column }, evaluation) {
+      return (yield* findColumn(table, null, column, evaluation)) ?? fail(`column "${column}" does not exist`)
+    },
+  ),
+  getRecord: builtin(
+    'A row of a table, as a record.',
+    { table: tables, idx: int },
+    function* ({ table, idx }, evaluation) {
+      return (yield* findRecord(table, null, idx, evaluation)) ?? fail(`index out of bounds: ${idx}`)
+    },
+  ),
+  findColumn: builtin(
+    'A column of the first table whose key matches, or `[]`.',
+    { tables, fn, column: string },
+    function* ({ tables, fn, column }, evaluation) {
+      return (yield* findColumn(tables, fn, column, evaluation)) ?? arrayOf([])
+    },
+  ),
+  findRecord: builtin(
+    'A row of the first table whose key matches, or a record of nulls.',
+    { tables, fn, idx: int },
+    function* ({ tables, fn, idx }, evaluation) {
+      return (yield* findRecord(tables, fn, idx, evaluation)) ?? recordOf(new Map(), true)
+    },
+  ),
+}
+
+function* findColumn(stream: Stream, fn: Callable | null, name: string, evaluation: Evaluation): Work<Value | null> {
+  const values = []
+  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation))) {
+    const index = indexOf(chunk.table, name)
+    if (index < 0) return null
+    for (let row = 0; row < chunk.rowCount; row++)
+      values.push(scalar(chunk.table.schema[index].type, cellAt(chunk, index, row)))
+    requireWithin('elements', values.length)
+    yield null
+  }
+  return arrayOf(values)
+}
+
+function* findRecord(stream: Stream, fn: Callable | null, row: number, evaluation: Evaluation): Work<Value | null> {
+  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation, row + 1))) {
+    if (row >= 0 && row < chunk.rowCount) return rowRecord(chunk, row)
+    row -= chunk.rowCount
+  }
+  return null
+}
+
+/** Returns the chunks of the first table that matches. It stops reading as soon as it has the needed rows. */
+async function readTable(
+  stream: Stream,
+  fn: Callable | null,
+  { run, memory: share }: Evaluation,
+  neededCount = Number.POSITIVE_INFINITY,
+): Promise<Chunk[]> {
+  const { pace } = run.context
+  requireWithin('reads', run.graph.readDepth)
+  // This also unwinds the call stack, so that the depths of the expression and of the stream do not add up.
+  await pace.pause()
+  const reading = new Reading([stream], pace)
+  const memory = new Memory(pace.memory)
+  const predicate = fn && new RowFunction(fn, run, memory)
+  const chunks: Chunk[] = []
+  run.graph.readDepth++
+  try {
+    for await (const chunk of reading.read(stream, false)) {
+      if (pace.isPauseDue) await pace.pause()
+      if (chunks.length > 0 && chunk.table !== chunks[0].table) break
+      if (chunks.length === 0 && predicate !== null && !(await perform(matchesKey(predicate, chunk.table), pace)))
+        continue
+      share.take(chunkBytes(chunk))
+      chunks.push(chunk)
+      neededCount -= chunk.rowCount
+      if (neededCount <= 0) break
+    }
+    return chunks
+  } finally {
+    run.graph.readDepth--
+    reading.close()
+    memory.release()
+  }
+}
+
+function* matchesKey(predicate: RowFunction, table: Table): Work<boolean> {
+  const result = yield* predicate.call(new Map([['key', rowRecord(chunkOf(tableOf(keyOf(table)), [[]]), 0)]]))
+  requireType(result, 'boolean')
+  return result.raw === true
+}

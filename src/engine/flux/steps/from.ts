@@ -1,0 +1,76 @@
+/** The functions that read from storage. There is one organization, so any `org` means it. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import { builtin, streamValue } from '../declare/functions.js'
+import { flag, optional, refused, string, tables } from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import type { BucketInfo, BucketRef } from '../storage-port.js'
+import { generating } from '../streams/operators.js'
+import type { Output } from '../streams/stream.js'
+import { chunkOf } from '../tables/chunks.js'
+import { dataHeading, keyHeading, tableOf } from '../tables/schemas.js'
+
+const remote = refused('a script cannot reach another server')
+const SERVER = { org: optional(string), orgID: optional(string), host: remote, token: remote }
+
+export const BUCKET = { bucket: optional(string), bucketID: optional(string), ...SERVER }
+
+export const from = builtin('A table for each series and field. `range` must follow.', BUCKET, (args, { run, site }) =>
+  streamValue(run.graph.addSource(run.context.storage.from(bucketOf(args)), site, null)),
+)
+
+/** Only the library calls it. */
+export const onlyKeys = builtin(
+  'Tells storage that only the group keys are needed.',
+  { tables, needsFields: flag },
+  ({ tables, needsFields }, { run }) =>
+    streamValue(run.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
+)
+
+export const buckets = listing('The buckets that the user may read.', () => true, {
+  name: 'name',
+  id: 'id',
+  organizationID: 'organizationId',
+  retentionPolicy: 'retentionPolicy',
+  retentionPeriod: 'durationNs',
+})
+
+export const databases = listing(
+  'The databases and their retention policies.',
+  ({ name, database, retentionPolicy }) => name === `${database}/${retentionPolicy}`,
+  {
+    organizationID: 'organizationId',
+    databaseName: 'database',
+    retentionPolicy: 'retentionPolicy',
+    retentionPeriod: 'durationNs',
+    default: 'isDefault',
+    bucketID: 'id',
+  },
+)
+
+export function bucketOf({ bucket, bucketID }: { readonly bucket?: string; readonly bucketID?: string }): BucketRef {
+  if ((bucket === undefined) === (bucketID === undefined)) fail('requires exactly one of bucket or bucketID')
+  return bucket === undefined ? { id: bucketID! } : { name: bucket }
+}
+
+function listing(text: string, isListed: (bucket: BucketInfo) => boolean, columns: Record<string, keyof BucketInfo>) {
+  const types: Partial<Record<keyof BucketInfo, ColumnType>> = { durationNs: 'integer', isDefault: 'boolean' }
+  function list(all: readonly BucketInfo[]): Output {
+    if (all.length === 0) return []
+    const headings = Object.entries(columns).map(([name, property]) =>
+      property === 'organizationId'
+        ? keyHeading(name, 'string', all[0][property])
+        : dataHeading(name, types[property] ?? 'string'),
+    )
+    const properties = Object.values(columns).filter((property) => property !== 'organizationId')
+    return [
+      chunkOf(
+        tableOf(headings),
+        all.filter(isListed).map((bucket) => properties.map((property) => bucket[property])),
+      ),
+    ]
+  }
+  return builtin(text, SERVER, (_, evaluation) =>
+    streamValue(evaluation.addStep([], { start: generating(() => list(evaluation.run.context.storage.buckets())) })),
+  )
+}

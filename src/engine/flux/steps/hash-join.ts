@@ -1,0 +1,162 @@
+/**
+ * The `join` that needs no import, as a hash join. Any row can match any row of the other stream, whatever their group keys are.
+ * Each pair of tables with matches gives a table, with the keys of both. Null matches nothing.
+ */
+
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import { pieceRows, type Steps } from '../../domain/work/steps.js'
+import { builtin, streamValue } from '../declare/functions.js'
+import { choice, or, piped, record, stream, strings } from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import { merging } from '../streams/operators.js'
+import type { Output } from '../streams/stream.js'
+import type { Chunk } from '../table.js'
+import { CellIndex, tupleId } from '../tables/cell-index.js'
+import { compareCells } from '../tables/cells.js'
+import { cellAt, rowId, takeRows } from '../tables/chunks.js'
+import { type Heading, headingsOf, indexOf, isInKey, tableOf } from '../tables/schemas.js'
+import { sortedOrder } from '../tables/whole-table.js'
+import { isYieldDue } from '../work.js'
+import { holdingSides, type Sides } from './join-sides.js'
+
+type Rename = (name: string, side: number) => string
+
+export const join = builtin(
+  'The inner join of two streams. Other shared columns get their names as suffixes.',
+  { tables: piped(record), on: or(strings, '[]'), method: choice('inner') },
+  ({ tables, on }, evaluation) => {
+    if (tables.size !== 2) fail('tables must have exactly two streams')
+    if (on.length === 0) fail('at least one column in on is required')
+    const labels = [...tables.keys()].sort()
+    const inputs = labels.map((label) => stream.read(tables.get(label)!, evaluation.run))
+    const start = merging((memory) =>
+      holdingSides(memory.open(), (sides, share) => joinSides(sides, new Set(on), labels, share)),
+    )
+    return streamValue(evaluation.addStep(inputs, { start }))
+  },
+)
+
+function* joinSides(sides: Sides, on: ReadonlySet<string>, labels: readonly string[], memory: MemoryShare): Output {
+  const {
+    joinable: [lefts, rights],
+    names,
+    varying,
+  } = yield* survey(sides, on)
+  const rename: Rename = (name, side) => (!on.has(name) && names[1 - side].has(name) ? `${name}_${labels[side]}` : name)
+  const indexesIn = ({ table }: Chunk, columns: Iterable<string>) => [...columns].map((name) => indexOf(table, name))
+  // Columns that are in every key choose a partition. The rest is then mostly `_time` alone, which needs no string for each row.
+  const partitionOf = (rows: Chunk) =>
+    tupleId(
+      indexesIn(rows, on).flatMap((index) => {
+        const { name, type } = rows.table.schema[index]
+        return [type, varying.has(name) ? null : rows.table.key[index]]
+      }),
+    )
+  const partitions = new Map<string, RowLists>()
+  for (const right of rights.reverse()) {
+    const id = partitionOf(right)
+    if (!partitions.has(id)) partitions.set(id, new RowLists(memory))
+    yield* partitions.get(id)!.prepend(right, indexesIn(right, varying))
+  }
+  for (const left of lefts) {
+    const { heldBytes } = memory
+    const order = yield* sortedOrder(left, indexesIn(left, on), memory)
+    const lists = partitions.get(partitionOf(left))
+    const matches = lists === undefined ? [] : yield* lists.match(left, order, indexesIn(left, varying))
+    for (const [right, rows] of matches) yield* combine([left, right], rows, on, rename)
+    memory.hold(heldBytes)
+    yield null
+  }
+}
+
+/** Finds the tables that can match, the columns of each side, and the columns of `on` that are outside some key. */
+function* survey(
+  sides: Sides,
+  on: ReadonlySet<string>,
+): Steps<{ joinable: Sides; names: Set<string>[]; varying: Set<string> }> {
+  const joinable: Sides = [[], []]
+  const names = [new Set<string>(), new Set<string>()]
+  const varying = new Set<string>()
+  for (const side of [0, 1]) {
+    for (const rows of sides[side]) {
+      const headings = headingsOf(rows.table)
+      for (const { name } of headings) names[side].add(name)
+      const compared = headings.filter(({ name, isKey, value }) => on.has(name) && !(isKey && value === null))
+      if (compared.length === on.size) joinable[side].push(rows)
+      for (const { name, isKey } of compared) if (!isKey) varying.add(name)
+      yield null
+    }
+  }
+  return { joinable, names, varying }
+}
+
+/** For each value of the compared columns, a linked list of the rows that have it. */
+class RowLists {
+  readonly #memory: MemoryShare
+  readonly #values: CellIndex
+  readonly #heads: number[] = []
+  readonly #links: number[] = []
+  readonly #tables: Chunk[] = []
+  readonly #rows: number[] = []
+
+  constructor(memory: MemoryShare) {
+    memory.take(1024)
+    this.#memory = memory
+    this.#values = new CellIndex(memory)
+  }
+
+  *prepend(table: Chunk, indexes: readonly number[]): Steps<void> {
+    this.#memory.take(40 * table.rowCount)
+    const numbers = new Int32Array(table.rowCount)
+    for (let row = 0; row < table.rowCount; row++) {
+      numbers[row] = indexes.some((index) => cellAt(table, index, row) === null)
+        ? -1
+        : this.#values.add(rowId(table, indexes, row))
+      if (numbers[row] === this.#heads.length) this.#heads.push(-1)
+      if (isYieldDue(row)) yield null
+    }
+    for (let row = table.rowCount - 1; row >= 0; row--) {
+      if (numbers[row] < 0) continue
+      this.#heads[numbers[row]] = this.#links.push(this.#heads[numbers[row]]) - 1
+      this.#tables.push(table)
+      if (isYieldDue(this.#rows.push(row))) yield null
+    }
+    yield null
+  }
+
+  /** Returns the left and the right rows of the matches with each right table. */
+  *match(left: Chunk, order: Int32Array, indexes: readonly number[]): Steps<Map<Chunk, number[][]>> {
+    const matches = new Map<Chunk, number[][]>()
+    let round = 0
+    for (const row of order) {
+      const number = this.#values.find(rowId(left, indexes, row))
+      for (let entry = number < 0 ? -1 : this.#heads[number]; entry >= 0; entry = this.#links[entry]) {
+        this.#memory.take(24)
+        let rows = matches.get(this.#tables[entry])
+        if (rows === undefined) matches.set(this.#tables[entry], (rows = [[], []]))
+        rows[0].push(row)
+        rows[1].push(this.#rows[entry])
+        if (isYieldDue(round++)) yield null
+      }
+      if (isYieldDue(round++)) yield null
+    }
+    return matches
+  }
+}
+
+function* combine(pair: readonly Chunk[], rows: readonly number[][], on: ReadonlySet<string>, rename: Rename): Output {
+  const origins: { heading: Heading; side: number; index: number }[] = []
+  for (const side of [0, 1]) {
+    for (const [index, heading] of headingsOf(pair[side].table).entries()) {
+      const isFromOtherSide = on.has(heading.name) && isInKey(pair[1].table, heading.name) !== (side === 1)
+      if (!isFromOtherSide) origins.push({ heading: { ...heading, name: rename(heading.name, side) }, side, index })
+    }
+  }
+  origins.sort((a, b) => compareCells(a.heading.name, b.heading.name))
+  const table = tableOf(origins.map(({ heading }) => heading))
+  const length = pieceRows(origins.length)
+  for (let from = 0; from < rows[0].length; from += length) {
+    const taken = pair.map((chunk, side) => takeRows(chunk, rows[side].slice(from, from + length)))
+    yield { table, rowCount: taken[0].rowCount, columns: origins.map(({ side, index }) => taken[side].columns[index]) }
+  }
+}

@@ -1,0 +1,72 @@
+/** `holtWinters`, with the model and the search of InfluxQL. Each time is rounded to the interval, and the first value there counts. */
+
+import { floorToInterval } from '../../domain/time-range.js'
+import { forecast } from '../../query/operators/forecast/holt-winters.js'
+import { step } from '../declare/functions.js'
+import { column, count, flag, length, or, timeColumn } from '../declare/parameters.js'
+import { requireWithin } from '../limits.js'
+import { perTable } from '../streams/operators.js'
+import type { Cell } from '../table.js'
+import { NUMERIC_TYPES } from '../tables/cells.js'
+import { cellAt, chunkOf } from '../tables/chunks.js'
+import { dataHeading, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
+import { clampTime } from '../time/calendar.js'
+import { isYieldDue } from '../work.js'
+import { eachValue } from './reducers.js'
+
+const PARAMETERS = {
+  n: count,
+  interval: length,
+  seasonality: or(count, '0'),
+  withFit: flag,
+  withMinSSE: flag,
+  column,
+  timeColumn,
+}
+
+export const holtWinters = step('Forecasts `n` values.', PARAMETERS, (args) =>
+  perTable((table, memory) => {
+    const { n, interval, withFit } = args
+    const season = args.seasonality < 2 ? 0 : args.seasonality
+    const index = requireColumn(table, args.column, NUMERIC_TYPES)
+    const timeIndex = requireColumn(table, args.timeColumn, ['time'])
+    const floats = args.withMinSSE ? ['_value', 'minSSE'] : ['_value']
+    const output = tableOf([
+      ...keyOf(table),
+      dataHeading('_time', 'time'),
+      ...floats.map((name) => dataHeading(name, 'float')),
+    ])
+    const rounded = (timeNs: bigint) => floorToInterval(timeNs + interval / 2n, interval)
+    const values: number[] = []
+    let [firstNs, lastNs] = [0n, 0n]
+    return {
+      add(chunk) {
+        eachValue(chunk, index, (value, row) => {
+          const timeNs = cellAt(chunk, timeIndex, row) as bigint | null
+          if (timeNs === null) return
+          if (values.length === 0) firstNs = timeNs
+          const place = Number((rounded(timeNs) - rounded(firstNs)) / interval)
+          if (place < values.length) return
+          requireWithin('forecast', place + n)
+          while (values.length < place) values.push(Number.NaN)
+          values.push(Number(value))
+          lastNs = timeNs
+        })
+        return []
+      },
+      *end() {
+        if (values.length < Math.max(2, season) || n === 0) return yield chunkOf(output, [])
+        memory.take(48 * (values.length + n) + 8 * (season + 6) ** 2)
+        const fitted = yield* forecast({ values: Float64Array.from(values), pointCount: n, season })
+        const error = values.reduce((sum, value, i) => (Number.isNaN(value) ? sum : sum + (fitted[i] - value) ** 2), 0)
+        const startNs = withFit ? firstNs : lastNs + interval
+        const rows: Cell[][] = []
+        for (const [i, value] of fitted.subarray(withFit ? 0 : values.length).entries()) {
+          rows.push([clampTime(startNs + interval * BigInt(i)), value, error])
+          if (isYieldDue(i)) yield chunkOf(output, rows.splice(0))
+        }
+        yield chunkOf(output, rows)
+      },
+    }
+  }),
+)

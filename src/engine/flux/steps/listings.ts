@@ -1,0 +1,80 @@
+/** Steps that replace the rows of each table by a list: of its distinct values, or of its columns. */
+
+import { step } from '../declare/functions.js'
+import { column, or, strings } from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import { perChunk, perTable } from '../streams/operators.js'
+import type { Operator } from '../streams/stream.js'
+import type { Cell, Schema, Table } from '../table.js'
+import { CellIndex } from '../tables/cell-index.js'
+import { cellAt, chunkOf } from '../tables/chunks.js'
+import { dataHeading, indexOf, keyOf, requireSameType, tableOf } from '../tables/schemas.js'
+import { summaryTable } from './aggregates.js'
+
+const listing = (text: string, choose: (table: Table) => Schema) =>
+  step(text, { column }, ({ column }) =>
+    perTable((table) =>
+      fixedList(
+        summaryTable(table, column, 'string'),
+        choose(table).map(({ name }) => name),
+      ),
+    ),
+  )
+
+export const LISTINGS = {
+  columns: listing('The names of the columns.', ({ schema }) => schema),
+  keys: listing('The names of the key columns.', keyOf),
+  distinct: step('The distinct values of a column, as `_value`.', { column }, ({ column }) =>
+    perTable((table, memory) => {
+      const index = indexOf(table, column)
+      const output = summaryTable(table, '_value', table.schema[index]?.type ?? 'string')
+      if (index < 0 || table.schema[index].isKey) return fixedList(output, [index < 0 ? '' : table.key[index]])
+      const seen = new CellIndex(memory)
+      return {
+        add(chunk) {
+          const cells = Array.from({ length: chunk.rowCount }, (_, row) => cellAt(chunk, index, row))
+          return [
+            chunkOf(
+              output,
+              cells.filter((cell) => seen.addIfNew(cell)).map((cell) => [cell]),
+            ),
+          ]
+        },
+      }
+    }),
+  ),
+  keyValues: step(
+    'The distinct values of several columns, as `_key` and `_value`.',
+    { keyColumns: or(strings, '[]') },
+    ({ keyColumns }) =>
+      perChunk((table, memory) => {
+        const indexes = [...new Set(keyColumns)].map((name) => indexOf(table, name)).filter((index) => index >= 0)
+        const { type } = table.schema[indexes[0]] ?? fail('the table has none of the keyColumns')
+        for (const index of indexes) requireSameType('_value', type, table.schema[index].type)
+        const output = tableOf([...keyOf(table), dataHeading('_key', 'string'), dataHeading('_value', type)])
+        const seen = indexes.map(() => new CellIndex(memory))
+        return (chunk) => {
+          const rows: Cell[][] = []
+          for (let row = 0; row < chunk.rowCount; row++) {
+            for (const [i, index] of indexes.entries()) {
+              const cell = cellAt(chunk, index, row)
+              if (seen[i].addIfNew(cell)) rows.push([table.schema[index].name, cell])
+            }
+          }
+          return chunkOf(output, rows)
+        }
+      }),
+  ),
+}
+
+function fixedList(output: Table, cells: readonly Cell[]): Operator {
+  return {
+    add: () => [],
+    end: () => [
+      chunkOf(
+        output,
+        cells.map((cell) => [cell]),
+      ),
+    ],
+  }
+}

@@ -1,0 +1,113 @@
+/** `map` and `reduce` make rows from the records that a function returns. */
+
+import { composed, step } from '../declare/functions.js'
+import { callback, flag, record, tables } from '../declare/parameters.js'
+import type { Run } from '../evaluate/evaluation.js'
+import { RowFunction, requireColumnType, requireRecord, rowRecord } from '../evaluate/row-function.js'
+import { type Callable, cellOfValue, type Properties, recordOf, requireType, typeOf } from '../evaluate/value.js'
+import { fail } from '../script-error.js'
+import { merging, perTable } from '../streams/operators.js'
+import type { Start } from '../streams/stream.js'
+import { isName } from '../syntax/ast.js'
+import type { Table } from '../table.js'
+import { chunkOf, conform } from '../tables/chunks.js'
+import { Regrouper } from '../tables/regrouper.js'
+import { dataHeading, isInKey, keyHeading, keyOf, tableOf, unite, withHeadings } from '../tables/schemas.js'
+
+const converting = (cast: string) =>
+  composed(
+    `Converts \`_value\` with \`${cast}\`.`,
+    { tables },
+    `tables |> map(fn: (r) => ({r with _value: ${cast}(v: r._value)}))`,
+  )
+
+export const MAPS = {
+  map: step(
+    'Replaces each row by a record. The deprecated `mergeKey` has no effect.',
+    { fn: callback('r'), mergeKey: flag },
+    ({ fn }, run) => ({ start: mapping(fn, run), isCosmetic: true }),
+  ),
+  reduce: step(
+    'Folds each table into one row.',
+    { fn: callback('r', 'accumulator'), identity: record },
+    ({ fn, identity }, run) =>
+      merging(reducing(fn, identity, run), (table) => keyOf(table).some(({ name }) => identity.has(name))),
+  ),
+  toBool: converting('bool'),
+  toFloat: converting('float'),
+  toInt: converting('int'),
+  toString: converting('string'),
+  toTime: converting('time'),
+  toUInt: converting('uint'),
+}
+
+/** Streams as long as the keys cannot change, and the first chunk of each table shows all columns. Otherwise it regroups. */
+function mapping(fn: Callable, run: Run): Start {
+  const assigned = assignedNames(fn)
+  return (memory) => {
+    const rowFunction = new RowFunction(fn, run, memory)
+    const regrouper = new Regrouper(memory)
+    let isStreaming = true
+    let current: { readonly input: Table; readonly output: Table } | undefined
+    return {
+      *add(r) {
+        if (r.rowCount === 0) return
+        const { rows, isComplete } = yield* rowFunction.map({ r }, r.table)
+        if (current?.input !== r.table) {
+          current = { input: r.table, output: rows.table }
+          isStreaming &&= isComplete && assigned !== null && !assigned.some((name) => isInKey(r.table, name))
+        }
+        if (isStreaming) yield conform(rows, unite(current.output, rows.table.schema))
+        else yield* regrouper.add(rows, ({ name }) => isInKey(r.table, name))
+      },
+      end: () => regrouper.end(),
+    }
+  }
+}
+
+/** Returns the properties of `(r) => ({r with …})`, or null for any other function. */
+function assignedNames({ closure }: Callable): string[] | null {
+  if (closure === undefined) return null
+  const { body, result } = closure.node
+  if (body.some((statement) => statement.kind === 'assignment' && statement.name === 'r')) return null
+  return result.kind === 'record' && isName(result.base, 'r') ? result.properties.map(({ name }) => name) : null
+}
+
+function reducing(fn: Callable, identity: Properties, run: Run): Start {
+  const columns = [...identity].map(([name, value]) => dataHeading(name, requireColumnType(name, value)))
+  return (memory) => {
+    const rowFunction = new RowFunction(fn, run, memory)
+    return perTable((table) => {
+      let accumulator = recordOf(identity)
+      return {
+        *add(chunk) {
+          for (let row = 0; row < chunk.rowCount; row++) {
+            accumulator = yield* rowFunction.call(
+              new Map().set('r', rowRecord(chunk, row)).set('accumulator', accumulator),
+            )
+            requireLike(requireRecord(accumulator), identity)
+          }
+        },
+        end() {
+          const cellFor = (name: string) =>
+            cellOfValue(requireRecord(accumulator).get(name)!) ??
+            fail(`property "${name}" is null; filter out the nulls first`)
+          const headings = columns.map((each) =>
+            isInKey(table, each.name) ? keyHeading(each.name, each.type, cellFor(each.name)) : each,
+          )
+          return [
+            chunkOf(withHeadings(tableOf(keyOf(table)), headings), [
+              headings.filter(({ isKey }) => !isKey).map(({ name }) => cellFor(name)),
+            ]),
+          ]
+        },
+      }
+    })(memory)
+  }
+}
+
+function requireLike(properties: Properties, identity: Properties): void {
+  if (properties.size > identity.size) fail('fn returns a property that identity lacks')
+  for (const [name, value] of identity)
+    requireType(properties.get(name) ?? fail(`record is missing label ${name}`), typeOf(value))
+}

@@ -1,0 +1,160 @@
+/** `pivot` turns values into columns, and `unpivot` columns into tables. Rows and columns keep the order in which they first appear. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
+import type { Steps } from '../../domain/work/steps.js'
+import { step } from '../declare/functions.js'
+import { or, string, strings } from '../declare/parameters.js'
+import { requireWithin } from '../limits.js'
+import { fail } from '../script-error.js'
+import { merging } from '../streams/operators.js'
+import type { Start } from '../streams/stream.js'
+import type { Cell, Chunk } from '../table.js'
+import { CellIndex, tupleId } from '../tables/cell-index.js'
+import { cellBytes, formatCell } from '../tables/cells.js'
+import { cellAt, conform, keepRows, rowId } from '../tables/chunks.js'
+import { ColumnBuilder } from '../tables/column-builder.js'
+import {
+  compareTuples,
+  dataHeading,
+  type Heading,
+  headingsOf,
+  keyHeading,
+  keyOf,
+  keyTuple,
+  requireColumn,
+  requireSameType,
+  tableBytes,
+  tableOf,
+} from '../tables/schemas.js'
+import { isYieldDue } from '../work.js'
+
+interface Layout {
+  readonly rowKey: readonly string[]
+  readonly columnKey: readonly string[]
+  readonly valueColumn: string
+}
+
+export const pivot = step(
+  'Makes a row for each `rowKey`, and a column for each `columnKey`. The last value wins.',
+  { rowKey: strings, columnKey: strings, valueColumn: string },
+  (layout) => {
+    const { rowKey, columnKey, valueColumn } = layout
+    const names = [...rowKey, ...columnKey]
+    if (new Set(names).size < names.length) fail('a column occurs twice in rowKey and columnKey')
+    const isByField =
+      names.length === 2 && rowKey[0] === '_time' && columnKey[0] === '_field' && valueColumn === '_value'
+    return { start: pivoting(layout), offer: isByField ? { kind: 'pivot' } : null }
+  },
+)
+
+export const unpivot = step(
+  'Makes a table with `_field` and `_value` for each column outside the key.',
+  { otherColumns: or(strings, '["_time"]') },
+  ({ otherColumns }) =>
+    merging(() => ({
+      *add(chunk) {
+        const { table } = chunk
+        const headings = headingsOf(table)
+        const others = otherColumns.map((name) => headings[requireColumn(table, name)]).filter(({ isKey }) => !isKey)
+        for (const [index, heading] of headings.entries()) {
+          if (heading.isKey || others.includes(heading)) continue
+          const output = tableOf([
+            ...keyOf(table),
+            keyHeading('_field', 'string', heading.name),
+            ...others,
+            dataHeading('_value', heading.type),
+          ])
+          yield keepRows(
+            conform(chunk, output, new Map([['_value', chunk.columns[index]!]])),
+            (row) => cellAt(chunk, index, row) !== null,
+          )
+        }
+      },
+    })),
+)
+
+function pivoting(layout: Layout): Start {
+  const inRowKey = new Set(layout.rowKey)
+  const consumed = new Set([...layout.columnKey, layout.valueColumn])
+  return (memory) => {
+    const share = memory.open()
+    const numbers = new CellIndex(share)
+    const tables: WideTable[] = []
+    return {
+      add(chunk) {
+        const kept = headingsOf(chunk.table).filter(
+          ({ name, isKey }) => inRowKey.has(name) || (isKey && !consumed.has(name)),
+        )
+        const number = numbers.add(tupleId(keyTuple(kept)))
+        tables[number] ??= new WideTable(kept, share)
+        return tables[number].add(chunk, layout)
+      },
+      *end() {
+        for (const table of yield* sortListInSteps(tables, (a, b) => compareTuples(a.tuple, b.tuple)))
+          yield yield* table.finish()
+      },
+    }
+  }
+}
+
+class WideTable {
+  readonly tuple: readonly Cell[]
+  readonly #kept: readonly Heading[]
+  readonly #memory: MemoryShare
+  readonly #rows: CellIndex
+  readonly #rowKeys = new Map<string, ColumnBuilder>()
+  readonly #values = new Map<string, ColumnBuilder>()
+
+  constructor(kept: readonly Heading[], memory: MemoryShare) {
+    memory.take(1024 + tableBytes(tableOf(kept)))
+    this.tuple = keyTuple(kept)
+    this.#kept = kept
+    this.#memory = memory
+    this.#rows = new CellIndex(memory)
+  }
+
+  *add(chunk: Chunk, { rowKey, columnKey, valueColumn }: Layout): Steps<void> {
+    const { schema } = chunk.table
+    const find = (name: string) => requireColumn(chunk.table, name)
+    const rowIndexes = rowKey.map(find).filter((index) => !schema[index].isKey)
+    const nameIndexes = columnKey.map(find)
+    const valueIndex = find(valueColumn)
+    const rowKeys = rowIndexes.map((index) => this.#builder(this.#rowKeys, schema[index].name, schema[index].type))
+    const hasOneName = nameIndexes.every((index) => schema[index].isKey)
+    const nameAt = (row: number) =>
+      nameIndexes.map((index) => formatCell(schema[index].type, cellAt(chunk, index, row))).join('_')
+    let target: ColumnBuilder | undefined
+    for (let row = 0; row < chunk.rowCount; row++) {
+      if (target === undefined || !hasOneName)
+        target = this.#builder(this.#values, nameAt(row), schema[valueIndex].type)
+      const { size } = this.#rows
+      const place = this.#rows.add(rowId(chunk, rowIndexes, row))
+      if (place === size)
+        for (let i = 0; i < rowKeys.length; i++) rowKeys[i].set(place, cellAt(chunk, rowIndexes[i], row))
+      target.set(place, cellAt(chunk, valueIndex, row))
+      if (isYieldDue(row)) yield null
+    }
+  }
+
+  *finish(): Steps<Chunk> {
+    const table = tableOf([...this.#kept, ...[...this.#values].map(([name, { type }]) => dataHeading(name, type))])
+    const rowCount = this.#rows.size
+    const columns = []
+    for (const { name } of table.schema) {
+      columns.push((this.#rowKeys.get(name) ?? this.#values.get(name))?.finish(rowCount) ?? null)
+      yield null
+    }
+    return { table, rowCount, columns }
+  }
+
+  #builder(builders: Map<string, ColumnBuilder>, name: string, type: ColumnType): ColumnBuilder {
+    if (!builders.has(name)) {
+      this.#memory.take(cellBytes(name))
+      requireWithin('columns', builders.set(name, new ColumnBuilder(type, this.#memory)).size)
+    }
+    requireSameType(name, builders.get(name)!.type, type)
+    return builders.get(name)!
+  }
+}

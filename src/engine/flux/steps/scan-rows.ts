@@ -1,0 +1,81 @@
+/** The frame of the steps that compute columns row by row, each cell from the rows up to it. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import { fail } from '../script-error.js'
+import type { Operator } from '../streams/stream.js'
+import type { Cell, Chunk, Table } from '../table.js'
+import { columnOf } from '../tables/cells.js'
+import { cellAt, conform, keepRows, takeRows } from '../tables/chunks.js'
+import { dataHeading, indexOf, isInKey, withHeadings } from '../tables/schemas.js'
+
+export interface Scan {
+  /** The column to replace or to add. */
+  readonly name: string
+  readonly type: ColumnType
+  /** Gets the present cell of that column. Undefined drops the row. */
+  next(cell: Cell, chunk: Chunk, row: number): Cell | undefined
+  /** The cell for the last row, if `next` has dropped all rows. */
+  rest?(): Cell | undefined
+}
+
+/** `isKept` runs before the scans of each row, and can drop it too. */
+export function scanRows(
+  table: Table,
+  scans: readonly Scan[],
+  isKept?: (chunk: Chunk, row: number) => boolean,
+): Operator {
+  for (const { name } of scans)
+    if (isInKey(table, name)) fail(`cannot change column "${name}", which is part of the group key`)
+  const output = withHeadings(
+    table,
+    scans.map(({ name, type }) => dataHeading(name, type)),
+  )
+  const indexes = scans.map(({ name }) => indexOf(table, name))
+  const replace = (rows: Chunk, cells: Cell[][]) =>
+    conform(rows, output, new Map(scans.map(({ name, type }, i) => [name, columnOf(type, cells[i])])))
+  let last: Chunk | null = null
+  let hasRows = false
+  return {
+    add(chunk) {
+      const cells = scans.map((): Cell[] => [])
+      let count = 0
+      const kept = keepRows(chunk, (row) => {
+        let isComplete = isKept?.(chunk, row) ?? true
+        for (let i = 0; i < scans.length; i++) {
+          const cell = scans[i].next(indexes[i] < 0 ? null : cellAt(chunk, indexes[i], row), chunk, row)
+          cells[i][count] = cell ?? null
+          isComplete &&= cell !== undefined
+        }
+        if (isComplete) count++
+        return isComplete
+      })
+      last = chunk
+      hasRows ||= count > 0
+      return [replace(kept, cells)]
+    },
+    end() {
+      if (hasRows || last === null || last.rowCount === 0) return []
+      const cells = scans.map(({ rest }) => rest?.()).filter((cell) => cell !== undefined)
+      return cells.length === 0
+        ? []
+        : [
+            replace(
+              takeRows(last, [last.rowCount - 1]),
+              cells.map((cell) => [cell]),
+            ),
+          ]
+    },
+  }
+}
+
+export function timeAt(chunk: Chunk, index: number, row: number): bigint {
+  return (
+    (cellAt(chunk, index, row) as bigint | null) ??
+    fail(`found a null in the time column "${chunk.table.schema[index].name}"`)
+  )
+}
+
+export function requireAscending(beforeNs: bigint | null, timeNs: bigint): void {
+  if (beforeNs !== null && timeNs < beforeNs)
+    fail('found out-of-order times; add sort(columns: ["_time"]) before this step')
+}

@@ -1,0 +1,142 @@
+/** Steps that choose rows by their time, or move them in time. */
+
+import { intersection, isInside, type TimeRange } from '../../domain/time-range.js'
+import { composed, step } from '../declare/functions.js'
+import {
+  between,
+  bound,
+  duration,
+  int,
+  location,
+  or,
+  strings,
+  tables,
+  time,
+  timeColumn,
+} from '../declare/parameters.js'
+import { fail } from '../script-error.js'
+import { merging, perChunk, perTable } from '../streams/operators.js'
+import type { Cell, Chunk, Table } from '../table.js'
+import { cellAt, conform, keepRows } from '../tables/chunks.js'
+import {
+  boundHeadings,
+  headingsOf,
+  indexOf,
+  isInKey,
+  keyHeading,
+  requireColumn,
+  tableOf,
+  withHeadings,
+} from '../tables/schemas.js'
+import { addDuration, clampTime, dateOf, toLocal } from '../time/calendar.js'
+import { scanRows, timeAt } from './scan-rows.js'
+
+const hour = between(int, 0, 23)
+
+export const TIMES = {
+  range: step(
+    'Keeps the rows from `start` to before `stop`. An integer counts seconds.',
+    { start: bound, stop: or(bound, 'now()') },
+    ({ start, stop }, _, input) => {
+      if (start >= stop) fail('cannot query an empty range')
+      const range = { startNs: start, endNs: stop }
+      const cut = perChunk((table) => {
+        const index = requireColumn(table, '_time', ['time'])
+        const output = withRange(table, range)
+        return (chunk) =>
+          conform(
+            keepTimes(chunk, index, (timeNs) => isInside(range, timeNs)),
+            output,
+          )
+      })
+      return {
+        start: input.mixesBounds ? merging(cut) : cut,
+        offer: { kind: 'range', range },
+        bounds: overlap(input.bounds ?? range, range),
+      }
+    },
+  ),
+  hourSelection: step(
+    'Keeps the rows from hour `start` to the end of hour `stop`.',
+    { start: hour, stop: hour, location, timeColumn },
+    ({ start, stop, location, timeColumn }) =>
+      perChunk((table) => {
+        const index = requireColumn(table, timeColumn, ['time'])
+        const sinceStart = (hours: number) => (hours - start + 24) % 24
+        return (chunk) =>
+          keepTimes(
+            chunk,
+            index,
+            (timeNs) => sinceStart(dateOf(toLocal(timeNs, location)).getUTCHours()) <= sinceStart(stop),
+          )
+      }),
+  ),
+  timeShift: step(
+    'Adds a duration to times.',
+    { duration, columns: or(strings, '["_start", "_stop", "_time"]') },
+    ({ duration, columns }, _, { bounds }) => {
+      const next = (cell: Cell) => (cell === null ? null : addDuration(cell as bigint, duration))
+      const names = new Set(columns)
+      const shift = perTable((table) => {
+        const shifted = headingsOf(table).filter(({ name }) => names.has(name))
+        for (const { name } of shifted) requireColumn(table, name, ['time'])
+        const output = withHeadings(
+          table,
+          shifted.filter(({ isKey }) => isKey).map(({ name, value }) => keyHeading(name, 'time', next(value))),
+        )
+        return scanRows(
+          output,
+          shifted.filter(({ isKey }) => !isKey).map(({ name, type }) => ({ name, type, next })),
+        )
+      })
+      // Months move January 30 and 31 to the same day.
+      return {
+        start: duration.months === 0 ? shift : merging(shift),
+        isCosmetic: true,
+        bounds: bounds && { startNs: next(bounds.startNs)!, endNs: next(bounds.endNs)! },
+      }
+    },
+  ),
+  truncateTimeColumn: composed(
+    'Rounds `_time` down. As in Flux, `timeColumn` has no effect.',
+    { tables, unit: duration, timeColumn },
+    'tables |> map(fn: (r) => ({r with _time: date.truncate(t: r._time, unit: unit)}))',
+  ),
+}
+
+export const alignTime = step(
+  'Shifts each table so that it starts at `alignTo`.',
+  { alignTo: or(time, '1970-01-01') },
+  ({ alignTo }) =>
+    perTable((table) => {
+      const index = requireColumn(table, '_time', ['time'])
+      let shiftNs: bigint | undefined
+      const shift = (timeNs: bigint) => clampTime(timeNs + (shiftNs ??= alignTo - timeNs))
+      return scanRows(table, [
+        { name: '_time', type: 'time', next: (_, chunk, row) => shift(timeAt(chunk, index, row)) },
+      ])
+    }),
+)
+
+export function keepTimes(chunk: Chunk, index: number, isKept: (timeNs: bigint) => boolean): Chunk {
+  return keepRows(chunk, (row) => {
+    const cell = cellAt(chunk, index, row)
+    return cell !== null && isKept(cell as bigint)
+  })
+}
+
+/** Narrows the bounds in the key. Missing bounds become the first columns. */
+function withRange(table: Table, range: TimeRange): Table {
+  const own = (name: string) =>
+    isInKey(table, name) ? (table.key[requireColumn(table, name, ['time'])] as bigint | null) : null
+  const bounds = boundHeadings(
+    overlap({ startNs: own('_start') ?? range.startNs, endNs: own('_stop') ?? range.endNs }, range),
+  )
+  return withHeadings(tableOf([...bounds.filter(({ name }) => indexOf(table, name) < 0), ...headingsOf(table)]), bounds)
+}
+
+/** Flux puts the overlap of disjoint ranges at 1970. */
+function overlap(a: TimeRange, b: TimeRange): TimeRange {
+  const common = intersection(a, b)
+  return common.startNs < common.endNs ? common : { startNs: 0n, endNs: 0n }
+}

@@ -1,0 +1,108 @@
+/** `window` makes a table for each window. The windows are cut to the bounds of the stream, which `range` has set. */
+
+import { intersection, isInside, later, type TimeRange } from '../../domain/time-range.js'
+import { step } from '../declare/functions.js'
+import { duration, flag, location, named, or, timeColumn } from '../declare/parameters.js'
+import type { Run } from '../evaluate/evaluation.js'
+import { requireWithin } from '../limits.js'
+import { fail, ScriptError } from '../script-error.js'
+import { merging, perTable } from '../streams/operators.js'
+import type { Step, Stream } from '../streams/stream.js'
+import type { Chunk } from '../table.js'
+import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
+import { boundHeadings, requireColumn, withHeadings } from '../tables/schemas.js'
+import { approximateNs, INT64_MAX } from '../time/duration.js'
+import { type Cover, type WindowShape, Windows } from '../time/windows.js'
+
+export interface Windowing {
+  /** Null for `every: inf`, which is one window. */
+  readonly windows: Windows | null
+  readonly bounds: TimeRange
+  readonly createEmpty: boolean
+}
+
+export const WINDOW_SHAPE = { period: or(duration, '0s'), offset: or(duration, '0s'), location }
+
+const DEFAULT_COLUMNS = { timeColumn: '_time', startColumn: '_start', stopColumn: '_stop' }
+
+export const window = step(
+  'Makes a table for each window of time.',
+  {
+    every: or(duration, '0s'),
+    ...WINDOW_SHAPE,
+    timeColumn,
+    startColumn: named('_start'),
+    stopColumn: named('_stop'),
+    createEmpty: flag,
+  },
+  (args, run, input) => windowStep(planWindows(args, input, run), args),
+)
+
+export function planWindows(
+  args: WindowShape & { readonly createEmpty: boolean },
+  { bounds }: Stream,
+  run: Run,
+): Windowing {
+  const { offset, location, createEmpty } = args
+  const given = [args.every, args.period].filter((each) => approximateNs(each) !== 0n)
+  if (given.length === 0) fail('at least one of every and period must be set and non-zero')
+  if (bounds === null) fail('nil bounds passed to window; use range to set the window range')
+  const [every, period = every] = given
+  const windows = every.ns === INT64_MAX ? null : new Windows({ every, period, offset, location })
+  // Without empty windows, their number follows from the rows, and from how many windows each row is in.
+  if (windows !== null) requireWindowCount(windows.countIn(createEmpty ? bounds : { startNs: 0n, endNs: 1n }), run)
+  return { windows, bounds, createEmpty }
+}
+
+export function requireWindowCount(count: bigint, { context: { windowCountMax } }: Run): void {
+  if (windowCountMax > 0 && count > windowCountMax)
+    throw new ScriptError(`max-select-buckets limit exceeded: (${count}/${windowCountMax})`, null, 'limit-exceeded')
+  requireWithin('windows', count)
+}
+
+export function windowStep({ windows, bounds, createEmpty }: Windowing, columns = DEFAULT_COLUMNS): Step {
+  const start = perTable((table) => {
+    const timeIndex = requireColumn(table, columns.timeColumn, ['time'])
+    const tableFor = (range: TimeRange) =>
+      withHeadings(table, boundHeadings(cutWindow(range, bounds), columns.startColumn, columns.stopColumn))
+    return {
+      *add(chunk) {
+        if (windows === null) {
+          if (chunk.rowCount > 0 || createEmpty) yield conform(chunk, tableFor(bounds))
+        } else {
+          for (const { index, from, to } of windowRuns(chunk, timeIndex, windows))
+            yield conform(sliceChunk(chunk, from, to), tableFor(windows.at(index)))
+        }
+      },
+      *end() {
+        if (createEmpty) for (const range of windows?.within(bounds) ?? []) yield chunkOf(tableFor(range), [])
+      },
+    }
+  })
+  return { start: merging(start), mixesBounds: windows !== null }
+}
+
+export function cutWindow(range: TimeRange, bounds: TimeRange): TimeRange {
+  const { startNs, endNs } = intersection(range, bounds)
+  return { startNs, endNs: later(startNs, endNs) }
+}
+
+/** Yields each run of rows `[from, to)` with each window that contains it. Rows without a time are in no window. */
+export function* windowRuns(
+  chunk: Chunk,
+  timeIndex: number,
+  windows: Windows,
+): Generator<{ index: bigint; from: number; to: number }> {
+  for (let from = 0, to = 1; from < chunk.rowCount; from = to++) {
+    const timeNs = cellAt(chunk, timeIndex, from) as bigint | null
+    if (timeNs === null) continue
+    const cover = windows.cover(timeNs)
+    to = endOfRun(chunk, timeIndex, to, cover)
+    for (let index = cover.first; index < cover.end; index++) yield { index, from, to }
+  }
+}
+
+function endOfRun(chunk: Chunk, timeIndex: number, row: number, cover: Cover): number {
+  while (row < chunk.rowCount && isInside(cover, (cellAt(chunk, timeIndex, row) as bigint | null) ?? cover.endNs)) row++
+  return row
+}

@@ -1,0 +1,96 @@
+/** The streams and results of one run of a script. Each new step is first offered to the source before it. */
+
+import { rangeAround, type TimeRange } from '../../domain/time-range.js'
+import { requireWithin } from '../limits.js'
+import { fail } from '../script-error.js'
+import type { Operation, Source } from '../storage-port.js'
+import type { Site, Step, Stream } from './stream.js'
+
+const DEFAULT_NAME = '_result'
+
+export class Graph {
+  /** Grows with each stream that outlives the expression that made it. */
+  rootCount = 0
+  /** How many readings are in progress, each inside a function of the one before. */
+  readDepth = 0
+  readonly #results = new Map<string, Stream>()
+  readonly #yielded = new Set<Stream>()
+  readonly #writes = new Set<Stream>()
+  #streamCount = 0
+
+  addSource(source: Source, site: Site, bounds: TimeRange | null): Stream {
+    return this.#count({ site, inputs: [], source, step: null, bounds, mixesBounds: false, depth: 0 })
+  }
+
+  /** Returns null if the stream is no source, or declines. */
+  pushDown(input: Stream, operation: Operation, bounds = input.bounds): Stream | null {
+    const source = input.source?.pushDown(operation) ?? null
+    return source && this.#count({ ...input, source, bounds, depth: input.depth + 1 })
+  }
+
+  addStep(inputs: readonly Stream[], step: Step, site: Site): Stream {
+    const ranges = inputs.map(({ bounds }) => bounds).filter((range) => range !== null)
+    const bounds = step.bounds ?? (ranges.length === 0 ? null : ranges.reduce(rangeAround))
+    const pushed = step.offer ? this.pushDown(inputs[0], step.offer, bounds) : null
+    if (pushed !== null) return pushed
+    const mixesBounds = step.mixesBounds ?? (inputs.length > 1 || inputs.some((input) => input.mixesBounds))
+    const depth = 1 + inputs.reduce((deepest, input) => Math.max(deepest, input.depth), 0)
+    return this.#count({ site, inputs, source: null, step, bounds, mixesBounds, depth })
+  }
+
+  addResult(stream: Stream, name: string): void {
+    this.#addRoot()
+    if (this.#results.has(name)) fail(`two results have the name "${name}"; give each its own with yield(name: …)`)
+    this.#results.set(name, stream)
+    this.#yielded.add(stream)
+  }
+
+  /** A stream that is a statement is a result, unless it already ends in `yield` or `to`. */
+  addStatement(stream: Stream): void {
+    if (!this.#yielded.has(stream) && !this.#writes.has(stream)) this.addResult(stream, DEFAULT_NAME)
+  }
+
+  addWrite(stream: Stream): void {
+    this.#addRoot()
+    this.#writes.add(stream)
+  }
+
+  /** Returns the results by name. A write that no result depends on is a result of its own. */
+  finish(): ReadonlyMap<string, Stream> {
+    const results = this.#results
+    const readers = countReaders([...results.values(), ...[...this.#writes].flatMap(({ inputs }) => inputs)])
+    for (const stream of this.#writes) {
+      if (readers.has(stream)) continue
+      let name = DEFAULT_NAME
+      for (let number = results.size; results.has(name); number++) name = `to${number}`
+      results.set(name, stream)
+    }
+    if (results.size === 0)
+      fail('this Flux script returns no streaming data; end it with a stream that is not assigned, or call yield()')
+    return results
+  }
+
+  #addRoot(): void {
+    if (this.readDepth > 0) fail('cannot be called in a function of rows')
+    requireWithin('steps', ++this.rootCount)
+  }
+
+  #count(stream: Stream): Stream {
+    requireWithin('depth', stream.depth)
+    // A row function may make streams for each row. They end with its call, and count as its memory.
+    if (this.readDepth === 0) requireWithin('steps', (this.#streamCount += Math.max(1, stream.inputs.length)))
+    return stream
+  }
+}
+
+/** Returns each stream that the roots depend on, and how often it is read. */
+export function countReaders(roots: Iterable<Stream>): Map<Stream, number> {
+  const counts = new Map<Stream, number>()
+  const visit = (stream: Stream): void => {
+    const count = counts.get(stream) ?? 0
+    counts.set(stream, count + 1)
+    if (count === 0) stream.inputs.forEach(visit)
+  }
+  for (const root of roots) visit(root)
+  return counts
+}

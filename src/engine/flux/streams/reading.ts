@@ -1,0 +1,97 @@
+/**
+ * Runs streams. The client pulls chunks through the steps, so a slow client slows down the scan (backpressure). A step with several
+ * readers runs once, and its output is held until the last of them is done. A source is simply read again.
+ */
+
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import type { Pace } from '../../query/pace.js'
+import { locate } from '../script-error.js'
+import type { Chunk, Chunks, Table } from '../table.js'
+import { chunkBytes, piecesOf } from '../tables/chunks.js'
+import { tableBytes } from '../tables/schemas.js'
+import { Memory } from '../work.js'
+import { countReaders } from './graph.js'
+import { isChunk, type Operator, type Output, type Stream } from './stream.js'
+
+export class Reading {
+  readonly #pace: Pace
+  readonly #memory: Memory
+  readonly #readerCounts: Map<Stream, number>
+  readonly #held = new Map<Stream, { readonly chunks: Chunk[]; readonly share: MemoryShare }>()
+
+  constructor(roots: Iterable<Stream>, pace: Pace) {
+    this.#pace = pace
+    this.#memory = new Memory(pace.memory)
+    this.#readerCounts = countReaders(roots)
+  }
+
+  read(stream: Stream, mayBeCoarser: boolean): Chunks {
+    if (stream.source !== null) return stream.source.read({ mayBeCoarser })
+    return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
+      ? this.#readShared(stream)
+      : this.#run(stream, mayBeCoarser)
+  }
+
+  close(): void {
+    this.#memory.release()
+  }
+
+  async *#readShared(stream: Stream): Chunks {
+    let held = this.#held.get(stream)
+    if (held === undefined) {
+      held = { chunks: [], share: this.#memory.open() }
+      for await (const chunk of this.#run(stream, false)) {
+        held.share.take(chunkBytes(chunk) + tableBytes(chunk.table))
+        held.chunks.push(chunk)
+      }
+      this.#held.set(stream, held)
+    }
+    yield* held.chunks
+    const readerCount = this.#readerCounts.get(stream)! - 1
+    this.#readerCounts.set(stream, readerCount)
+    if (readerCount > 0) return
+    this.#held.delete(stream)
+    held.share.release()
+  }
+
+  /** Passes an empty chunk on only if its table gets no rows. */
+  async *#run({ step, inputs, site }: Stream, mayBeCoarser: boolean): Chunks {
+    const pace = this.#pace
+    const memory = new Memory(pace.memory)
+    let table: Table | null = null
+    let empty: Chunk | null = null
+    try {
+      for await (const output of this.#feed(step!.start(memory), inputs, mayBeCoarser && step!.isCosmetic === true)) {
+        for (const item of output) {
+          if (isChunk(item)) {
+            if (item.table !== table) {
+              if (empty !== null) yield empty
+              table = item.table
+              empty = item
+            }
+            if (item.rowCount > 0) {
+              empty = null
+              for (const piece of piecesOf(item)) yield piece
+            }
+          } else if (item !== null) await item
+          if (pace.isPauseDue) await pace.pause()
+        }
+      }
+      if (empty !== null) yield empty
+    } catch (error) {
+      throw locate(error, site.at, site.name)
+    } finally {
+      memory.release()
+    }
+  }
+
+  async *#feed(operator: Operator, inputs: readonly Stream[], mayBeCoarser: boolean): AsyncGenerator<Output> {
+    for (const [index, input] of inputs.entries()) {
+      for await (const chunk of this.read(input, mayBeCoarser)) {
+        yield operator.add(chunk, index)
+        if (this.#pace.isPauseDue) await this.#pace.pause()
+      }
+    }
+    if (operator.end !== undefined) yield operator.end()
+  }
+}

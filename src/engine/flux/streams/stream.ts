@@ -1,0 +1,69 @@
+/** A stream is a node in the graph that a script evaluates to: a source in storage, or a step over other streams. Making one reads nothing. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import type { Span } from '../script-error.js'
+import type { Operation, PushedFunction, Source } from '../storage-port.js'
+import type { Cell, Chunk } from '../table.js'
+import type { Memory, Wait } from '../work.js'
+
+/** The chunks may have any length. An empty one only ensures that its table exists. */
+export type Output = Iterable<Chunk | Wait>
+
+/** One run of a step. It gets all chunks of its first input, then those of the next one. */
+export interface Operator {
+  add(chunk: Chunk, inputIndex: number): Output
+  end?(): Output
+}
+
+export type Start = (memory: Memory) => Operator
+
+export interface Step {
+  readonly start: Start
+  /** Replaces the step, if its input is a source that accepts it. */
+  readonly offer?: Operation | null
+  /** The bounds of later windows. By default they cover those of the inputs. */
+  readonly bounds?: TimeRange | null
+  /** It only gives rows new labels or values. See `Source.read`. */
+  readonly isCosmetic?: boolean
+  /** Two of its tables may differ only in their bounds. */
+  readonly mixesBounds?: boolean
+  readonly reduction?: Reduction
+}
+
+/** An aggregate or a selector with a small state, which `aggregateWindow` can keep for each window. */
+export interface Reduction {
+  readonly column: string
+  readonly pushed: PushedFunction | null
+  readonly types: readonly ColumnType[]
+  /** Null for a selector. */
+  readonly resultType: ColumnType | 'same' | null
+  create(index: number): Reducer
+}
+
+export interface Reducer {
+  add(chunk: Chunk, from: number, to: number): void
+  /** The one value of an aggregate, or all cells of a selected row, or null if no row is selected. */
+  result(): readonly Cell[] | null
+}
+
+/** A call in the script. */
+export interface Site {
+  readonly name: string
+  readonly at: Span
+}
+
+export interface Stream {
+  readonly site: Site
+  readonly inputs: readonly Stream[]
+  /** Exactly one of these two is null. */
+  readonly source: Source | null
+  readonly step: Step | null
+  readonly bounds: TimeRange | null
+  readonly mixesBounds: boolean
+  readonly depth: number
+}
+
+export function isChunk(item: Chunk | Wait): item is Chunk {
+  return item !== null && !(item instanceof Promise)
+}

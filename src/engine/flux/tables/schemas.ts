@@ -1,0 +1,122 @@
+/** Finds the columns of tables, derives tables with other columns, and identifies group keys. */
+
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import { requireWithin } from '../limits.js'
+import { didYouMean, fail } from '../script-error.js'
+import type { Cell, Schema, Table, TableColumn } from '../table.js'
+import { tupleId } from './cell-index.js'
+import { COLUMN_TYPES, cellBytes, compareCells, typeName } from './cells.js'
+
+/** A column of a table, with its value if it is in the key. */
+export interface Heading extends TableColumn {
+  readonly value: Cell
+}
+
+/** Wider schemas get an index. */
+const SEARCHED_COLUMNS_MAX = 24
+const indexes = new WeakMap<Schema, Map<string, number>>()
+
+/** Returns -1 for a missing column. */
+export function indexOf({ schema }: Table, name: string): number {
+  if (schema.length <= SEARCHED_COLUMNS_MAX) return schema.findIndex((column) => column.name === name)
+  if (!indexes.has(schema)) indexes.set(schema, new Map(schema.map((column, index) => [column.name, index])))
+  return indexes.get(schema)!.get(name) ?? -1
+}
+
+export function isInKey(table: Table, name: string): boolean {
+  return table.schema[indexOf(table, name)]?.isKey === true
+}
+
+/** Returns the index of a column that must exist with one of the types. */
+export function requireColumn(table: Table, name: string, types = COLUMN_TYPES): number {
+  const index = indexOf(table, name)
+  if (index < 0) fail(`column "${name}" does not exist${didYouMean(name, namesOf(table))}`)
+  const { type } = table.schema[index]
+  if (!types.includes(type))
+    fail(`column "${name}" is of type ${typeName(type)}, expected ${types.map(typeName).join(' or ')}`)
+  return index
+}
+
+export function namesOf({ schema }: Table): string[] {
+  return schema.map(({ name }) => name)
+}
+
+export function dataHeading(name: string, type: ColumnType): Heading {
+  return { name, type, isKey: false, value: null }
+}
+
+export function keyHeading(name: string, type: ColumnType, value: Cell): Heading {
+  return { name, type, isKey: true, value }
+}
+
+export function boundHeadings({ startNs, endNs }: TimeRange, startColumn = '_start', stopColumn = '_stop'): Heading[] {
+  return [keyHeading(startColumn, 'time', startNs), keyHeading(stopColumn, 'time', endNs)]
+}
+
+export function headingsOf({ schema, key }: Table): Heading[] {
+  return schema.map(({ name, type, isKey }, index) => ({ name, type, isKey, value: key[index] }))
+}
+
+export function keyOf(table: Table): Heading[] {
+  return headingsOf(table).filter(({ isKey }) => isKey)
+}
+
+export function tableOf(headings: readonly Heading[]): Table {
+  requireWithin('columns', headings.length)
+  const table = { schema: headings, key: headings.map(({ value }) => value) }
+  const twin = headings.find(({ name }, index) => indexOf(table, name) !== index)
+  return twin === undefined ? table : fail(`the table already has a column "${twin.name}"`)
+}
+
+/** Replaces the columns that exist, and appends the others. */
+export function withHeadings(table: Table, changed: readonly Heading[]): Table {
+  const headings = headingsOf(table)
+  for (const heading of changed) {
+    const index = indexOf(table, heading.name)
+    headings[index < 0 ? headings.length : index] = heading
+  }
+  return tableOf(headings)
+}
+
+/** Returns the table, with the columns of `other` that it lacks. */
+export function unite(table: Table, other: Schema): Table {
+  const added = other.filter(({ name, type }) => {
+    const index = indexOf(table, name)
+    if (index >= 0) requireSameType(name, table.schema[index].type, type)
+    return index < 0
+  })
+  return added.length === 0
+    ? table
+    : withHeadings(
+        table,
+        added.map(({ name, type }) => dataHeading(name, type)),
+      )
+}
+
+export function requireSameType(name: string, first: string, second: string): void {
+  if (first !== second)
+    fail(`schema collision detected: column "${name}" is both of type ${typeName(second)} and ${typeName(first)}`)
+}
+
+/** Name, type and value of each key column, in the order of the names. */
+export function keyTuple(headings: readonly Heading[]): Cell[] {
+  const tuple: Cell[] = []
+  const key = headings.filter(({ isKey }) => isKey).sort((a, b) => (a.name < b.name ? -1 : 1))
+  for (const { name, type, value } of key) tuple.push(name, type, value)
+  return tuple
+}
+
+/** Equal for equal group keys. */
+export function keyId(table: Table): string {
+  return tupleId(keyTuple(headingsOf(table)))
+}
+
+export function compareTuples(a: readonly Cell[], b: readonly Cell[]): number {
+  for (let i = 0; i < a.length && i < b.length; i++) if (a[i] !== b[i]) return compareCells(a[i], b[i])
+  return a.length - b.length
+}
+
+export function tableBytes({ schema, key }: Table): number {
+  return schema.reduce((sum, { name }, index) => sum + 48 + name.length + cellBytes(key[index]), 128)
+}

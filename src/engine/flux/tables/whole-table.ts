@@ -1,0 +1,80 @@
+/** All rows of a table in one long chunk, for steps that sort them or pick among them. */
+
+import { type Column, validityWordCount } from '../../domain/columns/column.js'
+import { emptyValues } from '../../domain/columns/empty-column.js'
+import { orBits, setBits } from '../../domain/columns/validity-bits.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
+import { pieceRows, type Steps } from '../../domain/work/steps.js'
+import type { Chunk } from '../table.js'
+import { isYieldDue } from '../work.js'
+import { cellOf, compareCells } from './cells.js'
+import { takeRows } from './chunks.js'
+
+/** The caller has charged the chunks, and drops them afterwards. So the copy is charged only while both exist. */
+export function* concatenate(chunks: readonly Chunk[], memory: MemoryShare): Steps<Chunk> {
+  if (chunks.length === 1) return chunks[0]
+  const { table } = chunks[0]
+  const rowCount = chunks.reduce((sum, chunk) => sum + chunk.rowCount, 0)
+  const copyBytes = 8 * rowCount * table.schema.filter(({ isKey }) => !isKey).length
+  memory.take(copyBytes)
+  const columns = []
+  for (const [index, { isKey }] of table.schema.entries())
+    columns.push(isKey ? null : yield* concatenateColumn(chunks, index, rowCount))
+  memory.take(-copyBytes)
+  return { table, rowCount, columns }
+}
+
+function* concatenateColumn(chunks: readonly Chunk[], index: number, length: number): Steps<Column> {
+  const { type } = chunks[0].table.schema[index]
+  const values = emptyValues(type, length)
+  const validity = new Uint32Array(validityWordCount(length))
+  let at = 0
+  for (const { columns, rowCount } of chunks) {
+    const column = columns[index]!
+    if (column.type === 'string') for (let row = 0; row < rowCount; row++) values[at + row] = column.values[row]
+    else (values as typeof column.values).set(column.values.subarray(0, rowCount) as never, at)
+    if (column.validity === null) setBits(validity, at, rowCount)
+    else orBits(column.validity, 0, validity, at, rowCount)
+    at += rowCount
+    yield null
+  }
+  return { type, values, validity } as Column
+}
+
+/** A stable sort, with nulls first in both directions. It ignores missing columns, and is linear for sorted rows. */
+export function* sortedOrder(
+  chunk: Chunk,
+  indexes: readonly number[],
+  memory: MemoryShare,
+  isDescending = false,
+): Steps<Int32Array> {
+  memory.take(8 * chunk.rowCount)
+  const columns = [...new Set(indexes)].flatMap((index) => chunk.columns[index] ?? [])
+  const compare = (rowA: number, rowB: number): number => {
+    for (const column of columns) {
+      const a = cellOf(column, rowA)
+      const b = cellOf(column, rowB)
+      const order = compareCells(a, b)
+      if (order !== 0) return isDescending && a !== null && b !== null ? -order : order
+    }
+    return rowA - rowB
+  }
+  const order = countUp(chunk.rowCount)
+  for (let row = 1; row < order.length; row++) {
+    if (compare(row - 1, row) > 0) return yield* sortInSteps(order, compare)
+    if (isYieldDue(row)) yield null
+  }
+  return order
+}
+
+/** `takeRows` in at least one piece. */
+export function* takePieces(
+  chunk: Chunk,
+  rows: Int32Array | readonly number[],
+  columnCount = chunk.columns.length,
+): Generator<Chunk> {
+  const length = pieceRows(columnCount)
+  for (let from = 0; from === 0 || from < rows.length; from += length)
+    yield takeRows(chunk, rows.slice(from, from + length))
+}
