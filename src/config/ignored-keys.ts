@@ -30,7 +30,6 @@ export const IGNORED_KEYS: readonly string[] = [
   'shard-precreation.*',
   'monitor.*',
   'http.enabled',
-  'http.flux-enabled',
   'http.flux-log-enabled',
   'http.write-tracing',
   'http.pprof-enabled',

@@ -193,6 +193,12 @@ export const OPTIONS = {
     scope: 'start',
     text: "Group of the Unix socket. Empty: the server's group.",
   }),
+  'http.flux-enabled': option<boolean>({
+    parser: boolean,
+    default: true,
+    scope: 'start',
+    text: 'Run Flux scripts at `/api/v2/query`. InfluxDB 1.8 has it off by default.',
+  }),
   'http.log-enabled': option<boolean>({
     parser: boolean,
     default: false,

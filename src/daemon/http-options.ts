@@ -49,6 +49,7 @@ export function toHttpSettings(
     isQueryLogged: values['data.query-log-enabled'],
     slowQueryMs: values['coordinator.log-queries-after'],
     isDatabaseCreatedOnWrite,
+    isFluxEnabled: values['http.flux-enabled'],
     sharedSecret: values['http.shared-secret'],
   }
 }

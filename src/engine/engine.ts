@@ -24,6 +24,7 @@ import type { ViewStatus } from './query/show/show-views.js'
 import type { FileEntry } from './registry/file-entry.js'
 import type { RepairStatus } from './repairs/repair-status.js'
 import type { Replica } from './replica/replica.js'
+import type { FluxEngine } from './requests/flux-request.js'
 import type { SqlEngine } from './sql-query/sql.js'
 import type { StoreRefusals } from './state/row-store.js'
 import type { Tier } from './tier/tier-options.js'
@@ -111,6 +112,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   /** Throws `invalid` with `error parsing query: …` before the first event; statement errors are events. */
   query(request: QueryRequest): AsyncIterable<QueryEvent>
   readonly sql: SqlEngine
+  readonly flux: FluxEngine
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner

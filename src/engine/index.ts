@@ -83,6 +83,7 @@ export type {
   JobRunner,
   StoredPoints,
 } from './engine.js'
+export type { FluxEvent } from './flux/table.js'
 export type { Expr, MeasurementRef, SelectStatement, Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatGoDuration } from './influxql/duration.js'
@@ -187,6 +188,8 @@ export { type RegistrySelection, selectEntries } from './registry/select-entries
 export type { RepairStatus } from './repairs/repair-status.js'
 export { decodeBuckets, encodeBuckets } from './replica/bucket-lines.js'
 export type { BucketFiles, BucketSource, HeldBuckets, LogPiece, Replica } from './replica/replica.js'
+export type { FluxAuthorizer } from './requests/flux-request.js'
+export { loadFlux } from './requests/flux-runner.js'
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export { foldCase } from './sql-query/parse-sql.js'
 export {

@@ -45,6 +45,7 @@ import { holdsOfRepairs } from './repairs/save-buckets.js'
 import { LateWrites } from './replica/late-writes.js'
 import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
+import { FluxRunner } from './requests/flux-runner.js'
 import { makeCatalog } from './requests/make-catalog.js'
 import { type QueryStage, runQuery } from './requests/run-influxql.js'
 import { SqlRunner } from './requests/run-sql.js'
@@ -94,6 +95,11 @@ export class LocalEngine implements Engine, WritePath {
   readonly #statistics: StatementStatistics
   readonly catalog: Catalog
   readonly sql: SqlRunner
+  readonly flux = new FluxRunner(() => ({
+    statistics: this.#statistics,
+    walTimeNs: this.#state.options.nowNs,
+    ...this.#stage(),
+  }))
   readonly observe: EngineInsight
   readonly replica: Replica
   readonly continuousQueries: ContinuousQueries
@@ -190,6 +196,7 @@ export class LocalEngine implements Engine, WritePath {
       rows: this.#counts,
       lateRows: this.#lateWrites.counts,
       sql: this.sql.counts,
+      flux: this.flux.counts,
       statistics: this.#statistics,
     })
     this.backups = new BackupNotes({

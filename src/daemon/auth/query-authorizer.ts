@@ -4,6 +4,7 @@
  */
 
 import {
+  type FluxAuthorizer,
   HyperbyteError,
   hasAdmin,
   hasCopies,
@@ -11,7 +12,6 @@ import {
   printStatement,
   type QueryAuthorizer,
   requiredPrivileges,
-  type SqlAuthorizer,
   type Statement,
 } from '../../engine/index.js'
 import { currentIdentity, type Identity, nameOf } from './identity.js'
@@ -35,8 +35,8 @@ export function visibilityOf(identity: Identity, users: { readonly meta: MetaSta
   return (database) => may(identity, 'see', database, users.meta)
 }
 
-/** As `authorizerOf`, for SQL. */
-export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): SqlAuthorizer | null {
+/** As `authorizerOf`, for SQL and Flux, which learn their databases only while they are planned. */
+export function databaseAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): FluxAuthorizer | null {
   if (identity.kind === 'unrestricted') return null
   const current = (): Identity => {
     if (identity.kind === 'anonymous') throw forbidden(NO_ADMIN)
@@ -45,6 +45,7 @@ export function sqlAuthorizerOf(identity: Identity, users: { readonly meta: Meta
   return {
     checkLogin: current,
     mayRead: (database) => may(current(), 'read', database, users.meta),
+    mayWrite: (database) => may(current(), 'write', database, users.meta),
   }
 }
 

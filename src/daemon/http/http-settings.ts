@@ -86,6 +86,7 @@ export interface HttpSettings extends ServiceSettings {
   readonly limits: QueryLimits
   /** A write to an unknown database creates it; for development. */
   readonly isDatabaseCreatedOnWrite: boolean
+  readonly isFluxEnabled: boolean
   /** Credentials for /metrics, /debug and the details of /health, when authentication is on. */
   readonly isMonitoringAuthenticated: boolean
   /** Credentials for /ping, /status and /health, when authentication is on. */
@@ -129,6 +130,7 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
   isAuthEnabled: false,
   isDatabaseCreatedOnWrite: false,
+  isFluxEnabled: true,
   sharedSecret: '',
   isMonitoringAuthenticated: true,
   isPingAuthenticated: false,

@@ -60,7 +60,8 @@ export interface Route {
 }
 
 /** It begins with InfluxDB's words, which clients may look for. */
-const NO_FLUX = 'Flux query service disabled. This server has no Flux: use InfluxQL at /query, or SQL at /sql.\n'
+const NO_FLUX =
+  'Flux query service disabled. Remove flux-enabled = false from the [http] section of the configuration.\n'
 
 const PING: Route = {
   methods: ['GET', 'HEAD'],
@@ -185,9 +186,11 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
       action: 'query',
-      kind: 'other',
-      serve: (_context, exchange) => {
-        exchange.refusal = { cause: 'unsupported', reason: 'Flux is not supported: use InfluxQL or SQL' }
+      kind: 'query',
+      serve: async (context, exchange, identity) => {
+        if (context.settings.isFluxEnabled)
+          return await (await import('./routes/flux.js')).serveFlux(context, exchange, identity)
+        exchange.refusal = { cause: 'unsupported', reason: 'Flux is turned off by http.flux-enabled' }
         exchange.plain(403, NO_FLUX)
       },
     },

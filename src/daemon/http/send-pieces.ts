@@ -23,18 +23,18 @@ const GZIP = { level: zlibConstants.Z_BEST_SPEED }
 const SYNC_BYTES_MAX = 16 * 1024
 
 /** Resolves with the number of bytes before packing; rejects when the client has left. */
-export async function sendPieces(
+export async function sendPieces<Event extends { readonly kind: string }>(
   exchange: Exchange,
-  encoder: ResultEncoder,
-  first: IteratorResult<QueryEvent>,
-  events: AsyncIterator<QueryEvent>,
+  encoder: ResultEncoder<Event>,
+  first: IteratorResult<Event>,
+  events: AsyncIterator<Event>,
 ): Promise<number> {
   let sink: Sink | null = null
   let byteCount = 0
   for (let next = first; !next.done && !encoder.isFinished; next = await events.next()) {
     const event = next.value
-    if (event.kind === 'statement-end' && event.error !== null) exchange.hasFailedStatement = true
-    if (event.kind === 'statement-end' && event.errorCode !== undefined) {
+    if (isStatementEnd(event) && event.error !== null) exchange.hasFailedStatement = true
+    if (isStatementEnd(event) && event.errorCode !== undefined) {
       exchange.refusal = refusalOfStatement(event.errorCode, event.error ?? '')
     }
     for (const piece of encoder.encode(event)) {
@@ -56,6 +56,10 @@ export async function sendPieces(
   if (sink === null) await sendWhole(exchange, encoder.contentType, last)
   else sink.end(last)
   return byteCount
+}
+
+function isStatementEnd(event: { readonly kind: string }): event is Extract<QueryEvent, { kind: 'statement-end' }> {
+  return event.kind === 'statement-end'
 }
 
 function isGzipWanted({ req }: Exchange): boolean {

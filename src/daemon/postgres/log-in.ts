@@ -6,7 +6,7 @@
 import { isLoopback } from '../../config/option-parsers.js'
 import { hasAdmin, parseScramVerifier } from '../../engine/index.js'
 import type { Identity } from '../auth/identity.js'
-import { sqlAuthorizerOf } from '../auth/query-authorizer.js'
+import { databaseAuthorizerOf } from '../auth/query-authorizer.js'
 import type { Client } from '../clients/refusal.js'
 import type { PostgresContext } from './postgres-context.js'
 import type { MessageBody } from './protocol/message-body.js'
@@ -100,7 +100,7 @@ export async function logIn(wire: Wire, startup: Startup, context: PostgresConte
   writeMessage(wire.out, 'Authentication', [AUTHENTICATION.ok])
   const { database } = startup
   const exists = engine.catalog.database(database) !== undefined
-  const isReadable = exists && (sqlAuthorizerOf(identity, engine.catalog)?.mayRead(database) ?? true)
+  const isReadable = exists && (databaseAuthorizerOf(identity, engine.catalog)?.mayRead(database) ?? true)
   if (isReadable || database === MAINTENANCE_DATABASE) return identity
   const text = `database "${database}" does not exist${settings.isAuthEnabled ? ', or the user may not read it' : ''}`
   throw new FatalError(

@@ -2,7 +2,7 @@
 
 import { type Ending, SqlError, type SqlParameter, type SqlRequest } from '../../engine/index.js'
 import type { Identity } from '../auth/identity.js'
-import { sqlAuthorizerOf } from '../auth/query-authorizer.js'
+import { databaseAuthorizerOf } from '../auth/query-authorizer.js'
 import { type CatalogTable, numberTables, type SessionFacts } from './catalog/session-facts.js'
 import type { SessionResult } from './cursor.js'
 import type { Startup } from './log-in.js'
@@ -84,7 +84,7 @@ export class SessionEngine {
 
   #access() {
     const { catalog } = this.#context.engine
-    const authorizer = sqlAuthorizerOf(this.#identity, catalog)
+    const authorizer = databaseAuthorizerOf(this.#identity, catalog)
     const mayRead = (name: string) => authorizer?.mayRead(name) ?? true
     const database = mayRead(this.#startup.database) ? catalog.database(this.#startup.database) : undefined
     return { authorizer, database, mayRead }

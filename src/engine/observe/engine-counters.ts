@@ -5,6 +5,7 @@
 
 import type { CounterRow } from '../domain/counter-row.js'
 import type { LateWrites } from '../replica/late-writes.js'
+import type { FluxRunner } from '../requests/flux-runner.js'
 import type { SqlRunner } from '../requests/run-sql.js'
 import type { FileState } from '../state/file-state.js'
 import type { Flusher } from '../upkeep/flusher.js'
@@ -21,6 +22,7 @@ export interface CountingParts {
   readonly rows: { readonly writtenCount: number; readonly rejectedCount: number; readonly parseMs: number }
   readonly lateRows: LateWrites['counts']
   readonly sql: SqlRunner['counts']
+  readonly flux: FluxRunner['counts']
 }
 
 interface EngineCounterRow extends CounterRow {
@@ -57,6 +59,18 @@ export const ENGINE_COUNTERS = {
     metric: 'sql_errors_total',
     text: 'SQL statements that were refused, failed or were killed.',
     read: ({ sql }) => sql.errorCount,
+  },
+  fluxScriptCount: {
+    kind: 'counter',
+    metric: 'flux_scripts_total',
+    text: 'Flux scripts begun.',
+    read: ({ flux }) => flux.scriptCount,
+  },
+  fluxErrorCount: {
+    kind: 'counter',
+    metric: 'flux_errors_total',
+    text: 'Flux scripts that were refused, failed or were killed.',
+    read: ({ flux }) => flux.errorCount,
   },
   lateKeptRowCount: {
     kind: 'counter',

@@ -58,6 +58,14 @@ export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncG
   }
 }
 
+/** The points of each call and group, before InfluxQL fills and joins them. The plan must have calls, and no subquery. */
+export async function* runCalls(plan: SelectPlan, context: SelectContext): AsyncGenerator<GroupCalls> {
+  for (const tables of plan.tables) {
+    const scans = await planScans(plan, tables, context)
+    if (scans.length > 0) yield* await computeCalls(plan, scans, context)
+  }
+}
+
 async function* runInBatches(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
   const { catalog, pace } = context
   async function* planEach(): AsyncGenerator<TableScan> {

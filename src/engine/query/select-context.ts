@@ -12,4 +12,6 @@ export interface SelectContext extends PlanContext {
   readonly pace: Pace
   /** Collects messages for the client. */
   readonly warnings?: string[]
+  /** The client cannot be warned. So a read that would leave out the times that only a rollup has is refused. */
+  readonly needsAllPoints?: boolean
 }

@@ -5,12 +5,12 @@
 
 import type { QueryEvent } from '../../../engine/index.js'
 
-export interface ResultEncoder {
-  /** The value of Content-Type, without parameters: clients compare it whole. */
+export interface ResultEncoder<Event = QueryEvent> {
+  /** The value of Content-Type. Clients compare it whole. */
   readonly contentType: string
   /** True when the answer had to end early, because the format cannot express a value; the caller then stops. */
   readonly isFinished: boolean
-  encode(event: QueryEvent): Iterable<Buffer>
+  encode(event: Event): Iterable<Buffer>
   /** The remaining bytes, after the last event. */
   end(): Iterable<Buffer>
 }

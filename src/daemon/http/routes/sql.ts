@@ -5,7 +5,7 @@
 
 import { HyperbyteError, type SqlParameter } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
-import { sqlAuthorizerOf } from '../../auth/query-authorizer.js'
+import { databaseAuthorizerOf } from '../../auth/query-authorizer.js'
 import { answerFormatOf } from '../answer-format.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
@@ -15,7 +15,7 @@ import { parseJsonQuery, type QueryParameters, readParameters } from './query-pa
 
 export async function serveSql(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine } = context
-  const authorizer = sqlAuthorizerOf(identity, engine.catalog)
+  const authorizer = databaseAuthorizerOf(identity, engine.catalog)
   const isJson = answerFormatOf(exchange.req.headers.accept) === 'application/json'
   await answerQuery(context, exchange, readSqlParameters, ({ params }, common) =>
     sqlEventsOf(engine.sql, { parameters: params, authorizer, ...common }, isJson),

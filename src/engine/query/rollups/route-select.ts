@@ -57,6 +57,8 @@ export async function routeSelect(
     if (seams === '') return plan
     const shortfall = await findShortfall(statement, routes, inspect, context.catalog)
     if (shortfall !== null) {
+      if (context.needsAllPoints)
+        throw refusal(shortfall, routes[0].rollup, 'aggregate right after the filters, or begin the range later')
       context.warnings?.push(`${shortfall}; ${seams}, and this result leaves it out`)
       return asked
     }

@@ -1,0 +1,69 @@
+/** `/api/v2/query`: one Flux script, answered as annotated CSV. An error before the first byte refuses the request, and a later one is the last table. */
+
+import { type FluxEvent, HyperbyteError, loadFlux } from '../../../engine/index.js'
+import type { Identity } from '../../auth/identity.js'
+import { databaseAuthorizerOf } from '../../auth/query-authorizer.js'
+import { refusalOfError } from '../../clients/refusal.js'
+import type { ResultEncoder } from '../encode/result-encoder.js'
+import type { Exchange } from '../exchange.js'
+import { refuseQuery, sendEvents, withRequest } from '../send-events.js'
+import type { ServerContext } from '../server-context.js'
+import { type FluxParameters, readFluxParameters } from './flux-parameters.js'
+import { readQueryBody } from './query.js'
+
+type AnswerEvent = FluxEvent | { readonly kind: 'failure'; readonly message: string }
+
+export async function serveFlux(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  const body = await readQueryBody(context, exchange)
+  if (body === null) return
+  let parameters: FluxParameters
+  try {
+    parameters = readFluxParameters(exchange.req.headers['content-type'], body)
+  } catch (error) {
+    return refuseQuery(exchange, error)
+  }
+  const { engine } = context
+  const { text, extern, scriptNowNs, dialect } = parameters
+  const consistency = exchange.param('consistency').toLowerCase()
+  await withRequest(
+    context,
+    exchange,
+    { text, database: '', retentionPolicy: '', consistency },
+    async (common, ending) => {
+      const authorizer = databaseAuthorizerOf(identity, engine.catalog)
+      const isStoredOnly = exchange.param('rollups') === 'off'
+      const events = withLateError(
+        exchange,
+        engine.flux.run({ extern, scriptNowNs, authorizer, isStoredOnly, ...common }),
+      )
+      await sendEvents(context, exchange, {
+        events,
+        ending,
+        consistency,
+        openEncoder: () => openEncoder(dialect),
+        isEndFinal: true,
+      })
+    },
+  )
+}
+
+async function* withLateError(exchange: Exchange, events: AsyncIterable<FluxEvent>): AsyncGenerator<AnswerEvent> {
+  try {
+    yield* events
+  } catch (error) {
+    if (!(error instanceof HyperbyteError) || !exchange.res.headersSent || exchange.res.closed) throw error
+    exchange.hasFailedStatement = true
+    exchange.refusal = refusalOfError(error)
+    yield { kind: 'failure', message: error.message }
+  }
+}
+
+async function openEncoder(dialect: FluxParameters['dialect']): Promise<ResultEncoder<AnswerEvent>> {
+  const csv = new (await loadFlux()).CsvEncoder(dialect)
+  return {
+    contentType: 'text/csv; charset=utf-8',
+    isFinished: false,
+    encode: (event) => (event.kind === 'failure' ? csv.fail(event.message) : csv.encode(event)),
+    end: () => csv.end(),
+  }
+}

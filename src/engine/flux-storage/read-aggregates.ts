@@ -1,0 +1,112 @@
+/** Computes a pushed aggregate or selector as the calls of a SELECT, so that rollups, DuckDB and ClickHouse serve it. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import type { Operation } from '../flux/storage-port.js'
+import type { Chunks } from '../flux/table.js'
+import { formatDuration } from '../influxql/duration.js'
+import { bucketCount } from '../query/operators/window.js'
+import { planRouted, runCalls } from '../query/run-select.js'
+import { byteCountOf, foldGroups, type GroupPoints, isSelector } from './fold-groups.js'
+import type { Read } from './read-points.js'
+import { runsOf, type SelectedField, selectOf } from './selection.js'
+import { labelsOf, TableMaker } from './table-layout.js'
+import { timeDimensionOf, WindowGrid, windowOf } from './window-grid.js'
+
+export type Aggregate = Extract<Operation, { kind: 'aggregate' | 'window' }>
+
+/** One SELECT computes several fields, but their tables follow each other. So many points may wait for that. */
+const WAITING_POINTS_MAX = 500_000
+
+export async function* readAggregates(read: Read, aggregate: Aggregate, mayBeCoarser: boolean): Chunks {
+  const { pace, request } = read.context
+  const { groupColumns, range } = read.selection
+  const hasWindows = aggregate.kind === 'window'
+  const kind = hasWindows || isSelector(aggregate.function) ? 'points' : 'totals'
+  const parts = computeFields(read, aggregate, mayBeCoarser)
+  const groups =
+    groupColumns === null ? parts : foldGroups(parts, { function: aggregate.function, hasWindows, groupColumns }, pace)
+  const tables = new TableMaker(read.selection)
+  const grids = new Map<bigint, WindowGrid>()
+  const memory = pace.memory.open()
+  try {
+    for await (const group of groups) {
+      const { labels, labelNames, points, origins, intervalNs } = group
+      const chunkOf = tables.open(labels, { kind, values: [{ name: '_value', type: points.column.type }], labelNames })
+      if (!hasWindows) {
+        yield chunkOf({ rowCount: 1, times: points.times, columns: [points.column], labels: origins?.[0] })
+        continue
+      }
+      if (!grids.has(intervalNs)) {
+        const grid = new WindowGrid(
+          aggregate,
+          { ...windowOf(aggregate), ...(intervalNs > 0n && { intervalNs }) },
+          range,
+        )
+        grids.set(intervalNs, await pace.run(grid.prepare(request.limits.maxSelectBuckets, memory)))
+      }
+      for (const rows of grids.get(intervalNs)!.rowsOf(group)) yield chunkOf(rows)
+    }
+  } finally {
+    memory.release()
+  }
+}
+
+async function* computeFields(read: Read, aggregate: Aggregate, mayBeCoarser: boolean): AsyncGenerator<GroupPoints> {
+  const { selection, context } = read
+  const window = aggregate.kind === 'window' ? aggregate : undefined
+  const groupColumns = isSelector(aggregate.function) ? null : selection.groupColumns
+  const memory = context.pace.memory.open()
+  try {
+    for (const fields of batchFields(read, aggregate)) {
+      const tagKeys = fields[0].tagKeys.filter((key) => groupColumns?.includes(key) ?? true)
+      const clauses = {
+        function: aggregate.function,
+        tagKeys,
+        time: window && timeDimensionOf(window),
+        timeZone: window?.zone,
+      }
+      const plan = await planRouted(selectOf(fields, selection.range, clauses), context)
+      const intervalNs = plan.window !== null && 'intervalNs' in plan.window ? plan.window.intervalNs : 0n
+      if (window !== undefined && intervalNs !== window.everyNs && !mayBeCoarser) {
+        const [asked, possible] = [window.everyNs, intervalNs].map(formatDuration)
+        throw new HyperbyteError(
+          'invalid',
+          `windows of ${asked} need raw points, but only a rollup has a part of this range; use every: ${possible}`,
+        )
+      }
+      const waiting = fields.map((): GroupPoints[] => [])
+      for await (const { values, series } of runCalls(plan, context)) {
+        for (const [call, points] of series.entries()) {
+          if (points.count === 0) continue
+          const part = { labels: labelsOf(fields[call], tagKeys, values), points, intervalNs }
+          if (call === 0) yield part
+          else {
+            memory.take(byteCountOf(points))
+            waiting[call].push(part)
+          }
+        }
+      }
+      for (const parts of waiting) yield* parts
+      memory.release()
+    }
+  } finally {
+    memory.release()
+  }
+}
+
+/** A selector gives the time of its point only if it is the one call of its SELECT. */
+function* batchFields(
+  { selection: { range }, fields, context }: Read,
+  aggregate: Aggregate,
+): Generator<SelectedField[]> {
+  const isAlone = aggregate.kind === 'aggregate' && isSelector(aggregate.function)
+  const windowCount =
+    aggregate.kind === 'window' ? Number(bucketCount(windowOf(aggregate), range.startNs, range.endNs - 1n)) : 1
+  for (const run of runsOf(fields, (field) => (isAlone ? field : field.selectKey))) {
+    const { database, measurement } = run[0].table
+    const seriesCount = run.length === 1 ? 1 : context.catalog.seriesIndex(database).ordinalsOf(measurement).length
+    // A table costs as much as twenty of its points.
+    const size = 1 + Math.floor(WAITING_POINTS_MAX / (seriesCount * (windowCount + 20)))
+    for (let from = 0; from < run.length; from += size) yield run.slice(from, from + size)
+  }
+}

@@ -1,0 +1,42 @@
+/** Reads only which series and fields have points, for the package `schema`. Each table has one row without a value. */
+
+import { missingColumn } from '../domain/columns/empty-column.js'
+import type { Chunk, Chunks } from '../flux/table.js'
+import { planRouted, runCalls } from '../query/run-select.js'
+import { seriesInTime } from '../query/show/series-in-time.js'
+import { mentions } from './conditions.js'
+import type { Read } from './read-points.js'
+import { runsOf, type SelectedField, selectOf } from './selection.js'
+import { labelsOf, TableMaker } from './table-layout.js'
+
+export async function* readKeys({ selection, fields, context }: Read, needsFields: boolean): Chunks {
+  const { catalog, pace } = context
+  const { range, predicate } = selection
+  const tables = new TableMaker(selection)
+  const row = { rowCount: 1, times: BigInt64Array.of(range.startNs), columns: [missingColumn('float', 1)] }
+  const chunkOf = (field: SelectedField, values: readonly string[]): Chunk =>
+    tables.open(labelsOf(field, field.tagKeys, values), {
+      kind: 'points',
+      values: [{ name: '_value', type: 'float' }],
+    })(row)
+  const isByField = needsFields || mentions(predicate, '_field') || mentions(predicate, '_value')
+  for (const run of runsOf(fields, ({ selectKey }) => selectKey)) {
+    const [{ table, tagKeys, condition }] = run
+    if (isByField) {
+      const plan = await planRouted(selectOf(run, range, { function: 'last' }), context)
+      for await (const { values, series } of runCalls(plan, context)) {
+        for (const [call, field] of run.entries()) if (series[call].count > 0) yield chunkOf(field, values)
+      }
+      continue
+    }
+    const index = catalog.seriesIndex(table.database)
+    for (const { series } of await pace.run(index.select(table.measurement, condition, () => false))) {
+      const readers = tagKeys.map((key) => index.tagReader(table.measurement, key))
+      for (const ordinal of await seriesInTime(catalog, [table], series, range, pace))
+        yield chunkOf(
+          run[0],
+          readers.map((read) => read(ordinal)),
+        )
+    }
+  }
+}

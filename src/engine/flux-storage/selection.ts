@@ -1,0 +1,130 @@
+/** What `from`, `range`, `filter` and `group` select, and the SELECTs that read it. */
+
+import { compareBytewise } from '../domain/collections/compare-bytewise.js'
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
+import type { Steps } from '../domain/work/steps.js'
+import type { Predicate } from '../flux/storage-port.js'
+import type { Expr, SelectStatement } from '../influxql/ast.js'
+import { printExpr } from '../influxql/print-expr.js'
+import { withTime } from '../influxql/split-time.js'
+import type { Catalog } from '../query/catalog.js'
+import { canReadAs, preferred } from '../query/plan/column-kinds.js'
+import type { ScanField, TableName } from '../query/scan.js'
+import { conditionOf, mayMatch } from './conditions.js'
+
+export interface Selection {
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly range: TimeRange
+  readonly predicate: Predicate
+  /** The columns of the group key besides the bounds. Null: each series and field has its own table. */
+  readonly groupColumns: readonly string[] | null
+}
+
+export interface SelectedField extends ScanField {
+  readonly table: TableName
+  /** Those of the measurement, in bytewise order. */
+  readonly tagKeys: readonly string[]
+  readonly condition: Expr | null
+  /** Fields with the same key have the same table and condition, so one SELECT can read them. */
+  readonly selectKey: string
+  /** A stored type whose values would be missing, or wrong, in a column of `type`. */
+  readonly otherType: string | undefined
+}
+
+/** Returns them in the order of their tables: by measurement, and then by name. */
+export function* selectFields(selection: Selection, catalog: Catalog): Steps<SelectedField[]> {
+  const { database, retentionPolicy, range, predicate } = selection
+  const fields: SelectedField[] = []
+  for (const [index, measurement] of catalog.measurementsOf(database, retentionPolicy).entries()) {
+    if (index % 64 === 63) yield null
+    if (!mayMatch(predicate, measurement)) continue
+    const table = { database, retentionPolicy, measurement }
+    const tagKeys = catalog.seriesIndex(database).tagKeys(measurement).toSorted(compareBytewise)
+    const own: SelectedField[] = []
+    for (const [name, types] of catalog.fieldTypes(table, range)) {
+      const type = preferred(undefined, types)!
+      const conditionAs = (as: typeof type) =>
+        conditionOf(predicate, { measurement, tagKeys, field: { name, type: as } })
+      const otherType = [...types].find(
+        (other) => other !== type && !(type === 'float' && canReadAs(new Set([other]), type)),
+      )
+      const reduced = conditionAs(type) || (otherType !== undefined && conditionAs(otherType))
+      if (reduced === false) continue
+      const condition = reduced === true ? null : reduced
+      const selectKey = `${index} ${condition && printExpr(condition)}`
+      own.push({ name, type, table, tagKeys, condition, selectKey, otherType })
+      yield null
+    }
+    for (const field of own.sort((a, b) => compareBytewise(a.name, b.name))) fields.push(field)
+  }
+  return fields
+}
+
+/** Integers beside floats are read as floats, as in InfluxQL. No column can hold any other mixture. */
+export function checkTypes(fields: readonly SelectedField[]): void {
+  const mixed = fields.find(({ otherType }) => otherType !== undefined)
+  if (mixed === undefined) return
+  const { name, table, type, otherType } = mixed
+  throw new HyperbyteError(
+    'invalid',
+    `schema collision: the field ${name} of ${table.measurement} is both ${type} and ${otherType} in this range; choose a shorter range, or give it one type with REPAIR … CAST`,
+  )
+}
+
+/** Cuts a list wherever the key changes. */
+export function runsOf<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][] {
+  const runs: T[][] = []
+  for (const [index, item] of items.entries()) {
+    if (index > 0 && keyOf(items[index - 1]) === keyOf(item)) runs.at(-1)!.push(item)
+    else runs.push([item])
+  }
+  return runs
+}
+
+export interface SelectClauses {
+  readonly function?: string
+  /** Absent: all. */
+  readonly tagKeys?: readonly string[]
+  readonly time?: Expr | undefined
+  readonly timeZone?: string | null | undefined
+  readonly limit?: number
+}
+
+/** The fields must have the same `selectKey`. */
+export function selectOf(fields: readonly SelectedField[], range: TimeRange, clauses: SelectClauses): SelectStatement {
+  const [{ table, condition }] = fields
+  const { tagKeys = fields[0].tagKeys, time, timeZone = null, limit = 0 } = clauses
+  const { startNs, endNs } = intersection(range, ALL_TIME)
+  const bounds = { startNs: startNs > ALL_TIME.startNs ? startNs : null, endNs }
+  return {
+    kind: 'select',
+    fields: fields.map(({ name, type }) => {
+      const ref: Expr = { kind: 'varref', name, type }
+      return {
+        expr: clauses.function === undefined ? ref : { kind: 'call', name: clauses.function, args: [ref] },
+        alias: '',
+      }
+    }),
+    target: null,
+    sources: [
+      {
+        kind: 'measurement',
+        database: table.database,
+        retentionPolicy: table.retentionPolicy,
+        name: table.measurement,
+        regex: null,
+      },
+    ],
+    condition: withTime(condition, bounds),
+    dimensions: [...tagKeys.map((name): Expr => ({ kind: 'varref', name, type: null })), ...(time ? [time] : [])],
+    fill: time === undefined ? null : { kind: 'none' },
+    sortFields: [],
+    limit,
+    offset: 0,
+    seriesLimit: 0,
+    seriesOffset: 0,
+    timeZone,
+  }
+}

@@ -1,0 +1,30 @@
+/** The interface for running Flux. It has only types, so that the language loads with the first script. */
+
+import type { FluxEvent } from '../flux/table.js'
+import type { QueryRequest } from '../query/catalog.js'
+
+export interface FluxEngine {
+  /** Throws before the first event, or after any. A missing or unreadable bucket is `database-not-found`. */
+  run(request: FluxRequest): AsyncIterable<FluxEvent>
+  /** Returns the steps of each result, and writes nothing. */
+  explain(request: FluxRequest): Promise<string[]>
+}
+
+export interface FluxRequest
+  extends Omit<QueryRequest, 'database' | 'retentionPolicy' | 'params' | 'isReadOnlyContext' | 'authorizer'> {
+  /** The syntax tree of options that a client sends beside the script, as parsed JSON. */
+  readonly extern?: unknown
+  /** The value of `now()`, if the client sets it. Limits of writes use `nowNs`. */
+  readonly scriptNowNs?: bigint | undefined
+  /** For `tasks.lastSuccess`. */
+  readonly lastSuccessNs?: bigint
+  /** Null when everything is allowed. */
+  readonly authorizer: FluxAuthorizer | null
+}
+
+/** Each method throws `forbidden` when the login is no longer valid. */
+export interface FluxAuthorizer {
+  checkLogin(): void
+  mayRead(database: string): boolean
+  mayWrite(database: string): boolean
+}

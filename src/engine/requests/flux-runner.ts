@@ -1,0 +1,32 @@
+/** Counts scripts, and loads the code of Flux with the first one. */
+
+import type { FluxEvent } from '../flux/table.js'
+import type { FluxEngine, FluxRequest } from './flux-request.js'
+import type { QueryStage } from './run-influxql.js'
+
+/** The parts of the language that need no engine: checks, and the encoder of results. */
+export const loadFlux = () => import('../flux/index.js')
+
+export class FluxRunner implements FluxEngine {
+  /** Errors include those before admission. */
+  readonly counts = { scriptCount: 0, errorCount: 0 }
+  readonly #stage: () => QueryStage
+
+  constructor(stage: () => QueryStage) {
+    this.#stage = stage
+  }
+
+  async *run(request: FluxRequest): AsyncGenerator<FluxEvent> {
+    this.counts.scriptCount++
+    try {
+      yield* (await import('./run-flux.js')).runFlux(request, this.#stage())
+    } catch (error) {
+      this.counts.errorCount++
+      throw error
+    }
+  }
+
+  async explain(request: FluxRequest): Promise<string[]> {
+    return await (await import('./run-flux.js')).explainFlux(request, this.#stage())
+  }
+}

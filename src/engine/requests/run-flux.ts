@@ -1,0 +1,127 @@
+/** Runs one Flux script. It is admitted like any query, so that kills, timeouts, limits and statistics apply. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { compileScript, explainScript, runScript } from '../flux/index.js'
+import type { FluxEvent } from '../flux/table.js'
+import { explainEnd, Pace, throwIfEnded } from '../query/pace.js'
+import { withWrittenCount } from '../query/run-into.js'
+import { type AdmittedQuery, admitQuery } from './admit-query.js'
+import type { FluxRequest } from './flux-request.js'
+import type { QueryStage } from './run-influxql.js'
+import { ScriptStorage } from './script-storage.js'
+
+export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGenerator<FluxEvent> {
+  const script = compileScript(request.text, request.extern)
+  const query = await admit(request, stage, script.mayWrite)
+  const { ending, progress } = query
+  const record = query.measure(() => printScript(request))
+  let onFailure: ((error: string) => void) | undefined
+  const context = contextOf(request, stage, query, () => {
+    // As with SELECT … INTO, the default timeout must not leave half a copy.
+    if (request.limits.isIntoExempt) query.limit(0)
+    onFailure ??= request.observer?.onChange(printScript(request), stage.walTimeNs?.() ?? request.nowNs)
+  })
+  const start = () => runScript(script, context)
+  const events = stage.agreement === undefined || script.mayWrite ? start() : withCurrentNames(start, stage.agreement)
+  const finish = (): void => {
+    context.storage.close()
+    query.finish()
+  }
+  // A client that has stopped reading may never ask again. It must not keep the memory and files of an ended script.
+  ending.addEventListener('abort', () => void events.return(undefined).then(finish, finish))
+  let isFailed = false
+  try {
+    if (script.mayWrite && query.doubt !== null) throw query.doubt
+    for await (const event of events) {
+      if (event.kind === 'chunk') progress.answeredRowCount += event.chunk.rowCount
+      yield event
+    }
+    throwIfEnded(ending)
+  } catch (error) {
+    isFailed = true
+    onFailure?.((error as Error).message)
+    if (!(error instanceof HyperbyteError)) throw error
+    throw withWrittenCount(
+      error.code === 'query-interrupted' ? explainEnd(error, ending) : error,
+      context.storage.writtenCount,
+    )
+  } finally {
+    record(isFailed)
+    finish()
+  }
+}
+
+export async function explainFlux(request: FluxRequest, stage: QueryStage): Promise<string[]> {
+  const script = compileScript(request.text, request.extern)
+  const query = await admit(request, stage, false)
+  const context = contextOf(request, stage, query, () => {
+    throw new HyperbyteError(
+      'invalid',
+      'the plan of this script depends on the result of to(), and a plan writes nothing',
+    )
+  })
+  try {
+    return await explainScript(script, context)
+  } finally {
+    context.storage.close()
+    query.finish()
+  }
+}
+
+async function admit(request: FluxRequest, stage: QueryStage, mayWrite: boolean): Promise<AdmittedQuery> {
+  const demands = {
+    printText: () => printScript(request),
+    checkPrivileges: () => request.authorizer?.checkLogin(),
+    hasRead: true,
+    readsRows: true,
+    hasChange: mayWrite,
+    hasCopy: mayWrite,
+    needsRows: true,
+  }
+  const query = await admitQuery(demands, { database: '', ...request }, stage).catch((error) => {
+    // Too many queries run. Unlike other limits, this one passes.
+    throw error.code === 'limit-exceeded' ? new HyperbyteError('unavailable', error.message) : error
+  })
+  if (request.onSql !== undefined) stage.watchSql?.(query.ending, request.onSql)
+  return query
+}
+
+function contextOf(
+  request: FluxRequest,
+  stage: QueryStage,
+  { ending, progress }: AdmittedQuery,
+  beforeWrite: () => void,
+) {
+  const { limits, lastSuccessNs } = request
+  const pace = new Pace({ signal: ending, pointCountMax: limits.maxSelectPoint, progress, resources: stage.queries })
+  return {
+    nowNs: request.scriptNowNs ?? request.nowNs,
+    pace,
+    storage: new ScriptStorage(request, stage, pace, beforeWrite),
+    windowCountMax: limits.maxSelectBuckets,
+    ...(lastSuccessNs !== undefined && { lastSuccessNs }),
+  }
+}
+
+/** A bucket may be missing only because this node lacks a new database or privilege. */
+async function* withCurrentNames(
+  start: () => AsyncGenerator<FluxEvent>,
+  agreement: NonNullable<QueryStage['agreement']>,
+): AsyncGenerator<FluxEvent> {
+  let hasBegun = false
+  try {
+    for await (const event of start()) {
+      hasBegun = true
+      yield event
+    }
+  } catch (error) {
+    if (hasBegun || !(error instanceof HyperbyteError) || error.code !== 'database-not-found') throw error
+    await agreement.catchUp('metadata', 'a check of privileges')
+    yield* start()
+  }
+}
+
+/** For the lists of queries, which have all languages. */
+function printScript({ text }: FluxRequest): string {
+  return `/* Flux */ ${text.trim().replace(/\s+/g, ' ')}`
+}

@@ -1,0 +1,131 @@
+/** The buckets as one script sees them: with its client's privileges, and held against repairs until the script ends. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { intersects } from '../domain/time-range.js'
+import type { BucketInfo, BucketRef, FluxStorage, Source } from '../flux/storage-port.js'
+import { mayMatch } from '../flux-storage/conditions.js'
+import type { Selection } from '../flux-storage/selection.js'
+import { type SourceContext, StoredSource } from '../flux-storage/stored-source.js'
+import {
+  type Bucket,
+  bucketIdOf,
+  findBucket,
+  findBucketById,
+  listBuckets,
+  ORGANIZATION_ID,
+} from '../metadata/buckets.js'
+import type { SeriesRows } from '../query/catalog.js'
+import { type Pace, throwIfEnded } from '../query/pace.js'
+import { withRollups } from '../query/rollups/rollup-catalog.js'
+import type { Leave, Touches } from '../state/slice-locks.js'
+import type { FluxRequest } from './flux-request.js'
+import type { QueryStage } from './run-influxql.js'
+
+export class ScriptStorage implements FluxStorage {
+  writtenCount = 0
+  readonly #request: FluxRequest
+  readonly #stage: QueryStage
+  readonly #context: SourceContext
+  readonly #beforeWrite: () => void
+  readonly #holds: { readonly touches: Touches; readonly leave: Leave }[] = []
+
+  constructor(request: FluxRequest, stage: QueryStage, pace: Pace, beforeWrite: () => void) {
+    this.#request = request
+    this.#stage = stage
+    this.#beforeWrite = beforeWrite
+    this.#context = {
+      catalog: withRollups(stage.catalog, request),
+      request: {
+        database: '',
+        retentionPolicy: '',
+        params: null,
+        isReadOnlyContext: true,
+        ...request,
+        authorizer: null,
+        signal: pace.signal,
+      },
+      pace,
+      needsAllPoints: true,
+      hold: (selection) => this.#hold(selection),
+    }
+  }
+
+  from(ref: BucketRef): Source {
+    const bucket = this.#find(ref)
+    if (bucket === undefined || !this.#mayRead(bucket)) throw notFound(ref)
+    return new StoredSource(bucket, this.#context)
+  }
+
+  to(ref: BucketRef): (rows: readonly SeriesRows[]) => Promise<void> {
+    const bucket = this.#find(ref)
+    if (bucket === undefined) throw notFound(ref)
+    const target = { database: bucket.database.name, retentionPolicy: bucket.policy.name }
+    const { authorizer, nowNs } = this.#request
+    const checkPrivilege = (): void => {
+      if (authorizer?.mayWrite(target.database) ?? true) return
+      if (!this.#mayRead(bucket)) throw notFound(ref)
+      throw new HyperbyteError(
+        'forbidden',
+        `to() needs the privilege WRITE on ${target.database}, or the scope write:${target.database}`,
+      )
+    }
+    checkPrivilege()
+    return async (rows) => {
+      throwIfEnded(this.#context.pace.signal)
+      checkPrivilege()
+      this.#beforeWrite()
+      const { writtenCount, message } = await this.#stage.writer.writeRows(target, rows, nowNs)
+      this.writtenCount += writtenCount
+      if (message !== null) throw new HyperbyteError('invalid', message)
+    }
+  }
+
+  buckets(): BucketInfo[] {
+    return listBuckets(this.#stage.catalog.meta)
+      .filter((bucket) => this.#mayRead(bucket))
+      .map((bucket) => ({
+        name: bucket.name,
+        id: bucketIdOf(bucket),
+        organizationId: ORGANIZATION_ID,
+        database: bucket.database.name,
+        retentionPolicy: bucket.policy.name,
+        isDefault: bucket.policy.name === bucket.database.defaultRetentionPolicy,
+        durationNs: bucket.policy.durationNs,
+      }))
+  }
+
+  /** Idempotent. */
+  close(): void {
+    for (const { leave } of this.#holds.splice(0)) leave()
+  }
+
+  #find(ref: BucketRef): Bucket | undefined {
+    const { meta } = this.#stage.catalog
+    return 'name' in ref ? findBucket(meta, ref.name) : findBucketById(meta, ref.id)
+  }
+
+  #mayRead({ database }: Bucket): boolean {
+    return this.#request.authorizer?.mayRead(database.name) ?? true
+  }
+
+  /** A region of another policy may be that of a rollup, whose buckets reach beyond the range. */
+  async #hold({ database, retentionPolicy, range, predicate }: Selection): Promise<void> {
+    const { locks, catalog } = this.#stage
+    const touches: Touches = (region) =>
+      region.database === database &&
+      (region.retentionPolicy !== retentionPolicy || intersects(range, region)) &&
+      mayMatch(predicate, region.measurement)
+    // A repair waits for the earlier holds of this script, so the script must not wait for it in turn.
+    const earlier = [...this.#holds]
+    const isNew: Touches = (region) => touches(region) && !earlier.some((hold) => hold.touches(region))
+    if (locks !== undefined) this.#holds.push({ touches, leave: await locks.enter(isNew, this.#context.pace.signal) })
+    if (catalog.database(database) === undefined) throw notFound({ name: database })
+  }
+}
+
+function notFound(ref: BucketRef): HyperbyteError {
+  return new HyperbyteError(
+    'database-not-found',
+    `could not find bucket ${JSON.stringify('name' in ref ? ref.name : ref.id)}`,
+  )
+}
