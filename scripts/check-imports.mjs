@@ -22,6 +22,7 @@ const STAGES = {
   tier: ['registry'],
   query: ['influxql', 'metadata'],
   flux: ['query'],
+  'flux-storage': ['influxql', 'metadata', 'query', 'flux'],
   storage: [
     'tier',
     'memtable',

@@ -19,7 +19,7 @@ const HTTP = `
   401 401 401 403 403 200  POST /query {"query":"CREATE DATABASE other"}
   401 401 401 200 400 200  GET /sql?db=db&q=SELECT+*+FROM+cpu
   401 401 401 200 400 200  POST /sql?db=db SELECT * FROM cpu
-  401 401 401 403 403 403  POST /api/v2/query
+  401 401 401 200 404 200  POST /api/v2/query {"query":"from(bucket:\\"db\\")|>range(start:0)"}
   401 401 401 400 403 400  GET /api/v1/changes?db=db
   401 401 401 403 403 400  GET /api/v1/changes?db=other
   401 401 401 403 403 400  GET /api/v1/changes

@@ -176,14 +176,6 @@ const CASES: readonly Case[] = [
     status: 400,
     body: '{"error":"invalid precision \\"h\\" (use ns, us, ms or s)"}\n',
   },
-  {
-    name: 'Flux',
-    method: 'POST',
-    target: '/api/v2/query',
-    status: 403,
-    headers: { 'content-type': 'text/plain; charset=utf-8' },
-    body: 'Flux query service disabled. This server has no Flux: use InfluxQL at /query, or SQL at /sql.\n',
-  },
   { name: 'query by GET', target: '/query?q=SELECT+1', status: 200, body: QUERY_EMPTY },
   { name: 'query by POST in the URL', method: 'POST', target: '/query?q=SELECT%201', status: 200, body: QUERY_EMPTY },
   {

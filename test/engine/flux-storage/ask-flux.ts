@@ -1,0 +1,31 @@
+/** Runs Flux on an engine, and returns its tables as text. */
+
+import { type Engine, isValid } from '../../../src/engine/index.js'
+import type { FluxRequest } from '../../../src/engine/requests/flux-request.js'
+import { queryRequestOf } from '../open-test-engine.js'
+
+export function fluxRequestOf(text: string, more: Partial<FluxRequest> = {}): FluxRequest {
+  return { ...queryRequestOf(text, ''), authorizer: null, ...more }
+}
+
+/** One line `KEY | ROW; ROW` for each table, sorted. It has no nulls and no bounds, and floats have ten digits. */
+export async function askFlux(engine: Engine, text: string, more: Partial<FluxRequest> = {}): Promise<string[]> {
+  const tables = new Map<object, { key: string; rows: string[] }>()
+  for await (const event of engine.flux.run(fluxRequestOf(text, more))) {
+    if (event.kind !== 'chunk') continue
+    const { table, rowCount, columns } = event.chunk
+    const print = (cells: readonly unknown[]): string =>
+      table.schema
+        .flatMap(({ name, type }, i) => {
+          if (cells[i] === null || name === '_start' || name === '_stop') return []
+          const value = type === 'float' ? Number((cells[i] as number).toPrecision(10)) : cells[i]
+          return `${name}=${value}${{ integer: 'i', unsigned: 'u' }[type as string] ?? ''}`
+        })
+        .sort()
+        .join(' ')
+    const { rows } = tables.get(table) ?? tables.set(table, { key: print(table.key), rows: [] }).get(table)!
+    for (let row = 0; row < rowCount; row++)
+      rows.push(print(columns.map((column) => (column && isValid(column.validity, row) ? column.values[row] : null))))
+  }
+  return Array.from(tables.values(), ({ key, rows }) => `${key} | ${rows.join('; ')}`).sort()
+}

@@ -1,0 +1,122 @@
+/** Generated pipelines give the same tables with and without pushdown. */
+
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { repetitions } from '../../support/repetitions.js'
+import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { askFlux, fluxRequestOf } from './ask-flux.js'
+
+/** Five days around the end of summer time, and of a month. No two points have the same time. */
+const START_S = Date.parse('2023-10-28T00:00:00Z') / 1000
+const SERIES = ['a,host=x', 'a,host=y,dc=1', 'a,host=z,dc=1', 'b,host=x,dc=2', 'b,host=y']
+const LINES = Array.from({ length: 330 }, (_, i) => {
+  const fields = [
+    `f=${((i * 37) % 23) - 8.5}`,
+    `g=${i % 4}`,
+    `i=${(i % 11) - 3}i`,
+    `u=${i % 7}u`,
+    `s="t${i % 3}"`,
+    `b=${i % 3 === 0}`,
+  ]
+  const sparse = fields.filter((_field, n) => (i + n) % (n + 3) !== 0 && !(n === 1 && i % 5 === 2))
+  return `${SERIES[i % 5]} ${sparse.join(',')} ${START_S + i * 1300}000000000`
+}).join('\n')
+
+const pick = fc.constantFrom
+const numeric = fc.tuple(
+  pick(
+    'r._field == "f"',
+    'r["_field"] == "i"',
+    '"u" == r._field',
+    'r._field =~ /^[fg]$/',
+    'r._field == "f" or r._field == "i"',
+  ),
+  pick('true', 'true', 'r._value > 1', 'r._value <= 2.5 or r.host == "x"', 'r._value != -1', 'exists r._value'),
+)
+const fields = fc.oneof(
+  { weight: 5, arbitrary: numeric },
+  fc.tuple(pick('r._field == "s"'), pick('true', 'r._value == "t1"', 'r._value !~ /2/')),
+  fc.tuple(pick('r._field == "b"'), pick('true', 'r._value == true', 'r._value != true')),
+)
+const series = pick(
+  'true',
+  'r._measurement == "a"',
+  'r._measurement == "b" and r.host != "x"',
+  'r.dc == "1" or r._measurement == "b"',
+  'contains(value: r.host, set: ["x", "z"])',
+  'not exists r.dc',
+  'r.host =~ /[xy]/ and exists r.dc',
+  'r.nothing == "1"',
+)
+const group = pick('', '', '', '"host"', '"dc", "_field"', '"_measurement", "_field"', '"nothing"')
+const fn = pick('count', 'sum', 'mean', 'min', 'max', 'first', 'last')
+const window = fc
+  .tuple(
+    fn,
+    pick('1h', '90m', '6h', '1d', '1w', '1mo'),
+    pick('', '', ', offset: 20m', ', offset: -26h'),
+    pick('', '', ', location: timezone.location(name: "Europe/Berlin")', ', location: timezone.fixed(offset: -8h)'),
+    pick('', ', createEmpty: false', ', timeSrc: "_start"'),
+  )
+  .map(([name, every, ...more]) => `aggregateWindow(fn: ${name}, every: ${every}${more.join('')})`)
+const last = fc.oneof(
+  { weight: 3, arbitrary: window },
+  fn.map((name) => `${name}()`),
+  pick(
+    'yield()',
+    'limit(n: 3)',
+    'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value") |> sort(columns: ["_time"])',
+  ),
+)
+const range = fc.tuple(fc.integer({ min: -9000, max: 200_000 }), fc.integer({ min: 200_001, max: 450_000 }))
+
+test.each([
+  ['memory', {}],
+  ['DuckDB', BY_SQL],
+])('in %s', async (place, options) => {
+  const db = await openTestEngine(options)
+  onTestFinished(() => db.remove())
+  await db.write(LINES)
+  if (place !== 'memory') await db.engine.flush()
+  const numRuns = repetitions(place === 'memory' ? 500 : 60, 5000)
+  let answeredCount = 0
+  const property = fc.asyncProperty(
+    range,
+    fields,
+    series,
+    group,
+    last,
+    async ([from, to], tests, ofSeries, columns, end) => {
+      const head = `import "timezone"\nfrom(bucket: "db") |> range(start: ${START_S + from}, stop: ${START_S + to})`
+      // Only storage chooses the first and last row of a group by time.
+      const isGrouped = columns !== '' && !/^(first|last)/.test(end)
+      const steps = [
+        ...[...tests, ofSeries].map((condition) => `filter(fn: (r) => ${condition})`),
+        ...(isGrouped ? [`group(columns: ["_start", "_stop", ${columns}])`] : []),
+        end,
+      ].join(' |> ')
+      const ask = (text: string) => askFlux(db.engine, text).catch(({ code }) => code as string)
+      const [pushed, plain] = [
+        await ask(`${head} |> ${steps}`),
+        await ask(`${head} |> timeShift(duration: 0s) |> ${steps}`),
+      ]
+      // Storage can count the values of two types in one group.
+      if (plain === 'invalid' && isGrouped && end.includes('count')) return
+      expect(pushed, steps).toEqual(plain)
+      if (Array.isArray(pushed) && pushed.length > 0) answeredCount++
+      else expect([[], 'invalid']).toContainEqual(pushed)
+    },
+  )
+  await fc.assert(property, { seed: 1, numRuns })
+  expect(answeredCount).toBeGreaterThan(numRuns / 2)
+})
+
+test('the plan of a panel has only its read', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  const script =
+    'from(bucket: "db") |> range(start: -1h) |> filter(fn: (r) => r.host == "x") |> aggregateWindow(every: 1m, fn: mean)'
+  expect((await db.engine.flux.explain(fluxRequestOf(script))).join('\n')).toMatch(
+    /filter\(host == "x"\)[\s\S]*every: 1m, fn: mean/,
+  )
+})

@@ -1,0 +1,111 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { NO_LIMITS } from '../../../src/engine/query/catalog.js'
+import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { pointsOfDays, RollupUnderTest } from '../rollups/open-rollup.js'
+import { day } from '../views/open-view.js'
+import { askFlux, fluxRequestOf } from './ask-flux.js'
+
+const WEEK_NS = 604_800_000_000_000
+const of = (measurement: string) =>
+  `from(bucket: "db") |> range(start: 0) |> filter(fn: (r) => r._measurement == "${measurement}")`
+const VALUES = 'keep(columns: ["_value"])'
+
+describe('on stored points', () => {
+  let db: TestEngine
+  const ask = (text: string, more = {}) => askFlux(db.engine, text, more)
+
+  beforeAll(async () => {
+    db = await openTestEngine()
+    await db.write(
+      `m,s=a,x=1 v=1 10\nm,s=a,x=1 v=3 130\nm,s=b v=7 20\nnumbers v=1i 1\nmixed v=1 1\nodd,_stop=a v=1 1\nboth,v=tag v=5 1`,
+    )
+    await db.write(`numbers v=2.5 ${WEEK_NS}\nmixed v="a" ${WEEK_NS}`)
+  })
+  afterAll(() => db.remove())
+
+  test.each([
+    [
+      `${of('m')} |> last()`,
+      ['_field=v _measurement=m s=a x=1 | _time=130 _value=3', '_field=v _measurement=m s=b | _time=20 _value=7'],
+    ],
+    [`${of('m')} |> group() |> last()`, [' | _field=v _measurement=m _time=130 _value=3 s=a x=1']],
+    [`${of('m')} |> filter(fn: (r) => r.x != "1") |> ${VALUES}`, [' | _value=7']],
+    [`${of('m')} |> filter(fn: (r) => r.x == "")`, []],
+    [`${of('m')} |> filter(fn: (r) => r._value == "a")`, []],
+    [`${of('numbers')} |> sum() |> ${VALUES}`, [' | _value=3.5']],
+    [
+      `${of('both')} |> filter(fn: (r) => r.v == "tag" and r._value > 1)`,
+      ['_field=v _measurement=both v=tag | _time=1 _value=5'],
+    ],
+    [
+      `from(bucket: "db/autogen") |> range(start: 1677-09-22, stop: 2262-04-11) |> filter(fn: (r) => r.s == "b") |> count() |> ${VALUES}`,
+      [' | _value=1i'],
+    ],
+    [
+      'import "influxdata/influxdb/schema"\nschema.measurementTagValues(bucket: "db", measurement: "m", tag: "s", start: 0)',
+      [' | _value=a; _value=b'],
+    ],
+    [
+      'import "influxdata/influxdb/schema"\nschema.measurementFieldKeys(bucket: "db", measurement: "mixed", start: 0)',
+      [' | _value=v'],
+    ],
+    ['buckets() |> keep(columns: ["name"])', [' | name=db; name=db/autogen']],
+  ])('%s', async (script, tables) => {
+    expect(await ask(script)).toEqual(tables)
+  })
+
+  test.each([
+    [of('mixed'), 'the field v of mixed is both float and string'],
+    [of('odd'), 'odd has a tag _stop'],
+    ['from(bucket: "db")', 'unbounded read'],
+    ['from(bucket: "db/none") |> range(start: 0)', 'could not find bucket "db/none"'],
+    [`${of('m')} |> aggregateWindow(every: 1s, fn: sum)`, 'max-select-buckets'],
+  ])('%s is refused', async (script, text) => {
+    await expect(ask(script, { limits: { ...NO_LIMITS, maxSelectBuckets: 1000 } })).rejects.toThrow(text)
+  })
+
+  test('to() stores its rows, and a plan does not', async () => {
+    const script = `${of('m')} |> set(key: "_measurement", value: "copy") |> to(bucket: "db")`
+    await db.engine.flux.explain(fluxRequestOf(script))
+    expect(await ask(of('copy'))).toEqual([])
+    expect(await ask(script)).toEqual(await ask(of('copy')))
+    expect(await db.ask('SELECT sum(v) FROM copy')).toEqual(['copy | time=0 sum=11'])
+  })
+
+  test('a killed script ends, also while its client does not read', async () => {
+    const events = db.engine.flux.run(fluxRequestOf(of('m')))[Symbol.asyncIterator]()
+    await events.next()
+    const listed = async () => (await db.ask('SHOW QUERIES')).filter((row) => row.includes('/* Flux */'))
+    await db.ask(`KILL QUERY ${/qid=(\d+)/.exec((await listed())[0])![1]}`)
+    await expect.poll(listed).toEqual([])
+    await expect(events.next()).rejects.toMatchObject({ code: 'query-interrupted' })
+  })
+})
+
+test('a rollup answers aggregates, and refuses what needs its raw points', async () => {
+  const { db } = await RollupUnderTest.open(pointsOfDays(12, 4))
+  const ask = (steps: string, bucket = 'db') =>
+    askFlux(
+      db.engine,
+      `from(bucket: "${bucket}") |> range(start: time(v: ${day(14)}), stop: time(v: ${day(2)})) |> ${steps}`,
+    )
+  for (const steps of [
+    'sum()',
+    'last()',
+    'group() |> count()',
+    'aggregateWindow(every: 1d, fn: mean)',
+    'aggregateWindow(every: 6h, fn: max)',
+  ])
+    expect(await ask(steps), steps).toEqual(await ask(steps, 'all'))
+  expect(await ask('aggregateWindow(every: 20m, fn: mean)')).toEqual(
+    await ask('aggregateWindow(every: 1h, fn: mean)', 'all'),
+  )
+  for (const steps of [
+    'yield()',
+    'median()',
+    'limit(n: 1)',
+    'group()',
+    'aggregateWindow(every: 20m, fn: mean) |> count()',
+  ])
+    await expect(ask(steps), steps).rejects.toThrow(/needs? raw points/)
+})
