@@ -78,7 +78,7 @@ test.each([
   onTestFinished(() => db.remove())
   await db.write(LINES)
   if (place !== 'memory') await db.engine.flush()
-  const numRuns = repetitions(place === 'memory' ? 500 : 60, 5000)
+  const numRuns = repetitions({ short: place === 'memory' ? 500 : 60, long: 5000 })
   let answeredCount = 0
   const property = fc.asyncProperty(
     range,
