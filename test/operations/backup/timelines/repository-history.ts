@@ -29,6 +29,8 @@ interface ModelLine {
   copiedPoints?: Points
   /** The step of its last backup. */
   savedStep: number
+  /** A restore has replaced its directory, and has archived its WAL first. */
+  isReplaced?: true
   /** A set that no snapshot shares. */
   ownSet: string | null
 }
@@ -150,7 +152,10 @@ export class RepositoryHistory {
       const command = `restore --set ${id} --into ${target} --if-exists replace --no-verify`
       const { exit } = await this.#lab.run(command, this.#release)
       if (exit !== 0) await this.#lab.succeed(`${command} --discard-unarchived`)
-      else if (this.#running.has(target)) this.#latest.push(this.#running.get(target)!.points)
+      else if (this.#running.has(target)) {
+        this.#running.get(target)!.isReplaced = true
+        this.#latest.push(this.#running.get(target)!.points)
+      }
       await this.#begin(target, source)
     },
   }
@@ -188,7 +193,9 @@ export class RepositoryHistory {
     // Without a later backup of the server that ran, the repository sees only a snapshot that was lying still.
     const allowed = (lines: readonly ModelLine[]): Points[] =>
       lines.some(isKnown) && this.#release === undefined
-        ? lines.filter(isKnown).map(({ states }) => states.get(step)!)
+        ? lines
+            .filter((line) => isKnown(line) || (line.isReplaced && line.states.has(step)))
+            .map(({ states }) => states.get(step)!)
         : lines.flatMap((line) => pointsOnDisk(line, step))
     const ofServer = (line: ModelLine): Points[] => {
       if (line.states.has(step)) return [line.states.get(step)!]
