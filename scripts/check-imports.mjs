@@ -58,6 +58,7 @@ const LAYERS = {
   clickhouse: ['ports', 'state', 'mutations', 'write'],
   // Requests, and inspection.
   requests: ['ports', 'state', 'sql-query', 'views', 'repairs'],
+  tasks: ['state', 'upkeep', 'requests'],
   observe: ['state', 'upkeep', 'replica', 'requests'],
 }
 

@@ -87,7 +87,7 @@ export interface ServerIdentity {
 }
 
 interface Call {
-  readonly method: 'GET' | 'POST' | 'DELETE'
+  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE'
   readonly path: string
   readonly search: URLSearchParams
   readonly headers: Record<string, string>
@@ -286,8 +286,13 @@ export class HttpClient implements Target {
   }
 
   /** Calls an API path and returns its JSON, or null for an empty answer. Throws unless the status is a success. */
-  async askApi(method: 'GET' | 'POST' | 'DELETE', path: string, timeoutMsMin = 0): Promise<unknown> {
-    const answer = await this.#call({ ...get(path), method, timeoutMsMin })
+  async askApi(
+    method: 'GET' | 'POST' | 'PATCH' | 'DELETE',
+    path: string,
+    timeoutMsMin = 0,
+    body?: string,
+  ): Promise<unknown> {
+    const answer = await this.#call({ ...get(path), method, timeoutMsMin, ...(body && { body }) })
     const text = await readText(answer)
     if (answer.statusCode >= 300) throw this.#refusal(answer, text, this.#host + path)
     return text === '' ? null : parseDocument(text)

@@ -8,6 +8,7 @@
  */
 
 import type { FieldType, PointColumns } from '../engine/index.js'
+import type { TaskAdmin } from './documents/task-documents.js'
 import type { QueryCall, WriteCall } from './http-client.js'
 import type { QueryAnswer } from './query-answer.js'
 
@@ -32,6 +33,8 @@ export interface Target {
   flush(): Promise<void>
   /** May be called several times. A directory first flushes its rows in memory. */
   close(): Promise<void>
+  /** Only a data directory has it. Use `tasksOf`. */
+  openTasks?(): Promise<TaskAdmin>
 }
 
 /** For code that only sends statements. */

@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib'
 import { ClientError } from '../client/client-error.js'
 import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
 import { parseAnswers } from '../client/codec/parse-answers.js'
+import type { TaskAdmin } from '../client/documents/task-documents.js'
 import type { QueryCall, WriteCall } from '../client/http-client.js'
 import type { QueryAnswer } from '../client/query-answer.js'
 import { sqlFailure } from '../client/sql-failure.js'
@@ -28,6 +29,7 @@ import { encoderOf } from './http/encode/encoder-of.js'
 import type { ResultEncoder } from './http/encode/result-encoder.js'
 import { parseBindParams } from './http/parse-bind-params.js'
 import { parseSqlParameters, sqlEventsOf } from './http/sql-events.js'
+import { taskContextOf } from './tasks/task-owner.js'
 
 /** A user who may open the directory may run any query. */
 const NO_LIMITS: QueryLimits = {
@@ -162,6 +164,15 @@ export class DirectoryTarget implements Target {
       if (!(error instanceof SqlError) || error.code !== 'invalid') throw error
       throw sqlFailure({ error: error.message, code: error.sqlState, position: error.position }, text)
     }
+  }
+
+  async openTasks(): Promise<TaskAdmin> {
+    const { taskAdminOf } = await import('./tasks/task-admin.js')
+    return taskAdminOf(
+      this.engine,
+      { kind: 'unrestricted' },
+      taskContextOf(this.engine, NO_LIMITS, new AbortController().signal),
+    )
   }
 }
 

@@ -1,6 +1,8 @@
 /** Turns the configuration into settings of the HTTP server. */
 
 import type { LoadedConfig } from '../config/load-config.js'
+import type { ConfigValues } from '../config/option-table.js'
+import type { QueryLimits } from '../engine/index.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http/http-settings.js'
 
 export function toHttpSettings(
@@ -35,12 +37,7 @@ export function toHttpSettings(
     },
     trustedProxies: values['rate-limit.trusted-proxies'],
     limits: {
-      maxConcurrentQueries: values['coordinator.max-concurrent-queries'],
-      maxSelectPoint: values['coordinator.max-select-point'],
-      maxSelectSeries: values['coordinator.max-select-series'],
-      maxSelectBuckets: values['coordinator.max-select-buckets'],
-      maxRowLimit: values['http.max-row-limit'],
-      timeoutMs: values['coordinator.query-timeout'],
+      ...toSelectLimits(values),
       isIntoExempt: origins['coordinator.query-timeout'].kind === 'default',
     },
     isAuthEnabled: values['http.auth-enabled'],
@@ -51,5 +48,16 @@ export function toHttpSettings(
     isDatabaseCreatedOnWrite,
     isFluxEnabled: values['http.flux-enabled'],
     sharedSecret: values['http.shared-secret'],
+  }
+}
+
+export function toSelectLimits(values: ConfigValues): QueryLimits {
+  return {
+    maxConcurrentQueries: values['coordinator.max-concurrent-queries'],
+    maxSelectPoint: values['coordinator.max-select-point'],
+    maxSelectSeries: values['coordinator.max-select-series'],
+    maxSelectBuckets: values['coordinator.max-select-buckets'],
+    maxRowLimit: values['http.max-row-limit'],
+    timeoutMs: values['coordinator.query-timeout'],
   }
 }

@@ -27,6 +27,7 @@ import type { Replica } from './replica/replica.js'
 import type { FluxEngine } from './requests/flux-request.js'
 import type { SqlEngine } from './sql-query/sql.js'
 import type { StoreRefusals } from './state/row-store.js'
+import type { TaskRunner } from './tasks/task-runner.js'
 import type { Tier } from './tier/tier-options.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { ScrubProgress } from './upkeep/file-scrub.js'
@@ -113,6 +114,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   query(request: QueryRequest): AsyncIterable<QueryEvent>
   readonly sql: SqlEngine
   readonly flux: FluxEngine
+  readonly tasks: TaskRunner
   /** Calls `listener` for all points written from now on, by requests and by queries. The returned function ends this. */
   onStored(listener: StoredListener): () => void
   readonly continuousQueries: ContinuousQueryRunner

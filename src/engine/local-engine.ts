@@ -54,6 +54,7 @@ import type { DatabaseRuntime } from './state/database-runtime.js'
 import { EngineState, type EngineStores } from './state/engine-state.js'
 import type { RowStore, StoreRefusals } from './state/row-store.js'
 import type { SliceLocks } from './state/slice-locks.js'
+import { TaskRunner } from './tasks/task-runner.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
 import { DiskRecovery } from './upkeep/full-disk/disk-recovery.js'
@@ -95,6 +96,7 @@ export class LocalEngine implements Engine, WritePath {
   readonly #statistics: StatementStatistics
   readonly catalog: Catalog
   readonly sql: SqlRunner
+  readonly tasks: TaskRunner
   readonly flux = new FluxRunner(() => ({
     statistics: this.#statistics,
     walTimeNs: this.#state.options.nowNs,
@@ -213,6 +215,12 @@ export class LocalEngine implements Engine, WritePath {
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
       makeDurable,
       writtenCount: () => this.#counts.writtenCount,
+    })
+    this.tasks = new TaskRunner({
+      state,
+      catalog: this.catalog,
+      flux: this.flux,
+      apply: (command) => this.applyMeta(command),
     })
     this.continuousQueries = new ContinuousQueries({
       state,

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { writeTemporary } from '../daemon/inputs/open-test-inputs.js'
 import { FakeS3 } from '../operations/backup/store/fake-s3.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { type DocumentShape, faultsOf, type JsonType, learnShape, parseShape } from '../support/json-shape.js'
@@ -112,6 +113,15 @@ const STEPS: readonly Step[] = [
   [() => on('user', 'grant', 'ada', '-d', 'd'), 'user.grant'],
   [() => on('user', 'grant', 'ada', '--admin'), 'user.grant'],
   [() => ['user', 'token', 'ada', '--expires', '90d', '--secret-file', at('secret')], 'user.token'],
+  [
+    () => on('task', 'create', writeTemporary('t.flux', 'option task = {name: "t", every: 1y}\nbuckets()')),
+    'task.create',
+  ],
+  [() => on('task', 'run', 't'), 'task.run'],
+  [() => on('task', 'list'), 'task.list'],
+  [() => on('task', 'show', 't'), 'task.show'],
+  [() => on('task', 'update', 't', '--status', 'inactive'), 'task.update'],
+  [() => on('task', 'delete', 't'), 'task.delete'],
   [() => on('token', 'create', 'porch', '--allow', 'append:gone', '--expires', '90d'), 'token.create'],
   [() => on('token', 'list'), 'token.list'],
   [() => on('token', 'revoke', 'porch'), 'token.revoke'],

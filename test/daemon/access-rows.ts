@@ -20,6 +20,12 @@ const HTTP = `
   401 401 401 200 400 200  GET /sql?db=db&q=SELECT+*+FROM+cpu
   401 401 401 200 400 200  POST /sql?db=db SELECT * FROM cpu
   401 401 401 200 404 200  POST /api/v2/query {"query":"from(bucket:\\"db\\")|>range(start:0)"}
+  401 401 401 200 200 200  GET /api/v2/tasks
+  401 401 401 403 400 400  POST /api/v2/tasks
+  401 401 401 404 404 404  GET /api/v2/tasks/0
+  401 401 401 404 404 404  POST /api/v2/tasks/0/runs
+  401 401 401 404 404 404  PATCH /api/v2/tasks/0
+  401 401 401 404 404 404  DELETE /api/v2/tasks/0
   401 401 401 400 403 400  GET /api/v1/changes?db=db
   401 401 401 403 403 400  GET /api/v1/changes?db=other
   401 401 401 403 403 400  GET /api/v1/changes

@@ -11,6 +11,7 @@ import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operatio
 import { carryTokens, readHashes } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
 import { warnIfRefused } from '../../operations/backfill/carry-metadata.js'
+import { copyTasks, listTasks } from '../../operations/backfill/copy-tasks.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/run-backfill.js'
@@ -212,12 +213,20 @@ class Run {
     for (const place of places) await this.#begin(place)
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
+    const tasks = source.kind === 'files' ? [] : await listTasks(source.client)
     const tallies: RunTally[] = []
     for (const [database, copy] of this.#copies) {
       if (places.length > 1) reporter.note(`database ${database}`)
       tallies.push(await copy.copy())
     }
     await (flags.users ? this.#carryTokens() : this.#tellUsers())
+    if (source.kind !== 'files')
+      await copyTasks(
+        tasks,
+        { source: source.client, target: await this.#options.opening },
+        this.#copies,
+        this.#options.warnOnce,
+      )
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {

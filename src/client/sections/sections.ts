@@ -8,6 +8,7 @@ import { metadataSection } from './metadata-section.js'
 import { repairSection } from './repair-section.js'
 import { safetySection } from './safety-section.js'
 import type { Section } from './section.js'
+import { taskSection } from './task-section.js'
 import { tierSection } from './tier-section.js'
 import { viewSection } from './view-section.js'
 
@@ -16,6 +17,7 @@ const BY_KEY = {
   clickhouse: clickhouseSection,
   tier: tierSection,
   failedContinuousQueries: continuousQuerySection,
+  failedTasks: taskSection,
   materializedViews: viewSection,
   repairs: repairSection,
   failedSafetyChecks: safetySection,

@@ -118,10 +118,9 @@ export class Exchange {
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))
     if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
-    const { contentType, body } =
-      this.path === '/api/v2/query'
-        ? encodeV2Error(status, text)
-        : encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
+    const { contentType, body } = /^\/api\/v2\/(query|tasks)/.test(this.path)
+      ? encodeV2Error(status, text)
+      : encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)
   }
 

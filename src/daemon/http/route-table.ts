@@ -5,6 +5,7 @@
 
 import { ALIASES_PATH } from '../../client/documents/alias-documents.js'
 import { HASHES_PATH } from '../../client/documents/hash-documents.js'
+import { TASKS_PATH } from '../../client/documents/task-documents.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
 import type { Identity } from '../auth/identity.js'
 import type { ServerAction } from '../auth/may.js'
@@ -126,6 +127,8 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
   return { methods: [...methods, 'OPTIONS'], access: 'credentials', action: 'query', kind: 'statement', serve }
 }
 
+const serveTasks: Route['serve'] = async (...args) => await (await import('./routes/tasks.js')).serveTasks(...args)
+
 /** undefined = 404. */
 export function findRoute(path: string): Route | undefined {
   const route = ROUTES.get(path)
@@ -136,6 +139,7 @@ export function findRoute(path: string): Route | undefined {
 
 /** For all paths that begin with the key. */
 export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
+  [`${TASKS_PATH}/`, statement(['GET', 'POST', 'PATCH', 'DELETE'], serveTasks)],
   [DEBUG_PATH, DEBUG],
   [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
   [`${BUCKETS_PATH}/`, statement(['GET', 'PATCH', 'DELETE'], serveBucket)],
@@ -195,6 +199,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
+  [TASKS_PATH, statement(['GET', 'POST'], serveTasks)],
   [
     '/api/v1/changes',
     { methods: ['GET'], access: 'credentials', action: 'query', kind: 'statement', serve: serveChanges },

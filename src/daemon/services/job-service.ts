@@ -1,4 +1,4 @@
-/** Gives materialized views or repairs a turn each second, and the next one at once while they have work and no client writes. */
+/** Gives materialized views, repairs or tasks a turn each second, and the next one at once while they have work and no client writes. */
 
 import type { EngineLog, JobRunner } from '../../engine/index.js'
 import type { RunningService } from './continuous-query-service.js'
@@ -11,7 +11,7 @@ const REST_MS_MAX = 5000
 /** `intervalMs` can shorten the rest between two turns. */
 export function startJobService(
   name: string,
-  jobs: JobRunner<unknown>,
+  jobs: Pick<JobRunner<unknown>, 'runTurn'>,
   intervalMs: number,
   log: EngineLog,
 ): RunningService {

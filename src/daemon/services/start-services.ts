@@ -2,9 +2,11 @@
 
 import type { ConfigValues } from '../../config/option-table.js'
 import type { Engine, EngineLog } from '../../engine/index.js'
+import { toSelectLimits } from '../http-options.js'
 import { serverDiagnostics } from '../metrics/server-diagnostics.js'
 import { toSubscriptionSettings } from '../subscription-options.js'
 import { createSystemClock } from '../system-clock.js'
+import { taskContextOf } from '../tasks/task-owner.js'
 import { type RunningService, startContinuousQueryService } from './continuous-query-service.js'
 import { startJobService } from './job-service.js'
 import { SubscriptionService } from './subscriptions/subscription-service.js'
@@ -26,6 +28,13 @@ export function startServices(engine: Engine, values: ConfigValues, log: EngineL
   if (values['continuous_queries.enabled']) {
     const runner = engine.continuousQueries
     services.push(startContinuousQueryService({ runner, intervalMs, nowNs: createSystemClock(), log }))
+  }
+  // Apart from the continuous queries, which a long script must not delay.
+  if (values['continuous_queries.enabled'] && values['http.flux-enabled']) {
+    const limits = toSelectLimits(values)
+    const runTurn = (signal: AbortSignal) =>
+      engine.tasks.runDue(taskContextOf(engine, limits, signal)).then(() => false)
+    services.push(startJobService('tasks', { runTurn }, intervalMs, log))
   }
   return {
     close: async () => {

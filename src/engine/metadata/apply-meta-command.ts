@@ -25,6 +25,7 @@ import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
 import { requireSetupAllowed, stepsOfSetup } from './setup.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
+import { withTaskCommand } from './tasks.js'
 import { hasToken, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 
@@ -109,6 +110,11 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       databases = withEntry(databases, command.database, withPolicyChange(before, withChange(before, command)))
       break
     }
+    case 'create-task':
+    case 'change-task':
+    case 'drop-task':
+    case 'run-task':
+      return withTaskCommand(state, command)
     case 'create-continuous-query':
     case 'drop-continuous-query':
     case 'run-continuous-query':

@@ -16,6 +16,7 @@ import type { RepairCommand, RepairList } from './repair.js'
 import type { ForgetRemovals, RemovalBounds, RowRemoval } from './row-removals.js'
 import type { ShardDurations } from './shard-durations.js'
 import type { NumberShardGroups, ShardNumbers } from './shard-numbers.js'
+import type { Task, TaskCommand } from './tasks.js'
 import type { ClaimCommand } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
@@ -139,6 +140,8 @@ export interface MetaState {
   readonly clickhouse?: ClickHouseState
   /** Absent: there never was one. */
   readonly repairs?: RepairList
+  /** In order of creation; absent: none. */
+  readonly tasks?: readonly Task[]
 }
 
 /** Nodes that speak only this version do not know the command `raise-level`. */
@@ -256,6 +259,7 @@ type Change =
       readonly name: string
     }
   | ViewCommand
+  | TaskCommand
   | RepairCommand
   | SetAlias
   | SetUp

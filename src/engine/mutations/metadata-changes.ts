@@ -79,6 +79,7 @@ export class MetadataChanges {
   /** At a start: takes the first metadata of a row store that has some of its own. `feature` locks out programs without that store. */
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
+    if (meta.tasks) await registry.setFeature('tasks', true)
     if (meta.tokens) await registry.setFeature('tokens', true)
     if (servesVersion2(meta)) await registry.setFeature('influxdb-2', true)
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
@@ -178,7 +179,7 @@ export class MetadataChanges {
     if (
       isAdoption ||
       needsAliasesLevel(command) ||
-      ['create-view', 'create-repair', 'create-tokens'].includes(command.kind)
+      ['create-view', 'create-repair', 'create-task', 'create-tokens'].includes(command.kind)
     )
       await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
@@ -208,6 +209,7 @@ export class MetadataChanges {
     if (hasRollups(meta)) needed.push('rollups')
     if (hasTimedBuckets(meta)) needed.push('timed-buckets')
     if (repairsOf(meta).some(isRunning)) needed.push('repairs')
+    if (meta.tasks) needed.push('tasks')
     if (hasJournals(meta)) needed.push('journals')
     if (meta.tokens) needed.push('tokens')
     if (servesVersion2(meta)) needed.push('influxdb-2')
@@ -222,6 +224,7 @@ export class MetadataChanges {
   /** At a clean stop: removes the features that would lock out earlier versions without need. */
   async dropFeature(): Promise<void> {
     const { meta, registry, isReadOnly } = this.#state
+    if (meta.tasks === undefined) await registry.setFeature('tasks', false)
     if (meta.tokens === undefined) await registry.setFeature('tokens', false)
     if (!servesVersion2(meta)) await registry.setFeature('influxdb-2', false)
     if (!isReadOnly) await registry.joinDocuments()

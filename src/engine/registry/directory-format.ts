@@ -34,6 +34,8 @@ const FEATURES = [
   'segments',
   /** Some entries refer to a dictionary. A program that does not know this would find no columns in their files. Backups do not have this feature. */
   'field-names',
+  /** There are tasks. A program that does not know them would not run them, and their raw points would expire. */
+  'tasks',
   /** There are tokens. A program that does not know them would respond with 401, and collectors would discard their points. */
   'tokens',
   /** There are aliases of buckets, or scopes for all databases. A program that does not know them would refuse their writes. */

@@ -166,7 +166,9 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
     const views = database.views && { views: selectViews(database, selection) }
     databases.set(name, { ...database, ...own, ...views, name, retentionPolicies, defaultRetentionPolicy })
   }
-  const logins = hasUsers ? {} : { users: new Map<string, unknown>(), droppedUsers: undefined, tokens: undefined }
+  const logins = hasUsers
+    ? {}
+    : { users: new Map<string, unknown>(), droppedUsers: undefined, tokens: undefined, tasks: undefined }
   // The text of a repair has the name of its database.
   const repairs = meta.repairs && {
     repairs: { ...meta.repairs, list: meta.repairs.list.filter(({ database }) => databaseName(database) === database) },

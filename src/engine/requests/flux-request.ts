@@ -1,6 +1,7 @@
 /** The interface for running Flux. It has only types, so that the language loads with the first script. */
 
 import type { FluxEvent } from '../flux/table.js'
+import type { Selection } from '../flux-storage/selection.js'
 import type { QueryRequest } from '../query/catalog.js'
 
 export interface FluxEngine {
@@ -18,6 +19,8 @@ export interface FluxRequest
   readonly scriptNowNs?: bigint | undefined
   /** For `tasks.lastSuccess`. */
   readonly lastSuccessNs?: bigint
+  /** Called before each read, which it can refuse by throwing. */
+  readonly checkRead?: (read: Pick<Selection, 'database' | 'retentionPolicy' | 'range'>) => void
   /** Null when everything is allowed. */
   readonly authorizer: FluxAuthorizer | null
 }

@@ -120,6 +120,7 @@ export class ScriptStorage implements FluxStorage {
     const isNew: Touches = (region) => touches(region) && !earlier.some((hold) => hold.touches(region))
     if (locks !== undefined) this.#holds.push({ touches, leave: await locks.enter(isNew, this.#context.pace.signal) })
     if (catalog.database(database) === undefined) throw notFound({ name: database })
+    this.#request.checkRead?.({ database, retentionPolicy, range })
   }
 }
 

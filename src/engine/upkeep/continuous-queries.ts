@@ -17,8 +17,8 @@ import { findLastTime, type OwnRequest, type RunQuery, runOwnQuery } from '../qu
 import type { Metadata } from '../state/engine-metadata.js'
 import { guardCatchUp } from './guard-catch-up.js'
 
-const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
-const RETRY_MS = 5000
+export const PASSING_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'write-timeout', 'no-space'])
+export const RETRY_MS = 5000
 
 export interface ContinuousQueryInfo {
   readonly database: string
@@ -35,7 +35,7 @@ export interface ContinuousQueriesParts {
 
 const MINUTE_NS = 60_000_000_000n
 /** An error may quote names and values of any length, and every run stores it. */
-const ERROR_CHARACTERS_MAX = 500
+export const ERROR_CHARACTERS_MAX = 500
 
 export class ContinuousQueries {
   readonly #parts: ContinuousQueriesParts

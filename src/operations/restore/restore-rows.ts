@@ -29,6 +29,7 @@ import {
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { ColumnWriter } from '../column-writer.js'
+import { carryTasks, toCarriedTask } from '../metadata/carry-tasks.js'
 import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
@@ -549,10 +550,12 @@ class RowRestore {
     for (const user of await this.#target.missingUsers(users)) {
       leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }
-    const { tokens = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
+    const { tokens = [], tasks = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
     for (const token of await this.#target.missingTokens(tokens.map(({ name }) => name))) {
       leftOut.push(`token ${token}: a restore into a running server creates no tokens; --into restores them`)
     }
+    for (const { subject, reason } of await carryTasks(this.#options.target, tasks.map(toCarriedTask)))
+      leftOut.push(`${subject}: ${reason}`)
     for (const text of leftOut) this.#options.pace.warn(`left out: ${text}`)
     return leftOut
   }

@@ -1,6 +1,7 @@
 /** Reads the body of `/api/v2/query`: a bare script as `application/vnd.flux`, and JSON with any other type. */
 
-import { ALL_TIME, HyperbyteError } from '../../../engine/index.js'
+import { HyperbyteError } from '../../../engine/index.js'
+import { parseRfc3339 } from '../parse-rfc3339.js'
 
 export interface FluxParameters {
   readonly text: string
@@ -10,7 +11,6 @@ export interface FluxParameters {
 }
 
 const ANNOTATIONS = ['datatype', 'group', 'default']
-const RFC_3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/
 
 /** Throws `invalid`. Clients send null for what they leave out. */
 export function readFluxParameters(contentType: string | undefined, body: Uint8Array): FluxParameters {
@@ -21,7 +21,12 @@ export function readFluxParameters(contentType: string | undefined, body: Uint8A
   if ((type || 'flux') !== 'flux') refuse('this route runs Flux; send InfluxQL to /query')
   if (Object.keys(params ?? {}).length > 0)
     refuse('"params" is a feature of InfluxDB Cloud; send the values in "extern", or in the script')
-  return { text: query, extern: extern ?? undefined, scriptNowNs: parseNow(now), dialect: readDialect(Object(dialect)) }
+  return {
+    text: query,
+    extern: extern ?? undefined,
+    scriptNowNs: parseRfc3339(now, 'now'),
+    dialect: readDialect(Object(dialect)),
+  }
 }
 
 function parseBody(text: string): Record<string, unknown> {
@@ -30,17 +35,6 @@ function parseBody(text: string): Record<string, unknown> {
   } catch {
     refuse('failed to decode request body: it is no JSON; send a bare script with Content-Type: application/vnd.flux')
   }
-}
-
-function parseNow(now: unknown): bigint | undefined {
-  // Clients in Go send its zero time for none.
-  if (now === undefined || now === null || now === '0001-01-01T00:00:00Z') return undefined
-  const [, seconds, fraction = '', zone] = (typeof now === 'string' && RFC_3339.exec(now)) || []
-  const ms = Date.parse(`${seconds}${zone}`)
-  const timeNs = Number.isNaN(ms) ? null : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0').slice(0, 9))
-  if (timeNs === null || timeNs < ALL_TIME.startNs || timeNs >= ALL_TIME.endNs)
-    refuse('"now" must be a time like 2025-01-01T00:00:00Z')
-  return timeNs
 }
 
 function readDialect(dialect: Record<string, unknown>): FluxParameters['dialect'] {

@@ -25,6 +25,7 @@ const META = object({
   users: map(object({ grants: map() })),
   droppedUsers: list(by('name')),
   tokens: list(by('name')),
+  tasks: list(by('id'), object()),
   removals: list(by('index')),
   typeClaims: list(by('id')),
   shardNumbers: object({ groups: list(by('id')) }),

@@ -1,0 +1,79 @@
+/** Decides which scheduled times of a task are due. Pure, and in UTC. */
+
+import { Cron } from 'croner'
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME, floorToInterval } from '../domain/time-range.js'
+import type { TaskPosition, TaskSchedule } from '../metadata/tasks.js'
+import { bucketEnd } from '../query/operators/window.js'
+
+export const CATCH_UP_COUNT_MAX = 1000
+
+const NS_PER_MS = 1_000_000n
+/** As in InfluxDB, intervals count from the year 1, so weeks begin on Monday. */
+const YEAR_ONE_NS = -62_135_596_800_000_000_000n
+
+export interface DueRuns {
+  /** The time after which they lie. */
+  readonly fromNs: bigint
+  readonly times: readonly bigint[]
+  /** Present when more were missed: the first and the last time that get no run. */
+  readonly passedOver?: { readonly firstNs: bigint; readonly lastNs: bigint }
+}
+
+type NextTime = (afterNs: bigint) => bigint
+
+const crons = new WeakMap<TaskSchedule, NextTime>()
+
+/** `trustedNs` is the last trusted time before a position in the future, if it is known. While the clock is behind, nothing is due. */
+export function planRuns(
+  schedule: TaskSchedule,
+  position: TaskPosition,
+  nowNs: bigint,
+  trustedNs: bigint | null,
+): DueRuns {
+  const { completedNs, catchUpFromNs } = position
+  const candidates = [completedNs, trustedNs === null ? null : trustedNs - schedule.offsetNs, catchUpFromNs]
+  const fromNs = candidates.find((timeNs) => timeNs !== null && timeNs <= nowNs) ?? completedNs
+  const next = nextTimeOf(schedule)
+  const untilNs = nowNs - schedule.offsetNs
+  const times = listTimes(next, fromNs, untilNs)
+  if (times.length <= CATCH_UP_COUNT_MAX) return { fromNs, times }
+  const lastNs = untilNs - (times[CATCH_UP_COUNT_MAX] - times[0])
+  // The first missed run has the last points from before a stop.
+  const kept = { fromNs, times: [times[0], ...listTimes(next, lastNs, untilNs)] }
+  return times[1] > lastNs ? kept : { passedOver: { firstNs: times[1], lastNs }, ...kept }
+}
+
+function listTimes(next: NextTime, afterNs: bigint, untilNs: bigint): bigint[] {
+  const times: bigint[] = []
+  for (let timeNs = next(afterNs); timeNs <= untilNs && times.length <= CATCH_UP_COUNT_MAX; timeNs = next(timeNs))
+    times.push(timeNs)
+  return times
+}
+
+/** Returns the function that gives the first scheduled time after another. Throws `invalid`. */
+export function nextTimeOf(schedule: TaskSchedule): NextTime {
+  const { everyNs, everyMonths: months, cron } = schedule
+  if (everyNs > 0n) return (afterNs) => YEAR_ONE_NS + floorToInterval(afterNs - YEAR_ONE_NS, everyNs) + everyNs
+  if (months > 0) return (afterNs) => bucketEnd({ months, offsetMonths: 0, offsetNs: 0n, zoneOffset: null }, afterNs)
+  return crons.get(schedule) ?? crons.set(schedule, parseCron(cron)).get(schedule)!
+}
+
+function parseCron(text: string): NextTime {
+  let cron: Cron
+  try {
+    // The library would take it for a single date.
+    if (text.includes(':')) throw new Error('it has a colon')
+    cron = new Cron(text, { utcOffset: 0, sloppyRanges: true })
+  } catch (cause) {
+    throw new HyperbyteError('invalid', `invalid cron of the task: ${(cause as Error).message}`, { cause })
+  }
+  // An idle task asks the same each second.
+  let known = { afterNs: ALL_TIME.endNs, timeNs: ALL_TIME.endNs }
+  return (afterNs) => {
+    if (afterNs === known.afterNs) return known.timeNs
+    const date = cron.nextRun(new Date(Number(afterNs / NS_PER_MS)))
+    known = { afterNs, timeNs: date === null ? ALL_TIME.endNs : BigInt(date.getTime()) * NS_PER_MS }
+    return known.timeNs
+  }
+}

@@ -1,0 +1,35 @@
+/** Checks the script of a task, and reads its `option task`. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ALL_TIME } from '../domain/time-range.js'
+import { compileScript, readTaskOption } from '../flux/index.js'
+import type { TaskDefinition } from '../metadata/tasks.js'
+import { nextTimeOf } from './plan-runs.js'
+
+const SECOND_NS = 1_000_000_000n
+const CHARACTERS_MAX = 2 ** 18
+
+/** Throws `invalid`. */
+export function readDefinition(flux: string, nowNs: bigint): Pick<TaskDefinition, 'flux' | 'name' | 'schedule'> {
+  if (flux.length > CHARACTERS_MAX) refuse('the script of a task can have at most 256 KiB')
+  compileScript(flux)
+  const { name, every, cron, offset } = readTaskOption(flux) ?? {}
+  if (!name || !every === !cron)
+    refuse('a task needs a name and either every or cron, as in: option task = {name: "hourly", every: 1h}')
+  const schedule = {
+    everyNs: every?.ns ?? 0n,
+    everyMonths: every?.months ?? 0,
+    cron: cron ?? '',
+    offsetNs: offset?.ns ?? 0n,
+  }
+  const { everyNs, everyMonths, offsetNs } = schedule
+  if (every && (everyNs > 0n === everyMonths > 0 || everyNs % SECOND_NS !== 0n))
+    refuse('every of a task must be a positive number of whole seconds, or of months')
+  if (offsetNs < 0n || offset?.months) refuse('the offset of a task cannot be negative, or have months')
+  if (nextTimeOf(schedule)(nowNs) >= ALL_TIME.endNs) refuse('the schedule of this task has no time in the future')
+  return { flux, name, schedule }
+}
+
+function refuse(text: string): never {
+  throw new HyperbyteError('invalid', text)
+}

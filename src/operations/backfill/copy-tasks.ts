@@ -1,0 +1,40 @@
+/** Copies the tasks of another HyperbyteDB. They arrive inactive, because the source may still run them. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { TaskDocument } from '../../client/documents/task-documents.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { listOwnDatabases } from '../../client/list-schema.js'
+import type { Target } from '../../client/target.js'
+import { tasksOf } from '../../client/tasks-of.js'
+import { carryTasks } from '../metadata/carry-tasks.js'
+
+/** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
+export async function listTasks(source: HttpClient): Promise<readonly TaskDocument[]> {
+  if (!(await source.ping()).isHyperbyte) return []
+  return await (await tasksOf(source)).list().catch((error) => {
+    // An older version, or one without Flux, runs none.
+    if (error instanceof ClientError && (error.status === 404 || error.status === 403)) return []
+    throw error
+  })
+}
+
+/** `copies` has the copied databases, by their names on the source. */
+export async function copyTasks(
+  tasks: readonly TaskDocument[],
+  { source, target }: { readonly source: HttpClient; readonly target: Target },
+  copies: ReadonlyMap<string, { readonly targetDatabase: string }>,
+  warn: (text: string) => void,
+): Promise<void> {
+  if (tasks.length === 0) return
+  // A script can name any bucket.
+  if ((await listOwnDatabases(source)).some((name) => copies.get(name)?.targetDatabase !== name))
+    return warn(
+      "the source's tasks are copied only with all its databases, under their own names; hyperbyte task show prints a script",
+    )
+  const refusals = await carryTasks(
+    target,
+    tasks.map((task) => ({ ...task, status: 'inactive' })),
+  )
+  for (const { subject, reason } of refusals) warn(`${subject} is not carried over: ${reason}`)
+  warn('copied tasks are inactive; after the switch, run hyperbyte task update NAME --status active for each')
+}

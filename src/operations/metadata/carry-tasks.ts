@@ -1,0 +1,43 @@
+/** Creates tasks in a target, after their points and their owners. Each goes on from its last run. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { TaskOrder } from '../../client/documents/task-documents.js'
+import type { Target } from '../../client/target.js'
+import { tasksOf } from '../../client/tasks-of.js'
+import { formatTime, HyperbyteError, type Task } from '../../engine/index.js'
+import type { Refusal } from './carry-definitions.js'
+
+/** Without an owner, it belongs to the client that carries it. */
+export type CarriedTask = TaskOrder & { readonly id: string; readonly name?: string }
+
+/** A task whose ID the target has stays as it is. */
+export async function carryTasks(target: Target, tasks: readonly CarriedTask[]): Promise<Refusal[]> {
+  if (tasks.length === 0) return []
+  const admin = await tasksOf(target)
+  const refusals: Refusal[] = []
+  const refuse = (subject: string, error: unknown): null => {
+    if (!(error instanceof HyperbyteError || (error instanceof ClientError && error.kind !== 'unreachable')))
+      throw error
+    refusals.push({ subject, reason: error.message })
+    return null
+  }
+  const present = await admin.list().catch((error) => refuse('the list of tasks', error))
+  for (const task of tasks) {
+    if (present?.every(({ id }) => id !== task.id))
+      await admin.create(task).catch((error) => refuse(`task ${task.name ?? task.id}`, error))
+  }
+  return refusals
+}
+
+export function toCarriedTask({ id, definition, progress }: Task): CarriedTask {
+  const { name, flux, description, isActive, owner } = definition
+  return {
+    id,
+    name,
+    flux,
+    description,
+    status: isActive ? 'active' : 'inactive',
+    owner: owner && { kind: owner.kind, name: owner.name },
+    latestCompleted: formatTime(progress.completedNs),
+  }
+}
