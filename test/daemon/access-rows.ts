@@ -20,6 +20,13 @@ const HTTP = `
   401 401 401 200 400 200  GET /sql?db=db&q=SELECT+*+FROM+cpu
   401 401 401 200 400 200  POST /sql?db=db SELECT * FROM cpu
   401 401 401 200 404 200  POST /api/v2/query {"query":"from(bucket:\\"db\\")|>range(start:0)"}
+  401 401 401 200 200 200  GET /api/v2/dbrps
+  401 401 401 404 404 404  POST /api/v2/dbrps
+  401 401 401 200 200 200  GET /api/v2/orgs
+  200 200 200 200 200 200  GET /api/v2/setup
+  422 422 422 422 422 422  POST /api/v2/setup
+  401 401 401 204 204 204  POST /api/v2/signin
+  401 401 401 204 204 204  POST /api/v2/signout
   401 401 401 200 200 200  GET /api/v2/tasks
   401 401 401 403 400 400  POST /api/v2/tasks
   401 401 401 404 404 404  GET /api/v2/tasks/0

@@ -1,19 +1,23 @@
-/** The JSON of `/api/v2/buckets`. A bucket is a retention policy, and its name and id are `database/policy`. */
+/** The JSON of `/api/v2/buckets`. As in InfluxDB 1.10, the ID of a bucket `database/policy` is its name. */
 
-import { HyperbyteError, type RetentionPolicy } from '../../engine/index.js'
+import { bucketIdOf, HyperbyteError, isAlias, type NamedBucket, ORGANIZATION_ID } from '../../engine/index.js'
 
 const SECOND_NS = 1_000_000_000n
 
-export type BucketDocument = ReturnType<typeof bucketOf>
+export function isOfVersion1(bucket: NamedBucket): boolean {
+  return bucket.name.includes('/') && !isAlias(bucket)
+}
 
-export function bucketOf(database: string, { name: rp, durationNs, shardGroupDurationNs }: RetentionPolicy) {
-  const name = `${database}/${rp}`
+export function bucketOf(bucket: NamedBucket) {
+  const { name, policy } = bucket
+  const { name: rp, durationNs, shardGroupDurationNs } = policy
   const rule = {
     type: 'expire',
     everySeconds: Number(durationNs / SECOND_NS),
     shardGroupDurationSeconds: Number(shardGroupDurationNs / SECOND_NS),
   }
-  return { id: name, name, rp, schemaType: 'implicit', retentionRules: [rule] }
+  const id = isOfVersion1(bucket) ? name : bucketIdOf(bucket)
+  return { id, orgID: ORGANIZATION_ID, type: 'user', name, rp, schemaType: 'implicit', retentionRules: [rule] }
 }
 
 export interface BucketOrder {

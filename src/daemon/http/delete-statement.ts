@@ -9,10 +9,12 @@ import { HyperbyteError } from '../../engine/index.js'
 export interface DeleteOrder {
   /** '' = every policy. */
   readonly retentionPolicy: string
-  /** RFC 3339; `stop` is not deleted. */
+  /** RFC 3339. */
   readonly start: string
   readonly stop: string
   readonly predicate: string
+  /** As in InfluxDB 2.x. Otherwise `stop` is deleted only if it equals `start`. */
+  readonly includesStop?: boolean
 }
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
@@ -33,8 +35,9 @@ const NO_TAGS = new Set([
 const AND = /and\b/iy
 
 /** Throws `invalid`. */
-export function deleteStatement({ retentionPolicy, start, stop, predicate }: DeleteOrder): string {
-  const conditions = [`time >= ${timeOf('start', start)}`, `time < ${timeOf('stop', stop)}`]
+export function deleteStatement({ retentionPolicy, start, stop, predicate, includesStop }: DeleteOrder): string {
+  const [first, last] = [timeOf('start', start), timeOf('stop', stop)]
+  const conditions = [`time >= ${first}`, `time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
   let measurement: string | null = null
   for (const [tag, value] of comparisonsOf(predicate)) {
     if (NO_TAGS.has(tag)) throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
@@ -50,6 +53,10 @@ export function deleteStatement({ retentionPolicy, start, stop, predicate }: Del
 function timeOf(name: string, text: string): string {
   if (!TIME.test(text)) throw invalid(`${name} must be a time such as 2026-01-01T00:00:00Z`)
   return quoteText(text)
+}
+
+function isSameTime(a: string, b: string): boolean {
+  return Date.parse(a) === Date.parse(b) && Number(TIME.exec(a)![1] ?? 0) === Number(TIME.exec(b)![1] ?? 0)
 }
 
 function comparisonsOf(predicate: string): [tag: string, value: string][] {

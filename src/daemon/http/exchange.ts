@@ -10,7 +10,7 @@ import { breakOff } from './connection/break-off.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
 import { causeOfStatus } from './status-of-error.js'
-import { encodeV2Error } from './v2-error.js'
+import { encodeV2Error, V2_PATH } from './v2-error.js'
 import { INFLUXDB_BUILD, INFLUXDB_VERSION, PROGRAM_VERSION } from './versions.js'
 
 /** InfluxDB cuts the copy of an error text in the header at this length. */
@@ -118,7 +118,9 @@ export class Exchange {
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))
     if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
-    const { contentType, body } = /^\/api\/v2\/(query|tasks)/.test(this.path)
+    // Clients of Flux accept CSV, but read an error as JSON.
+    const isV2 = this.path.startsWith(V2_PATH) && (format === 'application/json' || this.path === `${V2_PATH}query`)
+    const { contentType, body } = isV2
       ? encodeV2Error(status, text)
       : encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)

@@ -22,6 +22,7 @@ import { findRoute, type Route } from './route-table.js'
 import { serveFrontPage, wantsFrontPage } from './routes/front-page.js'
 import type { ServerContext } from './server-context.js'
 import { STATUS_OF_ERROR } from './status-of-error.js'
+import { describeMissingRoute, V2_PATH } from './v2-error.js'
 
 export function handleRequest(
   context: ServerContext,
@@ -52,7 +53,8 @@ function routeUse(route: Route | undefined): Use {
 }
 
 function refuseUnrouted({ clients }: ServerContext, exchange: Exchange, route: Route | undefined): void {
-  if (route === undefined) exchange.plain(404, '404 page not found\n')
+  if (route === undefined && exchange.path.startsWith(V2_PATH)) exchange.error(404, describeMissingRoute(exchange.path))
+  else if (route === undefined) exchange.plain(404, '404 page not found\n')
   else exchange.plain(405, 'Method Not Allowed\n', 'Allow', route.methods.join(', '))
   const { method } = exchange.req
   // Browsers and probes ask for many paths. Only a request that may carry points or a query is worth a notice.
@@ -211,7 +213,8 @@ function isIdentityNeeded({ settings }: ServerContext, { access }: Route): boole
 
 async function identify(context: ServerContext, exchange: Exchange): Promise<Authentication> {
   const { cluster } = context.settings
-  const identity = await authenticate(context, exchange)
+  const identity =
+    context.sessions.identify(exchange, context.engine.catalog.meta) ?? (await authenticate(context, exchange))
   const isStranger = identity.kind === 'refused' || identity.kind === 'anonymous'
   if (cluster === undefined || !isStranger) return identity
   const doubt = await cluster.learnNames()

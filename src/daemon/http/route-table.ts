@@ -20,6 +20,7 @@ import { serveClickHouseBackup } from './routes/clickhouse-backup.js'
 import { serveAddShards } from './routes/clickhouse-shards.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
+import { serveMappings } from './routes/dbrps.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
 import { serveDelete } from './routes/delete.js'
 import { serveFaults } from './routes/faults.js'
@@ -27,6 +28,7 @@ import { serveHashes } from './routes/hashes.js'
 import { serveHealth, serveReady } from './routes/health.js'
 import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
+import { serveOrganizations, serveSetup, serveSignIn, serveSignOut } from './routes/onboarding.js'
 import { servePing } from './routes/ping.js'
 import { servePromRead, servePromWrite } from './routes/prometheus.js'
 import { serveQuery } from './routes/query.js'
@@ -199,6 +201,11 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
+  ['/api/v2/dbrps', statement(['GET', 'POST'], serveMappings)],
+  ['/api/v2/orgs', statement(['GET'], serveOrganizations)],
+  ['/api/v2/setup', { methods: ['GET', 'POST'], access: 'public', action: 'ping', kind: 'other', serve: serveSetup }],
+  ['/api/v2/signin', statement(['POST'], serveSignIn)],
+  ['/api/v2/signout', statement(['POST'], serveSignOut)],
   [TASKS_PATH, statement(['GET', 'POST'], serveTasks)],
   [
     '/api/v1/changes',

@@ -11,6 +11,7 @@ import type { CheckpointSessions } from './checkpoint-sessions.js'
 import type { ClientProfiles } from './client-profiles.js'
 import type { HttpSettings } from './http-settings.js'
 import type { BodyBuffers } from './read-body.js'
+import type { Sessions } from './sessions.js'
 
 export interface ServerContext extends ListenerServices {
   readonly settings: HttpSettings
@@ -20,6 +21,7 @@ export interface ServerContext extends ListenerServices {
   readonly metricsPage: MetricsPage
   readonly checkpoints: CheckpointSessions
   readonly clientProfiles: ClientProfiles
+  readonly sessions: Sessions
   readonly mergeJobs: MergeJobs
   readonly status: ServerStatus
   readonly startedAtMs: number

@@ -30,6 +30,7 @@ import { listenOnSocket } from './listen-on-socket.js'
 import { BodyBuffers } from './read-body.js'
 import { recordConnection } from './record-client.js'
 import type { ServerContext } from './server-context.js'
+import { Sessions } from './sessions.js'
 import { PROGRAM_VERSION } from './versions.js'
 
 export interface RunningHttpServer {
@@ -169,6 +170,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
     metricsPage: new MetricsPage(metrics, services, settings.cluster),
     checkpoints: new CheckpointSessions(engine, log),
     clientProfiles: new ClientProfiles(),
+    sessions: new Sessions(),
     mergeJobs: new MergeJobs({
       engine,
       registry: activity.jobs,

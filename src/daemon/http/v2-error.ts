@@ -1,5 +1,7 @@
 /** The errors of `/api/v2`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. */
 
+export const V2_PATH = '/api/v2/'
+
 const CODES: Readonly<Record<number, string>> = {
   401: 'unauthorized',
   403: 'forbidden',
@@ -7,6 +9,7 @@ const CODES: Readonly<Record<number, string>> = {
   405: 'method not allowed',
   409: 'conflict',
   413: 'request too large',
+  422: 'conflict',
   429: 'too many requests',
   503: 'unavailable',
 }
@@ -14,4 +17,21 @@ const CODES: Readonly<Record<number, string>> = {
 export function encodeV2Error(status: number, message: string): { contentType: string; body: string } {
   const code = CODES[status] ?? (status < 500 ? 'invalid' : 'internal error')
   return { contentType: 'application/json', body: `${JSON.stringify({ error: message, code, message })}\n` }
+}
+
+/** By the first part of the path. */
+const COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['authorizations', 'token'],
+  ['backup', 'backup'],
+  ['config', 'config show'],
+  ['me', 'user'],
+  ['remotes', 'changes'],
+  ['replications', 'changes'],
+  ['restore', 'restore'],
+  ['users', 'user'],
+])
+
+export function describeMissingRoute(path: string): string {
+  const command = COMMANDS.get(path.slice(V2_PATH.length).split('/', 1)[0])
+  return `path not found; ${command === undefined ? 'hyperbyte --help lists what this server can do' : `use the command hyperbyte ${command}`}`
 }

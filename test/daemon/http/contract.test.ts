@@ -166,7 +166,7 @@ const CASES: readonly Case[] = [
     target: '/api/v2/write',
     options: { body: LINE },
     status: 404,
-    body: '{"error":"bucket name \\"\\" is missing a slash; not in \\"database/retention-policy\\" format"}\n',
+    body: '{"error":"bucket name \\"\\" is missing a slash; not in \\"database/retention-policy\\" format","code":"not found","message":"bucket name \\"\\" is missing a slash; not in \\"database/retention-policy\\" format"}\n',
   },
   {
     name: 'v2 write knows fewer precisions',
@@ -174,7 +174,7 @@ const CASES: readonly Case[] = [
     target: '/api/v2/write?bucket=d&precision=h',
     options: { body: LINE },
     status: 400,
-    body: '{"error":"invalid precision \\"h\\" (use ns, us, ms or s)"}\n',
+    body: '{"error":"invalid precision \\"h\\" (use ns, us, ms or s)","code":"invalid","message":"invalid precision \\"h\\" (use ns, us, ms or s)"}\n',
   },
   { name: 'query by GET', target: '/query?q=SELECT+1', status: 200, body: QUERY_EMPTY },
   { name: 'query by POST in the URL', method: 'POST', target: '/query?q=SELECT%201', status: 200, body: QUERY_EMPTY },

@@ -86,17 +86,25 @@ describe('/api/v2/buckets', () => {
     const name = 'my "db"/a week'
     const place = `${BUCKETS}/${encodeURIComponent(name)}`
     const retentionRules = [{ type: 'expire', everySeconds: 604_800, shardGroupDurationSeconds: 86_400 }]
-    const bucket = { id: name, name, rp: 'a week', schemaType: 'implicit', retentionRules }
+    const bucket = {
+      id: name,
+      orgID: '0000000000000001',
+      type: 'user',
+      name,
+      rp: 'a week',
+      schemaType: 'implicit',
+      retentionRules,
+    }
     expect(await call('POST', BUCKETS, { name, orgID: '-', ...rules(604_800) })).toEqual({ status: 201, ...bucket })
     expect(await call('GET', place)).toEqual({ status: 200, ...bucket })
     expect(await call('POST', BUCKETS, { name, ...rules(7200) })).toMatchObject({ status: 409 })
     expect(await call('POST', BUCKETS, { name: 'db', rp: 'more' })).toMatchObject({ status: 201, id: 'db/more' })
     expect(db.engine.catalog.database('db')?.defaultRetentionPolicy).toBe('autogen')
-    expect(await namesAt('')).toEqual(['db/autogen', 'db/more', name])
+    expect(await namesAt('')).toEqual(['db/autogen', 'db/more', name, 'db', 'my "db"'])
     for (const query of ['limit=1&offset=1', 'limit=1&after=db/autogen', 'name=db/more', 'id=db/more']) {
       expect(await namesAt(query)).toEqual(['db/more'])
     }
-    for (const query of ['name=db', 'name=db/']) expect(await namesAt(query)).toEqual(['db/autogen'])
+    expect([await namesAt('name=db'), await namesAt('name=db/')]).toEqual([['db'], ['db/autogen']])
     expect(await namesAt('name=none')).toEqual([])
     expect(await call('PATCH', place, rules(0))).toMatchObject({ status: 200, ...rules(0) })
     expect(await call('DELETE', place)).toEqual({ status: 204 })

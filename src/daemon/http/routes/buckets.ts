@@ -4,10 +4,10 @@
  */
 
 import { quoteName } from '../../../engine/client.js'
-import { HyperbyteError } from '../../../engine/index.js'
+import { bucketIdOf, findBucket, HyperbyteError, listBuckets, type NamedBucket } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
-import { type BucketDocument, bucketOf, parseBucketOrder } from '../bucket-documents.js'
+import { bucketOf, isOfVersion1, parseBucketOrder } from '../bucket-documents.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
 import { runChange } from '../run-change.js'
@@ -31,15 +31,15 @@ export function serveBuckets(context: ServerContext, exchange: Exchange, identit
 
 /** `/api/v2/buckets/ID`. */
 export async function serveBucket(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const part = /%2f[^/]*\/(labels|members|owners)(\/|$)/i.exec(exchange.path)?.[1]
+  const part = /(?:%2f[^/]*|buckets\/[\da-f]{16})\/(labels|members|owners)(\/|$)/i.exec(exchange.path)?.[1]
   if (part !== undefined) return refuseUnread(exchange, 405, `buckets have no ${part} here`)
   await answer(context, exchange, identity, async (call) => {
     const id = decodeId(exchange.path.slice(BUCKETS_PATH.length + 1))
-    const bucket = findBucket(call, id)
-    if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify(bucket))
-    const database = id.slice(0, -bucket.rp.length - 1)
-    const policy = `RETENTION POLICY ${quoteName(bucket.rp)} ON ${quoteName(database)}`
-    if (exchange.req.method === 'PATCH') return await change(call, { id, database, policy })
+    const bucket = requireBucket(call, id)
+    if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify(bucketOf(bucket)))
+    const database = bucket.database.name
+    const policy = `RETENTION POLICY ${quoteName(bucket.policy.name)} ON ${quoteName(database)}`
+    if (exchange.req.method === 'PATCH') return await change(call, bucket, policy)
     await runChange(context, exchange, identity, { text: `DROP ${policy}`, database })
     exchange.noContent()
   })
@@ -63,8 +63,10 @@ async function answer(
 
 function list(call: Call): void {
   const { exchange } = call
-  const names = [exchange.param('id'), idOfName(call, exchange.param('name'))].filter((name) => name !== '')
-  const found = visibleBuckets(call).filter(({ id }) => names.every((name) => name === id))
+  const [id, name] = [exchange.param('id'), nameOf(call, exchange.param('name'))]
+  const found = visibleBuckets(call)
+    .filter((bucket) => (name === '' || bucket.name === name) && (id === '' || hasId(bucket, id)))
+    .map(bucketOf)
   const after = exchange.param('after')
   const skippedCount = after === '' ? 0 : found.findIndex(({ id }) => id === after) + 1
   if (after !== '' && skippedCount === 0) throw notFound(after)
@@ -72,11 +74,11 @@ function list(call: Call): void {
   exchange.json(200, JSON.stringify({ buckets: found.slice(start, start + countOf(exchange, 'limit', LIMIT_DEFAULT)) }))
 }
 
-/** As in a write, the name of a database means its default policy. */
-function idOfName({ context }: Call, name: string): string {
-  const [database, ...rest] = name.split('/')
-  const policy = context.engine.catalog.database(database)?.defaultRetentionPolicy
-  return policy && rest.join('/') === '' ? `${database}/${policy}` : name
+/** As in a write, `db/` means the default policy. */
+function nameOf({ context }: Call, name: string): string {
+  return name.endsWith('/')
+    ? name + (context.engine.catalog.database(name.slice(0, -1))?.defaultRetentionPolicy ?? '')
+    : name
 }
 
 async function create(call: Call): Promise<void> {
@@ -93,29 +95,36 @@ async function create(call: Call): Promise<void> {
       ? `CREATE DATABASE ${quoteName(database)} WITH ${durations} NAME ${quoteName(policy)}`
       : `CREATE RETENTION POLICY ${quoteName(policy)} ON ${quoteName(database)} ${durations}`
   await runChange(context, exchange, identity, { text, database })
-  exchange.json(201, JSON.stringify(findBucket(call, `${database}/${policy}`)))
+  const plain = name === database ? findBucket(context.engine.catalog.meta, name) : undefined
+  const created = plain?.policy.name === policy ? plain : requireBucket(call, `${database}/${policy}`)
+  exchange.json(201, JSON.stringify(bucketOf(created)))
 }
 
-async function change(call: Call, { id, database, policy }: Record<'id' | 'database' | 'policy', string>) {
+async function change(call: Call, bucket: NamedBucket, policy: string) {
   const { name, everySeconds, shardSeconds } = parseBucketOrder(call.body)
-  if (name !== '' && name !== id) throw new HyperbyteError('invalid', 'a bucket cannot be renamed')
+  if (name !== '' && name !== bucket.name) throw new HyperbyteError('invalid', 'a bucket cannot be renamed')
   if (everySeconds === null) throw new HyperbyteError('invalid', 'only the retentionRules of a bucket can be changed')
   const text = `ALTER ${policy} DURATION ${everySeconds}s${shardSeconds === 0 ? '' : ` SHARD DURATION ${shardSeconds}s`}`
-  await runChange(call.context, call.exchange, call.identity, { text, database })
-  call.exchange.json(200, JSON.stringify(findBucket(call, id)))
+  await runChange(call.context, call.exchange, call.identity, { text, database: bucket.database.name })
+  call.exchange.json(200, JSON.stringify(bucketOf(requireBucket(call, bucketIdOf(bucket)))))
 }
 
-function visibleBuckets({ context: { engine }, identity }: Call): BucketDocument[] {
+/** The entries `db/rp` come first, where clients of 1.x page through them. */
+export function visibleBuckets({ context: { engine }, identity }: Pick<Call, 'context' | 'identity'>): NamedBucket[] {
   const isVisible = visibilityOf(identity, engine.catalog)
-  return [...engine.catalog.meta.databases.values()]
-    .filter(({ name }) => isVisible(name))
-    .flatMap(({ name, retentionPolicies }) => retentionPolicies.map((policy) => bucketOf(name, policy)))
+  return listBuckets(engine.catalog.meta)
+    .filter(({ database }) => isVisible(database.name))
+    .sort((a, b) => Number(isOfVersion1(b)) - Number(isOfVersion1(a)))
 }
 
-function findBucket(call: Call, id: string): BucketDocument {
-  const bucket = visibleBuckets(call).find((each) => each.id === id)
+export function requireBucket(call: Pick<Call, 'context' | 'identity'>, id: string): NamedBucket {
+  const bucket = visibleBuckets(call).find((each) => hasId(each, id))
   if (bucket === undefined) throw notFound(id)
   return bucket
+}
+
+function hasId(bucket: NamedBucket, id: string): boolean {
+  return id === (id.includes('/') ? bucket.name : bucketIdOf(bucket))
 }
 
 function notFound(id: string): HyperbyteError {

@@ -1,28 +1,25 @@
 /** `/api/v2/tasks`, `tasks/ID`, `tasks/ID/runs` and `tasks/ID/runs/ID`, as InfluxDB 2.x has them. */
 
 import { TASKS_PATH, type TaskAdmin, type TaskOrder } from '../../../client/documents/task-documents.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { refuseMissing, taskAdminOf } from '../../tasks/task-admin.js'
 import { taskContextOf } from '../../tasks/task-owner.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { readQueryBody } from './query.js'
+import { readOrder } from './read-order.js'
 
 export async function serveTasks(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine, settings } = context
-  const body = await readQueryBody(context, exchange)
-  if (body === null) return
+  const order = await readOrder(context, exchange)
+  if (order === null) return
   if (!settings.isFluxEnabled) return exchange.error(403, 'tasks need Flux, which http.flux-enabled has turned off')
-  const doubt = await settings.cluster?.learnNames()
-  if (doubt) return exchange.error(503, doubt)
   const client = new AbortController()
   exchange.res.once('close', () => client.abort())
   const admin = taskAdminOf(engine, identity, taskContextOf(engine, settings.limits, client.signal), (text) =>
     logChangeByRoute(context, exchange, text),
   )
-  const document = await answer(admin, exchange, parseOrder(body))
+  const document = await answer(admin, exchange, order)
   if (document === null) exchange.noContent()
   else exchange.json(exchange.req.method === 'POST' ? 201 : 200, `${JSON.stringify(document)}\n`)
 }
@@ -64,12 +61,4 @@ async function listTasks(admin: TaskAdmin, exchange: Exchange) {
     .filter((task) => task.name === (name || task.name) && task.status === (status || task.status) && task.id > after)
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .slice(0, Number(limit) > 0 ? Number(limit) : undefined)
-}
-
-function parseOrder(body: Uint8Array): TaskOrder {
-  try {
-    return Object(JSON.parse(Buffer.from(body).toString() || '{}'))
-  } catch {
-    throw new HyperbyteError('invalid', 'the body must be JSON, such as {"flux":"option task = …"}')
-  }
 }

@@ -97,7 +97,7 @@ export interface Bucket {
 
 /** The parameter is an alias, `db`, `db/rp` or an ID. */
 export function readBucket(exchange: Exchange, meta: MetaState): Bucket | Refused {
-  const bucket = exchange.param('bucket')
+  const bucket = exchange.param('bucket') || exchange.param('bucketID')
   const known = aliasesOf(meta).get(bucket) ?? (meta.databases.has(bucket) ? undefined : findBucketById(meta, bucket))
   if (known !== undefined) return { kind: 'bucket', database: known.database.name, retentionPolicy: known.policy.name }
   if (bucket === '') {

@@ -1,0 +1,71 @@
+/** The routes with which a client of InfluxDB 2.x begins: `setup`, `signin`, `signout` and `orgs`. */
+
+import { findBucket, HyperbyteError, isSetupAllowed, ORGANIZATION_ID } from '../../../engine/index.js'
+import type { Identity } from '../../auth/identity.js'
+import { setUp } from '../../auth/set-up.js'
+import { bucketOf } from '../bucket-documents.js'
+import type { Exchange } from '../exchange.js'
+import type { ServerContext } from '../server-context.js'
+import { isFromOtherOrigin } from '../sessions.js'
+import { logChangeByRoute } from '../statement-log.js'
+import { readOrder } from './read-order.js'
+
+/** Without authentication, the admin and the token of a setup would protect nothing. */
+export async function serveSetup(context: ServerContext, exchange: Exchange): Promise<void> {
+  const { engine, settings, log } = context
+  const isAllowed = (): boolean => settings.isAuthEnabled && isSetupAllowed(engine.catalog.meta)
+  // Anybody may ask, so a server that is set up reads no body.
+  const order = isAllowed() ? await readOrder(context, exchange) : {}
+  if (order === null) return
+  if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify({ allowed: isAllowed() }))
+  if (!isAllowed()) return exchange.error(422, 'onboarding has already been completed')
+  if (isFromOtherOrigin(exchange)) return exchange.error(403, 'a page of another origin cannot set up this server')
+  const [username, password, org, bucket, chosen] = ['username', 'password', 'org', 'bucket', 'token'].map((key) =>
+    stringOf(order, key),
+  )
+  const retentionNs = retentionOf(order)
+  logChangeByRoute(context, exchange, `set up the admin ${username} and the bucket ${bucket}`)
+  const { token, warnings } = await setUp(engine, { username, password, bucket, retentionNs, token: chosen })
+  for (const text of warnings) log.warn(text)
+  const document = {
+    user: { name: username, status: 'active' },
+    org: organizationOf(org),
+    bucket: bucketOf(findBucket(engine.catalog.meta, bucket)!),
+    auth: { token, status: 'active', user: username, org, orgID: ORGANIZATION_ID, permissions: [] },
+  }
+  exchange.body(201, 'application/json', JSON.stringify(document), 'Cache-Control', 'no-store')
+}
+
+export function serveSignIn({ sessions }: ServerContext, exchange: Exchange, identity: Identity): void {
+  if (identity.kind === 'anonymous')
+    throw new HyperbyteError('forbidden', 'create admin user first or disable authentication')
+  exchange.res.writeHead(204, [...exchange.headers(), 'Set-Cookie', sessions.open(exchange, identity)]).end()
+}
+
+export function serveSignOut({ sessions }: ServerContext, exchange: Exchange): void {
+  sessions.close(exchange)
+  exchange.noContent()
+}
+
+/** Every name means the one organization. */
+export function serveOrganizations(_context: ServerContext, exchange: Exchange): void {
+  exchange.json(200, JSON.stringify({ links: { self: exchange.path }, orgs: [organizationOf(exchange.param('org'))] }))
+}
+
+function organizationOf(name: string) {
+  return { id: ORGANIZATION_ID, name: name || 'hyperbyte', status: 'active' }
+}
+
+function stringOf(order: Record<string, unknown>, key: string): string {
+  const value = order[key] ?? ''
+  if (typeof value !== 'string') throw new HyperbyteError('invalid', `${key} must be a string`)
+  return value
+}
+
+/** Despite its name, `retentionPeriodHrs` has nanoseconds. */
+function retentionOf({ retentionPeriodSeconds: seconds, retentionPeriodHrs: ns }: Record<string, unknown>): bigint {
+  const count = seconds || ns || 0
+  if (!Number.isInteger(count) || Number(count) < 0)
+    throw new HyperbyteError('invalid', 'retentionPeriodSeconds must be a whole number, at least 0')
+  return BigInt(Number(count)) * (seconds ? 1_000_000_000n : 1n)
+}

@@ -1,0 +1,21 @@
+import { HyperbyteError } from '../../../engine/index.js'
+import type { Exchange } from '../exchange.js'
+import type { ServerContext } from '../server-context.js'
+import { readQueryBody } from './query.js'
+
+/**
+ * Reads the JSON body of a request about metadata, and lets the node catch up with its cluster. Returns null when the request has been
+ * refused. Throws `invalid` and `unavailable`.
+ */
+export async function readOrder(context: ServerContext, exchange: Exchange): Promise<Record<string, unknown> | null> {
+  const body = await readQueryBody(context, exchange)
+  if (body === null) return null
+  const doubt = await context.settings.cluster?.learnNames()
+  if (doubt) throw new HyperbyteError('unavailable', doubt)
+  try {
+    return Object(JSON.parse(Buffer.from(body).toString() || '{}'))
+  } catch {
+    // The parser's message would quote the body.
+    throw new HyperbyteError('invalid', 'the body must be a JSON object')
+  }
+}
