@@ -15,6 +15,7 @@ import { readOrigins, type SetOrigin } from '../made-order.js'
 import type { Repository } from '../repository/repository.js'
 import { withLock } from '../repository/repository-lock.js'
 import { formatTimeNs } from '../set-id.js'
+import { positionIn, RunTree } from '../timelines/run-tree.js'
 import { Archive, type ArchivedChange, type LogPage } from './archive.js'
 import { type Chain, endNsOf, endOf, extendSpans, isInRuns, joinRuns, type Span, setsIn, startAt } from './chain.js'
 
@@ -103,7 +104,9 @@ function isContinued({ runs, floor, lastSequence }: LogState, position: LogPosit
 /** The `prune` of an earlier version may have removed the set from which a chain starts. */
 async function findChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain | null> {
   const { repository, pace } = options
-  const continued = chains.filter((chain) => isContinued(state, endOf(chain)))
+  const continued = chains.filter(
+    (chain) => isContinued(state, endOf(chain)) && !isOfIdleOriginal(chain, chains, state),
+  )
   for (const chain of continued.sort((a, b) => Number(b.last - a.last))) {
     if (await repository.hasSet(chain.set)) return chain
     const [first] = setsIn(chain, await readOrigins(repository))
@@ -113,6 +116,16 @@ async function findChain(chains: readonly Chain[], state: LogState, options: Ext
     if (first !== undefined) return startAt(chain, first)
   }
   return null
+}
+
+/** The WAL of a copy continues the chain of an original that has logged nothing since. Extending that chain would hide the known fork. */
+function isOfIdleOriginal(chain: Chain, chains: readonly Chain[], { runs, lastSequence }: LogState): boolean {
+  const [end, own] = [endOf(chain), positionIn(runs, lastSequence)]
+  const tree = new RunTree([runs])
+  if (own === null || !tree.hasOutlived(end, endNsOf(chain), own)) return false
+  // Without such a witness, the cause may be a clock that went back during a restart.
+  const next = tree.departure(own, end)?.run?.id
+  return chains.some((other) => other !== chain && other.runs.some(({ id }) => id === next))
 }
 
 async function findStart(repository: Repository, state: LogState): Promise<SetOrigin> {

@@ -191,3 +191,20 @@ test.each([
   const at = readFileSync(pathOf('at'), 'utf8')
   expect([await restored('--at latest'), await restored(`--at ${at}`)]).toEqual([latest, atMoment])
 })
+
+test('a copy of a copy does not take over the chain of an idle original', async () => {
+  const lab = await openLive()
+  const startCopy = (from: string, to: string) => {
+    lab.servers.get(from)!.snapshot!(lab.pathOf(to))
+    return lab.start(to)
+  }
+  await lab.put('live', 1)
+  await lab.succeed('backup @live')
+  await startCopy('live', 'trial')
+  const at = await lab.put('trial', 2).then(lab.mark)
+  await startCopy('trial', 'second')
+  await putAndLog(lab, 'trial', 3)
+  await putAndLog(lab, 'live')
+  await putAndLog(lab, 'second', 4)
+  expect(await lab.restored(`--at ${at}`)).toBe(2)
+})
