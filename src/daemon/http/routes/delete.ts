@@ -16,6 +16,9 @@ import { readBucket } from './write.js'
 const KEYS = ['start', 'stop', 'predicate']
 
 export async function serveDelete(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
+  // The name may be an alias that this node has not learned yet.
+  const doubt = await context.settings.cluster?.learnNames()
+  if (doubt) return refuseUnread(exchange, 503, doubt)
   const bucket = readBucket(exchange, context.engine.catalog.meta)
   if (bucket.kind === 'refused') return refuseUnread(exchange, bucket.status, bucket.text)
   if (exchange.params.has('predicate'))
@@ -26,8 +29,6 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
     const policies = catalog.database(database)?.retentionPolicies
     return policies === undefined || (retentionPolicy !== '' && policies.every(({ name }) => name !== retentionPolicy))
   }
-  const doubt = isMissing() ? await context.settings.cluster?.learnNames() : null
-  if (doubt) return refuseUnread(exchange, 503, doubt)
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
