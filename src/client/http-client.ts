@@ -16,6 +16,7 @@ import { groupBySeries } from './codec/group-by-series.js'
 import { type DeclaredTypes, MsgpackColumnReader } from './codec/msgpack-column-reader.js'
 import { parseAnswers } from './codec/parse-answers.js'
 import { parseExactJson } from './codec/parse-exact-json.js'
+import { FLUX_DIALECT, parseFluxCsv } from './codec/parse-flux-csv.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
 import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
 import type { QueryAnswer } from './query-answer.js'
@@ -54,6 +55,8 @@ export interface QueryCall {
   readonly text: string
   /** The text is one statement of SQL, and `paramsJson` is an array. */
   readonly isSql?: boolean
+  /** The text is a Flux script, and `paramsJson` is its `extern`. Only `query` takes one. */
+  readonly isFlux?: boolean
   readonly database: string
   readonly retentionPolicy: string
   /** Unit of times in the answer; '' = text in RFC 3339. */
@@ -246,9 +249,10 @@ export class HttpClient implements Target {
 
   /** Returns the answer in pieces of some thousand rows. Each piece is a complete document. */
   async *query(call: QueryCall): AsyncGenerator<QueryAnswer> {
-    const answer = await this.#query(call, true)
+    const answer = await (call.isFlux ? this.#queryFlux(call) : this.#query(call, true))
     answer.body.setEncoding('utf8')
-    yield* parseAnswers(this.#piecesOf(answer))
+    const pieces = this.#piecesOf(answer)
+    yield* call.isFlux ? parseFluxCsv(pieces, call.epoch) : parseAnswers(pieces)
   }
 
   /** Passes on the pieces of the answer, and translates failures. */
@@ -429,6 +433,24 @@ export class HttpClient implements Target {
     const body = await readText(answer)
     const failure = isSql === true ? translateSqlAnswer(answer.statusCode, body, text) : null
     throw failure ?? this.#refusal(answer, body, this.#host + path)
+  }
+
+  async #queryFlux({ text, paramsJson, isStoredOnly, signal }: QueryCall): Promise<Answer> {
+    const path = '/api/v2/query'
+    const answer = await this.#call({
+      method: 'POST',
+      path,
+      search: new URLSearchParams({ ...this.#consistency, ...(isStoredOnly && { rollups: 'off' }) }),
+      headers: { 'content-type': 'application/json', accept: 'text/csv' },
+      body: JSON.stringify({
+        query: text,
+        dialect: FLUX_DIALECT,
+        ...(paramsJson && { extern: JSON.parse(paramsJson) }),
+      }),
+      ...(signal && { signal }),
+    })
+    if (answer.statusCode === 200) return answer
+    throw this.#refusal(answer, await readText(answer), this.#host + path)
   }
 
   /** Waits out the server's rate limits. A request that they refuse has had no effect. */

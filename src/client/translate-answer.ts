@@ -51,7 +51,9 @@ export function kindOfStatementError(text: string): ClientErrorKind {
 function kindOf(status: number, text: string): ClientErrorKind {
   if (text.startsWith('partial write')) return 'partial'
   if (text.startsWith('field type conflict')) return 'conflict'
-  if (/^retention policy not found/.test(text)) return 'missing'
+  if (/^retention policy not found|could not find bucket "/.test(text)) return 'missing'
+  // Its status is 403, but no login helps.
+  if (text.startsWith('Flux query service disabled')) return 'rejected'
   const kind = KIND_OF_STATUS.get(status)
   if (kind === 'missing' && text !== NO_CLUSTER && !/not found: /.test(text)) return 'unexpected'
   return kind ?? (status >= 400 && status < 500 ? 'rejected' : 'unexpected')

@@ -1,4 +1,4 @@
-/** Runs InfluxQL or SQL on a server or a data directory. The answer goes to stdout or to a file. */
+/** Runs InfluxQL, SQL or Flux on a server or a data directory. The answer goes to stdout or to a file. */
 
 import { extname, resolve } from 'node:path'
 import { Args, Flags } from '@oclif/core'
@@ -9,9 +9,10 @@ import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
 import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
-import { parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
+import { parseFluxParams, parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { type AnswerSink, FileSink, StdoutSink } from '../cli/query/answer-sink.js'
+import { mayCopy } from '../cli/query/may-copy.js'
 import { noteEmptyResults } from '../cli/query/note-empty-results.js'
 import { type PrintFormat, printAnswer } from '../cli/query/print-answer.js'
 import { RowLimit } from '../cli/query/row-limit.js'
@@ -37,15 +38,16 @@ function copyCutOff(cause: unknown): ClientError {
 }
 
 export default class Query extends BaseCommand {
-  static override summary = 'Run InfluxQL statements, or SQL'
+  static override summary = 'Run InfluxQL, SQL or Flux'
   static override description = `Prints one table for each series. Several statements are separated by semicolons.
 With --sql, runs one SELECT, SHOW TABLES or DESCRIBE in SQL, and prints one table.
+With --flux, runs one Flux script. Each of its tables is a series, with the group key as tags.
 --format chart draws the numbers over time, and --watch redraws them.
 On a terminal, a REPAIR first shows its preview and asks. --timeout does not end a REPAIR.
 
 Other formats, for programs and files:
   csv      name, tags and columns; a new header when the columns change
-  json     the server's response, unchanged
+  json     the server's response; for Flux, the same shape
   jsonl    one row per line: statement, measurement, tags, time, columns
   line     line protocol; for one SELECT of stored fields with GROUP BY *
   parquet  a Parquet file; for one SELECT, and not for a terminal
@@ -66,6 +68,7 @@ EXIT CODES
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT max(*) FROM cpu GROUP BY time(1h), host' --format parquet --out cpu.parquet`,
     `<%= config.bin %> <%= command.id %> -d telegraf -e 'SELECT * FROM cpu WHERE time > now() - 1h' --format xlsx --out cpu.xlsx`,
     `<%= config.bin %> <%= command.id %> -d telegraf --sql -e 'SELECT host, max(usage_user) FROM cpu GROUP BY host ORDER BY 2 DESC LIMIT 5'`,
+    `<%= config.bin %> <%= command.id %> --flux 'from(bucket: "telegraf") |> range(start: -1h) |> last()'`,
     `<%= config.bin %> <%= command.id %> -d home -e 'REPAIR temp DELETE WHERE value > 95'`,
     `echo 'SHOW DATABASES' | <%= config.bin %> <%= command.id %> -`,
   ]
@@ -82,6 +85,10 @@ EXIT CODES
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'The statements; the same as the argument.' }),
     file: Flags.string({ char: 'f', helpValue: 'FILE', summary: 'Read the statements from a file.' }),
     sql: Flags.boolean({ summary: 'The statement is SQL, not InfluxQL. All formats but line and parquet work.' }),
+    flux: Flags.boolean({
+      exclusive: ['sql'],
+      summary: 'The text is a Flux script. All formats but line and parquet work.',
+    }),
     explain: Flags.boolean({
       summary: 'Show how the server would run a SELECT, or what a REPAIR would change, and do not run it.',
     }),
@@ -107,7 +114,7 @@ EXIT CODES
       multiple: true,
       multipleNonGreedy: true,
       helpValue: 'NAME=VALUE',
-      summary: 'Value of $NAME. In SQL, the names are 1, 2, …',
+      summary: 'Value of $NAME. In Flux, write NAME without $. In SQL, the names are 1, 2, …',
     }),
     rollups: Flags.option({ options: ['on', 'off'] as const })({
       default: 'on' as const,
@@ -135,10 +142,11 @@ EXIT CODES
     const call = {
       text: (flags.explain ? 'EXPLAIN ' : '') + (await readStatements(flags, args.statements)),
       isSql: flags.sql,
+      isFlux: flags.flux,
       database: flags.database ?? '',
       retentionPolicy: flags.rp ?? '',
       epoch: flags.epoch === 'rfc3339' || format === 'chart' ? '' : flags.epoch,
-      paramsJson: (flags.sql ? parseSqlParams : parseParams)(flags.param ?? []),
+      paramsJson: (flags.sql ? parseSqlParams : flags.flux ? parseFluxParams : parseParams)(flags.param ?? []),
       isPretty: flags.pretty,
       isStoredOnly: flags.rollups === 'off',
     }
@@ -146,7 +154,11 @@ EXIT CODES
     const limit = flags['max-rows'] === undefined ? RowLimit.none() : new RowLimit(flags['max-rows'])
     // A copy answers only when it has ended, and a client that leaves would cut it off.
     const isDefaultTimeout = metadata.flags['timeout']?.setFromDefault === true && flags.timeout === TIMEOUT_MS_DEFAULT
-    const isCopy = !flags.sql && /\binto\b/i.test(call.text)
+    const isCopy = mayCopy(call)
+    if (isCopy && flags.flux && flags['max-rows'] !== undefined) {
+      const hint = 'leave it out; |> count() after to() shortens the output'
+      throw new OperationError('--max-rows would stop to() before it has written all rows', { exit: 'usage', hint })
+    }
     const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
     const document = await withTarget({ ...flags, timeout }, (target) =>
       this.#answer(target, call, { format, path, limit, console: consoleOfProcess(flags), chart: flags }),
@@ -226,6 +238,7 @@ interface OutputFlags {
   readonly epoch: string
   readonly explain: boolean
   readonly sql: boolean
+  readonly flux: boolean
   readonly watch?: number | undefined
 }
 
@@ -241,11 +254,19 @@ function checkWatch({ watch, format, out }: OutputFlags): void {
     })
 }
 
-function checkOutput({ format, out, epoch, explain, sql }: OutputFlags, isJson: boolean): void {
+function checkOutput({ format, out, epoch, explain, sql, flux }: OutputFlags, isJson: boolean): void {
   if (sql && explain) throw new OperationError('--explain is not available with --sql', { exit: 'usage' })
-  if (sql && (format === 'line' || format === 'parquet')) {
+  if (flux && explain)
+    throw new OperationError('--explain is not available with --flux', {
+      exit: 'usage',
+      hint: 'use hyperbyte debug plan --flux',
+    })
+  if ((sql || flux) && (format === 'line' || format === 'parquet')) {
     const hint = 'use --format csv, jsonl or xlsx'
-    throw new OperationError(`--format ${format} is not available with --sql`, { exit: 'usage', hint })
+    throw new OperationError(`--format ${format} is not available with ${sql ? '--sql' : '--flux'}`, {
+      exit: 'usage',
+      hint,
+    })
   }
   if (isJson && out !== '-') {
     throw new OperationError('--json prints its document to stdout', {

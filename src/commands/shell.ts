@@ -1,4 +1,4 @@
-/** A shell for InfluxQL and SQL, like `influx`: interactive on a terminal, and for scripts with stdin or `--execute`. */
+/** A shell for InfluxQL, SQL and Flux, like `influx`: interactive on a terminal, and for scripts with stdin or `--execute`. */
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
@@ -27,7 +27,7 @@ const LOCAL_HOST = '127.0.0.1'
 export default class Shell extends BaseCommand {
   // People and scripts written for the influx shell use this command. Programs use `query --json`.
   static override enableJsonFlag = false
-  static override summary = 'Open a shell for InfluxQL and SQL'
+  static override summary = 'Open a shell for InfluxQL, SQL and Flux'
   static override description =
     `Takes the commands of the \`influx\` shell (use, insert, format, precision, …) and its flags with one dash. Type help in it to see them. Reads statements from stdin when stdin is not a terminal. On a terminal, a REPAIR first shows its preview and asks.
 
@@ -54,6 +54,7 @@ EXIT CODES
     }),
     execute: Flags.string({ char: 'e', helpValue: 'TEXT', summary: 'Run these statements and exit.' }),
     sql: Flags.boolean({ summary: 'Begin in SQL, with times as rfc3339. The command `language` switches.' }),
+    flux: Flags.boolean({ exclusive: ['sql'], summary: 'Begin in Flux, with times as rfc3339.' }),
     format: Flags.option({ options: FORMATS })({
       default: SHELL_DEFAULTS.format,
       summary: 'Output format.',
@@ -83,9 +84,9 @@ EXIT CODES
     }),
     compressed: Flags.boolean({ hidden: true, summary: 'Has no effect: gzip files are recognised by their content.' }),
     'path-prefix': Flags.string({ hidden: true, summary: 'Path after host and port.' }),
-    type: Flags.option({ options: ['influxql'] as const })({
+    type: Flags.option({ options: ['influxql', 'flux'] as const })({
       hidden: true,
-      summary: 'Accepted for scripts written for the influx shell; has no effect.',
+      summary: 'The language, for scripts written for the influx shell.',
     }),
     'as-influx': Flags.boolean({ hidden: true, summary: 'Behave as the program influx where the two differ.' }),
     version: Flags.boolean({ hidden: true, summary: 'Print the version and exit.' }),
@@ -107,17 +108,19 @@ EXIT CODES
       process.exitCode = exitCode
       return
     }
+    const language = flags.sql ? 'sql' : flags.flux ? 'flux' : (flags.type ?? 'influxql')
     const shell: OpenShell = {
       connection,
       version: this.config.version,
       repairFlags: flags,
       settings: {
         ...SHELL_DEFAULTS,
-        language: flags.sql ? 'sql' : 'influxql',
+        language,
         database: flags.database ?? '',
         retentionPolicy: flags.rp ?? '',
         format: flags.format,
-        precision: flags.sql && metadata.flags['precision']?.setFromDefault === true ? 'rfc3339' : flags.precision,
+        precision:
+          language !== 'influxql' && metadata.flags['precision']?.setFromDefault === true ? 'rfc3339' : flags.precision,
         consistency: flags.consistency,
         isPretty: flags.pretty,
         chart: { charts: flags.charts, palette: flags.palette },
@@ -143,6 +146,7 @@ interface HostFlagValues {
 
 /** Undefined when no flag names a host, so that the default holds. */
 function hostsOf({ host, 'path-prefix': prefix = '' }: HostFlagValues): readonly string[] | undefined {
-  const path = prefix.replace(/^\/*(?=.)/, '/')
+  // For Flux, users of influx give the whole route as the prefix.
+  const path = prefix.replace(/\/?api\/v2\/query$/, '').replace(/^\/*(?=.)/, '/')
   return path === '' ? host : (host ?? [LOCAL_HOST]).map((each) => each + path)
 }

@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib'
 import { ClientError } from '../client/client-error.js'
 import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
 import { parseAnswers } from '../client/codec/parse-answers.js'
+import { FLUX_DIALECT, parseFluxCsv } from '../client/codec/parse-flux-csv.js'
 import type { TaskAdmin } from '../client/documents/task-documents.js'
 import type { QueryCall, WriteCall } from '../client/http-client.js'
 import type { QueryAnswer } from '../client/query-answer.js'
@@ -17,6 +18,7 @@ import { kindOfStatementError, translateAnswer } from '../client/translate-answe
 import {
   type Engine,
   type EngineOptions,
+  loadFlux,
   openEngine,
   type PointColumns,
   type Precision,
@@ -70,7 +72,7 @@ export class DirectoryTarget implements Target {
   }
 
   query(call: QueryCall): AsyncIterable<QueryAnswer> {
-    return parseAnswers(this.#encode(call, true))
+    return call.isFlux ? parseFluxCsv(this.#encodeFlux(call), call.epoch) : parseAnswers(this.#encode(call, true))
   }
 
   async queryText(call: QueryCall): Promise<string> {
@@ -132,24 +134,29 @@ export class DirectoryTarget implements Target {
     yield decoder.decode()
   }
 
-  async *#run({
-    text,
-    isSql,
-    database,
-    retentionPolicy,
-    paramsJson,
-    isStoredOnly = false,
-    signal,
-  }: QueryCall): AsyncIterable<QueryEvent> {
-    const request = {
+  async *#encodeFlux(call: QueryCall): AsyncGenerator<string> {
+    const { paramsJson, isStoredOnly = false } = call
+    const csv = new (await loadFlux()).CsvEncoder(FLUX_DIALECT)
+    const extern = paramsJson === '' ? undefined : JSON.parse(paramsJson)
+    const decoder = new TextDecoder()
+    for await (const event of this.engine.flux.run({ extern, isStoredOnly, ...this.#requestOf(call) }))
+      for (const piece of csv.encode(event)) yield decoder.decode(piece, { stream: true })
+    for (const piece of csv.end()) yield decoder.decode(piece, { stream: true })
+  }
+
+  #requestOf({ text, signal }: QueryCall) {
+    return {
       text,
-      database,
-      retentionPolicy,
       nowNs: this.#nowNs(),
       limits: NO_LIMITS,
       authorizer: null,
       signal: signal === undefined ? this.#controller.signal : AbortSignal.any([signal, this.#controller.signal]),
     }
+  }
+
+  async *#run(call: QueryCall): AsyncIterable<QueryEvent> {
+    const { text, isSql, database, retentionPolicy, paramsJson, isStoredOnly = false } = call
+    const request = { database, retentionPolicy, ...this.#requestOf(call) }
     if (isSql !== true) {
       return yield* this.engine.query({
         params: parseBindParams(paramsJson),

@@ -54,6 +54,13 @@ function heavyWork(server: BenchServer, { workDir, repository }: Options): Recor
     (signal) =>
       Array.from({ length: CLIENT_COUNT }, () => send(server, `${path}?db=${DATABASE}`, { body, signal }))
   const influxql = (q: string) => many('/query', new URLSearchParams({ q, chunked: 'true' }))
+  const flux = (steps: string) =>
+    many(
+      '/api/v2/query',
+      JSON.stringify({
+        query: `from(bucket: "${DATABASE}") |> range(start: 0) |> filter(fn: (r) => r._measurement == "temp") |> ${steps}`,
+      }),
+    )
   const env = {
     HYPERBYTE_HOST: `http://127.0.0.1:${server.port}`,
     HYPERBYTE_USERNAME: 'admin',
@@ -67,6 +74,8 @@ function heavyWork(server: BenchServer, { workDir, repository }: Options): Recor
     'SQL groups': many('/sql', "SELECT host, date_trunc('day', time), avg(value) FROM temp GROUP BY ALL"),
     'InfluxQL percentiles': influxql('SELECT percentile(value, 95) FROM temp GROUP BY host'),
     'InfluxQL rows': influxql('SELECT * FROM temp GROUP BY *'),
+    'Flux maps': flux('map(fn: (r) => ({r with _value: r._value * 1.8 + 32.0})) |> mean()'),
+    'Flux sorts': flux('group() |> sort() |> difference() |> max()'),
     'a backup': command('backup', '--repo', join(workDir, 'neighbours-repository')),
     'an export': command('export', '--database', DATABASE, '--out', join(workDir, 'neighbours-export')),
     'first logins': (signal) =>

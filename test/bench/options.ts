@@ -22,6 +22,7 @@ const PARTS = [
   'churn',
   'tokens',
   'tenants',
+  'flux',
   'neighbours',
   'forms',
   'shapes',
@@ -120,6 +121,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          tokens (devices with a token each against one user; --scale multiplies the requests);
                          neighbours (small writes beside each kind of heavy work; --scale multiplies rows and time);
                          tenants (100 and 1000 with a rollup each, and 10,000 users; --scale multiplies them);
+                         flux (the panels of fleet and home beside our InfluxQL; --scale multiplies their days);
                          version (time of --version); backup; import; backfill;
                          archive (fleet beside backup --log, and its restore; --scale multiplies a round);
                          influx-files (backfill from InfluxDB's files; --scale multiplies the rows);

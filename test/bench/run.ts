@@ -19,6 +19,7 @@ import { measureClickHouse } from './measure-clickhouse.js'
 import { measurePanels, measureShards } from './measure-clickhouse-reads.js'
 import { measureCluster } from './measure-cluster.js'
 import { measureDisk } from './measure-disk.js'
+import { measureFlux } from './measure-flux.js'
 import { measureForms } from './measure-forms.js'
 import { measureGrowth } from './measure-growth.js'
 import { measureDamage, measureJoins } from './measure-healing.js'
@@ -201,6 +202,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('neighbours')) {
     announce('small writes beside heavy work')
     measured.neighbours = await measureNeighbours(withoutStallProbe(kinds.at(-1)!), { ...run, repository: REPOSITORY })
+  }
+  if (has('flux')) {
+    announce('panels in Flux')
+    measured.flux = await measureFlux(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('tenants')) {
     announce('many tenants')

@@ -57,7 +57,7 @@ test.each([
   ['DESCRIBE cpu', /hint: SHOW FIELD KEYS/],
   ['SELECT * FROM cpu JOIN mem', /hint: .*--sql/],
   ['UPDATE cpu SET usage = 1', /hint: REPAIR .* SET/],
-  ['from(bucket:"demo")', /hint: Flux is not supported/],
+  ['from(bucket:"demo")', /hint: for Flux, add --flux/],
   ['DELETE FROM cpu WHERE usage > 40', /::tag.*hint: REPAIR/s],
 ])('the error of %s says what to write instead', async (text, hint) => {
   const { db, run } = await serve()

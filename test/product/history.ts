@@ -84,13 +84,21 @@ export const STEP_KINDS: readonly Step['kind'][] = [
   ...(['create-view', 'drop-view', 'run-views', 'read-views', 'backup', 'export', 'backfill', 'read', 'ask'] as const),
   ...RESTORES.map((how) => `restore-${how}` as const),
   ...REPAIRS.map((action) => `repair-${action}` as const),
-  ...(['undo-repair', 'drop-repair', 'create-rollup', 'adopt-rollup', 'switch-layout', 'jump-clock'] as const),
+  ...([
+    'undo-repair',
+    'drop-repair',
+    'create-rollup',
+    'adopt-rollup',
+    'switch-layout',
+    'jump-clock',
+    'flux-to',
+  ] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
 export type Step = { readonly node?: number } & (
   | { readonly kind: 'write'; readonly write: Write }
-  | { readonly kind: 'select-into'; readonly question: Question }
+  | { readonly kind: 'select-into' | 'flux-to'; readonly question: Question }
   | ({ readonly kind: 'delete' | 'drop-series'; readonly database: DatabaseName } & Deletion)
   | { readonly kind: 'drop-measurement'; readonly measurement: string }
   | { readonly kind: 'drop-shard'; readonly policy: string; readonly time: bigint }

@@ -19,6 +19,7 @@ import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
 import { Recovery } from './steps/recover.js'
 import { dropRepair, repair, undoRepair } from './steps/repair-rows.js'
 import { adoptRollup, createRollup } from './steps/roll-up.js'
+import { askInFlux, copyWithTo } from './steps/use-flux.js'
 
 export interface Failure {
   /** The index of the step that failed. */
@@ -71,6 +72,8 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
       return await change.write(run, step.write)
     case 'select-into':
       return await change.selectInto(run, step.question)
+    case 'flux-to':
+      return await copyWithTo(run, step.question)
     case 'delete':
     case 'drop-series':
       return await change.deleteRows(run, step.kind === 'delete' ? 'DELETE' : 'DROP SERIES', step.database, step)
@@ -139,6 +142,7 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
       return await recovery.restore(step.writes[0].seed)
     case 'ask':
       await askQuestions(run, step.questions)
+      await askInFlux(run, step.questions)
       return true
     case 'read':
       await readAll(run)

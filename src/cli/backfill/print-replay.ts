@@ -83,9 +83,10 @@ function printClients({ clients }: ReplayDocument, width: number): string[] {
     [each.address, each.requests, each.queries, each.writes, each.user_agent].map(String),
   )
   const [header, ...lines] = tableLines(columns, rows).map((line) => cut(line, width))
-  const notes = shown.map(({ unsupported }) =>
-    unsupported.length === 0 ? [] : [`  uses what HyperbyteDB lacks: ${unsupported.join(', ')}`],
-  )
+  const notes = shown.map(({ unsupported, flux_queries }) => [
+    ...(unsupported.length === 0 ? [] : [`  uses what HyperbyteDB lacks: ${unsupported.join(', ')}`]),
+    ...(flux_queries === 0 ? [] : ['  uses Flux, which is not replayed: run hyperbyte flux check on its scripts']),
+  ])
   return [header, ...lines.flatMap((line, i) => [line, ...notes[i]]), ...printRest(clients.length - shown.length)]
 }
 

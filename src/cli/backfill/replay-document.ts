@@ -40,13 +40,17 @@ export function replayDocument({ workload, shapes, lineCount }: ReadLogs, replay
       .sort((a, b) => Number(b.isAccepted) - Number(a.isAccepted))
       .map(({ text, error, isAccepted }) => ({ statement: text, error, source_accepted: isAccepted })),
     clients: [...workload.clients.values()]
-      .sort((a, b) => b.unsupported.size - a.unsupported.size || b.requestCount - a.requestCount)
+      .sort(
+        (a, b) =>
+          b.unsupported.size - a.unsupported.size || b.fluxCount - a.fluxCount || b.requestCount - a.requestCount,
+      )
       .map((client) => ({
         address: client.address,
         user_agent: client.agent,
         requests: client.requestCount,
         queries: client.queryCount,
         writes: client.writeCount,
+        flux_queries: client.fluxCount,
         unsupported: [...client.unsupported],
       })),
     verdicts: Object.fromEntries(

@@ -1,7 +1,7 @@
 /** Turns the results of a query into the text of their charts, one for each statement, in the size and the colours of stdout. */
 
 import type { QueryCall } from '../../client/http-client.js'
-import type { AnswerResult, QueryAnswer } from '../../client/query-answer.js'
+import type { AnswerResult, AnswerSeries, QueryAnswer } from '../../client/query-answer.js'
 import { type Statement, splitTime } from '../../engine/index.js'
 import { chooseTheme, paintLine } from '../../tui/app/theme.js'
 import { ChartData } from '../../tui/chart/chart-data.js'
@@ -33,7 +33,7 @@ const ROWS_MAX = 36
 /** The query must ask for times as RFC 3339. Throws the error of a statement, and why rows cannot be drawn. */
 export async function readCharts(
   answers: AsyncIterable<QueryAnswer>,
-  call: Pick<QueryCall, 'text' | 'paramsJson' | 'isSql'>,
+  call: Pick<QueryCall, 'text' | 'paramsJson' | 'isSql' | 'isFlux'>,
 ): Promise<Charts> {
   const isSql = call.isSql === true
   const byStatement = new Map<AnswerResult['statement_id'], ChartData>()
@@ -43,12 +43,12 @@ export async function readCharts(
     for (const { statement_id: id, series = [], messages = [], error } of answer.results ?? []) {
       if (error !== undefined) throw failureOf(error)
       const data = byStatement.get(id) ?? byStatement.set(id, new ChartData()).get(id)!
-      for (const each of series) data.add(each, isSql)
+      for (const each of series) data.add(call.isFlux ? withoutBounds(each) : each, isSql)
       for (const { level, text } of messages) notes.add(`${level}: ${text}`)
     }
   }
   const nowMs = Date.now()
-  for (const [id, statement] of (isSql ? [] : statementsOf(call)).entries()) {
+  for (const [id, statement] of (isSql || call.isFlux ? [] : statementsOf(call)).entries()) {
     const data = byStatement.get(id)
     if (data !== undefined && endsNow(statement, nowMs)) data.endMs = Math.max(data.endMs, nowMs)
   }
@@ -61,6 +61,19 @@ export async function readCharts(
     throw new OperationError(`there is nothing to draw: the result has no ${lack}`, { exit: 'failed', hint })
   }
   return { charts, notes: [...notes] }
+}
+
+/** The bounds of a Flux table are neither its time axis nor a part of its name. Its values are named after their field. */
+function withoutBounds({ name = '', tags = {}, columns, values = [] }: AnswerSeries): AnswerSeries {
+  const { _start, _stop, _field, ...rest } = tags
+  const kept = [...columns.keys()].filter((i) => columns[i] !== '_start' && columns[i] !== '_stop')
+  const nameOf = (column: string): string => (column === '_value' ? _field : `${_field} ${column}`)
+  return {
+    name,
+    tags: rest,
+    columns: kept.map((i) => (_field ? nameOf(columns[i]) : columns[i])),
+    values: values.map((row) => kept.map((i) => row[i])),
+  }
 }
 
 /** The axis of such a statement goes on to the present, so a series that has stopped does not look alive. */

@@ -7,6 +7,7 @@ import { parseBindParams } from '../../daemon/http/parse-bind-params.js'
 import { parseQuery } from '../../engine/index.js'
 import { Terminal } from '../../tui/app/terminal.js'
 import { OperationError } from '../failure/operation-error.js'
+import { mayCopy } from '../query/may-copy.js'
 import type { ChartFlagValues } from './chart-flags.js'
 import { paintCharts, readCharts } from './paint-charts.js'
 
@@ -66,9 +67,12 @@ export async function watchCharts(
   }
 }
 
-function checkReadOnly({ text, isSql, paramsJson }: QueryCall): void {
+function checkReadOnly(call: QueryCall): void {
+  const { text, isSql, isFlux, paramsJson } = call
+  if (isFlux && mayCopy(call)) throw new OperationError('--watch repeats only scripts without to()', { exit: 'usage' })
   if (
     isSql ||
+    isFlux ||
     parseQuery(text, parseBindParams(paramsJson)).every((each) => each.kind === 'select' && each.target === null)
   )
     return

@@ -108,6 +108,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
     return 'this needs an admin: give the name of one with --username'
   if (message === NO_CLUSTER) return 'start a cluster with hyperbyte serve --cluster HOST:PORT'
   if (/^database not found: /.test(message)) return HINT_OF_MISSING_DATABASE
+  if (message.includes('could not find bucket "'))
+    return 'a bucket is DATABASE or DATABASE/POLICY; the script buckets() lists those that you may read'
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
   const ofInput = repairHint(message) ?? syntaxHint(message)
   if (ofInput !== null) return ofInput

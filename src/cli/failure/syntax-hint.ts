@@ -17,7 +17,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   [/found (join|having|union), expected ;/i, `InfluxQL has no such clause; ${OR_SQL}`],
   [/found update, expected SELECT/i, 'REPAIR changes stored values: REPAIR MEASUREMENT SET FIELD = VALUE WHERE …'],
   [/found insert, expected SELECT/i, "write points in line protocol: hyperbyte write -d DATABASE 'cpu usage=42.5'"],
-  [/found (from|import|buckets), expected SELECT/i, `Flux is not supported; write SELECT … FROM …; ${OR_SQL}`],
+  [/found (from|import|option|buckets), expected SELECT/i, 'for Flux, add --flux, or use "language flux" in the shell'],
   [
     /query: invalid duration|found (second|minute|hour|day|week|month|year)s?, expected|duration must be at least 1h/i,
     'write a duration without a space, in s, m (minutes), h, d or w: 18 months are 548d',

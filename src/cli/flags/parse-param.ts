@@ -26,6 +26,22 @@ export function parseSqlParams(params: readonly string[]): string {
   return params.length === 0 ? '' : `[${list.join(',')}]`
 }
 
+/** In Flux, each parameter becomes an option in the syntax tree `extern`. */
+export function parseFluxParams(params: readonly string[]): string {
+  const body = [...new Map(params.map(parseParam))].map(([name, json]) => ({
+    type: 'OptionStatement',
+    assignment: { type: 'VariableAssignment', id: { type: 'Identifier', name }, init: fluxLiteral(json) },
+  }))
+  return params.length === 0 ? '' : JSON.stringify({ type: 'File', body })
+}
+
+function fluxLiteral(json: string) {
+  if (/^-?\d+$/.test(json)) return { type: 'IntegerLiteral', value: json }
+  const value: unknown = JSON.parse(json)
+  if (typeof value === 'number') return { type: 'FloatLiteral', value }
+  return { type: typeof value === 'string' ? 'StringLiteral' : 'BooleanLiteral', value }
+}
+
 function parseParam(param: string): [name: string, json: string] {
   const equals = param.indexOf('=')
   if (equals < 1) {

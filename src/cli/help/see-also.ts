@@ -58,6 +58,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'debug wal': ['debug verify', 'restore'],
   doctor: ['serve', 'config check'],
   export: ['import', 'backup', ...CONNECTING],
+  'flux check': ['query', 'debug plan', 'backfill replay'],
   health: ['ping', 'debug health'],
   'help config': ['config show', 'config init', 'help errors'],
   'help errors': ['help exit-codes', 'help config'],

@@ -15,6 +15,7 @@ export function noteEmptyResults(target: QueryTarget): QueryTarget {
         if (answer.error || answer.results?.some(({ series, error }) => series?.length || error)) isEmpty = false
         yield answer
       }
+      if (isEmpty && call.isFlux) return talk.note('the script has returned no rows')
       if (!isEmpty || call.isSql || !/\b(select|show)\b/i.test(call.text)) return
       const { explainEmptyResult } = await import('./explain-empty-result.js')
       const note = await explainEmptyResult(target, call)

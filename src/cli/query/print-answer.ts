@@ -15,6 +15,7 @@ import { printGoJson } from '../shell/print-go-json.js'
 import { talk } from '../talk/talk.js'
 import type { AnswerSink } from './answer-sink.js'
 import { type AnswerFormat, countFormulas, FORMAT_SERIES, type SeriesPiece } from './format-answer.js'
+import { mayCopy } from './may-copy.js'
 import type { RowLimit } from './row-limit.js'
 
 /** `document`: prints nothing, and returns the answer with large integers as strings. */
@@ -60,15 +61,15 @@ async function printSeries(
   call: QueryCall,
   { format, sink, limit }: SeriesOutput,
 ): Promise<undefined> {
-  // Leaving early cancels the query. Later statements must run even if the reader has closed the pipe.
-  const mayHaveSeveralStatements = /;\s*\S/.test(call.text)
+  // Leaving early cancels the query. Later statements, and the writes of a script, must run even if the reader has closed the pipe.
+  const mustFinish = call.isFlux ? mayCopy(call) : /;\s*\S/.test(call.text)
   let isFirst = true
   let formulaCount = 0
   try {
     for await (const piece of readSeries(target, call, limit)) {
       const gap = isFirst || piece.isContinued || !IS_SPACED[format] ? '' : '\n'
       const isRead = await sink.write(gap + FORMAT_SERIES[format](piece))
-      if (!isRead && !mayHaveSeveralStatements) return undefined
+      if (!isRead && !mustFinish) return undefined
       if (format === 'csv') formulaCount += countFormulas(piece)
       isFirst = false
     }

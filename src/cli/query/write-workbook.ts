@@ -29,9 +29,9 @@ export async function writeWorkbook(
     if (key !== sheetKey) workbook.addSheet(heading)
     sheetKey = key
     const head = isTable ? [] : [name, ...Object.values(tags).map((value) => value || null)]
-    // In SQL any column may have times, always in UTC.
+    // In SQL and Flux any column may have times, always in UTC.
     const isTime = (value: AnswerValue, i: number): boolean =>
-      isTable ? typeof value === 'string' && value.endsWith('Z') : i === 0 && columns[0] === 'time'
+      isTable || call.isFlux ? typeof value === 'string' && value.endsWith('Z') : i === 0 && columns[0] === 'time'
     for (const row of values) {
       workbook.addRow([...head, ...row.map((value, i) => cellOf(value, isTime(value, i)))])
     }

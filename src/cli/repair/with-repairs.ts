@@ -13,7 +13,7 @@ export function withRepairs(target: QueryTarget, console: RepairConsole): QueryT
     name: target.name,
     async *query(call: QueryCall) {
       // Only such a text is worth loading the parser.
-      if (call.isSql === true || !/\brepair\b/i.test(call.text)) return yield* target.query(call)
+      if (call.isSql || call.isFlux || !/\brepair\b/i.test(call.text)) return yield* target.query(call)
       const { runRepairs } = await import('./run-repairs.js')
       yield* runRepairs(target, call, console)
     },

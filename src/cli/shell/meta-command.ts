@@ -8,7 +8,7 @@ import type { ShellFormat } from './format-results.js'
 export const PRECISIONS = ['rfc3339', 'h', 'm', 's', 'ms', 'u', 'ns'] as const
 export const FORMATS = ['json', 'csv', 'column', 'vertical', 'chart'] as const satisfies readonly ShellFormat[]
 export const CONSISTENCIES = ['any', 'one', 'quorum', 'all'] as const
-export const LANGUAGES = ['influxql', 'sql'] as const
+export const LANGUAGES = ['influxql', 'sql', 'flux'] as const
 
 export type Language = (typeof LANGUAGES)[number]
 export type Precision = (typeof PRECISIONS)[number]
@@ -48,8 +48,10 @@ export const CLEAR_HELP = `Possible commands for 'clear' are:
     clear rp
 `
 
-export function parseMetaCommand(line: string): MetaCommand {
+export function parseMetaCommand(line: string, language: Language = 'influxql'): MetaCommand {
   const text = line.trim()
+  // A variable may have the name of a command.
+  if (language === 'flux' && /^\w+\s*=/.test(text)) return parseQuery(text)
   const [, word, rest] = /^(\S*)\s*([\s\S]*)$/.exec(text)!
   const name = word.toLowerCase().replace(/;$/, '')
   const argument = withoutSemicolon(rest)

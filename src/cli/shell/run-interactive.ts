@@ -15,7 +15,7 @@ import type { Language } from './meta-command.js'
 import { PagedOutput } from './paged-output.js'
 import { Screen } from './screen.js'
 import type { ShellSession } from './shell-session.js'
-import { isComplete, joinLines } from './split-input.js'
+import { isComplete, isEndedByEmptyLine, joinLines, withoutFluxComments } from './split-input.js'
 
 export interface Terminal {
   readonly input: ReadStream
@@ -29,7 +29,7 @@ export interface TerminalPorts {
   ask(question: string, isHidden: boolean): Promise<string>
 }
 
-const PROMPTS = { influxql: '> ', sql: 'sql> ' } satisfies Record<Language, string>
+const PROMPTS = { influxql: '> ', sql: 'sql> ', flux: 'flux> ' } satisfies Record<Language, string>
 const PROMPT_OPEN = '... '
 
 export class InteractiveShell implements TerminalPorts {
@@ -167,10 +167,9 @@ export class InteractiveShell implements TerminalPorts {
       this.#isEndAsked = false
       this.#pending.push(line)
       const input = joinLines(this.#pending)
-      // An empty line runs an incomplete input, so that a user can always get out of it.
-      if (!isComplete(input, this.#language) && line.trim() !== '') continue
+      if (!isComplete(input, this.#language) && !isEndedByEmptyLine(this.#pending, this.#language)) continue
       this.#pending = []
-      this.#history.add(input)
+      this.#history.add(this.#language === 'flux' ? withoutFluxComments(input) : input)
       return input
     }
   }
@@ -223,6 +222,7 @@ export class InteractiveShell implements TerminalPorts {
   }
 
   async #complete(before: string, askNames: AskNames): Promise<[string[], string]> {
+    if (this.#language === 'flux') return [[], before]
     try {
       const after = this.#readline.line.slice(before.length)
       const { candidates, replaced } = await completeLine(joinLines([...this.#pending, before]), after, askNames)

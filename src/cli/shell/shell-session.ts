@@ -13,12 +13,13 @@ import { kindOfStatementError } from '../../client/translate-answer.js'
 import { quoteName } from '../../engine/client.js'
 import { checkPrecision } from '../check-precision.js'
 import { OperationError } from '../failure/operation-error.js'
+import { mayCopy } from '../query/may-copy.js'
 import { noteEmptyResults } from '../query/note-empty-results.js'
 import type { RepairConsole } from '../repair/repair-console.js'
 import { withRepairs } from '../repair/with-repairs.js'
 import { talk } from '../talk/talk.js'
 import { openPrinter } from './format-results.js'
-import { CLEAR_HELP, type InsertPlace, type MetaCommand, parseMetaCommand } from './meta-command.js'
+import { CLEAR_HELP, type InsertPlace, type Language, type MetaCommand, parseMetaCommand } from './meta-command.js'
 import { renderSettings, SHELL_HELP, type ShellSettings } from './shell-settings.js'
 
 export interface ShellPorts {
@@ -38,6 +39,12 @@ export interface ConnectionChange {
   readonly username?: string
   readonly password?: string
 }
+
+const USING = {
+  influxql: 'Using InfluxQL\n',
+  sql: 'Using SQL; a statement ends with a semicolon\n',
+  flux: 'Using Flux; a script ends with a semicolon or an empty line\n',
+} satisfies Record<Language, string>
 
 export class ShellSession {
   settings: ShellSettings
@@ -59,7 +66,7 @@ export class ShellSession {
 
   /** Throws the failure of the input; the session stays usable. An abort of `signal` ends the running statement. */
   async run(line: string, signal: AbortSignal): Promise<void> {
-    const command = parseMetaCommand(line)
+    const command = parseMetaCommand(line, this.settings.language)
     const startedMs = this.#ports.monotonicMs()
     await this.#perform(command, signal)
     const isTimed = command.kind === 'query' || command.kind === 'insert'
@@ -105,9 +112,7 @@ export class ShellSession {
         return
       case 'language':
         this.#change({ language: command.language })
-        return await this.#say(
-          command.language === 'sql' ? 'Using SQL; a statement ends with a semicolon\n' : 'Using InfluxQL\n',
-        )
+        return await this.#say(USING[command.language])
       case 'format':
         this.#change({ format: command.format })
         return
@@ -141,19 +146,21 @@ export class ShellSession {
 
   async #query(text: string, isVertical: boolean, signal: AbortSignal): Promise<void> {
     const { format, language, chart } = this.settings
-    if (format === 'chart' && !isVertical && /^[\s(]*(select|with|from)\b/i.test(text)) {
+    if (format === 'chart' && !isVertical && (language === 'flux' || /^[\s(]*(select|with|from)\b/i.test(text))) {
       const { paintCharts, readCharts } = await import('../chart/paint-charts.js')
       const charts = await readCharts(this.#answers(text, 'rfc3339', signal), {
         text,
         paramsJson: '',
         isSql: language === 'sql',
+        isFlux: language === 'flux',
       })
       return void (await this.#ports.write(paintCharts(charts, chart), true))
     }
     const printer = openPrinter(isVertical ? 'vertical' : format, this.settings)
+    const isCopy = language === 'flux' && mayCopy({ text, isFlux: true })
     let failure: string | undefined
     for await (const result of this.#results(text, signal)) {
-      if (!(await this.#ports.write(printer.add(result)))) return
+      if (!(await this.#ports.write(printer.add(result))) && !isCopy) return
       failure ??= result.error
     }
     await this.#ports.write(printer.end())
@@ -169,8 +176,11 @@ export class ShellSession {
 
   #answers(text: string, precision: ShellSettings['precision'], signal: AbortSignal): AsyncIterable<QueryAnswer> {
     const { database, retentionPolicy, isChunked, chunkRowCount } = this.settings
+    const isFlux = this.settings.language === 'flux'
     const call: QueryCall = {
-      text,
+      // The semicolon belongs to the shell, because Flux has none.
+      text: isFlux ? text.replace(/;$/, '') : text,
+      isFlux,
       isSql: this.settings.language === 'sql',
       database,
       retentionPolicy,
@@ -181,7 +191,7 @@ export class ShellSession {
       signal,
     }
     const { kind, name } = this.#target
-    const query = (each: QueryCall) => (isChunked ? this.#target.query(each) : this.#wholeAnswer(each))
+    const query = (each: QueryCall) => (isChunked || isFlux ? this.#target.query(each) : this.#wholeAnswer(each))
     return withRepairs(noteEmptyResults({ kind, name, query }), this.#ports.repairConsole(signal)).query(call)
   }
 

@@ -63,7 +63,7 @@ export const SHELL_HELP = `Usage:
         connect <host:port>   connects to another server
         auth                  prompts for username and password
         use <db_name>         sets current database; use <db_name>.<rp_name> the retention policy as well
-        language <name>       influxql or sql
+        language <name>       influxql, sql or flux
         insert <point>        writes a point in line protocol; insert into <rp_name> <point>
         format <format>       json, csv, column, chart or vertical; \\G after a statement prints this result vertically
         precision <format>    unit of times in results and points: rfc3339, h, m, s, ms, u or ns
@@ -91,6 +91,6 @@ export const SHELL_HELP = `Usage:
         drop repair <id>      drops a repair, and the copy for undoing it
 
         Enter runs a line. An input continues on the next line inside quotes or parentheses, or after a backslash at the
-        end of the line. An empty line ends it. In SQL, a statement continues until a semicolon or an empty line.
+        end of the line. An empty line ends it. In SQL and Flux, it continues until a semicolon or an empty line.
         Tab completes. Ctrl-C stops a running statement; a repair goes on.
 `

@@ -1,6 +1,6 @@
 /**
  * Decides where an input of the shell ends. Enter runs a line, as in the `influx` shell. The input continues on the next
- * line inside quotes or parentheses, or after a backslash at the end of the line. A statement of SQL continues until its semicolon.
+ * line inside quotes or parentheses, or after a backslash at the end of the line. SQL and Flux continue until a semicolon.
  */
 
 import { type Language, parseMetaCommand } from './meta-command.js'
@@ -9,8 +9,16 @@ export function isComplete(text: string, language: Language = 'influxql'): boole
   if (/^\s*insert\b/i.test(text)) return true
   if (text.endsWith('\\')) return false
   const { isClosed, isEnded } = scan(text, language)
-  const command = parseMetaCommand(text)
+  const command = parseMetaCommand(text, language)
   return isClosed && (language === 'influxql' || isEnded || command.kind !== 'query' || command.isVertical)
+}
+
+/** An empty line runs an incomplete input, so that a user can always get out of it. After a definition of Flux, that takes two. */
+export function isEndedByEmptyLine(lines: readonly string[], language: Language): boolean {
+  if (lines.at(-1)!.trim() !== '') return false
+  if (language !== 'flux' || !lines.at(-2)?.trim()) return true
+  const statement = lines.findLast((line) => /^\w/.test(line)) ?? lines[0]
+  return !/^\s*(import\s|option\s|\w+\s*=|\/\/)/.test(statement)
 }
 
 /** Joins the lines of one input. Removes the backslashes at the ends of lines, which only say that the input continues. */
@@ -18,8 +26,13 @@ export function joinLines(lines: readonly string[]): string {
   return lines.map((line, index) => (index < lines.length - 1 ? line.replace(/\\$/, ' ') : line)).join('\n')
 }
 
+/** The history has each input on one line, where a comment would hide the steps after it. */
+export function withoutFluxComments(text: string): string {
+  return text.replace(/("(?:[^"\\]|\\.)*"|\\.)|\/\/.*/g, '$1')
+}
+
 const COMMANDS =
-  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*language\s+(sql|influxql)\b/i
+  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*language\s+(sql|influxql|flux)\b/i
 
 const STATEMENT = /^\s*(alter|create|delete|drop|explain|grant|kill|repair|revoke|select|set|show|undo)(\s|$)/i
 /** These contain the first word of another statement. */
@@ -35,15 +48,16 @@ export function splitScript(text: string, firstLanguage: Language = 'influxql', 
   const parts: string[] = []
   let open: string[] = []
   const flush = () => {
-    const isEmpty = language === 'sql' ? scan(open.join('\n'), language).isEmpty : open.join('').trim() === ''
+    const isEmpty = language !== 'influxql' ? scan(open.join('\n'), language).isEmpty : open.join('').trim() === ''
     if (!isEmpty) parts.push(joinLines(open))
     open = []
   }
   for (const line of text.split(/\r?\n/)) {
     // In SQL a line may begin with `format(…)`, or with a column that has the name of a command.
     const before = scan(open.join('\n'), language)
-    const isWithin = !before.isClosed || (language === 'sql' && !before.isEmpty)
-    if (!isWithin && COMMANDS.test(line)) {
+    const isWithin = !before.isClosed || (language !== 'influxql' && !before.isEmpty)
+    const isFlux = language === 'flux' && parseMetaCommand(line, language).kind === 'query'
+    if (!isWithin && !isFlux && COMMANDS.test(line)) {
       flush()
       parts.push(line)
       const command = parseMetaCommand(line)
@@ -74,11 +88,11 @@ function scan(text: string, language: Language): Scanned {
   for (let i = 0; i < text.length; i++) {
     const character = text[i]
     if (quote !== '') {
-      if (character === '\\' && language === 'influxql') i++
+      if (character === '\\' && language !== 'sql') i++
       else if (character === quote) quote = ''
       continue
     }
-    if (text.startsWith('--', i)) {
+    if (text.startsWith(language === 'flux' ? '//' : '--', i)) {
       const end = text.indexOf('\n', i)
       i = end === -1 ? text.length : end
       continue
@@ -89,7 +103,8 @@ function scan(text: string, language: Language): Scanned {
       i = end + 1
       continue
     }
-    if (character === '"' || character === "'") quote = character
+    const isRegex = language === 'flux' && character === '/' && /[~:=,([]/.test(last)
+    if (character === '"' || character === "'" || isRegex) quote = character
     else if (character === '(') depth++
     else if (character === ')') depth--
     if (!/\s/.test(character)) last = character

@@ -162,6 +162,8 @@ export interface DebugLog {
 }
 
 export interface DebugPlan {
+  /** Only a Flux script has these lines. It has no `statement` and no `reads`. */
+  readonly steps?: readonly string[]
   readonly statement: unknown
   readonly text: string
   readonly reads: readonly DebugRead[] | null

@@ -13,6 +13,7 @@ import { STORE_SECTIONS } from '../../client/sections/sections.js'
 export default class DebugPlan extends BaseCommand {
   static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze SQL and times'
   static override description = `--analyze runs the SELECT and discards its rows.
+With --flux, it shows the steps of a script, and which of them are pushed down into storage. It never runs to().
 
 EXIT CODES
   0 done   1 the statement is wrong   2 no statement   4 server unreachable   5 not an admin   6 no such database
@@ -20,12 +21,14 @@ EXIT CODES
   static override examples = [
     `<%= config.bin %> <%= command.id %> -d telegraf 'SELECT mean(usage_idle) FROM cpu WHERE time > now() - 1d GROUP BY host'`,
     `<%= config.bin %> <%= command.id %> -d telegraf --analyze 'SELECT max(v) FROM m' --json`,
+    `<%= config.bin %> <%= command.id %> --flux 'from(bucket: "telegraf") |> range(start: -1h) |> last()'`,
   ]
-  static override args = { statement: Args.string({ required: true, description: 'InfluxQL.' }) }
+  static override args = { statement: Args.string({ required: true, description: 'InfluxQL, or Flux with --flux.' }) }
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
     analyze: Flags.boolean({ summary: 'Run the SELECT and show the way of each read, SQL and times.' }),
+    flux: Flags.boolean({ exclusive: ['tree'], summary: 'The statement is a Flux script.' }),
     tree: Flags.boolean({ summary: 'Print the syntax tree as well.' }),
   }
 
@@ -37,6 +40,7 @@ EXIT CODES
         db: flags.database ?? '',
         rp: flags.rp ?? '',
         analyze: String(flags.analyze),
+        ...(flags.flux && { language: 'flux' }),
       }),
     )
     if (plans.length === 0) throw new OperationError('there is no statement to plan', { exit: 'usage' })
@@ -46,7 +50,8 @@ EXIT CODES
   }
 }
 
-function renderPlan({ text, statement, reads }: Plan, isTreeShown: boolean): string {
+function renderPlan({ text, statement, reads, steps }: Plan, isTreeShown: boolean): string {
+  if (steps !== undefined) return steps.join('\n')
   const tree = isTreeShown ? [`tree\n${indent(JSON.stringify(statement, null, 2))}`] : []
   const body = reads === null ? ['no SELECT: served from metadata'] : reads.map(renderRead)
   return [text, ...tree, ...(body.length === 0 ? ['nothing to read'] : body)].join('\n')

@@ -1,4 +1,4 @@
-/** Describes how a statement would read the data. With `analyze` it also runs the statement and measures it. */
+/** Describes how a statement or a Flux script would read the data. With `analyze` it also runs and measures it. */
 
 import type {
   DebugAnalysis,
@@ -9,11 +9,14 @@ import type {
 } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, STORE_SECTIONS } from '../../client/sections/sections.js'
-import { formatTime, HyperbyteError } from '../../engine/index.js'
+import { formatTime, HyperbyteError, loadFlux, type QueryRequest } from '../../engine/index.js'
 import type { DocumentContext } from './document-context.js'
 import { toFile, toTable } from './table-documents.js'
 
+const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
+
 export async function makePlan(context: DocumentContext, params: DebugParams): Promise<DebugDocuments['plan']> {
+  if (params['language'] === 'flux') return await makeFluxPlan(context, params)
   const { engine, nowNs } = context
   const startMs = performance.now()
   const request = {
@@ -59,9 +62,7 @@ async function analyse(
   { engine, signal }: DocumentContext,
   request: AnalysedRequest,
 ): Promise<Omit<DebugAnalysis, 'planning_ms'>> {
-  const sql: DebugSql[] = []
-  const ways: DebugWay[] = []
-  const startMs = performance.now()
+  const { observers, finish } = watchReads()
   let rows = 0
   let series = 0
   let failure: string | null = null
@@ -69,14 +70,10 @@ async function analyse(
     ...request,
     params: null,
     isReadOnlyContext: true,
-    limits: { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 },
+    limits: NO_LIMITS,
     authorizer: null,
     signal,
-    onPlan: ({ table, kind, reason }) => ways.push({ measurement: table.measurement, way: kind, reason }),
-    onSql: (text) => {
-      const beganMs = performance.now()
-      return (rowCount) => sql.push({ text, rows: rowCount, ms: performance.now() - beganMs })
-    },
+    ...observers,
   })
   for await (const event of events) {
     if (event.kind === 'frame') {
@@ -84,5 +81,45 @@ async function analyse(
       if (!event.frame.isPartial) series++
     } else failure ??= event.error
   }
-  return { running_ms: performance.now() - startMs, rows, series, ways, sql, error: failure }
+  return { ...finish(), rows, series, error: failure }
+}
+
+async function makeFluxPlan(
+  { engine, nowNs, signal }: DocumentContext,
+  params: DebugParams,
+): Promise<DebugDocuments['plan']> {
+  const text = params['q'] ?? ''
+  const { compileScript } = await loadFlux()
+  const request = { text, nowNs: nowNs(), limits: NO_LIMITS, authorizer: null, signal }
+  const startMs = performance.now()
+  const plans = [{ statement: null, text, reads: null, steps: await engine.flux.explain(request) }]
+  const planningMs = performance.now() - startMs
+  if (params['analyze'] !== 'true') return { plans, analysis: null }
+  if (compileScript(text, undefined).mayWrite)
+    throw new HyperbyteError('invalid', 'only scripts without to() can be analysed')
+  const { observers, finish } = watchReads()
+  let rows = 0
+  let series = 0
+  let table: unknown = null
+  for await (const event of engine.flux.run({ ...request, ...observers })) {
+    if (event.kind !== 'chunk') continue
+    rows += event.chunk.rowCount
+    if (event.chunk.table !== table) series++
+    table = event.chunk.table
+  }
+  return { plans, analysis: { planning_ms: planningMs, ...finish(), rows, series, error: null } }
+}
+
+function watchReads() {
+  const sql: DebugSql[] = []
+  const ways: DebugWay[] = []
+  const startMs = performance.now()
+  const observers: Pick<QueryRequest, 'onPlan' | 'onSql'> = {
+    onPlan: ({ table, kind, reason }) => ways.push({ measurement: table.measurement, way: kind, reason }),
+    onSql: (text) => {
+      const beganMs = performance.now()
+      return (rowCount) => sql.push({ text, rows: rowCount, ms: performance.now() - beganMs })
+    },
+  }
+  return { observers, finish: () => ({ running_ms: performance.now() - startMs, ways, sql }) }
 }

@@ -13,6 +13,8 @@ export interface Client {
   requestCount: number
   queryCount: number
   writeCount: number
+  /** The log lacks their scripts, so they cannot be replayed. */
+  fluxCount: number
   /** The features that the client uses, and that HyperbyteDB lacks. */
   readonly unsupported: Set<string>
 }
@@ -64,7 +66,7 @@ export class Workload {
     client.requestCount++
     if (path.endsWith('/write')) client.writeCount++
     if (path.endsWith('/query') || path.endsWith('/read')) client.queryCount++
-    if (path === '/api/v2/query') client.unsupported.add('Flux')
+    if (path === '/api/v2/query') client.fluxCount++
     if (request.database === '_internal') client.unsupported.add('_internal')
     if (path !== '/query') return
     if (status === 401 || status === 403) this.unusable.denied++
@@ -129,7 +131,15 @@ export class Workload {
     const key = this.clients.has(own) || this.clients.size < CLIENT_COUNT_MAX ? own : '["(others)","-"]'
     if (!this.clients.has(key)) {
       const [address, agent] = JSON.parse(key)
-      this.clients.set(key, { address, agent, requestCount: 0, queryCount: 0, writeCount: 0, unsupported: new Set() })
+      this.clients.set(key, {
+        address,
+        agent,
+        requestCount: 0,
+        queryCount: 0,
+        writeCount: 0,
+        fluxCount: 0,
+        unsupported: new Set(),
+      })
     }
     return this.clients.get(key)!
   }

@@ -8,6 +8,7 @@ import type { ClickHouseResult } from '../measure-clickhouse.js'
 import type { PanelCost, ShardCost } from '../measure-clickhouse-reads.js'
 import type { ClusterResult } from '../measure-cluster.js'
 import type { DiskResult } from '../measure-disk.js'
+import type { FluxResult } from '../measure-flux.js'
 import type { FormResult } from '../measure-forms.js'
 import type { GrowthResult } from '../measure-growth.js'
 import type { DamageResult, JoinResult } from '../measure-healing.js'
@@ -39,6 +40,7 @@ import type { ViewsResult } from '../measure-views.js'
 import { archiveRows } from './archive-rows.js'
 import { clickhouseReadRows, clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
+import { fluxRows } from './flux-rows.js'
 import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
 import { historyRows, loadRows, memoryRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
@@ -82,6 +84,7 @@ export type Measurements = {
   growth?: GrowthResult[]
   tokens?: TokensResult
   neighbours?: NeighbourResult[]
+  flux?: FluxResult[]
   tenants?: TenantsResult
   churn?: ChurnResult
   shapes?: ShapeResult[]
@@ -128,6 +131,7 @@ export function renderReport(measured: Measurements): string {
     ...growthRows(measured.growth),
     ...tokenRows(measured.tokens),
     ...neighbourRows(measured.neighbours),
+    ...fluxRows(measured.flux),
     ...tenantRows(measured.tenants),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),

@@ -71,6 +71,6 @@ describe('programs that read it', () => {
       env: { ...process.env, MANWIDTH: '200', LC_ALL: 'C.UTF-8', MANPAGER: 'cat' },
     })
     expect(stdout).toContain(`$ hyperbyte query -d telegraf -e 'SELECT * FROM cpu WHERE host = $host'`)
-    expect(stdout).toMatch(/^NAME\n +hyperbyte-query - run InfluxQL statements, or SQL$/m)
+    expect(stdout).toMatch(/^NAME\n +hyperbyte-query - run InfluxQL, SQL or Flux$/m)
   })
 })

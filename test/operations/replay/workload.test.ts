@@ -57,7 +57,7 @@ test('names a client that uses Flux or _internal', () => {
   expect(read(lines)).toMatchObject({
     shapes: 0,
     skipped: { server: 2 },
-    clients: [{ unsupported: ['Flux', '_internal'] }],
+    clients: [{ flux_queries: 1, unsupported: ['_internal'] }],
   })
 })
 

@@ -48,6 +48,7 @@ export function generateHistory(seed: number, roundCount: number): History {
   const rollupDice = new Dice(seed)
   const shapeDice = new Dice(seed)
   const clockDice = new Dice(seed)
+  const fluxDice = new Dice(seed)
   const hasRollup = seed % 2 === 1
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
@@ -72,6 +73,7 @@ export function generateHistory(seed: number, roundCount: number): History {
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
     if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.choice(REPAIRS)))
+    if ((seed + round) % 2 === 0) steps.push({ kind: 'flux-to', question: generateCopy(fluxDice) })
     if ((seed + round) % 3 === 1) steps.push({ kind: 'restore-at', writes: [write(new Dice(seed + round))] })
     const isArchived = steps.slice(roundStart).some(({ kind }) => kind === 'restore-at')
     if (isArchived)

@@ -1,0 +1,105 @@
+/** Flux as a reader and as a writer. InfluxDB's JavaScript client parses the responses. */
+
+import { InfluxDB } from '@influxdata/influxdb-client'
+import { type Answer, post } from '../client.js'
+import { FIELDS } from '../generate/names.js'
+import { answerFluxCall, answerFluxPoints, FLUX_FUNCTIONS, fluxSource } from '../model/answer-flux.js'
+import type { Check } from '../model/answer-sql.js'
+import type { Database } from '../model/database.js'
+import { afterSeam } from '../model/fit-to-rollup.js'
+import { fieldsOf, type Question } from '../model/question.js'
+import { titleOf, type Value } from '../model/values.js'
+import type { Run } from '../run.js'
+import { compare } from './read-rows.js'
+
+const CALL_COUNT = 4
+
+export async function askInFlux(run: Run, wishes: readonly Question[]): Promise<void> {
+  if (run.isInfluxd) return
+  const { tables, rollup } = run.model.db
+  const questions = wishes.flatMap((wish) => afterSeam(wish, rollup))
+  const fieldOf = ({ where, calls }: Question): string => fieldsOf(where)[0] ?? calls[0]?.field ?? 'f'
+  const checks = [
+    ...questions.slice(0, 2).flatMap((question) => answerFluxPoints(question, fieldOf(question), tables)),
+    ...questions
+      .filter(({ calls }) => FLUX_FUNCTIONS.includes(calls[0]?.name))
+      .slice(0, CALL_COUNT)
+      .flatMap((question) => answerFluxCall(question, tables)),
+    ...totalsAcrossSeam(run.model.db),
+  ]
+  for (const url of run.site.urls) for (const check of checks) compare(check, await askFlux(url, check.text))
+}
+
+/** Only a pushed function can read a rollup. */
+function totalsAcrossSeam({ rollup, tablesWithPast }: Database): Check[] {
+  if (rollup === null || rollup.isTypeOpen('f')) return []
+  const all = { policy: 'autogen', measurements: null, columns: [], groupBy: '*' } as const
+  return ['count', 'mean'].flatMap((name) =>
+    answerFluxCall({ ...all, calls: [{ name, field: 'f' }] }, tablesWithPast).slice(0, 1),
+  )
+}
+
+/** Copies each field that the policy `side` accepts. */
+export async function copyWithTo(run: Run, wish: Question): Promise<boolean> {
+  const { db } = run.model
+  const [question] = afterSeam(wish, db.rollup)
+  if (run.isInfluxd || question === undefined) return false
+  let hasCopied = false
+  for (const field of Object.keys(FIELDS)) {
+    const { text, samples = [] } = fluxSource(question, field, db.tables) ?? {}
+    const points = samples.map(({ measurement, tags, time, value, type }) => {
+      const point = { tags, time, fields: { [field]: value }, types: { [field]: type } }
+      return [{ policy: 'side', name: measurement }, point] as const
+    })
+    if (points.length === 0 || !db.writeAll(points)) continue
+    const script = `${text} |> to(bucket: "db/side") |> count()`
+    run.transcript.push(`flux> ${script}`)
+    await askFlux(run.url, script)
+    hasCopied = true
+  }
+  return hasCopied
+}
+
+const READERS: Record<string, (text: string) => Value> = {
+  boolean: (text) => text === 'true',
+  long: BigInt,
+  unsignedLong: BigInt,
+  double: Number,
+  // As in InfluxDB, a line break within a string is written as CRLF.
+  string: (text) => text.replaceAll('\r\n', '\n'),
+  'dateTime:RFC3339': (text) => {
+    const [seconds, fraction = ''] = text.slice(0, -1).split('.')
+    return BigInt(Date.parse(`${seconds}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
+  },
+}
+
+/** A row has the columns outside the group key. */
+async function askFlux(url: string, query: string): Promise<Answer> {
+  const body = JSON.stringify({ query, dialect: { annotations: ['datatype', 'group', 'default'] } })
+  const bytes = await post(`${url}/api/v2/query`, body).catch((error) => {
+    throw new Error(`${query}\nfails: ${error.message}`)
+  })
+  const response = new InfluxDB({ url }).processCSVResponse(
+    (consumer) => {
+      consumer.next(bytes)
+      consumer.complete()
+    },
+    async function* () {
+      yield bytes
+    },
+  )
+  const answer: Answer = new Map()
+  await response.collectRows((cells, { columns }) => {
+    if (columns[0].label === 'error') throw new Error(`${query}\nfails: ${cells[0]}`)
+    const [key, row]: Record<string, Value>[] = [{}, {}]
+    for (const { label, index, group, dataType } of columns.slice(2)) {
+      if (group) key[label] = cells[index]
+      else if (cells[index] !== '') row[label] = READERS[dataType](cells[index])
+    }
+    const { _start, _stop, _field, _measurement, ...tags } = key as Record<string, string>
+    const title = titleOf(_measurement, tags)
+    if (!answer.has(title)) answer.set(title, [])
+    answer.get(title)!.push(row)
+  })
+  return answer
+}
