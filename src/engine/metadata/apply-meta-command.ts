@@ -113,8 +113,11 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'create-task':
     case 'change-task':
     case 'drop-task':
-    case 'run-task':
-      return withTaskCommand(state, command)
+    case 'run-task': {
+      const { tasks: before = [], ...rest } = state
+      const tasks = withTaskCommand(before, command)
+      return tasks.length === 0 ? rest : { tasks, ...rest }
+    }
     case 'create-continuous-query':
     case 'drop-continuous-query':
     case 'run-continuous-query':

@@ -2,7 +2,6 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { earlier } from '../domain/time-range.js'
-import type { MetaState } from './meta-state.js'
 
 /** From this level on, nodes know tasks. */
 export const TASKS_LEVEL = 9
@@ -83,7 +82,7 @@ export type TaskCommand = { readonly id: string } & (
 )
 
 /** Throws `conflict` or `invalid`. A command for a task that is gone changes nothing. */
-export function withTaskCommand({ tasks = [], ...state }: MetaState, command: TaskCommand): MetaState {
+export function withTaskCommand(tasks: readonly Task[], command: TaskCommand): readonly Task[] {
   const after =
     command.kind === 'create-task'
       ? [...tasks, newTask(tasks, command)]
@@ -94,7 +93,7 @@ export function withTaskCommand({ tasks = [], ...state }: MetaState, command: Ta
       'invalid',
       `there can be at most ${TASK_COUNT_MAX} tasks, and 4 MiB of them: delete unused ones`,
     )
-  return after.length === 0 ? state : { ...state, tasks: after }
+  return after
 }
 
 function newTask(tasks: readonly Task[], { id, definition, completedNs }: TaskCommand & { kind: 'create-task' }): Task {

@@ -8,7 +8,7 @@ export function fluxRequestOf(text: string, more: Partial<FluxRequest> = {}): Fl
   return { ...queryRequestOf(text, ''), authorizer: null, ...more }
 }
 
-/** One line `KEY | ROW; ROW` for each table, sorted. It has no nulls and no bounds, and floats have ten digits. */
+/** One line `KEY | ROW; ROW` for each table, sorted. As in CSV, a null equals an empty string. Both are left out, like the bounds. */
 export async function askFlux(engine: Engine, text: string, more: Partial<FluxRequest> = {}): Promise<string[]> {
   const tables = new Map<object, { key: string; rows: string[] }>()
   for await (const event of engine.flux.run(fluxRequestOf(text, more))) {
@@ -17,7 +17,7 @@ export async function askFlux(engine: Engine, text: string, more: Partial<FluxRe
     const print = (cells: readonly unknown[]): string =>
       table.schema
         .flatMap(({ name, type }, i) => {
-          if (cells[i] === null || name === '_start' || name === '_stop') return []
+          if ((cells[i] ?? '') === '' || name === '_start' || name === '_stop') return []
           const value = type === 'float' ? Number((cells[i] as number).toPrecision(10)) : cells[i]
           return `${name}=${value}${{ integer: 'i', unsigned: 'u' }[type as string] ?? ''}`
         })

@@ -18,7 +18,7 @@ const LINES = Array.from({ length: 330 }, (_, i) => {
     `s="t${i % 3}"`,
     `b=${i % 3 === 0}`,
   ]
-  const sparse = fields.filter((_field, n) => (i + n) % (n + 3) !== 0 && !(n === 1 && i % 5 === 2))
+  const sparse = fields.filter((_field, n) => (i + 2 * n) % (n + 3) !== n % 2 && !(n === 1 && i % 5 === 2))
   return `${SERIES[i % 5]} ${sparse.join(',')} ${START_S + i * 1300}000000000`
 }).join('\n')
 
