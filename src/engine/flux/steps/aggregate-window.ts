@@ -3,7 +3,7 @@
  * add one plain aggregate, storage is offered the whole. If it declines, one step keeps a reducer for each window, and holds no rows.
  */
 
-import { isInside, type TimeRange } from '../../domain/time-range.js'
+import { intersects, type TimeRange } from '../../domain/time-range.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { pieceRows } from '../../domain/work/steps.js'
 import { builtin, composed, evaluateText, streamValue } from '../declare/functions.js'
@@ -20,7 +20,6 @@ import { chunkOf } from '../tables/chunks.js'
 import { boundHeadings, dataHeading, isInKey, requireColumn, withHeadings } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
 import { bindReduction } from './aggregates.js'
-import { keepTimes } from './times.js'
 import { cutWindow, planWindows, WINDOW_SHAPE, windowRuns, windowStep } from './window.js'
 
 interface Plan {
@@ -45,8 +44,6 @@ const MERGE_WINDOWS = `(if createEmpty then tables |> table.fill() else tables)
   |> duplicate(column: timeSrc, as: timeDst)
   |> window(every: inf, timeColumn: timeDst)`
 
-/** With these functions, Flux ignores rows outside the bounds. With the others, it puts them into their windows. */
-const BOUNDED_FUNCTIONS: readonly unknown[] = ['count', 'sum', 'mean']
 const REDUCER_BYTES = 600
 
 export const WINDOW_AGGREGATES = {
@@ -69,13 +66,13 @@ export const WINDOW_AGGREGATES = {
       if (
         reduction !== undefined &&
         windows !== null &&
-        !input.mixesBounds &&
+        (isSumLike(reduction) || (!input.mixesBounds && isTiling(windows))) &&
         timeDst === '_time' &&
         (timeSrc === '_start' || timeSrc === '_stop')
       ) {
         const plan: Plan = { windows, bounds, createEmpty, reduction, timeSource: timeSrc }
-        const start = merging(reduceWindows(plan), (table) => isInKey(table, '_time'))
-        return streamValue(evaluation.addStep([input], { start, offer: offerOf(plan) }))
+        const start = merging(reduceWindows(plan), (table) => input.mixesBounds || isInKey(table, '_time'))
+        return streamValue(evaluation.addStep([input], { start, offer: offerOf(plan), mixesBounds: false }))
       }
       const variables = {
         tables: applied,
@@ -93,10 +90,22 @@ export const WINDOW_AGGREGATES = {
   ),
 }
 
+/**
+ * Flux has a step of its own for these functions, and it differs at the edges. It ignores the values outside the bounds, keeps empty
+ * tables, and never merges windows.
+ */
+function isSumLike({ pushed }: Reduction): boolean {
+  return pushed === 'count' || pushed === 'sum' || pushed === 'mean'
+}
+
+function isTiling({ shape: { every, period } }: Windows): boolean {
+  return every.ns === period.ns && every.months === period.months
+}
+
 function offerOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowAggregate | null {
-  const { every, period, offset, location } = windows.shape
+  const { every, offset, location } = windows.shape
   if (reduction.pushed === null || reduction.column !== '_value') return null
-  if (every.ns !== period.ns || every.months !== period.months || offset.months !== 0) return null
+  if (!isTiling(windows) || offset.months !== 0) return null
   return {
     kind: 'window',
     function: reduction.pushed,
@@ -124,12 +133,10 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
       return reducers.set(index, create()).get(index)!
     }
     return {
-      *add(whole) {
-        const chunk = BOUNDED_FUNCTIONS.includes(reduction.pushed)
-          ? keepTimes(whole, timeIndex, (timeNs) => isInside(bounds, timeNs))
-          : whole
-        for (const { index, from, to } of windowRuns(chunk, timeIndex, windows)) {
-          reducerAt(index).add(chunk, from, to)
+      *add(chunk) {
+        for (const { index, from, to, isInBounds } of windowRuns(chunk, timeIndex, windows, bounds)) {
+          if (isInBounds || !isSumLike(reduction)) reducerAt(index).add(chunk, from, to)
+          else if (intersects(windows.at(index), bounds)) reducerAt(index)
           yield null
         }
       },
@@ -145,7 +152,7 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
             )
           yield rows.length >= pieceRows(places.length) ? chunkOf(output, rows.splice(0)) : null
         }
-        if (rows.length > 0) yield chunkOf(output, rows)
+        if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)
       },
     }
   })

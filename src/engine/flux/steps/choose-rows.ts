@@ -87,12 +87,12 @@ export const ROW_CHOICES = {
   top: composed(
     'The `n` greatest rows.',
     { tables, n: count, columns },
-    'tables |> sort(columns: columns, desc: true) |> limit(n: n)',
+    'tables |> sort(columns: columns, desc: true) |> limit(n: n) |> filter(fn: (r) => true)',
   ),
   bottom: composed(
     'The `n` least rows.',
     { tables, n: count, columns },
-    'tables |> sort(columns: columns) |> limit(n: n)',
+    'tables |> sort(columns: columns) |> limit(n: n) |> filter(fn: (r) => true)',
   ),
   highestMax: ranking('top', 'max'),
   highestAverage: ranking('top', 'mean'),

@@ -1,7 +1,6 @@
-/** `holtWinters`, with the model and the search of InfluxQL. Each time is rounded to the interval, and the first value there counts. */
+/** `holtWinters`, with the model of InfluxQL. Each time is rounded to the interval, and the first value there counts. */
 
 import { floorToInterval } from '../../domain/time-range.js'
-import { forecast } from '../../query/operators/forecast/holt-winters.js'
 import { step } from '../declare/functions.js'
 import { column, count, flag, length, or, timeColumn } from '../declare/parameters.js'
 import { requireWithin } from '../limits.js'
@@ -12,6 +11,7 @@ import { cellAt, chunkOf } from '../tables/chunks.js'
 import { dataHeading, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { clampTime } from '../time/calendar.js'
 import { isYieldDue } from '../work.js'
+import { fitForecast } from './fit-forecast.js'
 import { eachValue } from './reducers.js'
 
 const PARAMETERS = {
@@ -57,8 +57,7 @@ export const holtWinters = step('Forecasts `n` values.', PARAMETERS, (args) =>
       *end() {
         if (values.length < Math.max(2, season) || n === 0) return yield chunkOf(output, [])
         memory.take(48 * (values.length + n) + 8 * (season + 6) ** 2)
-        const fitted = yield* forecast({ values: Float64Array.from(values), pointCount: n, season })
-        const error = values.reduce((sum, value, i) => (Number.isNaN(value) ? sum : sum + (fitted[i] - value) ** 2), 0)
+        const { fitted, error } = yield* fitForecast({ values: Float64Array.from(values), pointCount: n, season })
         const startNs = withFit ? firstNs : lastNs + interval
         const rows: Cell[][] = []
         for (const [i, value] of fitted.subarray(withFit ? 0 : values.length).entries()) {

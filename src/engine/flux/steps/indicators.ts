@@ -95,13 +95,16 @@ function slidingSum(n: number, memory: MemoryShare): (value: number) => number {
 function movingAverage(n: number, memory: MemoryShare): Indicator {
   const [sumWith, countWith] = [slidingSum(n, memory), slidingSum(n, memory)]
   let rowCount = 0
+  let mean: number | null = null
   return {
     next(value) {
       const sum = sumWith(value ?? 0)
       const count = countWith(value === null ? 0 : 1)
-      if (++rowCount < n) return undefined
-      return count === 0 ? null : sum / count
+      mean = count === 0 ? null : sum / count
+      return ++rowCount < n ? undefined : mean
     },
+    // In Flux, a table that lacks exactly one row stays empty.
+    rest: () => (rowCount < n - 1 ? mean : undefined),
   }
 }
 

@@ -40,19 +40,20 @@ export const TIMES = {
     ({ start, stop }, _, input) => {
       if (start >= stop) fail('cannot query an empty range')
       const range = { startNs: start, endNs: stop }
+      const bounds = overlap(input.bounds ?? range, range)
       const cut = perChunk((table) => {
         const index = requireColumn(table, '_time', ['time'])
-        const output = withRange(table, range)
+        const output = withRange(table, bounds)
         return (chunk) =>
           conform(
-            keepTimes(chunk, index, (timeNs) => isInside(range, timeNs)),
+            keepTimes(chunk, index, (timeNs) => isInside(bounds, timeNs)),
             output,
           )
       })
       return {
         start: input.mixesBounds ? merging(cut) : cut,
         offer: { kind: 'range', range },
-        bounds: overlap(input.bounds ?? range, range),
+        bounds,
       }
     },
   ),
@@ -118,20 +119,20 @@ export const alignTime = step(
     }),
 )
 
-export function keepTimes(chunk: Chunk, index: number, isKept: (timeNs: bigint) => boolean): Chunk {
+function keepTimes(chunk: Chunk, index: number, isKept: (timeNs: bigint) => boolean): Chunk {
   return keepRows(chunk, (row) => {
     const cell = cellAt(chunk, index, row)
     return cell !== null && isKept(cell as bigint)
   })
 }
 
-/** Narrows the bounds in the key. Missing bounds become the first columns. */
+/** Narrows the bounds if the key has both. Missing bounds become the first columns. */
 function withRange(table: Table, range: TimeRange): Table {
   const own = (name: string) =>
     isInKey(table, name) ? (table.key[requireColumn(table, name, ['time'])] as bigint | null) : null
-  const bounds = boundHeadings(
-    overlap({ startNs: own('_start') ?? range.startNs, endNs: own('_stop') ?? range.endNs }, range),
-  )
+  const [startNs, endNs] = [own('_start'), own('_stop')]
+  const present = { startNs: startNs ?? range.startNs, endNs: endNs ?? range.endNs }
+  const bounds = boundHeadings(startNs === null || endNs === null ? present : overlap(present, range))
   return withHeadings(tableOf([...bounds.filter(({ name }) => indexOf(table, name) < 0), ...headingsOf(table)]), bounds)
 }
 

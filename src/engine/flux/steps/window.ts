@@ -12,7 +12,7 @@ import type { Chunk } from '../table.js'
 import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
 import { boundHeadings, requireColumn, withHeadings } from '../tables/schemas.js'
 import { approximateNs, INT64_MAX } from '../time/duration.js'
-import { type Cover, type WindowShape, Windows } from '../time/windows.js'
+import { type WindowShape, Windows } from '../time/windows.js'
 
 export interface Windowing {
   /** Null for `every: inf`, which is one window. */
@@ -70,7 +70,7 @@ export function windowStep({ windows, bounds, createEmpty }: Windowing, columns 
         if (windows === null) {
           if (chunk.rowCount > 0 || createEmpty) yield conform(chunk, tableFor(bounds))
         } else {
-          for (const { index, from, to } of windowRuns(chunk, timeIndex, windows))
+          for (const { index, from, to } of windowRuns(chunk, timeIndex, windows, bounds))
             yield conform(sliceChunk(chunk, from, to), tableFor(windows.at(index)))
         }
       },
@@ -92,17 +92,19 @@ export function* windowRuns(
   chunk: Chunk,
   timeIndex: number,
   windows: Windows,
-): Generator<{ index: bigint; from: number; to: number }> {
+  bounds: TimeRange,
+): Generator<{ index: bigint; isInBounds: boolean; from: number; to: number }> {
   for (let from = 0, to = 1; from < chunk.rowCount; from = to++) {
     const timeNs = cellAt(chunk, timeIndex, from) as bigint | null
     if (timeNs === null) continue
     const cover = windows.cover(timeNs)
-    to = endOfRun(chunk, timeIndex, to, cover)
-    for (let index = cover.first; index < cover.end; index++) yield { index, from, to }
+    const isInBounds = isInside(bounds, timeNs)
+    if (isInBounds) to = endOfRun(chunk, timeIndex, to, intersection(cover, bounds))
+    for (let index = cover.first; index < cover.end; index++) yield { index, isInBounds, from, to }
   }
 }
 
-function endOfRun(chunk: Chunk, timeIndex: number, row: number, cover: Cover): number {
+function endOfRun(chunk: Chunk, timeIndex: number, row: number, cover: TimeRange): number {
   while (row < chunk.rowCount && isInside(cover, (cellAt(chunk, timeIndex, row) as bigint | null) ?? cover.endNs)) row++
   return row
 }

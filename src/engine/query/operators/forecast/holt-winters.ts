@@ -36,14 +36,14 @@ export function* forecast({ values, pointCount, season }: ForecastRequest): Step
   return model.smooth(best!, pointCount)
 }
 
-function* startWeights(): Generator<readonly number[]> {
+export function* startWeights(): Generator<readonly number[]> {
   for (const level of WEIGHT_STARTS)
     for (const trend of WEIGHT_STARTS)
       for (const season of WEIGHT_STARTS) for (const damping of WEIGHT_STARTS) yield [level, trend, season, damping]
 }
 
 /** The level, trend and seasonal factors at the start of the search. */
-function startState(values: Float64Array, season: number): readonly number[] {
+export function startState(values: Float64Array, season: number): readonly number[] {
   if (season === 0) return unseasonedStart(values)
   const level = meanOfSeason(values, season)
   const factors = Array.from(values.subarray(0, season), (value) => (Number.isNaN(value) ? 0 : value / level))
