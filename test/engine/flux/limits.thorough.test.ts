@@ -32,7 +32,9 @@ test.each([
     'computed string',
   ],
   ['records', doubling('{}', '{a: #, b: #}'), 'values in an array'],
-  ['arrays', doubling('[1]', 'array.concat(arr: #, v: #)'), 'more memory'],
+  ['arrays', doubling('[1]', 'array.concat(arr: #, v: #)'), 'values in an array'],
+  ['parameters', `(${Array.from({ length: 101 }, (_, i) => `p${i}`)}) => 1`, 'parameters of a function'],
+  ['a search', 'a = strings.repeat(v: "a", i: 20000) strings.containsStr(v: a + a, substr: a)', 'searched string'],
   ['bins', 'linearBins(start: 0.0, width: 1.0, count: 9999999999)', 'values in an array'],
   [
     'a long string in each row',

@@ -102,6 +102,7 @@ export function arrayOf(raw: readonly Value[]): Value {
 }
 
 export function stringsOf(texts: readonly string[]): Value {
+  requireWithin('elements', texts.length)
   return arrayOf(texts.map((raw) => ({ type: 'string', raw })))
 }
 

@@ -29,7 +29,7 @@ const trimming = (sides: Sides) =>
   )
 const finding = (method: 'indexOf' | 'lastIndexOf') =>
   pure('The byte offset of a substring, or -1.', { v, substr }, 'integer', ({ v, substr }) =>
-    BigInt(Buffer.from(v)[method](substr)),
+    BigInt(Buffer.from(searchable(v, substr))[method](substr)),
   )
 const findingAny = (method: 'findIndex' | 'findLastIndex') =>
   pure('The byte offset of one of the characters, or -1.', { v, chars: characters }, 'integer', ({ v, chars }) => {
@@ -59,7 +59,9 @@ export const STRINGS = {
   ),
   hasPrefix: pure('Tests the start.', { v, prefix }, 'boolean', ({ v, prefix }) => v.startsWith(prefix)),
   hasSuffix: pure('Tests the end.', { v, suffix }, 'boolean', ({ v, suffix }) => v.endsWith(suffix)),
-  containsStr: pure('Whether the substring occurs.', { v, substr }, 'boolean', ({ v, substr }) => v.includes(substr)),
+  containsStr: pure('Whether the substring occurs.', { v, substr }, 'boolean', ({ v, substr }) =>
+    searchable(v, substr).includes(substr),
+  ),
   containsAny: pure('Whether one of the characters occurs.', { v, chars: characters }, 'boolean', ({ v, chars }) =>
     [...v].some((each) => chars.has(each)),
   ),
@@ -109,10 +111,15 @@ export const STRINGS = {
 
 function changeCase(text: string, change: (text: string) => string): string {
   if (!NON_ASCII.test(text)) return change(text)
-  return Array.from(text, (each) => {
-    const changed = change(each)
-    return changed.length === each.length ? changed : each
-  }).join('')
+  const changes = new Map<string, string>()
+  for (const each of new Set(text)) if (change(each).length === each.length) changes.set(each, change(each))
+  return [...text].map((each) => changes.get(each) ?? each).join('')
+}
+
+/** Returns the text. V8's search for a long substring can take the product of both lengths. */
+function searchable(text: string, substring: string): string {
+  requireWithin('search', (text.length - substring.length) * substring.length)
+  return text
 }
 
 function trim(text: string, isCut: (character: string) => boolean, sides: Sides): string {
@@ -125,7 +132,7 @@ function trim(text: string, isCut: (character: string) => boolean, sides: Sides)
 
 /** The parts around the separators. The empty one occurs before and after each character. */
 function around(text: string, separator: string): string[] {
-  return separator === '' ? ['', ...text, ''] : text.split(separator)
+  return separator === '' ? ['', ...text, ''] : searchable(text, separator).split(separator)
 }
 
 /** Joins the surplus parts again. A negative count means all. */
@@ -135,7 +142,11 @@ function atMost(parts: string[], partCount: number, separator: string): string[]
 }
 
 function split(text: string, separator: string, partCount: number, ending: string) {
-  const parts = atMost(separator === '' ? [...text] : text.split(separator), partCount, separator)
+  const parts = atMost(
+    separator === '' ? [...text] : searchable(text, separator).split(separator),
+    partCount,
+    separator,
+  )
   return stringsOf(parts.map((part, i) => (i < parts.length - 1 ? part + ending : part)))
 }
 

@@ -106,6 +106,7 @@ class Checker {
   }
 
   #function({ parameters, body, result }: NodeOf<'function'>, outer: Scope<Known>): Known {
+    requireWithin('parameters', parameters.size)
     const declared = new Scope(outer)
     for (const [name, { fallback }] of parameters) {
       if (fallback !== null) this.#expression(fallback, outer)
