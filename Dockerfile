@@ -18,7 +18,7 @@ COPY --from=build /opt/hyperbyte/bin /opt/hyperbyte/bin
 COPY --from=build /opt/hyperbyte/bundle /opt/hyperbyte/bundle
 COPY --from=build /opt/hyperbyte/node_modules /opt/hyperbyte/node_modules
 
-# Replaces the image influxdb:1.8; see docs/start/migrating.md.
+# Replaces the images influxdb:1.8 and influxdb:2; see docs/start/influxdb-image.md and influxdb-2.md.
 FROM program AS influxdb
 # Health checks of existing compose files call curl, wget or influx.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget \
@@ -33,6 +33,7 @@ COPY deploy/influxdb/entrypoint.sh deploy/influxdb/init-influxdb.sh /
 ENV NODE_ENV=production \
   HYPERBYTE_FROM_INFLUXDB=/var/lib/influxdb \
   HYPERBYTE_DATA_DIR=/var/lib/influxdb/hyperbyte
+# /var/lib/influxdb2 must not exist here: the entry moves to that folder if a user has mounted it.
 VOLUME /var/lib/influxdb
 EXPOSE 8086
 ENTRYPOINT ["tini", "-s", "--", "node", "/opt/hyperbyte/bin/influxdb-image.js"]

@@ -1,7 +1,7 @@
 /** For commands that were given InfluxDB's own files: prints the command that reads them. */
 
 import { resolve } from 'node:path'
-import { HINT_OF_VERSION_2, hasAllParts, influxFilesAround } from '../operations/influx-files/recognise-influx-files.js'
+import { hasAllParts, influxFilesAround } from '../operations/influx-files/recognise-influx-files.js'
 import type { ExitName } from './failure/exit-codes.js'
 import { OperationError } from './failure/operation-error.js'
 import { connectionFlagsOf, resumeCommand } from './resume-command.js'
@@ -16,7 +16,7 @@ const CONTENTS = {
 export function refuseInfluxFiles(path: string, exit: ExitName = 'usage'): void {
   const found = influxFilesAround(path)
   if (found === null) return
-  const hint = found.kind === '2.x' ? HINT_OF_VERSION_2 : backfillCommand(found.path, path, process.argv.slice(2))
+  const hint = backfillCommand(found.path, path, process.argv.slice(2))
   const parts = hasAllParts(found.path)
     ? ''
     : '; add --source-meta and --source-wal, with meta.dir and data.wal-dir of influxdb.conf'

@@ -45,6 +45,8 @@ export interface ConfigSources {
   readonly readSecretFile: (path: string) => string
   /** InfluxDB's variables apply, and its settings for directories name the source of the copy. */
   readonly isFromInfluxdb?: boolean
+  /** The options that follow from the settings of InfluxDB 2.x. Only flags and our own variables win over them. */
+  readonly ofVersion2?: Layer | undefined
   /** Receives the faults instead of an error, for a caller that has further checks. A faulty option then has its default. */
   readonly faults?: string[] | undefined
 }
@@ -65,6 +67,8 @@ export interface LoadedConfig {
   readonly openInputs?: readonly string[]
   /** See `findOpenBackupPort`. */
   readonly openBackupPort?: string
+  /** Present if this server takes the place of InfluxDB 2.x. The paths are absolute. */
+  readonly version2?: { readonly boltPath: string; readonly enginePath: string }
   /** Present with `isFromInfluxdb`. */
   readonly influxFolders?: InfluxFolders
 }
@@ -80,7 +84,7 @@ export class ConfigError extends Error {
   }
 }
 
-interface Candidate {
+export interface Candidate {
   readonly raw: RawValue
   readonly origin: Origin
   /** Flag, variable, or file and key, for messages. */
@@ -117,6 +121,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     findings.faults.push(...faults)
     findings.warnings.push(...warnings)
   }
+  if (sources.ofVersion2 && !loaded.values['http.auth-enabled'])
+    findings.faults.push('InfluxDB 2.x always has authentication, so do not turn http.auth-enabled off')
   checkTogether(loaded.values, loaded.origins, findings)
   if (sources.faults !== undefined) sources.faults.push(...findings.faults)
   else if (findings.faults.length > 0) throw new ConfigError(findings.faults)
@@ -149,6 +155,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
   const layers = [
     readFlags(sources.flags),
     readEnvironment(sources, keys, findings),
+    ...(sources.ofVersion2 ? [sources.ofVersion2] : []),
     readInfluxVariables(sources.environment, findings),
     ...readFiles(sources, keys, findings),
   ]
@@ -186,7 +193,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
   return { values, origins, inherited }
 }
 
-type Layer = ReadonlyMap<ConfigKey, Candidate>
+export type Layer = ReadonlyMap<ConfigKey, Candidate>
 
 function readFlags(flags: ReadonlyMap<ConfigKey, string>): Layer {
   const layer = new Map<ConfigKey, Candidate>()

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path'
 import {
   ConfigError,
   type ConfigFile,
+  type Layer,
   type LoadedConfig,
   type LoadedConnection,
   loadConfig,
@@ -24,6 +25,7 @@ export interface ReadConfigOptions {
   readonly profile: string | null
   /** See `ConfigSources`. */
   readonly isFromInfluxdb?: boolean
+  readonly ofVersion2?: Layer
   readonly faults?: string[] | undefined
 }
 
@@ -32,12 +34,14 @@ export function readConfig({
   configFile,
   profile,
   isFromInfluxdb = false,
+  ofVersion2,
   faults,
 }: ReadConfigOptions): LoadedConfig {
   const machine = thisMachine()
   const config = loadConfig({
     flags,
     isFromInfluxdb,
+    ofVersion2,
     faults,
     environment: process.env,
     files: readConfigFiles(configFile),

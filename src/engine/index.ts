@@ -86,7 +86,7 @@ export type {
 export type { FluxEvent } from './flux/table.js'
 export type { Expr, MeasurementRef, SelectStatement, Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
-export { formatDuration, formatGoDuration } from './influxql/duration.js'
+export { formatDuration, formatGoDuration, parseDuration } from './influxql/duration.js'
 export { parseExpr, parseQuery } from './influxql/parse-query.js'
 export { formatTime, printExpr } from './influxql/print-expr.js'
 export { printMeasurement, printStatement } from './influxql/print-statement.js'

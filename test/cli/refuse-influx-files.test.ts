@@ -45,7 +45,7 @@ test.each<[keyof typeof COMMANDS, string[], number, string]>([
   ['import', ['old/notes'], 2, 'name the files'],
   ['import', ['disk2/log'], 2, 'name the files'],
   ['serve', ['--check', '--data-dir', 'disk1/tsm'], 7, 'add --source-meta and --source-wal'],
-  ['import', ['two'], 2, '1.x API'],
+  ['import', ['two'], 2, 'backfill run --source two'],
   ['serve', ['--check', '--data-dir', 'old'], 7, 'hyperbyte backfill run --source old --data-dir NEW --users'],
   ['serve', ['--check', '--config', 'influxdb.conf'], 7, 'old/data --data-dir NEW --users'],
 ])('%s %j prints the command that works', async (name, args, exit, hint) => {

@@ -77,3 +77,32 @@ separate_mounts() {
   has_count 3
   compose down
 }
+
+# Runs two containers in turn, and keeps only /var/lib/influxdb2. The argument is the sum of the values that the volume has.
+run_as_influxdb2() {
+  local login=(-H 'Authorization: Token short-admin') init=DOCKER_INFLUXDB_INIT round
+  for round in 1 2; do
+    docker run -d --name two -p 8086:8086 -v "$PWD:/var/lib/influxdb2" -e ${init}_MODE=setup -e ${init}_USERNAME=ada \
+      -e ${init}_PASSWORD=secret -e ${init}_ORG=family -e ${init}_BUCKET=home -e ${init}_ADMIN_TOKEN=short-admin hyperbyte:influxdb
+    wait_for /ping
+    is "$(docker exec two influx ping)" OK
+    is "$(status_of "$SERVER/api/v2/write?bucket=home" "${login[@]}" --data-binary "m v=1 1$round")" 204
+    has "$(curl -sS "$SERVER/api/v2/query" "${login[@]}" -H 'Content-Type: application/vnd.flux' \
+      --data-binary 'from(bucket: "home") |> range(start: 0) |> sum() |> keep(columns: ["_value"])')" ",0,$(($1 + round))"
+    docker rm --force --volumes two
+  done
+}
+
+replace_influxdb2() {
+  local SERVER=http://127.0.0.1:8086
+  step 'the variables of influxdb:2 set up an empty volume, and its points outlive the container'
+  cd "$(mktemp -d /srv/stack-XXXX)"
+  run_as_influxdb2 0
+
+  step 'a volume of influxdb:2 keeps its points and its token'
+  cd "$(mktemp -d /srv/stack-XXXX)"
+  # The archive has the files of directoryOf() in make-version2.ts, without the task.
+  tar -xzf /project/test/machine/influxdb2.tar.gz
+  chown -R 1000:1000 .
+  run_as_influxdb2 1
+}

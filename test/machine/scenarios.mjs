@@ -38,6 +38,7 @@ export const SCENARIOS = {
     guest.boot()
     await guest.run('load_image influxdb; stop_during_start hyperbyte:influxdb')
     await guest.run('use_influxdb; replace_influxdb; wrap_entry; separate_mounts')
+    await guest.run('replace_influxdb2')
   },
 
   async compose(guest) {

@@ -20,6 +20,7 @@ export interface OpenSourceFlags extends SourceFlagValues {
   readonly 'source-wal'?: string
   readonly 'source-meta'?: string
   readonly 'source-backup'?: string
+  readonly 'source-org'?: string
   readonly 'keep-expired'?: boolean
   readonly 'all-shards'?: boolean
   readonly 'source-jobs'?: number
@@ -34,7 +35,7 @@ export interface SourceCall {
   readonly signal: AbortSignal
 }
 
-const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'keep-expired', 'all-shards'] as const
+const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'source-org', 'keep-expired', 'all-shards'] as const
 const DEFAULT_JOB_COUNT = 2
 
 export async function withBackfillSource<T>(
@@ -83,11 +84,13 @@ function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['save
   const earlier = saved?.url === path ? saved.files : undefined
   const [walPath, metaPath] = [flags['source-wal'] ?? earlier?.walPath, flags['source-meta'] ?? earlier?.metaPath]
   const backup = flags['source-backup'] ?? earlier?.backup
+  const org = flags['source-org'] ?? saved?.files?.org
   return {
     path,
     ...(walPath !== undefined && { walPath: resolve(walPath) }),
     ...(metaPath !== undefined && { metaPath: resolve(metaPath) }),
     ...(backup !== undefined && { backup }),
+    ...(org !== undefined && { org }),
     ...((flags['all-shards'] || earlier?.hasAllShards) && { hasAllShards: true }),
     isExpiredKept: flags['keep-expired'] === true || saved?.files?.isExpiredKept === true,
   }

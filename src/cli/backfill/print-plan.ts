@@ -28,6 +28,11 @@ function printPlan(product: string, plan: BackfillPlan): string {
     `source  ${product} ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
     `carry   ${count(policies.length, 'policy', 'policies')}   ${count(continuousQueries.length, 'continuous query', 'continuous queries')}   ${count(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
   ]
+  for (const { name, alias } of policies)
+    if (alias) lines.push(`bucket  ${alias.name} (${alias.id}) → ${source.database}.${name}`)
+  const { tokenCount, taskCount = 0 } = source.files ?? {}
+  if (tokenCount !== undefined)
+    lines.push(`server  ${count(tokenCount, 'token')}   ${count(taskCount, 'task')} (use --users)`)
   if (plan.views !== undefined) lines.push(`views   ${list(plan.views.map(({ name }) => name))}`)
   if (subscriptions.length > 0) lines.push(`leave   subscriptions ${list(subscriptions)}`)
   if (conflicts.length > 0) {

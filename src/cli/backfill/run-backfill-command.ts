@@ -213,20 +213,14 @@ class Run {
     for (const place of places) await this.#begin(place)
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
-    const tasks = source.kind === 'files' ? [] : await listTasks(source.client)
+    const tasks = source.kind === 'files' ? (source.version2?.tasks ?? []) : await listTasks(source.client)
     const tallies: RunTally[] = []
     for (const [database, copy] of this.#copies) {
       if (places.length > 1) reporter.note(`database ${database}`)
       tallies.push(await copy.copy())
     }
     await (flags.users ? this.#carryTokens() : this.#tellUsers())
-    if (source.kind !== 'files')
-      await copyTasks(
-        tasks,
-        { source: source.client, target: await this.#options.opening },
-        this.#copies,
-        this.#options.warnOnce,
-      )
+    await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options.warnOnce)
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
@@ -326,9 +320,9 @@ class Run {
 
   async #carryTokens(): Promise<void> {
     const { source, opening, warnOnce } = this.#options
-    if (source.kind === 'files') return
     const target = await opening
-    const { tokens } = await readHashes(source.client, target)
+    const tokens =
+      source.kind === 'files' ? (source.version2?.tokens ?? []) : (await readHashes(source.client, target)).tokens
     if (tokens.length === 0) return
     const databases = new Map([...this.#copies].map(([name, copy]) => [name, copy.targetDatabase]))
     await warnIfRefused('the list of tokens', warnOnce, async () =>
@@ -345,6 +339,9 @@ class Run {
   }
 
   async #tellUsers(): Promise<void> {
+    const { source, warnOnce } = this.#options
+    if (source.kind === 'files' && source.version2?.tokens.length)
+      warnOnce("the source's tokens are copied only with --users")
     const names = await Promise.all([...this.#copies.values()].map((copy) => copy.missingUsers()))
     const missing = [...new Set(names.flat())]
     if (missing.length === 0) return

@@ -23,7 +23,7 @@ export const configFlags = {
     helpValue: 'DIR',
     env: 'HYPERBYTE_FROM_INFLUXDB',
     summary:
-      "The directory of a stopped InfluxDB 1.x, which the server's first start copies. INFLUXDB_* variables then apply.",
+      "The directory of a stopped InfluxDB 1.x or 2.x, which the server's first start copies. Its variables then apply.",
   }),
   bind: optionFlag('http.bind-address', 'HOST:PORT'),
   postgres: optionFlag('postgres.bind-address', 'HOST:PORT'),
@@ -43,13 +43,17 @@ type ConfigFlagValues = { readonly [name: string]: unknown; readonly config?: st
 export async function readConfigFromFlags(flags: ConfigFlagValues, faults?: string[]): Promise<LoadedConfig> {
   const { readConfig } = await import('../../config/read-config.js')
   const { inputsNeedingConsent } = await import('../../config/inputs/load-inputs.js')
-  const config = readConfig({
+  const influxDir = flags['from-influxdb']
+  const options = {
     faults,
     flags: givenOptions(flags),
     configFile: namedFile(flags),
-    isFromInfluxdb: Boolean(flags['from-influxdb']),
+    isFromInfluxdb: Boolean(influxDir),
     profile: flags.profile ?? null,
-  })
+  }
+  const config = influxDir
+    ? await (await import('../switch/read-switch-config.js')).readSwitchConfig(String(influxDir), options)
+    : readConfig(options)
   if (inputsNeedingConsent(config).length === 0) return config
   const { applyConsent } = await import('../../operations/switch/apply-consent.js')
   return await applyConsent(config)

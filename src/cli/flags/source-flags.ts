@@ -56,7 +56,7 @@ export const fileSourceFlags = {
     helpGroup: GROUP,
     helpValue: 'URL|DIR',
     summary:
-      'The InfluxDB 1.x to read from: http://[NAME:PASSWORD@]HOST:8086, its data directory, a directory with its backups, or a tar such as a backup of Home Assistant.',
+      'The InfluxDB to read from: http://[NAME:PASSWORD@]HOST:8086 of 1.x, the data directory of 1.x or 2.x, a directory with its backups, or a tar such as a backup of Home Assistant.',
   }),
   'source-wal': Flags.string({
     helpGroup: GROUP,
@@ -66,7 +66,12 @@ export const fileSourceFlags = {
   'source-meta': Flags.string({
     helpGroup: GROUP,
     helpValue: 'PATH',
-    summary: "InfluxDB's meta.db, if it is not beside the data.",
+    summary: "InfluxDB's meta.db or influxd.bolt, if it is not beside the data.",
+  }),
+  'source-org': Flags.string({
+    helpGroup: GROUP,
+    helpValue: 'NAME',
+    summary: 'From files of InfluxDB 2.x: read only this organization.',
   }),
   'source-backup': Flags.string({
     helpGroup: GROUP,

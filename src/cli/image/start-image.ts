@@ -1,5 +1,5 @@
 /**
- * The command line of the image influxdb:1.8: `influxd`, `influx`, `influx_inspect`, its two scripts, and any other program. The server runs in
+ * The command line of the images influxdb:1.8 and influxdb:2: `influxd`, `influx`, `influx_inspect`, its two scripts, and any other program. The server runs in
  * this process, which gets the signals. Nothing is awaited before it starts, because `bin/run.js` sizes the thread pool.
  */
 
@@ -7,12 +7,19 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { makeDirectorySync } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
+import { inlineInitFiles } from '../switch/init-variables.js'
 import { findProgram, runProgram } from './run-program.js'
+import { isVersion2Command, prepareVersion2Command } from './version2-cli.js'
+import { applyInfluxdFlags, chooseVolume } from './version2-entry.js'
 import { becomeOwner } from './volume.js'
 
 type Call =
   | { readonly kind: 'hyperbyte' | 'server'; readonly args: readonly string[] }
-  | { readonly kind: 'tool' | 'inspect' | 'program'; readonly name: string; readonly args: readonly string[] }
+  | {
+      readonly kind: 'tool' | 'inspect' | 'program' | 'influx2'
+      readonly name: string
+      readonly args: readonly string[]
+    }
 
 const PROGRAMS = ['influxd', 'influx', 'influx_inspect', 'hyperbyte']
 const CONFIG = '/etc/influxdb/influxdb.conf'
@@ -23,9 +30,14 @@ export async function startImage(root: string, runHyperbyte: (args: readonly str
   if (existsSync(CONFIG) && !isConfigOfImage(root)) process.env['INFLUXDB_CONFIG_PATH'] ||= CONFIG
   try {
     if (call.kind === 'program') return await runProgram(call.name, call.args)
+    const words = call.kind === 'server' ? applyInfluxdFlags(call.args) : call.args
+    chooseVolume()
+    // The owner of the volume may not be able to read these files. The setup reports one that is still unread.
+    inlineInitFiles(process.env)
+    if (call.kind === 'influx2') return runHyperbyte(prepareVersion2Command(call.name, words))
     if (call.kind === 'tool') return await (await import('./run-tool.js')).runTool(call.name, call.args)
     if (call.kind === 'inspect') return await (await import('./run-inspect.js')).runInspect(call.name, call.args)
-    const args = call.kind === 'server' ? ['serve', ...applyPidFile(call.args)] : call.args
+    const args = call.kind === 'server' ? ['serve', ...applyPidFile(words)] : words
     if (args[0] === 'serve') process.env['HYPERBYTE_HTTP_OWNER_SOCKET_ENABLED'] ||= 'true'
     if (args[0] === 'serve' || args[0] === 'doctor') becomeOwner()
     runHyperbyte(args)
@@ -51,6 +63,8 @@ function isConfigOfImage(root: string): boolean {
 
 function translate(root: string, program: string, words: readonly string[]): Call {
   if (program === 'hyperbyte') return { kind: 'hyperbyte', args: words }
+  if (program === 'influx' && isVersion2Command(words[0]))
+    return { kind: 'influx2', name: words[0], args: words.slice(1) }
   if (program === 'influx') return { kind: 'hyperbyte', args: ['shell', '--as-influx', ...words] }
   if (program === 'influx_inspect') return { kind: 'inspect', name: words[0] ?? 'help', args: words.slice(1) }
   const [first = 'run', ...rest] = words

@@ -13,7 +13,7 @@ export function findVolume(): { readonly volume: string; readonly dataDir: strin
 function otherOwner(): { readonly uid: number; readonly gid: number } | null {
   const { volume, dataDir } = findVolume()
   // The folders come first: an influxd that ran as root has left root's files in a directory of any owner.
-  const place = [dataDir, join(volume, 'meta'), volume].find((path) => existsSync(path))
+  const place = [dataDir, join(volume, 'meta'), join(volume, 'influxd.bolt'), volume].find((path) => existsSync(path))
   if (place === undefined || process.getuid!() !== 0) return null
   const { uid, gid } = statSync(place)
   return uid === 0 ? null : { uid, gid }

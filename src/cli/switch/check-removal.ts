@@ -30,7 +30,8 @@ const POINTS =
 export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: RemovalCall): Promise<string> {
   const dataDir = resolve(config.values['data.dir'])
   const record = isSwitched(dataDir) ? await readRecord(dataDir) : null
-  if (!record?.shards || (influxDir && !liesIn(record.place.path, resolve(influxDir)))) {
+  const source = config.version2?.enginePath ?? influxDir
+  if (!record?.shards || (source && !liesIn(record.place.path, resolve(source)))) {
     throw new OperationError(`found no record in ${dataDir} of a copy of ${influxDir ?? 'InfluxDB'}`, {
       exit: 'missing',
       hint: "run this as root, with the server's --config or --data-dir. After a backfill, use hyperbyte backfill verify; after a restore, start influxd and compare both with hyperbyte debug diff",
@@ -40,8 +41,10 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
   if (temporary) throw new OperationError(temporary.text, { exit: 'mismatch', hint: temporary.hint })
   const files = await findInfluxFiles(record.place)
   const id = stateIdOf(files)
-  const checked = { ...record, users: userStates(files.users), finishedAtMs: Date.now() }
-  const verdict = `you can delete InfluxDB's data, wal and meta of ${record.place.path}`
+  const checked = { ...record, users: userStates(files), finishedAtMs: Date.now() }
+  const verdict = record.isVersion2
+    ? `you can delete ${record.place.metaPath}, and data and wal of ${record.place.path}`
+    : `you can delete InfluxDB's data, wal and meta of ${record.place.path}`
   const isSettled = id === settle || id === record.settled
   const findings = isSettled ? [] : await listFindings(files, record, config)
   if (findings.length === 0) {

@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto'
 import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
+import { carryTokens } from '../../operations/backfill/carry-hashes.js'
 import {
   carryPolicies,
   carrySubscriptions,
@@ -19,6 +20,7 @@ import type { SliceDifference } from '../../operations/backfill/verify-backfill.
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { listSome } from '../../operations/influx-files/join-meta.js'
+import { carryTasks } from '../../operations/metadata/carry-tasks.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
 import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
@@ -28,6 +30,7 @@ import { planFromFlags } from '../backfill/plan-from-flags.js'
 import { warnOfMetadata } from '../backup/warn-of-metadata.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
+import { tokensOf } from '../with-tokens.js'
 import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
 
 export interface CopyCall {
@@ -57,7 +60,7 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   try {
     const plans = await planAll(source, call)
     for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
-      if (!MISSING_PARTS.has(text)) progress.warn(explainFlags(text))
+      if (!MISSING_PARTS.has(text) && !files.version2?.losses.includes(text)) progress.warn(explainFlags(text))
     }
     const byteCount = namedShards(files).reduce((sum, [, shard]) => sum + shard.byteCount, 0)
     const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
@@ -155,6 +158,12 @@ async function copyMetadata(
     await carryTheRest(target, { ...plan, continuousQueries }, { database, ...options })
   }
   await carrySubscriptions(target, files.databases, options.onWarning)
+  if (files.version2) {
+    const names = new Map(files.databases.map(({ name }) => [name, name]))
+    await carryTokens(await tokensOf(target), files.version2.tokens, names, options.onWarning)
+    for (const { subject, reason } of await carryTasks(target, files.version2.tasks))
+      refusals.add(`${subject} is not carried over: ${reason}`)
+  }
   return refusals
 }
 

@@ -2,6 +2,7 @@
 
 import { join, relative, resolve, sep } from 'node:path'
 import type { InfluxFolders } from '../../config/influx-file.js'
+import type { LoadedConfig } from '../../config/load-config.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { layoutOf, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
@@ -15,7 +16,10 @@ export interface SwitchSource {
   readonly place: InfluxPlace
   /** Null for an empty volume. */
   readonly files: InfluxFiles | null
+  readonly isVersion2?: true
 }
+
+type SourceSettings = Pick<LoadedConfig, 'influxFolders' | 'version2'>
 
 interface Directories {
   readonly influxDir: string
@@ -23,29 +27,63 @@ interface Directories {
 }
 
 const HINT =
-  'name the directory with meta, data and wal, or an empty one. hyperbyte backfill run --source reads backups and tar files'
+  'name the directory with meta, data and wal, that with influxd.bolt and engine, or an empty one. hyperbyte backfill run --source reads backups and tar files'
 
-export async function findSource({ influxDir, dataDir }: Directories, folders: InfluxFolders): Promise<SwitchSource> {
+export async function findSource({ influxDir, dataDir }: Directories, settings: SourceSettings): Promise<SwitchSource> {
   if (!statOf(influxDir)?.isDirectory()) {
     throw new OperationError(`--from-influxdb ${influxDir} is not a directory`, { exit: 'missing', hint: HINT })
   }
-  const place = placeOf(influxDir, folders)
+  if (settings.version2) return await findVersion2({ influxDir, dataDir }, settings.version2)
+  const place = placeOf(influxDir, settings.influxFolders ?? {})
   // A volume may hold backups that only root can read. If InfluxDB's own folders are unreadable, `isEmpty` throws below.
   const isOther = liesIn(dataDir, influxDir) && recogniseInfluxFiles(place.path) === null
   const layout = isOther ? null : layoutOf(place.path)
-  const parts = partsOf(influxDir, folders)
+  const parts = partsOf(influxDir, settings)
   if (layout?.kind === 'directory') parts[0] = layout.data
+  refuseOverlap({ influxDir, dataDir }, parts)
+  if (layout?.kind === 'directory') return { place, files: await findInfluxFiles(place) }
+  requireEmpty({ influxDir, dataDir }, parts, place)
+  return { place, files: null }
+}
+
+async function findVersion2(
+  directories: Directories,
+  { boltPath, enginePath }: NonNullable<LoadedConfig['version2']>,
+): Promise<SwitchSource> {
+  const source = { place: { path: enginePath, metaPath: boltPath }, files: null, isVersion2: true } as const
+  refuseOverlap(
+    directories,
+    ['data', 'wal'].map((name) => join(enginePath, name)),
+  )
+  if (statOf(boltPath) === null && isEmpty(enginePath, directories.dataDir)) {
+    requireEmpty(directories, [], { path: directories.influxDir })
+    return source
+  }
+  const missing = [boltPath, enginePath].find((path) => statOf(path) === null)
+  if (missing !== undefined) {
+    const hint = 'mount it, or name its place with INFLUXD_BOLT_PATH, INFLUXD_ENGINE_PATH or INFLUXD_CONFIG_PATH'
+    throw new OperationError(`${missing} of InfluxDB 2.x does not exist`, { exit: 'missing', hint })
+  }
+  const files = await findInfluxFiles(source.place)
+  // influxd has started here, but was never set up.
+  const isUnused = [files.databases, files.users, files.damages, files.warnings].every(({ length }) => length === 0)
+  return isUnused ? source : { ...source, files }
+}
+
+function refuseOverlap({ influxDir, dataDir }: Directories, parts: readonly string[]): void {
   if (liesIn(influxDir, dataDir) || parts.some((part) => liesIn(dataDir, part))) {
     throw new OperationError(`the data directory ${dataDir} overlaps InfluxDB's files, which are never written`, {
       exit: 'usage',
       hint: 'name a directory of its own with --data-dir',
     })
   }
-  if (layout !== null && layout.kind !== 'backup') return { place, files: await findInfluxFiles(place) }
+}
+
+function requireEmpty({ influxDir, dataDir }: Directories, parts: readonly string[], place: InfluxPlace): void {
   // A volume may hold backups and scripts. In any other directory, such files suggest a wrong path, and so do shards in a subfolder.
   const stray = liesIn(dataDir, influxDir) ? findStrayShards(influxDir) : null
   const isNew = liesIn(dataDir, influxDir) ? stray === null : isEmpty(influxDir, dataDir)
-  if (parts.every((folder) => isEmpty(folder, dataDir)) && isNew) return { place, files: null }
+  if (parts.every((folder) => isEmpty(folder, dataDir)) && isNew) return
   throw new OperationError(`${place.path} is neither empty nor a data directory of InfluxDB`, {
     exit: 'missing',
     hint:
@@ -56,7 +94,8 @@ export async function findSource({ influxDir, dataDir }: Directories, folders: I
 }
 
 /** InfluxDB's folders for data, WAL and metadata. */
-export function partsOf(influxDir: string, folders: InfluxFolders): string[] {
+export function partsOf(influxDir: string, { influxFolders: folders = {}, version2 }: SourceSettings): string[] {
+  if (version2) return [version2.enginePath, version2.boltPath]
   return [
     resolve(folders['data.dir'] ?? join(influxDir, 'data')),
     resolve(folders['data.wal-dir'] ?? join(influxDir, 'wal')),

@@ -32,6 +32,8 @@ interface Session {
   precision: string
 }
 
+export const INIT_DIR = '/docker-entrypoint-initdb.d'
+
 const ADMIN = 'INFLUXDB_ADMIN_USER'
 const USERS = [
   { variable: ADMIN, passwordVariable: 'INFLUXDB_ADMIN_PASSWORD', privilege: null },
@@ -50,7 +52,7 @@ export function planSetup(
       hint: 'name the folder with the .iql files; only the first start runs them',
     })
   }
-  const folder = initDir ?? '/docker-entrypoint-initdb.d'
+  const folder = initDir ?? INIT_DIR
   const warnings: string[] = []
   const scripts = [stepsOfVariables(environment, isAuthEnabled, warnings)]
   for (const name of namesIn(folder).filter((each) => !each.startsWith('.'))) {

@@ -20,11 +20,16 @@ export const MISSING_PARTS: ReadonlyMap<string, string> = new Map([
   ],
 ])
 
+const NO_ENGINE_WAL = 'the WAL with the newest points was not found; put engine/wal back'
+
 export function lossesOf(files: InfluxFiles, damages: readonly SourceDamage[] = files.damages): string[] {
-  const missing = files.warnings.flatMap((text) => MISSING_PARTS.get(text) ?? [])
+  const missing = files.warnings.flatMap((text) =>
+    files.version2 && text === NO_WAL ? NO_ENGINE_WAL : (MISSING_PARTS.get(text) ?? []),
+  )
   const queries = checkQueries(files.databases).filter(({ isDead }) => !isDead)
   return [
     ...missing,
+    ...(files.version2?.losses ?? []),
     ...queries.map(describeQuery),
     ...describeDamages(damages.filter(({ isLeftBehind }) => !isLeftBehind)),
   ].map(explainFlags)

@@ -9,7 +9,6 @@ import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { listUsers } from '../../client/list-schema.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
-import type { Target } from '../../client/target.js'
 import { faultsOfInherited } from '../../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../../config/load-config.js'
 import type { ConfigValues } from '../../config/option-table.js'
@@ -19,6 +18,7 @@ import { refuseForeignDirectory } from '../../daemon/foreign-directory.js'
 import { quoteName } from '../../engine/client.js'
 import { makePrivateDirectory, unfinishedSwitch } from '../../engine/index.js'
 import { checkPort } from '../../operations/doctor/check-surroundings.js'
+import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
 import { fingerprintOf, type ShardStates, userStates } from '../../operations/switch/source-state.js'
 import {
   isFirstStart,
@@ -42,6 +42,7 @@ import { planSetup, runSetup } from './first-setup.js'
 import { lossesOf, notesOf, refuseLosses } from './losses.js'
 import { Obstacles } from './obstacles.js'
 import { refuseSmallDisk } from './refuse-small-disk.js'
+import { planVersion2Setup, runVersion2Setup } from './version2-setup.js'
 import { backupPortTroubles, findTemporaryDirectory } from './watch-switch.js'
 
 export interface SwitchCall {
@@ -55,13 +56,13 @@ export interface SwitchCall {
   readonly faults: readonly string[]
 }
 
-type Fill = (target: Target, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
+type Fill = (target: DirectoryTarget, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
 
 /** Resolves with warnings for the log when the directory may be served. */
 export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall): Promise<string[]> {
-  const { values, inputs, influxFolders = {} } = config
+  const { values, inputs } = config
   const dataDir = resolve(values['data.dir'])
-  const find = () => findSource({ influxDir: resolve(call.influxDir), dataDir }, influxFolders)
+  const find = () => findSource({ influxDir: resolve(call.influxDir), dataDir }, config)
   if (!(await isFirstStart(dataDir))) {
     new Obstacles(call.faults).refuse()
     await refuseForeignDirectory(dataDir)
@@ -78,6 +79,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   if (files && call.accepted !== 'losses') await obstacles.attempt(() => refuseLosses(lossesOf(files), 'partial'))
   if (files) await obstacles.attempt(() => refuseSmallDisk(dataDir, files))
   if (files) await obstacles.attempt(() => refuseDefaultAddress(config))
+  if (files?.version2) await obstacles.attempt(() => requireAdmin(files, values))
   const fill = source && (await obstacles.attempt(() => planFill(dataDir, source, values, call)))
   obstacles.refuse()
   if (!call.isCheck) {
@@ -94,7 +96,9 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   }
   // A server logs this trouble by itself.
   const ofPort = call.isCheck ? backupPortTroubles(config).map(({ text, hint }) => `${text}; ${hint}`) : []
-  return [...(files ? notesOf(files) : []), ...ofPort]
+  // The copy prints these by itself.
+  const ofPlan = call.isCheck && files?.version2 ? files.warnings : []
+  return [...(files ? notesOf(files) : []), ...ofPlan, ...ofPort]
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
@@ -110,7 +114,7 @@ async function checkLaterStart(dataDir: string, source: SwitchSource | null, cal
 
 async function keepExisting(
   dataDir: string,
-  { place, files }: SwitchSource,
+  { place, files, isVersion2 }: SwitchSource,
   call: SwitchCall,
   openInputs: readonly string[] = [],
 ): Promise<string[]> {
@@ -124,21 +128,36 @@ async function keepExisting(
       },
     )
   }
-  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs })
+  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs, isVersion2 })
   return [`nothing is copied from ${place.path}, because ${dataDir} already has a database`]
 }
 
 /** Collectors on other machines would lose their server, behind a local health check that passes. */
-function refuseDefaultAddress({ origins, values }: LoadedConfig): void {
+function refuseDefaultAddress({ origins, values, version2 }: LoadedConfig): void {
   if (origins['http.bind-address'].kind !== 'default') return
   const consent = values['http.auth-enabled'] || values['http.insecure'] ? '' : ' and `insecure = true`'
+  const forAll = version2 ? '--bind :8086' : `\`bind-address = ":8086"\`${consent} to [http]`
   throw new OperationError(
     'no address is set: influxd then listens for all machines, but this server only for its own',
     {
       exit: 'usage',
-      hint: `for all machines, add \`bind-address = ":8086"\`${consent} to [http]; for this one only, add --bind 127.0.0.1:8086`,
+      hint: `for all machines, add ${forAll}; for this one only, add --bind 127.0.0.1:8086`,
     },
   )
+}
+
+/** Otherwise any client could become the first admin, and read the copy. */
+function requireAdmin({ users }: InfluxFiles, values: ConfigValues): void {
+  const name = values['http.admin-user']
+  if (
+    users.some(({ isAdmin }) => isAdmin) ||
+    (values['http.admin-password'] !== '' && users.every((user) => user.name !== name))
+  )
+    return
+  throw new OperationError('the copy would have no admin, because no active user owns all organizations', {
+    exit: 'usage',
+    hint: 'set HYPERBYTE_HTTP_ADMIN_USER to a new name, and HYPERBYTE_HTTP_ADMIN_PASSWORD',
+  })
 }
 
 function refuseSharedStorage(values: ConfigValues): void {
@@ -168,7 +187,7 @@ async function refuseTakenPort(values: ConfigValues): Promise<void> {
 
 async function planFill(
   dataDir: string,
-  { place, files }: SwitchSource,
+  { place, files, isVersion2 }: SwitchSource,
   values: ConfigValues,
   call: SwitchCall,
 ): Promise<Fill> {
@@ -178,6 +197,14 @@ async function planFill(
         exit: 'missing',
         hint: `put them back, or remove ${dataDir} to start without data`,
       })
+    }
+    if (isVersion2) {
+      const order = planVersion2Setup(process.env, call.initDir)
+      return async ({ engine }, reporter) => {
+        reporter.warn(`${call.influxDir} has no data of InfluxDB, so the server starts empty`)
+        for (const warning of await runVersion2Setup(engine, order)) reporter.warn(warning)
+        return {}
+      }
     }
     const setup = planSetup(process.env, { initDir: call.initDir, isAuthEnabled: values['http.auth-enabled'] })
     return async (target, reporter, signal) => {
@@ -210,7 +237,7 @@ async function planFill(
 
 async function fillDirectory(
   dataDir: string,
-  { place, files }: SwitchSource,
+  { place, files, isVersion2 }: SwitchSource,
   { values, openInputs = [], openBackupPort }: LoadedConfig,
   fill: Fill,
   { accepted }: SwitchCall,
@@ -229,8 +256,9 @@ async function fillDirectory(
       await saveRecord(dataDir, {
         place,
         shards,
+        isVersion2,
         hadNoFiles: files === null,
-        users: userStates(files?.users ?? []),
+        users: files === null ? {} : userStates(files),
         openInputs,
         openBackupPort,
         areLossesAccepted: accepted === 'losses',
@@ -245,13 +273,16 @@ async function fillDirectory(
 }
 
 /** The copy bypasses the WAL, and takes all series that InfluxDB has. Tiering and the change feed begin with the server. */
-function openForCopy(values: ConfigValues): Promise<Target> {
+function openForCopy(values: ConfigValues): Promise<DirectoryTarget> {
   const { tier: _tier, changeFeed: _feed, ...options } = toEngineOptions(values, STDERR_LOG)
   const limits = { maxSeriesPerDatabase: 0, maxValuesPerTag: 0, maxMeasurementsPerDatabase: 0 }
   return DirectoryTarget.openUnchecked({ ...options, ...limits, durability: 'none' })
 }
 
-async function dropEverything(target: Target): Promise<void> {
+async function dropEverything(target: DirectoryTarget): Promise<void> {
+  const { engine } = target
+  for (const { id } of engine.catalog.meta.tasks ?? []) await engine.applyMeta({ kind: 'drop-task', id })
+  for (const { name } of engine.catalog.meta.tokens ?? []) await engine.applyMeta({ kind: 'revoke-token', name })
   for (const name of columnOf(await runStatement(target, 'SHOW DATABASES'), 'name')) {
     await runStatement(target, `DROP DATABASE ${quoteName(String(name))}`)
   }

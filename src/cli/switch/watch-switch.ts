@@ -24,11 +24,11 @@ const COMPARING: SwitchTrouble = {
 }
 
 export function findTemporaryDirectory(
-  { values, influxFolders = {} }: LoadedConfig,
+  { values, ...settings }: LoadedConfig,
   influxDir: string | undefined,
 ): SwitchTrouble[] {
   if (!influxDir || values['status.accept-temporary-dir']) return []
-  const parts = partsOf(influxDir, influxFolders)
+  const parts = partsOf(influxDir, settings)
   const trouble = checkLifetime({ influxDir: resolve(influxDir), parts, dataDir: resolve(values['data.dir']) })
   return trouble === null ? [] : [trouble]
 }

@@ -59,6 +59,9 @@ export interface PlannedFiles extends Omit<FileChoices, 'path'> {
   readonly byteCount: number
   /** Shards without a TSM file. */
   readonly walOnlyShardCount: number
+  /** Only from 2.x. They count those of the whole source. */
+  readonly tokenCount?: number
+  readonly taskCount?: number
 }
 
 export interface PlannedPolicy {

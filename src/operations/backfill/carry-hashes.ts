@@ -1,4 +1,4 @@
-/** Between two HyperbyteDBs, users keep their passwords and tokens keep their values. The hashes never reach the state directory. */
+/** From another HyperbyteDB, and from the files of InfluxDB 2.x, users keep their passwords and tokens keep their values. The hashes never reach the state directory. */
 
 import { ClientError } from '../../client/client-error.js'
 import { HASHES_PATH, type HashedToken, type Hashes } from '../../client/documents/hash-documents.js'
@@ -45,18 +45,29 @@ export async function carryTokens(
     else alike.set(key, [{ ...token, scopes }])
   }
   for (const group of alike.values()) {
-    const [{ scopes, expires_in_s }] = group
     while (group.length > 0) {
       const some = group.splice(0, NAME_COUNT_MAX)
-      const order = {
-        names: some.map(({ name }) => name),
-        hashes: some.map(({ sha256 }) => sha256),
-        scopes,
-        expires_in_s,
-      }
-      await warnIfRefused(`token ${order.names.join(', ')}`, onWarning, () => target.create(order))
+      await createAlike(target, some, onWarning)
     }
   }
+}
+
+/** An order succeeds or fails as a whole, so it is halved until a conflict stops only its own token. */
+async function createAlike(
+  target: TokenAdmin,
+  tokens: readonly HashedToken[],
+  onWarning: (text: string) => void,
+): Promise<void> {
+  const [{ scopes, expires_in_s }] = tokens
+  const names = tokens.map(({ name }) => name)
+  const order = { names, hashes: tokens.map(({ sha256 }) => sha256), scopes, expires_in_s }
+  await warnIfRefused(`token ${names.join(', ')}`, onWarning, () =>
+    target.create(order).catch(async (error) => {
+      if (tokens.length === 1 || (error.status !== 409 && error.code !== 'conflict')) throw error
+      const middle = tokens.length >> 1
+      for (const half of [tokens.slice(0, middle), tokens.slice(middle)]) await createAlike(target, half, onWarning)
+    }),
+  )
 }
 
 function translateScope(scope: string, databases: ReadonlyMap<string, string>): string[] {

@@ -1,12 +1,12 @@
-/** Copies the tasks of another HyperbyteDB. They arrive inactive, because the source may still run them. */
+/** Copies the tasks of another HyperbyteDB, or of InfluxDB 2.x. They arrive inactive, because the source may still run them. */
 
 import { ClientError } from '../../client/client-error.js'
 import type { TaskDocument } from '../../client/documents/task-documents.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { listOwnDatabases } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
-import { carryTasks } from '../metadata/carry-tasks.js'
+import { type CarriedTask, carryTasks } from '../metadata/carry-tasks.js'
+import type { BackfillSource } from './backfill-source.js'
 
 /** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
 export async function listTasks(source: HttpClient): Promise<readonly TaskDocument[]> {
@@ -20,14 +20,14 @@ export async function listTasks(source: HttpClient): Promise<readonly TaskDocume
 
 /** `copies` has the copied databases, by their names on the source. */
 export async function copyTasks(
-  tasks: readonly TaskDocument[],
-  { source, target }: { readonly source: HttpClient; readonly target: Target },
+  tasks: readonly CarriedTask[],
+  { source, target }: { readonly source: BackfillSource; readonly target: Target },
   copies: ReadonlyMap<string, { readonly targetDatabase: string }>,
   warn: (text: string) => void,
 ): Promise<void> {
   if (tasks.length === 0) return
   // A script can name any bucket.
-  if ((await listOwnDatabases(source)).some((name) => copies.get(name)?.targetDatabase !== name))
+  if ((await source.listDatabases()).some((name) => copies.get(name)?.targetDatabase !== name))
     return warn(
       "the source's tasks are copied only with all its databases, under their own names; hyperbyte task show prints a script",
     )

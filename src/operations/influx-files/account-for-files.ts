@@ -7,8 +7,8 @@ import { basename, dirname, join, relative } from 'node:path'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { upsert } from '../upsert.js'
 import { type Backup, findBackups } from './backup/find-backups.js'
-import type { FilesDamage, InfluxFiles } from './influx-files.js'
-import { type Found, INTERNAL, listSome } from './join-meta.js'
+import type { FilesDamage, InfluxFiles, InfluxPlace } from './influx-files.js'
+import { type Found, INTERNAL, joinMeta, listSome } from './join-meta.js'
 import { hasRivalData, layoutOf, ownPartFlags, recogniseInfluxFiles } from './recognise-influx-files.js'
 import { statOf } from './source-disk.js'
 import type { SourceFile } from './walk-source.js'
@@ -16,7 +16,18 @@ import type { SourceFile } from './walk-source.js'
 type Way = Pick<FilesDamage, 'database' | 'reason'>
 
 /** Walk before you list: then a shard that a running influxd creates in between is not left behind. */
-export function accountForFiles(
+export function joinAndAccount(
+  kind: InfluxFiles['kind'],
+  found: Found,
+  files: readonly SourceFile[],
+  place: InfluxPlace,
+): InfluxFiles {
+  const joined = joinMeta(kind, found, place.hasAllShards === true)
+  const { damages, warnings } = accountForFiles(files, found.isListed, kind)
+  return { ...joined, damages: [...joined.damages, ...damages], warnings: [...joined.warnings, ...warnings] }
+}
+
+function accountForFiles(
   files: readonly SourceFile[],
   isListed: Found['isListed'],
   sourceKind: InfluxFiles['kind'],
@@ -37,7 +48,7 @@ export function accountForFiles(
           : wayToShard(file, isListed)
     if (way.database !== INTERNAL) damages.push({ path, isLeftBehind: true, ...way })
   }
-  const unopened = files.filter(({ kind }) => kind === 'unopened').map(({ path }) => path)
+  const unopened = files.filter((file) => file.kind === 'unopened' && !isListed(file)).map(({ path }) => path)
   const warning = `these archives or links are not searched for points: ${listSome(unopened)}`
   return { damages, warnings: unopened.length === 0 ? [] : [warning] }
 }
@@ -82,7 +93,10 @@ function wayToArchive(path: string, backups: readonly Backup[], sourceKind: Infl
 function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
   const directory = directoryOfFile(file)
   if (directory !== null && recogniseInfluxFiles(directory) === '2.x') {
-    return { database: null, reason: 'it is a file of InfluxDB 2.x; see "From 2.x" in docs/start/backfill.md' }
+    return {
+      database: null,
+      reason: `it is a file of InfluxDB 2.x; copy those with --source ${quoteForShell(directory)} --state NEW_DIR, or see docs/start/influxdb-2.md`,
+    }
   }
   const root = rootOf(file)
   const database = basename(join(file.path, '../../..'))

@@ -1,28 +1,30 @@
 /**
- * Finds what InfluxDB 1.x left in a directory or a tar, and accounts for every file with points. It reads `meta.db`, manifests
+ * Finds what InfluxDB left in a directory or a tar, and accounts for every file with points. It reads `meta.db`, manifests
  * and the first header of each archive, but no points.
  */
 
 import { basename, dirname, join, sep } from 'node:path'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { BackupError } from '../backup/backup-error.js'
-import { accountForFiles, directoryOfFile } from './account-for-files.js'
+import { directoryOfFile, joinAndAccount } from './account-for-files.js'
 import { listBackup } from './backup/list-backup.js'
 import type { InfluxFiles, InfluxPlace } from './influx-files.js'
-import { type Found, joinMeta, listSome } from './join-meta.js'
+import { type Found, listSome } from './join-meta.js'
 import { listDirectory } from './list-directory.js'
 import {
-  HINT_OF_VERSION_2,
   influxFilesAround,
   isOfBackup,
+  isVersion2Backup,
   LEGACY_ARCHIVE,
   layoutOf,
   recogniseInfluxFiles,
 } from './recognise-influx-files.js'
 import { renamePaths } from './rename-paths.js'
-import { statOf } from './source-disk.js'
+import { readDocument, statOf } from './source-disk.js'
 import { tarFormOf } from './tar-form.js'
 import { type UnpackOptions, unpackSource } from './unpack-source.js'
+import { isBolt } from './version2/bolt-file.js'
+import { listVersion2 } from './version2/list-version2.js'
 import { type SourceFile, TAR_NAME, walkSource } from './walk-source.js'
 
 /** Without `unpacking`, the source must be a directory. */
@@ -51,7 +53,7 @@ async function listTar(place: InfluxPlace, unpacking: UnpackOptions): Promise<In
       hint: 'unpack it, and name one of them with --source',
     })
   }
-  const hasBackup = backupFoldersOf(files).length > 0
+  const hasBackup = backupFoldersOf(files).length > 0 || (all.length === 0 && hasVersion2Backup(files))
   if (all.length === 0 && !hasBackup) {
     throw new BackupError('missing', `${place.path} has no files of InfluxDB`, {
       hint: 'a backup of Home Assistant must include the InfluxDB add-on; unpack any other inner archive yourself',
@@ -70,16 +72,13 @@ async function listFolder(place: InfluxPlace, files: readonly SourceFile[]): Pro
   const { path, walPath, backup } = place
   const layout = layoutOf(path)
   const folders = backupFoldersOf(files)
-  const account = (kind: InfluxFiles['kind'], found: Found): InfluxFiles => {
-    const joined = joinMeta(kind, found, place.hasAllShards === true)
-    const { damages, warnings } = accountForFiles(files, found.isListed, kind)
-    return { ...joined, damages: [...joined.damages, ...damages], warnings: [...joined.warnings, ...warnings] }
+  const account = (kind: InfluxFiles['kind'], found: Found) => joinAndAccount(kind, found, files, place)
+  const hasBolt =
+    place.metaPath !== undefined && (place.metaPath.endsWith('.bolt') || isBolt(readDocument(place.metaPath)))
+  if (hasBolt || layout?.kind === '2.x' || (layout === null && folders.length === 0 && hasVersion2Backup(files))) {
+    return await listVersion2(place, files)
   }
-  if (layout?.kind === '2.x') {
-    throw new BackupError('usage', `${path} holds files of InfluxDB 2.x, and only those of 1.x can be read`, {
-      hint: HINT_OF_VERSION_2,
-    })
-  }
+  if (place.org !== undefined) throw needless('--source-org', `${path} has no files of InfluxDB 2.x`)
   if (layout?.kind === 'directory' && (backup === undefined || folders.length === 0)) {
     if (backup !== undefined) throw needless('--source-backup', `${path} is a data directory`)
     return account('directory', listDirectory(place, layout))
@@ -93,6 +92,10 @@ async function listFolder(place: InfluxPlace, files: readonly SourceFile[]): Pro
 function backupFoldersOf(files: readonly SourceFile[]): string[] {
   const folders = files.filter(({ kind }) => kind === 'archive' || kind === 'listing').map(({ path }) => dirname(path))
   return [...new Set(folders)].filter((folder) => recogniseInfluxFiles(folder) !== '2.x')
+}
+
+function hasVersion2Backup(files: readonly SourceFile[]): boolean {
+  return files.some(({ kind, path }) => kind === 'listing' && isVersion2Backup(dirname(path)))
 }
 
 /** The data directories at or below `root`. */

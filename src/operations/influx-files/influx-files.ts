@@ -1,6 +1,8 @@
-/** What a data directory and a backup of InfluxDB 1.x have in common. */
+/** What a data directory and a backup of InfluxDB have in common. */
 
-import type { TimeRange } from '../../engine/index.js'
+import type { HashedToken } from '../../client/documents/hash-documents.js'
+import type { BucketAlias, TimeRange } from '../../engine/index.js'
+import type { CarriedTask } from '../metadata/carry-tasks.js'
 import type { ShardFiles, SourceDamage } from './shard.js'
 
 /** Where the files are. It is stored as JSON; the paths are absolute. */
@@ -8,7 +10,7 @@ export interface InfluxPlace {
   readonly path: string
   /** The WAL, if it is not beside the data. */
   readonly walPath?: string
-  /** `meta.db` or its directory, if it is not beside the data. */
+  /** `meta.db`, `influxd.bolt` or its directory, if it is not beside the data. */
   readonly metaPath?: string
   /**
    * The timestamp in the name of the last backup to read, if the directory has several full ones. `FIRST..LAST` reads
@@ -17,6 +19,8 @@ export interface InfluxPlace {
   readonly backup?: string
   /** Shards that `meta.db` does not list are read too, also dropped ones. */
   readonly hasAllShards?: boolean
+  /** The only organization of 2.x to read, by name or ID. */
+  readonly org?: string
 }
 
 export interface InfluxFiles {
@@ -28,6 +32,12 @@ export interface InfluxFiles {
   readonly warnings: readonly string[]
   /** Files with points that are lost or left out as a whole. */
   readonly damages: readonly FilesDamage[]
+  readonly version2?: {
+    readonly tokens: readonly HashedToken[]
+    readonly tasks: readonly CarriedTask[]
+    /** Those of `warnings` that name something that would stop working. */
+    readonly losses: readonly string[]
+  }
 }
 
 export interface FilesDamage extends SourceDamage {
@@ -44,6 +54,7 @@ export interface InfluxDatabase {
 
 export interface InfluxPolicy {
   readonly name: string
+  readonly alias?: BucketAlias
   /** 0 = forever. */
   readonly durationNs: bigint
   readonly shardDurationNs: bigint

@@ -33,9 +33,13 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
   }
   const wal = place.walPath ?? beside(homes, 'wal')
   // influxd adds a shard to meta.db before it creates the folder. In this order, meta.db knows every folder.
-  const paths = [...shardsIn(data)].filter(([database]) => database !== INTERNAL)
+  const found = listShardFolders(data, wal)
   const metaPath = place.metaPath ?? beside(homes, 'meta')
-  const meta = metaPath === null ? null : readMeta(metaPath)
+  return { meta: metaPath === null ? null : readMeta(metaPath), ...found }
+}
+
+export function listShardFolders(data: string, wal: string | null): Omit<Found, 'meta'> {
+  const paths = [...shardsIn(data)].filter(([database]) => database !== INTERNAL)
   const shardOf = (path: readonly [string, string, string]): FoundShard => ({
     database: path[0],
     policy: path[1],
@@ -55,7 +59,7 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
     (kind === 'tsm' || kind === 'wal') && listed[kind].has(realPathOf(dirname(path)))
   const hasWal = wal !== null && paths.some((path) => statOf(join(wal, ...path)) !== null)
   const warnings = hasWal || paths.length === 0 ? [] : [NO_WAL]
-  return { meta, shards, warnings, isListed }
+  return { shards, warnings, isListed }
 }
 
 function beside(homes: readonly string[], name: string): string | null {

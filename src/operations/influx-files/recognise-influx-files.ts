@@ -16,14 +16,13 @@ export const PORTABLE_ARCHIVE = /^(\d{8}T\d{6}Z)\.s\d+\.tar\.gz$/
 export const LEGACY_META = /^meta\.\d{2,}$/
 export const LEGACY_ARCHIVE = /^(.+)\.([^.]+)\.(\d{5,})\.(\d{2,})$/
 
-/** `backfill` needs SHOW SHARD GROUPS, which the 1.x API of 2.x does not implement. `export` does not need it. */
-export const HINT_OF_VERSION_2 =
-  'copy each database from the running server through its 1.x API, with an API token in HYPERBYTE_PASSWORD: ' +
-  'hyperbyte export --host URL --username NAME -d DATABASE --all-policies --out DIR, then hyperbyte import DIR. ' +
-  'Without a server, influxd inspect export-lp writes a bucket to a file that hyperbyte import reads'
+export const BOLT_NAME = 'influxd.bolt'
+export const BOLT_OF_BACKUP = /^(\d{8}T\d{6}Z)\.bolt(?:\.gz)?$/
+/** The archive of a shard, in a portable backup of 1.x or a backup of 2.x. */
+export const STAMPED_ARCHIVE = /^\d{8}T\d{6}Z\.s?\d+\.tar(?:\.gz)?$/
 
-const OF_VERSION_2 = /^(?:influxd\.bolt|\d{8}T\d{6}Z\.bolt(?:\.gz)?)$/
-const OF_A_SHARD = /^(?:\d+-\d+\.tsm(?:\.bad)?|fields\.idx)$/
+/** A young shard of a recent version has only `fields.idxl`. */
+const OF_A_SHARD = /^(?:\d+-\d+\.tsm(?:\.bad)?|fields\.idxl?)$/
 
 /** Null also for a path that cannot be read. */
 export function recogniseInfluxFiles(path: string): InfluxLayout['kind'] | null {
@@ -88,13 +87,13 @@ export function layoutOf(path: string): InfluxLayout | null {
   const data = join(path, 'data')
   // Backups may lie beside the data, and so may the files of a 2.x that was started there.
   if (hasShards(data)) return directoryOf(data, [path])
-  if (names.some((name) => OF_VERSION_2.test(name))) return { kind: '2.x' }
+  if (names.includes(BOLT_NAME) || isVersion2Backup(path)) return { kind: '2.x' }
   if (names.some(isOfBackup)) return { kind: 'backup' }
   if (existsSync(join(path, 'meta', 'meta.db'))) return directoryOf(data, [path])
   if (hasShards(path)) return directoryOf(path, [dirname(path), dirname(realpathSync(path))])
   if (hasShards(join(path, 'engine', 'data'))) return { kind: '2.x' }
   const folders = backupFoldersIn(path)
-  if (folders.some((folder) => namesIn(folder).some((name) => OF_VERSION_2.test(name)))) return { kind: '2.x' }
+  if (folders.some(isVersion2Backup)) return { kind: '2.x' }
   return folders.length > 0 ? { kind: 'backup' } : null
 }
 
@@ -127,6 +126,10 @@ function directoryOf(data: string, homes: readonly string[]): InfluxLayout {
 function backupFoldersIn(path: string): string[] {
   const folders = [path, ...foldersIn(path).map((name) => join(path, name))]
   return folders.filter((folder) => namesIn(folder).some(isOfBackup))
+}
+
+export function isVersion2Backup(folder: string): boolean {
+  return namesIn(folder).some((name) => BOLT_OF_BACKUP.test(name))
 }
 
 export function isOfBackup(name: string): boolean {

@@ -21,7 +21,7 @@ import { BackupError } from '../backup/backup-error.js'
 import type { OpenFile } from './shard.js'
 
 /** Of `meta.db` or a manifest. A million shards take 30 MB of the first, and 200 MB of the second. */
-const DOCUMENT_BYTES_MAX = 256 * 2 ** 20
+export const DOCUMENT_BYTES_MAX = 256 * 2 ** 20
 
 /** Sorted. Empty for a path that is no directory. */
 export function namesIn(folder: string): string[] {

@@ -15,7 +15,7 @@ import { BackupError } from '../backup/backup-error.js'
 import type { ProgressSink } from '../progress.js'
 import { INTERNAL } from './join-meta.js'
 import { DamagedArchive, readTar, type TarEntry } from './read-tar.js'
-import { PORTABLE_ARCHIVE } from './recognise-influx-files.js'
+import { STAMPED_ARCHIVE } from './recognise-influx-files.js'
 import { statOf } from './source-disk.js'
 import { tarFormOf } from './tar-form.js'
 import { TAR_NAME } from './walk-source.js'
@@ -46,7 +46,7 @@ export async function unpackSource(archive: string, { scratch, progress, signal 
         signal.throwIfAborted()
         const path = inside(folder, entry.header.name)
         if (entry.header.name.split('/').includes(INTERNAL)) continue
-        const isTar = entry.header.type === 'file' && TAR_NAME.test(path) && !PORTABLE_ARCHIVE.test(basename(path))
+        const isTar = entry.header.type === 'file' && TAR_NAME.test(path) && !STAMPED_ARCHIVE.test(basename(path))
         const isOpened = isTar && !isInner && /influx/i.test(basename(path))
         makeDirectorySync(entry.header.type === 'directory' ? path : dirname(path))
         if (isTar && !isOpened) writeFileSync(path, 'not unpacked')

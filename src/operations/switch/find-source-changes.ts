@@ -39,7 +39,8 @@ export async function findSourceChanges(
     if (shards === null) return null
     hasRun = (await metaChangedAtMs(place)) > record.finishedAtMs
     const layout = layoutOf(place.path)
-    if (layout?.kind !== 'directory' || statOf(layout.data) === null) return null
+    const data = record.isVersion2 ? join(place.path, 'data') : layout?.kind === 'directory' ? layout.data : null
+    if (data === null || statOf(data) === null) return null
     const files = await findInfluxFiles(place)
     if (record.settled === stateIdOf(files)) return []
     const ofUsers = (await findUserChanges(files, record)).map((change) => ({ ...change, hint: hintFor('all') }))
@@ -60,6 +61,8 @@ export async function findSourceChanges(
 
 /** A user who may not read InfluxDB's shards can usually see this time. It is 0 otherwise. */
 export async function metaChangedAtMs({ path, metaPath }: InfluxPlace): Promise<number> {
+  const bolt = metaPath ? await stat(metaPath).catch(() => null) : null
+  if (bolt?.isFile()) return bolt.mtimeMs
   for (const folder of metaPath ? [metaPath] : [join(path, 'meta'), join(dirname(path), 'meta')]) {
     const facts = await stat(join(folder, 'meta.db')).catch(() => null)
     if (facts !== null) return facts.mtimeMs
@@ -71,13 +74,15 @@ export async function findUserChanges(
   files: InfluxFiles,
   { place, users: copied, finishedAtMs }: Awaited<ReturnType<typeof readRecord>>,
 ): Promise<SourceChange[]> {
-  const present = userStates(files.users)
+  const present = userStates(files)
   const names = Object.keys({ ...copied, ...present }).filter((name) => copied?.[name] !== present[name])
   // A record of 0.5.0 has no users.
   if (names.length === 0 || (!copied && (await metaChangedAtMs(place)) <= finishedAtMs)) return []
   const text = copied
     ? `users, passwords or rights have changed in InfluxDB since the switch: ${listSome(names)}`
     : "InfluxDB's meta.db has changed since the switch, so its users or passwords may differ"
-  const hint = 'repeat each CREATE USER, SET PASSWORD, GRANT, REVOKE and DROP USER on this server'
+  const hint = files.version2
+    ? 'repeat these changes with hyperbyte user, token and task'
+    : 'repeat each CREATE USER, SET PASSWORD, GRANT, REVOKE and DROP USER on this server'
   return [{ code: 'influxdb_users', text, hint }]
 }

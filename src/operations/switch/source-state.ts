@@ -35,8 +35,8 @@ export function namedShards({ databases }: InfluxFiles): (readonly [name: string
 }
 
 /** Changes with the metadata, and with the name, size or time of a file with points. */
-export function fingerprintOf({ databases, users }: InfluxFiles): string {
-  return hashOf([databases, users])
+export function fingerprintOf({ databases, users, version2 }: InfluxFiles): string {
+  return hashOf(version2 ? [databases, users, version2] : [databases, users])
 }
 
 /** A fingerprint that is short enough to type. */
@@ -44,11 +44,13 @@ export function stateIdOf(files: InfluxFiles): string {
   return fingerprintOf(files).slice(0, 12)
 }
 
-/** A hash of each user's password and rights, by name. */
-export function userStates(users: InfluxFiles['users']): Record<string, string> {
-  return Object.fromEntries(
-    users.map(({ name, passwordHash, isAdmin, privileges }) => [name, hashOf([passwordHash, isAdmin, privileges])]),
-  )
+/** A hash of each user's password and rights, by name. The tokens and tasks of 2.x count too. */
+export function userStates({ users, version2 }: InfluxFiles): Record<string, string> {
+  return Object.fromEntries([
+    ...users.map(({ name, passwordHash, isAdmin, privileges }) => [name, hashOf([passwordHash, isAdmin, privileges])]),
+    ...(version2?.tokens ?? []).map((token) => [`token ${token.name}`, hashOf(token)]),
+    ...(version2?.tasks ?? []).map(({ id, name, flux }) => [`task ${name} (${id})`, hashOf(flux)]),
+  ])
 }
 
 /** `surveying`: where the plan has kept its surveys. */

@@ -30,6 +30,8 @@ export interface SwitchRecord {
   readonly shards: ShardStates | null
   /** The first start has found an empty volume. */
   readonly hadNoFiles?: boolean
+  /** The server has taken the place of InfluxDB 2.x. */
+  readonly isVersion2?: true
   /** A hash of each user's password and rights, by name. 0.5.0 wrote neither this nor the next keys. */
   readonly users?: Readonly<Record<string, string>>
   /** See `applyConsent`. */

@@ -173,9 +173,9 @@ test('a wrong path is refused with its exit code and the next step', async () =>
     [{ path: folderWith({ 'meta/meta.db': META }) }, 6, 'data.dir'],
     [{ path: unmounted }, 6, 'mount the disk'],
     [{ path, backup: '20240101T000000Z' }, 2, 'leave out'],
-    [{ path: folderWith({ 'influxd.bolt': '' }) }, 2, '1.x API'],
-    [{ path: folderWith({ 'data/0123456789abcdef/autogen/1/fields.idx': '' }) }, 2, '1.x API'],
-    [{ path: folderWith({ '20240101T000000Z.manifest': '', '20240101T000000Z.bolt.gz': '' }) }, 2, '1.x API'],
+    [{ path: folderWith({ 'influxd.bolt': '' }) }, 8, 'an intact copy'],
+    [{ path: folderWith({ 'data/0123456789abcdef/autogen/1/fields.idx': '' }) }, 8, 'an intact copy'],
+    [{ path: folderWith({ '20240101T000000Z.manifest': '', '20240101T000000Z.bolt.gz': '' }) }, 8, 'an intact copy'],
   ]
   for (const [place, exit, hint] of cases) {
     expect(await failureOf(place)).toMatchObject({ exit, hint: expect.stringContaining(hint) })

@@ -89,11 +89,11 @@ export async function contentsOf(shard: InfluxShard, copied: readonly string[] =
   return { texts, damages }
 }
 
-function message(field: number, ...pieces: (Buffer | string)[]): Buffer {
+export function message(field: number, ...pieces: (Buffer | string)[]): Buffer {
   return Buffer.concat(delimited(field, [Buffer.concat(pieces.map((piece) => Buffer.from(piece)))]))
 }
 
-function integer(field: number, value: bigint): Buffer {
+export function integer(field: number, value: bigint): Buffer {
   const bytes = [integerKey(field)]
   let rest = BigInt.asUintN(64, value)
   for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)

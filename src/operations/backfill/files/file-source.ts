@@ -1,4 +1,4 @@
-/** The files of InfluxDB 1.x as the source of a backfill: a data directory, or backups. They are listed once, and never written. */
+/** The files of InfluxDB as the source of a backfill: a data directory, or backups. They are listed once, and never written. */
 
 import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
 import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
@@ -65,6 +65,10 @@ export class FileSource implements BackfillSource {
   /** A shard of a backup is always read with all its layers. */
   get isBackup(): boolean {
     return this.#files.kind === 'backup'
+  }
+
+  get version2(): InfluxFiles['version2'] {
+    return this.#files.version2
   }
 
   /** All that were found so far. */

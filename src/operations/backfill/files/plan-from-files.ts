@@ -65,6 +65,7 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     shardGroupDuration: formatGoDuration(guesses.get(policy) ?? policy.shardDurationNs),
     ...plannedLimits(formatGoDuration(policy.futureLimitNs ?? 0n), formatGoDuration(policy.pastLimitNs ?? 0n)),
     isDefault: policy.name === database.defaultPolicy,
+    ...(policy.alias && { alias: policy.alias }),
     ranges: joinOverlapping(shardsOf(policy).map(({ range }) => range)).map(({ startNs, endNs }) => ({
       startNs: `${startNs}`,
       endNs: `${endNs}`,
@@ -77,9 +78,15 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     shardCount: shards.length,
     byteCount: shards.reduce((sum, { shard }) => sum + shard.byteCount, 0),
     walOnlyShardCount: shards.filter(({ shard }) => shard.hasOnlyWal).length,
+    ...(files.version2 && { tokenCount: files.version2.tokens.length, taskCount: files.version2.tasks.length }),
   }
   return {
-    source: { url: path, version: '1.x', database: database.name, files: { ...otherChoices, ...facts } },
+    source: {
+      url: path,
+      version: files.version2 ? '2.x' : '1.x',
+      database: database.name,
+      files: { ...otherChoices, ...facts },
+    },
     plannedAt: new Date(options.nowMs).toISOString(),
     policies,
     measurements,

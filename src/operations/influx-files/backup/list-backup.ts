@@ -6,8 +6,8 @@ import type { InfluxPlace } from '../influx-files.js'
 import { type Found, type FoundShard, INTERNAL } from '../join-meta.js'
 import { HINT_OF_DAMAGED_META, readMeta } from '../read-meta.js'
 import { statOf } from '../source-disk.js'
-import { chooseChain, hasFiles, isOfSameServer, type Link } from './choose-chain.js'
-import { findBackups } from './find-backups.js'
+import { chooseChain, hasFiles, isOfSameServer } from './choose-chain.js'
+import { type Archive, findBackups } from './find-backups.js'
 import { unpackShard } from './unpack-shard.js'
 
 export async function listBackup(place: InfluxPlace, folders: readonly string[]): Promise<Found> {
@@ -18,7 +18,12 @@ export async function listBackup(place: InfluxPlace, folders: readonly string[])
   const archives = new Set(own.flatMap((backup) => backup.archives ?? []).map(({ path }) => path))
   const broken = own.filter((backup) => backup.archives === null).map(({ path }) => path.replace(/manifest$/, ''))
   const isListed: Found['isListed'] = ({ path }) => archives.has(path) || broken.some((stem) => path.startsWith(stem))
-  const shards = chain.shards.map(shardOf)
+  const shards = chain.shards.map((links) =>
+    archivedShard(
+      links[0],
+      links.filter(hasFiles).map(({ path }) => path),
+    ),
+  )
   const meta = place.metaPath === undefined ? chain.last.meta : readMeta(place.metaPath)
   if (meta === null) {
     if (place.metaPath !== undefined) return { meta, shards, warnings: chain.warnings, isListed }
@@ -53,9 +58,9 @@ export async function listBackup(place: InfluxPlace, folders: readonly string[])
   }
 }
 
-function shardOf(links: readonly Link[]): FoundShard {
-  const [{ database, policy, id, path }] = links
-  const listed = links.filter(hasFiles).map((link) => ({ path: link.path, facts: statOf(link.path) }))
+/** `paths`: the archives to lay over each other, oldest first. */
+export function archivedShard({ database, policy, id, path }: Archive, paths: readonly string[]): FoundShard {
+  const listed = paths.map((each) => ({ path: each, facts: statOf(each) }))
   const lost = listed
     .filter(({ facts }) => !facts?.isFile())
     .map((link) => ({ path: link.path, reason: 'the archive is missing' }))

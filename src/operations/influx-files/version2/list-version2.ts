@@ -1,0 +1,84 @@
+/**
+ * Lists a directory or the backups of InfluxDB 2.x. The shards are those of 1.x, in `engine/data/BUCKET_ID/autogen/ID`. So they are
+ * listed under the IDs of their buckets first, and `influxd.bolt` then gives the names.
+ */
+
+import { basename, dirname, join } from 'node:path'
+import { joinAndAccount } from '../account-for-files.js'
+import type { InfluxFiles, InfluxPlace } from '../influx-files.js'
+import type { Found } from '../join-meta.js'
+import { listShardFolders } from '../list-directory.js'
+import { BOLT_NAME, isVersion2Backup } from '../recognise-influx-files.js'
+import { foldersIn, statOf } from '../source-disk.js'
+import type { SourceFile } from '../walk-source.js'
+import { LeftBehind } from './left-behind.js'
+import { type Listing, listBackups } from './list-backups.js'
+import { chooseOrganizations, placeBuckets, toDatabases } from './place-buckets.js'
+import { readCatalog } from './read-catalog.js'
+import { translateLogins } from './translate-logins.js'
+import { translateTasks } from './translate-tasks.js'
+
+/** `files`: the walk of the source. */
+export async function listVersion2(place: InfluxPlace, files: readonly SourceFile[]): Promise<InfluxFiles> {
+  const left = new LeftBehind()
+  const account = (kind: InfluxFiles['kind']) => (found: Found) => joinAndAccount(kind, found, files, place)
+  const { data, bolt } = locate(place)
+  const folders = [...new Set([place.path, ...files.map(({ path }) => dirname(path))])].filter(isVersion2Backup)
+  const isDirectory = folders.length === 0 || (data !== place.path && statOf(data) !== null)
+  if (!isDirectory || place.backup !== undefined)
+    return await translate(listBackups(place, folders), place, account('backup'), left)
+  // influxd records a shard before it creates the folder. In this order, the catalog knows every folder.
+  const shards = listShardFolders(data, place.walPath ?? join(data, '../wal'))
+  if (bolt === '/dev/null') return account('directory')({ meta: null, ...shards })
+  const catalog = readCatalog(bolt)
+  for (const id of foldersIn(join(data, '../replicationq'))) left.lose('replications to other servers would stop', id)
+  const listing = { catalog, found: { meta: catalog.meta, ...shards }, unsavedIds: new Set<string>() }
+  return await translate(listing, place, account('directory'), left)
+}
+
+/** The source may be InfluxDB's directory, its `engine`, or the `data` in that. */
+function locate({ path, metaPath }: InfluxPlace): { data: string; bolt: string } {
+  const data =
+    [join(path, 'engine/data'), join(path, 'data')].find(statOf) ??
+    (basename(path) === 'data' ? path : join(path, 'engine/data'))
+  if (metaPath !== undefined)
+    return { data, bolt: statOf(metaPath)?.isDirectory() ? join(metaPath, BOLT_NAME) : metaPath }
+  return { data, bolt: [join(path, BOLT_NAME)].find(statOf) ?? join(data, '../..', BOLT_NAME) }
+}
+
+async function translate(
+  { catalog, found, unsavedIds }: Listing,
+  place: InfluxPlace,
+  account: (found: Found) => InfluxFiles,
+  left: LeftBehind,
+): Promise<InfluxFiles> {
+  const orgIds = chooseOrganizations(catalog, place.org)
+  const buckets = placeBuckets(catalog, orgIds, left)
+  const copied = new Map(buckets.filter(({ id }) => !unsavedIds.has(id)).map((bucket) => [bucket.id, bucket]))
+  const skippedIds = new Set(catalog.buckets.map(({ id }) => id).filter((id) => !copied.has(id)))
+  const stored = account({
+    ...found,
+    meta: { ...found.meta!, databases: found.meta!.databases.filter(({ name }) => copied.has(name)) },
+    shards: found.shards.filter(({ database }) => !skippedIds.has(database)),
+  })
+  const logins = translateLogins(catalog, buckets, left)
+  const tasks = await translateTasks(
+    catalog.tasks.filter(({ orgID }) => place.org === undefined || orgIds.includes(orgID)),
+    logins,
+    left,
+  )
+  for (const { id, name } of buckets) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
+  for (const name of catalog.scrapers) left.lose('scrapers would stop', name)
+  for (const { kind, names } of catalog.unsupported) for (const name of names) left.note(`${kind} stay behind`, name)
+  return {
+    kind: stored.kind,
+    databases: toDatabases([...copied.values()], stored.databases),
+    users: logins.users,
+    warnings: [...stored.warnings, ...left.losses, ...left.notes],
+    damages: stored.damages.map((damage) => ({
+      ...damage,
+      database: copied.get(damage.database ?? '')?.database ?? damage.database,
+    })),
+    version2: { tokens: logins.tokens, tasks, losses: left.losses },
+  }
+}

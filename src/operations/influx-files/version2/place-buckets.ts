@@ -1,0 +1,106 @@
+/** Gives each bucket a database and a policy: those of its DBRP mapping, or those that its name gives. */
+
+import { placeOfBucket } from '../../../engine/index.js'
+import { BackupError } from '../../backup/backup-error.js'
+import { upsert } from '../../upsert.js'
+import type { InfluxDatabase, InfluxPolicy } from '../influx-files.js'
+import { listSome } from '../join-meta.js'
+import type { LeftBehind } from './left-behind.js'
+import type { Catalog } from './read-catalog.js'
+
+export type PlacedBucket = Catalog['buckets'][number] & {
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly isDefault: boolean
+}
+
+/** `_tasks` and `_monitoring`. */
+const SYSTEM_TYPE = 1
+const WEEK_NS = 604_800_000_000_000n
+
+/** The IDs of all organizations, or of the one with this name or ID. */
+export function chooseOrganizations({ organizations }: Catalog, wanted: string | undefined): string[] {
+  const chosen = organizations.filter(({ id, name }) => wanted === undefined || wanted === id || wanted === name)
+  if (chosen.length > 0 || wanted === undefined) return chosen.map(({ id }) => id)
+  throw new BackupError('missing', `the source has no organization ${wanted}`, {
+    hint: `it has ${listSome(organizations.map(({ name }) => name))}`,
+  })
+}
+
+/** Throws if a name would have two meanings. */
+export function placeBuckets(catalog: Catalog, orgIds: readonly string[], left: LeftBehind): PlacedBucket[] {
+  const isDefault = ({ id }: { id: string }) => catalog.defaultMappingIds.has(id)
+  const mappings = catalog.mappings.toSorted((a, b) => Number(isDefault(b)) - Number(isDefault(a)))
+  const placed: PlacedBucket[] = []
+  for (const bucket of catalog.buckets.filter(({ type }) => type !== SYSTEM_TYPE)) {
+    if (!orgIds.includes(bucket.orgID)) {
+      left.lose('buckets of other organizations stay behind', bucket.name)
+      continue
+    }
+    const own = mappings.filter(({ bucketID }) => bucketID === bucket.id)
+    const [name = bucket.name, ...others] = own.map((mapping) => `${mapping.database}/${mapping.retention_policy}`)
+    for (const other of others) left.lose('a bucket keeps one mapping, so these stay behind', `${other} (now ${name})`)
+    placed.push({ isDefault: own.some(isDefault), ...placeOfBucket(name), ...bucket })
+  }
+  refuseClashes(placed, catalog)
+  return placed
+}
+
+function refuseClashes(buckets: readonly PlacedBucket[], { organizations }: Catalog): void {
+  const clashes = new Set<string>()
+  const hints = new Set<string>()
+  const report = (name: string, a: PlacedBucket, b: PlacedBucket): void => {
+    clashes.add(`${name} would lead to the buckets ${a.name} (${a.id}) and ${b.name} (${b.id})`)
+    hints.add(
+      a.orgID === b.orgID
+        ? 'in InfluxDB, rename one with influx bucket update, or change its mapping with influx v1 dbrp'
+        : `copy one organization at a time with hyperbyte backfill run --source-org NAME; there are ${listSome(organizations.map((each) => each.name))}`,
+    )
+  }
+  const byDatabase = new Map(buckets.map((bucket) => [bucket.database, bucket]))
+  const byName = new Map<string, PlacedBucket>()
+  for (const bucket of buckets) {
+    const { name, database, retentionPolicy, orgID } = bucket
+    for (const each of [name, `${database}/${retentionPolicy}`]) {
+      const first = upsert(byName, each, () => bucket)
+      if (first !== bucket) report(each, first, bucket)
+    }
+    if (name !== database && byDatabase.has(name)) report(name, bucket, byDatabase.get(name)!)
+    if (byDatabase.get(database)!.orgID !== orgID) report(database, bucket, byDatabase.get(database)!)
+  }
+  if (clashes.size > 0) throw new BackupError('conflict', [...clashes].join('; '), { hint: [...hints].join('; ') })
+}
+
+/** `stored` has a database for each bucket, named by its ID. One that is no bucket keeps that name. */
+export function toDatabases(buckets: readonly PlacedBucket[], stored: readonly InfluxDatabase[]): InfluxDatabase[] {
+  const byId = new Map(stored.map((database) => [database.name, database]))
+  const databases = Array.from(groupByDatabase(buckets), ([name, own]) => {
+    const chosen =
+      own.find(({ isDefault }) => isDefault) ?? own.find((each) => each.retentionPolicy === 'autogen') ?? own[0]
+    const policies = own.map((bucket) => toPolicy(bucket, byId.get(bucket.id)?.policies ?? []))
+    return { name, defaultPolicy: chosen.retentionPolicy, policies, continuousQueries: [] }
+  })
+  for (const { id } of buckets) byId.delete(id)
+  return [...databases, ...byId.values()]
+}
+
+export function groupByDatabase(buckets: readonly PlacedBucket[]): Map<string, PlacedBucket[]> {
+  const groups = new Map<string, PlacedBucket[]>()
+  for (const bucket of buckets) upsert(groups, bucket.database, () => []).push(bucket)
+  return groups
+}
+
+/** influxd enforces the durations of the stored policy, so they win over those of the bucket. */
+function toPolicy(bucket: PlacedBucket, stored: readonly InfluxPolicy[]): InfluxPolicy {
+  const known = stored.find(({ isGuessed }) => !isGuessed)
+  const durationNs = known?.durationNs ?? BigInt(bucket.retentionPeriod)
+  const shardNs = known?.shardDurationNs || BigInt(bucket.shardGroupDuration) || WEEK_NS
+  return {
+    name: bucket.retentionPolicy,
+    alias: { name: bucket.name, id: bucket.id },
+    durationNs,
+    shardDurationNs: durationNs > 0n && durationNs < shardNs ? durationNs : shardNs,
+    subscriptions: [],
+    shards: stored.flatMap(({ shards }) => shards),
+  }
+}

@@ -1,0 +1,141 @@
+/** Translates the tokens, the users of the 1.x API and the owners of organizations. The result has hashes, and no token's value. */
+
+import { hash } from 'node:crypto'
+import type { HashedToken } from '../../../client/documents/hash-documents.js'
+import { DECOY_HASH } from '../../../engine/index.js'
+import type { InfluxUser } from '../influx-files.js'
+import type { LeftBehind } from './left-behind.js'
+import { groupByDatabase, type PlacedBucket } from './place-buckets.js'
+import type { Catalog } from './read-catalog.js'
+import { type Estate, type Rights, translatePermissions } from './translate-permissions.js'
+
+export interface Logins {
+  readonly tokens: readonly HashedToken[]
+  readonly users: readonly InfluxUser[]
+  /** By the ID of the user in InfluxDB. */
+  readonly owners: ReadonlyMap<string, InfluxUser>
+}
+
+type Authorization = Catalog['tokens'][number]
+
+interface Context extends Estate {
+  readonly catalog: Catalog
+  readonly activeUserIds: ReadonlySet<string>
+  readonly left: LeftBehind
+}
+
+const HASHED = /^\$influxdb2-sha256\$([\w-]{43})=?$/
+const SAFE_LENGTH_MIN = 32
+/** With this, 10,000 tokens fit into the room that a server has for them. */
+const LABEL_LENGTH_MAX = 24
+
+export function translateLogins(catalog: Catalog, buckets: readonly PlacedBucket[], left: LeftBehind): Logins {
+  const context = {
+    catalog,
+    left,
+    databases: groupByDatabase(buckets),
+    orgIds: catalog.organizations.map(({ id }) => id),
+    activeUserIds: new Set(catalog.users.filter(({ status }) => status !== 'inactive').map(({ id }) => id)),
+  }
+  const legacyUsers = catalog.legacyUsers.flatMap((each) => toLegacyUser(each, context) ?? [])
+  const owners = toOwners(new Set(legacyUsers.map(({ name }) => name)), context)
+  const tokens = catalog.tokens.flatMap((each) => toToken(each, context) ?? [])
+  return { tokens, users: [...owners.values(), ...legacyUsers], owners }
+}
+
+function toToken(stored: Authorization, context: Context): HashedToken | null {
+  const { token: value, hashedToken } = stored
+  const sha256 = value
+    ? hash('sha256', value, 'base64')
+    : Buffer.from(HASHED.exec(hashedToken)?.[1] ?? '', 'base64url').toString('base64')
+  const name = nameOf(stored, sha256)
+  const rights = rightsOf(stored, { kind: 'tokens', name }, context)
+  if (rights === null) return null
+  if (sha256 === '') {
+    context.left.lose('tokens with a hash other than SHA-256, such as SHA-512, stay behind', name)
+    return null
+  }
+  if (value !== '' && value.length < SAFE_LENGTH_MIN)
+    context.left.note('short tokens may be guessed, so replace them', name)
+  const scopes = (['read', 'write'] as const).flatMap((action) => {
+    const databases = rights[action]
+    return databases === 'all' ? `${action}-all` : databases.map((database) => `${action}:${database}`)
+  })
+  return { name, sha256, scopes: rights.isAdmin ? ['admin'] : scopes }
+}
+
+/** The ID makes the name unique, and the same in each run. Some people paste the value into the description. */
+function nameOf({ id, description, token }: Authorization, sha256: string): string {
+  const isSecret = (word: string) => word.length >= SAFE_LENGTH_MIN || hash('sha256', word, 'base64') === sha256
+  const words = (token ? description.replaceAll(token, ' ') : description)
+    .split(/\s+/)
+    .filter((word) => !isSecret(word))
+  const label =
+    words
+      .join(' ')
+      .match(/[\p{L}\p{N}]+/gu)
+      ?.join('-') ?? 'token'
+  return `${[...label].slice(0, LABEL_LENGTH_MAX).join('')}-${id}`
+}
+
+function toLegacyUser(stored: Authorization, context: Context): InfluxUser | null {
+  const name = stored.token || stored.id
+  const rights = rightsOf(stored, { kind: '1.x users', name }, context)
+  if (rights === null) return null
+  const passwordHash = context.catalog.legacyPasswords.get(stored.id)
+  if (passwordHash !== undefined && stored.token !== '')
+    return { name, passwordHash, isAdmin: false, privileges: toPrivileges(rights, context) }
+  context.left.lose('1.x users without a stored name or password stay behind', name)
+  return null
+}
+
+/** Null if the login stays behind. */
+function rightsOf(
+  stored: Authorization,
+  { kind, name }: { kind: string; name: string },
+  context: Context,
+): Rights | null {
+  const { left, activeUserIds } = context
+  if (stored.status !== 'active' || !activeUserIds.has(stored.userID)) {
+    left.note(`inactive ${kind} stay behind`, name)
+    return null
+  }
+  const rights = translatePermissions(stored.permissions, context)
+  if (rights.hasUnknown) left.lose(`permissions of an unknown form are left out of these ${kind}`, name)
+  if (rights.isPartial) left.lose(`${kind} for only some buckets of a database stay behind`, name)
+  else if ([rights.read, rights.write].some((databases) => databases === 'all' || databases.length > 0)) return rights
+  else left.note(`${kind} without a permission on a copied bucket stay behind`, name)
+  return null
+}
+
+/** Only the owner of all organizations is an admin. Clients log in with `legacyNames`, so those users keep their names. */
+function toOwners(legacyNames: ReadonlySet<string>, context: Context): Map<string, InfluxUser> {
+  const { catalog, left, orgIds, activeUserIds } = context
+  const owners = new Map<string, InfluxUser>()
+  for (const { id, name: ownName } of catalog.users) {
+    const roles = catalog.roles.filter(
+      (role) => role.userID === id && role.userType === 'owner' && role.resourceType === 'orgs',
+    )
+    const owned = orgIds.filter((orgId) => roles.some(({ resourceID }) => resourceID === orgId))
+    if (owned.length === 0 || !activeUserIds.has(id)) {
+      left.note('users who are inactive or own no organization stay behind', ownName)
+      continue
+    }
+    const name = legacyNames.has(ownName) ? `${ownName}-${id}` : ownName
+    if (name !== ownName) left.note('owners with the name of a 1.x user get a new name', name)
+    const isAdmin = owned.length === orgIds.length
+    const own = [...context.databases].filter(([, [{ orgID }]]) => !isAdmin && owned.includes(orgID))
+    const privileges = new Map(own.map(([database]) => [database, 'ALL PRIVILEGES' as const]))
+    // An owner without a password cannot log in, but still owns tasks.
+    owners.set(id, { name, passwordHash: catalog.passwords.get(id) ?? DECOY_HASH, isAdmin, privileges })
+  }
+  return owners
+}
+
+function toPrivileges({ read, write }: Rights, { databases }: Estate): InfluxUser['privileges'] {
+  const privileges = new Map<string, 'READ' | 'WRITE' | 'ALL PRIVILEGES'>()
+  for (const name of read === 'all' ? databases.keys() : read) privileges.set(name, 'READ')
+  for (const name of write === 'all' ? databases.keys() : write)
+    privileges.set(name, privileges.has(name) ? 'ALL PRIVILEGES' : 'WRITE')
+  return privileges
+}

@@ -1,0 +1,60 @@
+/** Translates permissions on buckets into rights on databases. A right is never wider than its permissions. Pure. */
+
+import type { PlacedBucket } from './place-buckets.js'
+
+export interface Rights {
+  /** The names of databases. `all` also covers later ones. */
+  readonly read: readonly string[] | 'all'
+  readonly write: readonly string[] | 'all'
+  readonly isAdmin: boolean
+  /** The permissions cover only some buckets of a database, which no right can express. */
+  readonly isPartial: boolean
+  readonly hasUnknown: boolean
+}
+
+export interface Estate {
+  readonly databases: ReadonlyMap<string, readonly PlacedBucket[]>
+  /** All of the source, also those that are not copied. */
+  readonly orgIds: readonly string[]
+}
+
+interface Permission {
+  readonly action: 'read' | 'write'
+  readonly resource: { readonly type: string; readonly id?: string | null; readonly orgID?: string | null }
+}
+
+/** `name` and `org` only label the IDs. */
+const RESOURCE_KEYS = ['type', 'id', 'orgID', 'name', 'org']
+
+export function translatePermissions(stored: readonly unknown[], { databases, orgIds }: Estate): Rights {
+  const permissions = stored.filter(isKnown)
+  const resourcesOf = (action: string, type: string) =>
+    permissions.filter((each) => each.action === action && each.resource.type === type).map(({ resource }) => resource)
+  const isUnlimited = ({ id, orgID }: Permission['resource']) =>
+    id == null && (orgID == null || (orgIds.length === 1 && orgID === orgIds[0]))
+  let isPartial = false
+  const [read, write] = ['read', 'write'].map((action) => {
+    const resources = resourcesOf(action, 'buckets')
+    if (resources.some(isUnlimited)) return 'all' as const
+    const isCovered = (bucket: PlacedBucket) =>
+      resources.some(({ id, orgID }) => (id ?? bucket.id) === bucket.id && (orgID ?? bucket.orgID) === bucket.orgID)
+    const names: string[] = []
+    for (const [name, buckets] of databases) {
+      if (buckets.every(isCovered)) names.push(name)
+      else isPartial ||= buckets.some(isCovered)
+    }
+    return names
+  })
+  const isAdmin = read === 'all' && write === 'all' && resourcesOf('write', 'authorizations').some(isUnlimited)
+  return { read, write, isAdmin, isPartial, hasUnknown: permissions.length < stored.length }
+}
+
+/** An unknown key may narrow the permission. */
+function isKnown(permission: unknown): permission is Permission {
+  const { action, resource, ...rest } = Object(permission)
+  if ((action !== 'read' && action !== 'write') || typeof resource?.type !== 'string') return false
+  const hasLoneLabel = (resource.name && !resource.id) || (resource.org && !resource.orgID)
+  return (
+    !hasLoneLabel && Object.keys(rest).length === 0 && Object.keys(resource).every((key) => RESOURCE_KEYS.includes(key))
+  )
+}

@@ -1,0 +1,69 @@
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { TestCluster } from '../../../cluster/test-cluster.js'
+import { needs } from '../../../support/needs.js'
+import { runHere } from '../../../support/run-here.js'
+import { serveBin, stopServed } from '../../../support/serve-bin.js'
+import { query, write } from '../../backfill/from-influxd.js'
+import { fingerprintOf, OldServer } from '../../backfill/old-server.js'
+import { folderWith } from '../make-influx-files.js'
+import { expectMigrated } from './expect-migrated.js'
+import { backupOf, boltOf, catalogWith, HOME, ORG, SHED, SYSTEM } from './make-version2.js'
+
+async function succeed(cwd: string, line: string): Promise<void> {
+  const { exit, stdout, stderr } = await runHere(line.split(' '), { cwd })
+  expect(exit, stdout + stderr).toBe(0)
+}
+
+test('a backup of 2.x keeps working through a backfill, a backup, a restore and three nodes', async () => {
+  const [source, cwd] = [folderWith(await backupOf('20250101T000000Z')), folderWith({})]
+  for (const _ of ['first', 'again']) await succeed(cwd, `backfill run --source ${source} --data-dir copy --users`)
+  await succeed(cwd, 'backfill verify')
+  await succeed(cwd, 'backup --data-dir copy --repo repo')
+  const restore = (dataDir: string) => succeed(cwd, `restore --repo repo --into ${dataDir}`)
+  const cluster = await TestCluster.start({ HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }, restore, { isLocked: true })
+  for (const node of [3, 2, 1]) await expectMigrated(cluster.urlOf(node), 'inactive')
+})
+
+needs('influxd').test('shards of a real influxd, in the layout of 2.x, give equal values', async () => {
+  const [source, cwd] = [folderWith({}), folderWith({})]
+  const old = new OldServer(join(source, 'engine'))
+  onTestFinished(() => old.stop('kill'))
+  await old.start({ INFLUXDB_DATA_INDEX_VERSION: 'tsi1' })
+  const ids = [HOME, SHED, SYSTEM]
+  const linesOf = (first: number, seed: number) =>
+    Array.from({ length: 600 }, (_, at) => first + at).map(
+      (n) => `m,h=${n % 5} f=${n / (seed + 3)},i=${n * seed}i,s="${n}",b=${n % 3 === 0} ${n * 1000}000000000`,
+    )
+  for (const [seed, id] of ids.entries()) {
+    await query(old.process, `CREATE DATABASE "${id}"`)
+    await write(old.process, '', linesOf(1, seed), id)
+  }
+  await old.backup(join(cwd, 'flushed'), '-portable')
+  const expected = []
+  for (const [seed, id] of ids.entries()) {
+    await query(old.process, "DELETE FROM m WHERE h = '1' AND time < 1d", id)
+    await write(old.process, '', linesOf(500, seed + 7), id)
+    expected.push(await query(old.process, 'SELECT * FROM m', id))
+  }
+  await old.stop()
+  for (const kind of [/\.tombstone$/, /\.wal$/]) expect(old.files(kind).length).toBeGreaterThan(2)
+  // The readers do not open this file, so its name is enough.
+  for (const path of old.files(/fields\.idx$/)) renameSync(path, `${path}l`)
+  const tables = catalogWith({
+    bucketsv1: { [SYSTEM]: { name: 'barn/raw', orgID: ORG } },
+    v1_tsm1_metadata: { 'meta.db': readFileSync(join(old.folder, 'meta/meta.db')) },
+  })
+  rmSync(join(old.folder, 'meta'), { recursive: true })
+  const before = fingerprintOf(folderWith({ 'influxd.bolt': boltOf(tables) }, source))
+  await succeed(cwd, `serve --from-influxdb ${source} --data-dir copy --bind 127.0.0.1:0 --check`)
+  expect(existsSync(join(cwd, 'copy'))).toBe(false)
+  await succeed(cwd, `backfill run --source ${source} --data-dir copy`)
+  const server = await serveBin(['--data-dir', join(cwd, 'copy')])
+  onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
+  expect(await Promise.all(['house', 'shed', 'barn'].map((name) => query(server, 'SELECT * FROM m', name)))).toEqual(
+    expected,
+  )
+  expect(fingerprintOf(source)).toBe(before)
+})
