@@ -27,6 +27,7 @@ export {
   rangeAround,
   type TimeRange,
 } from './domain/time-range.js'
+export { eachAtOnce } from './domain/work/each-at-once.js'
 export { formatTime, quoteIdent, quoteName, quoteString as quoteText } from './influxql/print-expr.js'
 export { METADATA_SHARE, PROGRAM_BYTES } from './metadata/metadata-room.js'
 export { heartbeatKeyOf } from './tier/bucket-keys.js'

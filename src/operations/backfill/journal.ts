@@ -5,9 +5,10 @@
  * nothing: writing a point twice stores it once.
  */
 
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import type { TimeRange } from '../../engine/index.js'
 import type { SourceDamage } from '../influx-files/shard.js'
+import { openJsonLines, printJsonLines, readJsonLines } from '../json-lines.js'
 
 export interface DoneSlice extends TimeRange {
   readonly retentionPolicy: string
@@ -61,16 +62,13 @@ export class Journal {
   }
 
   static open(path: string): Journal {
-    const { entries, wholeBytes } = readJournalBytes(path)
-    const handle = openSync(path, 'a')
-    // Windows cannot truncate through a handle that appends.
-    truncateSync(path, wholeBytes)
-    return new Journal(handle, entries)
+    const entries = openJsonLines(path, decodeEntry)
+    return new Journal(openSync(path, 'a'), entries)
   }
 
   /** The entry is on disk when this returns. */
   append(entry: JournalEntry): void {
-    writeFileSync(this.#handle, encodeEntry(entry))
+    writeFileSync(this.#handle, printJsonLines([entry]))
     fsyncSync(this.#handle)
     this.entries.push(entry)
   }
@@ -82,7 +80,7 @@ export class Journal {
 
 /** Reads the journal without opening it for writing. */
 export function readJournal(path: string): JournalEntry[] {
-  return readJournalBytes(path).entries
+  return readJsonLines(path, decodeEntry)
 }
 
 /** Slices that are done and need not be copied again. */
@@ -108,20 +106,8 @@ export function isRedone(done: DoneSlice | DonePass, redo: Extract<JournalEntry,
   return done.retentionPolicy === redo.retentionPolicy && done.startNs < redo.endNs && redo.startNs < done.endNs
 }
 
-function readJournalBytes(path: string): { entries: JournalEntry[]; wholeBytes: number } {
-  if (!existsSync(path)) return { entries: [], wholeBytes: 0 }
-  const bytes = readFileSync(path)
-  const wholeBytes = bytes.lastIndexOf(0x0a) + 1
-  const lines = bytes.toString('utf8', 0, wholeBytes).split('\n')
-  return { entries: lines.filter((line) => line !== '').map(decodeEntry), wholeBytes }
-}
-
-function encodeEntry(entry: JournalEntry): string {
-  return JSON.stringify(entry, (_, value) => (typeof value === 'bigint' ? String(value) : value)) + '\n'
-}
-
-function decodeEntry(line: string): JournalEntry {
+/** A damaged line is an error, because it may have been a `redo`. */
+function decodeEntry(line: string): [JournalEntry] {
   const entry = JSON.parse(line) as JournalEntry
-  if (entry.kind === 'followed') return entry
-  return { ...entry, startNs: BigInt(entry.startNs), endNs: BigInt(entry.endNs) }
+  return [entry.kind === 'followed' ? entry : { ...entry, startNs: BigInt(entry.startNs), endNs: BigInt(entry.endNs) }]
 }

@@ -1,6 +1,6 @@
 /** The safety check before a prune removes anything. It reads the repository again, and shares no code with the plan. */
 
-import { runParallel } from '../run-parallel.js'
+import { eachAtOnce } from '../../engine/client.js'
 import type { ArchivePlan } from './archive/prune-archive.js'
 import { BackupError } from './backup-error.js'
 import { readOrigins } from './made-order.js'
@@ -29,7 +29,7 @@ export async function checkPrune(repository: Repository, { sets, isNamed, blobs,
   if (sets.length + blobs.size === 0) return
   const newest = isNamed ? undefined : (await readOrigins(repository)).at(-1)
   if (newest !== undefined && sets.includes(newest.id)) fail(`${newest.id} is the newest set`)
-  await runParallel(await repository.completeSets(), JOB_COUNT, async ({ id, isPinned }) => {
+  await eachAtOnce(await repository.completeSets(), JOB_COUNT, async ({ id, isPinned }) => {
     if (sets.includes(id)) return isPinned ? fail(`${id} is pinned`) : undefined
     const { files, registry, log, clickhouse } = await repository.manifest(id)
     const needed = [...files, ...registry.segments, ...log.segments].find(({ sha256 }) =>

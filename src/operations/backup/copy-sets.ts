@@ -6,8 +6,8 @@
  */
 
 import { createHash } from 'node:crypto'
+import { eachAtOnce } from '../../engine/client.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
-import { runParallel } from '../run-parallel.js'
 import { copyArchive } from './archive/copy-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -115,7 +115,7 @@ class Copying {
   async #copyBlobs(target: Repository, manifest: Manifest, written: { blobs: number; bytes: number }): Promise<void> {
     const { pace, jobCount, isReadBack } = this.#options
     const source = this.#source
-    await runParallel(await this.#absentBlobs(manifest), jobCount, async ([sha256, size]) => {
+    await eachAtOnce(await this.#absentBlobs(manifest), jobCount, async ([sha256, size]) => {
       if (!(await this.#copyHere(target, sha256, size))) {
         await target.writeBlob(sha256, size, pace.pass(source.readBlob(sha256, size)))
         if (isReadBack) await readBack(target, sha256, size, (byteCount) => pace.limit(byteCount))
@@ -129,7 +129,7 @@ class Copying {
 
   async #copyFolder(manifest: Manifest, written: { blobs: number; bytes: number }): Promise<void> {
     const { to, jobCount, pace } = this.#options
-    await runParallel([...contentOf(manifest).folderFiles()], jobCount, async ([key, size]) => {
+    await eachAtOnce([...contentOf(manifest).folderFiles()], jobCount, async ([key, size]) => {
       if (!(await copyFile(key, this.#options))) {
         throw new UntrustworthyError('damaged', `${to.location}/${key} differs from what was just written to it`)
       }

@@ -5,8 +5,8 @@
 
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { eachAtOnce } from '../../engine/client.js'
 import { type BackupOrigin, type BackupStep, HyperbyteError, syncPath, type TableBackups } from '../../engine/index.js'
-import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import { chooseType } from './choose-type.js'
 import { doneBytesOf, placeOf, refuseEncryption } from './clickhouse-set.js'
@@ -160,7 +160,7 @@ async function findFiles({ store, jobCount, pace }: Options, repository: Reposit
   }
   if (store.fileOf('') === null) return files
   pace.begin('sync', null, paths.size)
-  await runParallel([...paths, ''], jobCount, async (key) => {
+  await eachAtOnce([...paths, ''], jobCount, async (key) => {
     pace.signal.throwIfAborted()
     await syncPath(store.fileOf(key)!)
     pace.endFile()

@@ -6,9 +6,9 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
+import { eachAtOnce } from '../../engine/client.js'
 import { type Checkpoint, HyperbyteError } from '../../engine/index.js'
 import { sleepUnlessAborted } from '../rate-limiter.js'
-import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { copyHere } from './copy-here.js'
@@ -57,7 +57,7 @@ export class FileCopies {
     const bytes = missing.reduce((sum, { size }) => sum + size, 0)
     const unread: ManifestFile[] = []
     pace.begin('copy', bytes, missing.length)
-    await runParallel(missing, jobCount, async (file) => {
+    await eachAtOnce(missing, jobCount, async (file) => {
       pace.signal.throwIfAborted()
       if (!(await this.#copyHere(file)) && (await this.#transfer(file))) unread.push(file)
       pace.endFile()
@@ -136,7 +136,7 @@ export class FileCopies {
       present.reduce((sum, { size }) => sum + size, 0),
       present.length,
     )
-    await runParallel(present, jobCount, async (file) => {
+    await eachAtOnce(present, jobCount, async (file) => {
       if ((await repository.blobFault(file.sha256, file.size, pace.take)) !== null) damaged.push(file)
       pace.endFile()
     })

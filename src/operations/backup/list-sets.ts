@@ -1,6 +1,6 @@
 /** Lists the sets of a repository for `backup list`: the last one made comes first. */
 
-import { runParallel } from '../run-parallel.js'
+import { eachAtOnce } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
 import { inOrderMade, type MadeSet, setsBefore } from './made-order.js'
 import { blobsOf, type Manifest, timeRange } from './repository/manifest.js'
@@ -41,7 +41,7 @@ const READ_COUNT_MAX = 8
 export async function listSets(repository: Repository): Promise<ListedSet[]> {
   const entries = await repository.sets()
   const listed: ListedSet[] = []
-  await runParallel(entries, READ_COUNT_MAX, async (entry) => {
+  await eachAtOnce(entries, READ_COUNT_MAX, async (entry) => {
     listed.push(await listSet(repository, entry))
   })
   return (await withRemains(repository, withInheritedStates(inOrderMade(listed)))).reverse()

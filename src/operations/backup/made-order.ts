@@ -4,8 +4,8 @@
  */
 
 import { readRun } from '../../client/documents/log-state.js'
+import { eachAtOnce } from '../../engine/client.js'
 import type { LogPosition, Run } from '../../engine/index.js'
-import { runParallel } from '../run-parallel.js'
 import { BackupError } from './backup-error.js'
 import type { History } from './history.js'
 import { isSafetySet, type Manifest } from './repository/manifest.js'
@@ -90,7 +90,7 @@ export async function readAllOrigins(repository: Repository): Promise<SetOrigin[
   const origins: SetOrigin[] = []
   // Sets share one object for each run, to save memory.
   const runs = new Map<string, Run>()
-  await runParallel(await repository.completeSets(), READ_COUNT_MAX, async (entry) => {
+  await eachAtOnce(await repository.completeSets(), READ_COUNT_MAX, async (entry) => {
     try {
       const manifest = await repository.manifest(entry.id)
       for (const run of manifest.runs ?? []) if (!runs.has(run.id)) runs.set(run.id, readRun(run))

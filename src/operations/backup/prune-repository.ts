@@ -3,8 +3,8 @@
  * lock excludes everybody else, so no running backup loses a blob that it relies on.
  */
 
+import { eachAtOnce } from '../../engine/client.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
-import { runParallel } from '../run-parallel.js'
 import { Archive } from './archive/archive.js'
 import { type ArchivePlan, cutArchive, planArchiveCuts } from './archive/prune-archive.js'
 import { BackupError } from './backup-error.js'
@@ -110,7 +110,7 @@ async function prune(
       await repository.removeFolder(id)
     }
     pace.begin('remove', null, unneeded.size)
-    await runParallel([...unneeded.keys()], JOB_COUNT, async (key) => {
+    await eachAtOnce([...unneeded.keys()], JOB_COUNT, async (key) => {
       pace.signal.throwIfAborted()
       await confirm()
       await repository.store.remove(key)
@@ -225,7 +225,7 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
     return known ?? sha256
   }
   pace.begin('sets', null, sets.length)
-  await runParallel(sets, JOB_COUNT, async ({ id }) => {
+  await eachAtOnce(sets, JOB_COUNT, async ({ id }) => {
     pace.signal.throwIfAborted()
     try {
       const manifest = await repository.manifest(id)

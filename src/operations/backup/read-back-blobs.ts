@@ -1,6 +1,6 @@
 /** Reads blobs again that were just written. Removes a blob that differs from what was written, and throws. */
 
-import { runParallel } from '../run-parallel.js'
+import { eachAtOnce } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import type { Repository } from './repository/repository.js'
@@ -15,7 +15,7 @@ export async function readBackBlobs(
     blobs.reduce((sum, { size }) => sum + size, 0),
     blobs.length,
   )
-  await runParallel(blobs, jobCount, async ({ sha256, size }) => {
+  await eachAtOnce(blobs, jobCount, async ({ sha256, size }) => {
     const fault = await repository.blobFault(sha256, size, pace.take)
     // Remove it, or the next backup would take it for a good blob.
     if (fault !== null) {

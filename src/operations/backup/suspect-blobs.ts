@@ -3,7 +3,7 @@
  * them.
  */
 
-import { runParallel } from '../run-parallel.js'
+import { eachAtOnce } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
 import type { Repository } from './repository/repository.js'
 
@@ -12,7 +12,7 @@ const READ_COUNT_MAX = 8
 
 export async function suspectBlobs(repository: Repository, setIds: readonly string[]): Promise<Set<string>> {
   const suspects = new Set<string>()
-  await runParallel(setIds, READ_COUNT_MAX, async (id) => {
+  await eachAtOnce(setIds, READ_COUNT_MAX, async (id) => {
     try {
       for (const sha256 of (await repository.check(id))?.bad ?? []) suspects.add(sha256)
     } catch (error) {

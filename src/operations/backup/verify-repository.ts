@@ -15,9 +15,9 @@
 
 import { createHash } from 'node:crypto'
 import { ClientError } from '../../client/client-error.js'
+import { eachAtOnce } from '../../engine/client.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
-import { runParallel } from '../run-parallel.js'
 import { type ArchiveReport, verifyArchive } from './archive/verify-archive.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
@@ -169,7 +169,7 @@ class Verification {
       chosen.reduce((sum, [, size]) => sum + size, 0),
       chosen.length,
     )
-    await runParallel(chosen, jobCount, async ([sha256, size]) => {
+    await eachAtOnce(chosen, jobCount, async ([sha256, size]) => {
       const tail = new FileTail(size)
       const fault = await this.#repository.blobFault(sha256, size, (byteCount, piece) => {
         tail.add(piece)
@@ -224,7 +224,7 @@ class Verification {
     // To reach the footer of an encrypted file, one would have to read all of it.
     const unknown = this.#repository.isEncrypted ? [] : files.filter(({ sha256 }) => !this.#footers.has(sha256))
     pace.begin('footers', null, unknown.length)
-    await runParallel(unknown, jobCount, async ({ sha256, size }) => {
+    await eachAtOnce(unknown, jobCount, async ({ sha256, size }) => {
       this.#footers.set(sha256, await this.#readFooter(sha256, size))
       pace.endFile()
     })

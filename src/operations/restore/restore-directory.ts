@@ -9,7 +9,7 @@
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { replaceFile } from '../../engine/client.js'
+import { eachAtOnce, replaceFile } from '../../engine/client.js'
 import {
   abandonWal,
   assert,
@@ -46,7 +46,6 @@ import { type Renames, toRegistrySelection } from '../backup/selection.js'
 import { formatTimeNs } from '../backup/set-id.js'
 import type { LogGoal } from '../backup/timelines/choose-routes.js'
 import { bytesBelow, freeBytesAt } from '../disk-space.js'
-import { runParallel } from '../run-parallel.js'
 import { archiveReplaced } from './archive-replaced.js'
 import { checkDirectory } from './check-directory.js'
 import { type ChosenSet, chooseSet } from './choose-set.js'
@@ -314,7 +313,7 @@ class DirectoryRestore {
     const directory = openRestored(dataDir)
     const damaged: ManifestFile[] = []
     try {
-      await runParallel(files, jobCount, async (file) => {
+      await eachAtOnce(files, jobCount, async (file) => {
         try {
           await this.#copyFile(file, await directory.filePath(file.path))
         } catch (error) {

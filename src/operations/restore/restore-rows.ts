@@ -14,7 +14,7 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { Target } from '../../client/target.js'
-import { replaceFile } from '../../engine/client.js'
+import { eachAtOnce, replaceFile } from '../../engine/client.js'
 import type { Checkpoint } from '../../engine/index.js'
 import {
   ALL_TIME,
@@ -29,8 +29,8 @@ import {
 } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { ColumnWriter } from '../column-writer.js'
+import { openJsonLines, printJsonLines } from '../json-lines.js'
 import { carryTasks, toCarriedTask } from '../metadata/carry-tasks.js'
-import { runParallel } from '../run-parallel.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
 import { describeLostRollup, type RollupName } from './lost-rollups.js'
@@ -264,7 +264,7 @@ class RowRestore {
     if (isWhole) await this.#catchUpViews()
     await this.#engine.flush()
     const { databases, slices } = await this.#select()
-    const done = await this.#readJournal()
+    const done = new Map(openJsonLines<WrittenSlice>(this.#journal).map((written) => [written.key, written]))
     const begun = await this.#makeRoom(databases, done.size > 0, plan)
     const { copy, replaced, grants = [], lackedGrants = [], rollups = [] } = begun
     const returned = lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
@@ -418,16 +418,6 @@ class RowRestore {
     return made
   }
 
-  async #readJournal(): Promise<Map<string, WrittenSlice>> {
-    const text = await readFile(this.#journal, 'utf8').catch(() => '')
-    const done = new Map<string, WrittenSlice>()
-    for (const line of text.split('\n')) {
-      const note = parseNote(line)
-      if (note !== null) done.set(note.key, note)
-    }
-    return done
-  }
-
   /** Writes the slices that are not in `done`, and adds them to it. */
   async #writeSlices(slices: readonly Slice[], done: Map<string, WrittenSlice>): Promise<void> {
     const { pace } = this.#options
@@ -438,8 +428,7 @@ class RowRestore {
       if (done.has(key)) pace.count(slice.rowCount)
       else {
         const written = await this.#writeSlice(slice)
-        // The line feed in front keeps this line whole even behind one that was cut off.
-        await appendFile(this.#journal, `\n${JSON.stringify(written)}\n`)
+        await appendFile(this.#journal, printJsonLines([written]))
         done.set(key, written)
       }
       pace.endFile()
@@ -447,7 +436,7 @@ class RowRestore {
     // Buckets go first, so that none overwrites what the target's rollup computes from the merged raw points.
     const buckets = slices.filter((slice) => this.#isMergedRollup(slice))
     const points = slices.filter((slice) => !this.#isMergedRollup(slice))
-    for (const each of [buckets, points]) await runParallel(each, this.#jobCount, write)
+    for (const each of [buckets, points]) await eachAtOnce(each, this.#jobCount, write)
   }
 
   /**
@@ -458,7 +447,7 @@ class RowRestore {
     const { pace } = this.#options
     const differences: string[] = []
     pace.begin('verify', slices.length, 0, 'slices')
-    await runParallel([...slices.entries()], this.#jobCount, async ([index, slice]) => {
+    await eachAtOnce([...slices.entries()], this.#jobCount, async ([index, slice]) => {
       pace.signal.throwIfAborted()
       const key = keyOf(slice)
       // The target does not say which expired rows it left out, so a slice with some cannot be compared.
@@ -470,7 +459,7 @@ class RowRestore {
       pace.count(1)
     })
     if (differences.length === 0) return
-    await writeFile(this.#journal, [...done.values()].map((written) => `${JSON.stringify(written)}\n`).join(''))
+    await writeFile(this.#journal, printJsonLines([...done.values()]))
     const more = differences.length > 1 ? `; ${differences.length - 1} more differ` : ''
     throw new BackupError('damaged', `${differences[0]}${more}`, {
       hint: 'run the same command again: it writes the slices that differ once more',
@@ -574,15 +563,6 @@ class RowRestore {
     const { durationNs } = retentionPolicies.find(({ name }) => name === sourcePolicy)!
     const expiredNs = earlier(this.#options.now() - durationNs, view.completeNs ?? ALL_TIME.startNs)
     return { ...view, frozenNs: later(view.frozenNs ?? expiredNs, expiredNs) }
-  }
-}
-
-/** null when the line was cut off. */
-function parseNote(line: string): WrittenSlice | null {
-  try {
-    return JSON.parse(line) as WrittenSlice
-  } catch {
-    return null
   }
 }
 

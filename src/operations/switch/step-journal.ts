@@ -6,12 +6,13 @@
  * If such a start finishes no step, the next one divides its first steps further.
  */
 
-import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { eachAtOnce } from '../../engine/client.js'
 import { makeDirectorySync, type TimeRange } from '../../engine/index.js'
+import { openJsonLines, printJsonLines } from '../json-lines.js'
 import type { ProgressSink } from '../progress.js'
 import { clipRanges, subtractRanges } from '../rows/time-ranges.js'
-import { runParallel } from '../run-parallel.js'
 import { upsert } from '../upsert.js'
 
 /** 16 MiB of TSM files have 2 to 20 million values, which take seconds. */
@@ -75,12 +76,12 @@ export class StepJournal {
     this.#options = options
     const isResumed = existsSync(this.#path)
     this.#stepBytes = Math.max(STEP_BYTES_MAX, isResumed ? 0 : options.byteCount * FIRST_STEP_SHARE)
-    for (const line of isResumed ? readFileSync(this.#path, 'utf8').split('\n').flatMap(parseLine) : []) {
+    makeDirectorySync(folder)
+    for (const line of openJsonLines<Entry | 'resumed'>(this.#path)) {
       if (line === 'resumed') this.#stallCount++
       else this.#remember(line)
     }
-    makeDirectorySync(folder)
-    appendFileSync(this.#path, isResumed ? '\n"resumed"\n' : '')
+    if (isResumed) appendFileSync(this.#path, printJsonLines(['resumed']))
   }
 
   /** Resolves with the results of each task's steps by its name, including those of earlier starts. */
@@ -112,7 +113,7 @@ export class StepJournal {
       committedMs = nowMs
       await this.#commit(waiting.splice(0), flush)
     }
-    await runParallel(steps, jobCount, (step) => runStep(step).catch((error) => failed.abort(error)))
+    await eachAtOnce(steps, jobCount, (step) => runStep(step).catch((error) => failed.abort(error)))
     await this.#commit(waiting, flush).catch((error) => failed.abort(error))
     signal.throwIfAborted()
     const resultsOf = (name: string) =>
@@ -135,7 +136,7 @@ export class StepJournal {
   async #commit(entries: readonly Entry[], flush: Phase['flush']): Promise<void> {
     if (entries.length === 0) return
     await flush?.()
-    appendFileSync(this.#path, entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
+    appendFileSync(this.#path, printJsonLines(entries))
     for (const entry of entries) this.#remember(entry)
   }
 
@@ -157,13 +158,4 @@ function divide<Result>(step: Step<Result>, count: number): Step<Result>[] {
   return cuts
     .slice(1)
     .map((endNs, i) => ({ task, window: { startNs: cuts[i], endNs }, byteCount: byteCount / (cuts.length - 1) }))
-}
-
-/** Skips a line that a crash has cut off. */
-function parseLine(line: string): (Entry | 'resumed')[] {
-  try {
-    return [JSON.parse(line)]
-  } catch {
-    return []
-  }
 }

@@ -4,10 +4,10 @@
  */
 
 import type { Target } from '../../client/target.js'
+import { eachAtOnce } from '../../engine/client.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import type { RejectedLines } from '../rejected-lines.js'
-import { runParallel } from '../run-parallel.js'
 import type { ExportContext } from './export-sections.js'
 import { type ImportTally, importLines } from './import-lines.js'
 import type { ImportState } from './import-state.js'
@@ -50,7 +50,7 @@ export async function importLineFiles(options: ImportLineFilesOptions): Promise<
   const { target, state, jobCount } = options
   const files = options.files.filter(({ path }) => !state.isDone(path))
   const overview = new Overview(options, files.length)
-  await runParallel(files, jobCount, async ({ path, context }) => {
+  await eachAtOnce(files, jobCount, async ({ path, context }) => {
     const input = openUtf8Input(path)
     const track = overview.open(input)
     const tally = await importLines({

@@ -2,13 +2,13 @@
 
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import type { Target } from '../../client/target.js'
+import { eachAtOnce } from '../../engine/client.js'
 import type { PointColumns } from '../../engine/index.js'
 import { ColumnWriter } from '../column-writer.js'
 import type { ProgressSink } from '../progress.js'
 import type { RateLimiter } from '../rate-limiter.js'
 import { rejectRows } from '../reject-rows.js'
 import type { RejectedLines } from '../rejected-lines.js'
-import { runParallel } from '../run-parallel.js'
 import type { ImportState } from './import-state.js'
 import { planRows, type RepeatWishes } from './repeats/plan-rows.js'
 import type { RowFates } from './repeats/row-fates.js'
@@ -71,7 +71,7 @@ export async function importTables(options: ImportTablesOptions): Promise<TableT
   }
   const fates = await planRows(opened, { ...options, place, damaged })
   const tally = new Tally(options, tables)
-  await runParallel(tables, options.jobCount, async (table) => {
+  await eachAtOnce(tables, options.jobCount, async (table) => {
     await importTable(table, { file: opened.indexOf(table), fates, tally, damaged }, options)
     if (!damaged.paths.has(table.path)) state.finish(table.path)
   })

@@ -7,7 +7,11 @@ export async function eachAtOnce<T>(
   const errors: unknown[] = []
   let next = 0
   const workOn = async (): Promise<void> => {
-    while (errors.length === 0 && next < items.length) await work(items[next++]).catch((error) => errors.push(error))
+    try {
+      while (errors.length === 0 && next < items.length) await work(items[next++])
+    } catch (error) {
+      errors.push(error)
+    }
   }
   await Promise.all(Array.from({ length: Math.min(countMax, items.length) }, workOn))
   if (errors.length > 0) throw errors[0]

@@ -4,7 +4,7 @@
  */
 
 import { toDurationMs } from '../../../client/text/parse-go-duration.js'
-import { runParallel } from '../../run-parallel.js'
+import { eachAtOnce } from '../../../engine/client.js'
 import { type BackfillPlan, windowOfPlan } from '../backfill-plan.js'
 import type { DonePass } from '../journal.js'
 import { NO_TALLY, type RunOptions, type RunTally } from '../run-backfill.js'
@@ -79,7 +79,7 @@ export async function copyShards(options: ShardsOptions): Promise<RunTally> {
       await onPiece(1)
     }
   }
-  await runParallel(due, source.readers.jobCount, (work) => copy(work).catch((error) => failed.abort(error)))
+  await eachAtOnce(due, source.readers.jobCount, (work) => copy(work).catch((error) => failed.abort(error)))
   // Also after Ctrl-C or a failure, so that the next run skips the finished shards.
   await commits.commit().catch((error) => failed.abort(error))
   failed.signal.throwIfAborted()

@@ -1,6 +1,6 @@
 /** Copies the records that the target's archive lacks. The target may keep a longer history than the source. */
 
-import { runParallel } from '../../run-parallel.js'
+import { eachAtOnce } from '../../../engine/client.js'
 import type { CopyOptions } from '../copy-sets.js'
 import type { Repository } from '../repository/repository.js'
 import { Archive, describeGap, isDamage } from './archive.js'
@@ -33,7 +33,7 @@ export async function copyArchive(
     for (const gap of gaps) leaveOut(describeGap(gap))
     if (!isDryRun && known === undefined) await to!.writeHead(withoutRecords(joined))
     pace.begin('archive', null, absent.length)
-    await runParallel(absent, jobCount, async (object) => {
+    await eachAtOnce(absent, jobCount, async (object) => {
       if (!isDryRun) {
         await pace.take(object.byteCount)
         const page = await from.readPage(object).catch((error) => (isDamage(error) ? error : Promise.reject(error)))

@@ -1,7 +1,7 @@
 /** Shortens the archive to `--keep-log`. A chain is useless without a set to start from, so it is cut only at a set. */
 
+import { eachAtOnce } from '../../../engine/client.js'
 import type { StoredBlob } from '../../../object-store/blob-store.js'
-import { runParallel } from '../../run-parallel.js'
 import type { SetOrigin } from '../made-order.js'
 import { horizonMs } from '../plan-retention.js'
 import { readLogRetention } from '../repository/log-retention.js'
@@ -106,12 +106,12 @@ export async function cutArchive(
   const unwritten: Chain[] = []
   for (const { chain, rest, objects } of plan.cuts) {
     const isWritten = rest?.set === chain.set || (await tryHead(rest ?? { ...chain, after: chain.last }))
-    await runParallel(objects, JOB_COUNT, (object) => confirm().then(() => archive.remove(object)))
+    await eachAtOnce(objects, JOB_COUNT, (object) => confirm().then(() => archive.remove(object)))
     if (rest === null) await archive.removeHead(chain)
     else if (!isWritten && !(await tryHead(rest))) unwritten.push(rest)
   }
   await confirm()
-  await runParallel(plan.strays, JOB_COUNT, ({ key }) => repository.store.remove(key))
+  await eachAtOnce(plan.strays, JOB_COUNT, ({ key }) => repository.store.remove(key))
   return unwritten
 }
 

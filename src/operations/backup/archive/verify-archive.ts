@@ -1,7 +1,7 @@
 /** Checks that each chain has its head, its first set and all its records. It notes damage, so that `backup --log` takes a new set. */
 
+import { eachAtOnce } from '../../../engine/client.js'
 import { earlier, later } from '../../../engine/index.js'
-import { runParallel } from '../../run-parallel.js'
 import { readRecords } from '../log-records.js'
 import type { Repository } from '../repository/repository.js'
 import type { Fault, VerifyOptions } from '../verify-repository.js'
@@ -36,7 +36,7 @@ export async function verifyArchive(
     const chosen = cover.filter(() => Math.random() < readShare)
     objects += cover.length
     pace.begin('archive', null, chosen.length)
-    await runParallel(chosen, jobCount, async (object) => {
+    await eachAtOnce(chosen, jobCount, async (object) => {
       await pace.take(object.byteCount)
       try {
         const { records } = await archive.readPage(object)

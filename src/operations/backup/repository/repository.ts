@@ -12,11 +12,11 @@
 
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
+import { eachAtOnce } from '../../../engine/client.js'
 import { assert } from '../../../engine/index.js'
 import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
 import { bytesOf, piecesOf, readWhole } from '../../../object-store/bytes-of.js'
 import { copyFileChecked } from '../../copy-file.js'
-import { runParallel } from '../../run-parallel.js'
 import { BackupError } from '../backup-error.js'
 import { formatOf, type Manifest, type MissingFile } from './manifest.js'
 import { changePassphrase, createRoot, isEncrypting, openRoot, type Root } from './repository-root.js'
@@ -316,7 +316,7 @@ export class Repository {
   async removeFolder(id: string): Promise<void> {
     const directory = this.store.fileOf(folderOf(id))
     if (directory !== null) return await rm(directory, { recursive: true, force: true })
-    await runParallel([...(await this.folderSizes(id)).keys()], REMOVAL_COUNT_MAX, (key) => this.store.remove(key))
+    await eachAtOnce([...(await this.folderSizes(id)).keys()], REMOVAL_COUNT_MAX, (key) => this.store.remove(key))
   }
 }
 
