@@ -5,6 +5,7 @@
 
 import type { Chunk, FluxEvent, Schema, Table } from '../table.js'
 import { formatCell } from '../tables/cells.js'
+import { haveSameColumns } from '../tables/schemas.js'
 import { formatShortTime } from '../time/calendar.js'
 import { CsvWriter, fieldOf } from './csv-writer.js'
 import { DATATYPES } from './datatypes.js'
@@ -122,12 +123,4 @@ export class CsvEncoder {
     }
     if (hasNames) this.#writer.line(['', ...headers.names])
   }
-}
-
-function haveSameColumns(a: Schema, b: Schema): boolean {
-  return (
-    a === b ||
-    (a.length === b.length &&
-      a.every(({ name, type, isKey }, i) => name === b[i].name && type === b[i].type && isKey === b[i].isKey))
-  )
 }

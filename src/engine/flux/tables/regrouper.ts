@@ -13,11 +13,12 @@ import { ScriptError } from '../script-error.js'
 import type { Cell, Chunk, Schema, Table, TableColumn } from '../table.js'
 import { isYieldDue, type Memory } from '../work.js'
 import { CellIndex, tupleId } from './cell-index.js'
-import { cellAt, chunkBytes, chunkOf, conform, partitionRows, piecesOf, takeRows } from './chunks.js'
+import { cellAt, chunkBytes, chunkOf, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
 import {
   compareTuples,
   dataHeading,
   type Heading,
+  haveSameColumns,
   indexOf,
   keyHeading,
   keyTuple,
@@ -28,6 +29,7 @@ import {
 
 interface Part {
   readonly chunk: Chunk
+  readonly schema: Schema
   /** Null for all rows. */
   readonly rows: readonly number[] | null
   /** The memory that is free once this part has been passed on. */
@@ -49,6 +51,9 @@ export class Regrouper {
   readonly #share: MemoryShare
   readonly #numbers: CellIndex
   readonly #groups: Group[] = []
+  /** Successive chunks with the same columns share this object, so that a comparison is cheap. */
+  #schema: Schema = []
+  #known: { readonly constantsId: string; readonly groups: Map<Cell, Group> } | null = null
   #state: 'in-order' | 'mixed' | 'streaming' = 'in-order'
 
   constructor(memory: Memory) {
@@ -59,21 +64,35 @@ export class Regrouper {
 
   /** `isKey` chooses the columns of the new key. */
   *add(chunk: Chunk, isKey = (column: TableColumn) => column.isKey): Pieces<Chunk> {
-    const { schema, key } = chunk.table
+    if (!haveSameColumns(chunk.table.schema, this.#schema)) this.#schema = chunk.table.schema
+    const schema = this.#schema
+    const { key } = chunk.table
     const headings = schema.map((column, i) =>
       isKey(column) ? keyHeading(column.name, column.type, key[i]) : dataHeading(column.name, column.type),
     )
     const varying = [...schema.keys()].filter((index) => headings[index].isKey && !schema[index].isKey)
     const byteCount = chunkBytes(chunk) + tableBytes(chunk.table)
-    if (varying.length === 0) return yield* this.#addPart(headings, { chunk, rows: null, byteCount })
-    for (const rows of partitionRows(chunk, varying)) {
-      for (const index of varying) headings[index] = { ...headings[index], value: cellAt(chunk, index, rows[0]) }
-      yield* this.#addPart(headings, {
-        chunk,
-        rows,
-        byteCount: 128 + rows.length * (8 + Math.ceil(byteCount / chunk.rowCount)),
-      })
+    if (varying.length === 0) {
+      if (this.#hold(this.#groupFor(headings), { chunk, schema, rows: null, byteCount })) yield* this.#passOn()
+      return yield null
     }
+    const known = this.#knownGroups(tupleId([...keyTuple(headings), ...varying.map((index) => schema[index].name)]))
+    const rowBytes = 8 + Math.ceil(byteCount / chunk.rowCount)
+    let partCount = 0
+    for (const rows of partitionRows(chunk, varying)) {
+      const id = rowId(chunk, varying, rows[0])
+      let group = known.get(id)
+      if (group === undefined) {
+        for (const index of varying)
+          headings[index] = keyHeading(schema[index].name, schema[index].type, cellAt(chunk, index, rows[0]))
+        group = this.#groupFor(headings)
+        known.set(id, group)
+        yield null
+      }
+      if (this.#hold(group, { chunk, schema, rows, byteCount: 128 + rows.length * rowBytes })) yield* this.#passOn()
+      if (isYieldDue(partCount++)) yield null
+    }
+    yield null
   }
 
   *end(): Pieces<Chunk> {
@@ -82,29 +101,40 @@ export class Regrouper {
       yield* this.#drain(group)
   }
 
-  *#addPart(headings: readonly Heading[], part: Part): Pieces<Chunk> {
-    const group = this.#groupFor(headings, part.chunk.table.schema)
-    this.#share.take(part.byteCount)
-    group.parts.push(part)
-    if (this.#state === 'streaming') yield* this.#drain(group)
-    else if (this.#state === 'in-order' && this.#share.heldBytes > this.#memory.freeBytes) {
-      this.#state = 'streaming'
-      for (const held of this.#groups) yield* this.#drain(held)
-    }
-    yield null
+  /** Successive chunks mostly agree in the constant part of the new key. Then the other cells are enough to find a group. */
+  #knownGroups(constantsId: string): Map<Cell, Group> {
+    if (this.#known?.constantsId !== constantsId) this.#known = { constantsId, groups: new Map() }
+    return this.#known.groups
   }
 
-  #groupFor(headings: readonly Heading[], schema: Schema): Group {
+  /** Returns whether the held rows must be passed on now. */
+  #hold(group: Group, part: Part): boolean {
+    this.#admit(group, part.schema)
+    this.#share.take(part.byteCount)
+    group.parts.push(part)
+    return this.#state === 'streaming' || (this.#state === 'in-order' && this.#share.heldBytes > this.#memory.freeBytes)
+  }
+
+  *#passOn(): Pieces<Chunk> {
+    const held = this.#state === 'streaming' ? this.#groups.slice(-1) : this.#groups
+    this.#state = 'streaming'
+    for (const group of held) yield* this.#drain(group)
+  }
+
+  #groupFor(headings: readonly Heading[]): Group {
     const tuple = keyTuple(headings)
     const number = this.#numbers.add(tupleId(tuple))
     if (number === this.#groups.length) {
       const table = tableOf([...headings])
       this.#share.take(256 + tableBytes(table))
-      this.#groups.push({ tuple, table, lastSchema: schema, parts: [] })
+      this.#groups.push({ tuple, table, lastSchema: this.#schema, parts: [] })
     }
-    const group = this.#groups[number]
+    return this.#groups[number]
+  }
+
+  #admit(group: Group, schema: Schema): void {
     const table = schema === group.lastSchema ? group.table : unite(group.table, schema)
-    if (number < this.#groups.length - 1 || table !== group.table) {
+    if (group !== this.#groups.at(-1) || table !== group.table) {
       if (this.#state === 'streaming') {
         throw new ScriptError(
           'merging the tables needs too much memory: query a shorter range, aggregate first, or raise memory.limit',
@@ -116,16 +146,17 @@ export class Regrouper {
     }
     group.table = table
     group.lastSchema = schema
-    return group
   }
 
   *#drain({ table, parts }: Group): Pieces<Chunk> {
     const names = table.schema.filter(({ isKey }) => !isKey).map(({ name }) => name)
     const isAlone = parts.length === 1
     const copied: Cell[][] = []
+    let indexed: Schema | null = null
+    let indexes: number[] = []
     parts.reverse()
     while (parts.length > 0) {
-      const { chunk, rows, byteCount } = parts.pop()!
+      const { chunk, schema, rows, byteCount } = parts.pop()!
       const rowCount = rows?.length ?? chunk.rowCount
       this.#share.take(-byteCount)
       if (isAlone || rowCount >= PASSED_ROWS_MIN) {
@@ -134,7 +165,8 @@ export class Regrouper {
           yield conform(piece, table)
         continue
       }
-      const indexes = names.map((name) => indexOf(chunk.table, name))
+      if (schema !== indexed) indexes = names.map((name) => indexOf(chunk.table, name))
+      indexed = schema
       for (let i = 0; i < rowCount; i++)
         copied.push(indexes.map((index) => (index < 0 ? null : cellAt(chunk, index, rows?.[i] ?? i))))
       if (parts.length === 0 || copied.length >= pieceRows(names.length)) yield chunkOf(table, copied.splice(0))

@@ -38,6 +38,14 @@ export function requireColumn(table: Table, name: string, types = COLUMN_TYPES):
   return index
 }
 
+export function haveSameColumns(a: Schema, b: Schema): boolean {
+  return (
+    a === b ||
+    (a.length === b.length &&
+      a.every(({ name, type, isKey }, i) => name === b[i].name && type === b[i].type && isKey === b[i].isKey))
+  )
+}
+
 export function namesOf({ schema }: Table): string[] {
   return schema.map(({ name }) => name)
 }
