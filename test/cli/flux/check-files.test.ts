@@ -69,3 +69,10 @@ test('scripts and the queries of variables are checked, and InfluxQL is not', as
     problems: [{ place: 'variable host' }, { message: expect.stringContaining('not JSON') }],
   })
 })
+
+test("a script with Grafana's v is told how to define it", async () => {
+  const script = 'from(bucket: "db") |> range(start: v.timeRangeStart)'
+  const [{ message }] = (await check({ 'a.flux': script })).problems
+  const [, definition] = message.split('outside Grafana, define it first: ')
+  expect((await check({ 'a.flux': `${definition}\n${script}` })).problems).toEqual([])
+})

@@ -23,6 +23,14 @@ describe('on stored points', () => {
   })
   afterAll(() => db.remove())
 
+  test('ioBroker tells booleans from other fields by an error', async () => {
+    await db.write('lamp v=true 1')
+    const probe = (name: string) =>
+      ask(`${of(name)} |> filter(fn: (r) => r._field == "v" and contains(value: r._value, set: [true, false]))`)
+    await expect(probe('m')).rejects.toThrow('type conflict: bool != float')
+    expect(await probe('lamp')).toEqual(['_field=v _measurement=lamp | _time=1 _value=1'])
+  })
+
   test.each([
     [
       `${of('m')} |> last()`,

@@ -58,6 +58,8 @@ const NEGATIONS: Partial<Record<Type, (a: never) => Raw>> = {
 }
 
 export function applyUnary(operator: UnaryOperator, operand: Value, evaluation: Evaluation): Work<Value> {
+  if (operator === '+' && evaluation.subject !== 'rows')
+    fail('the sign + is allowed only in a function of rows; leave it out')
   const read = readerOf(operand)
   if (operator === 'exists') return compute(evaluation, [operand], 'boolean', (row) => read(row) !== null)
   const type = operator === 'not' ? 'boolean' : typeOf(operand)

@@ -38,6 +38,7 @@ export class Evaluation {
   readonly run: Run
   /** Grows with each new value. A call that returns a basic value gives the rest back. */
   readonly memory: MemoryShare
+  readonly subject: 'statements' | 'rows'
   /** The innermost call in the script's own text. */
   site: Site = { name: 'function', at: null }
   depth = 0
@@ -47,9 +48,10 @@ export class Evaluation {
   rowCount = 0
   work = 0
 
-  constructor(run: Run, memory: MemoryShare) {
+  constructor(run: Run, memory: MemoryShare, subject: Evaluation['subject']) {
     this.run = run
     this.memory = memory
+    this.subject = subject
   }
 
   /** Counts work. Returns whether the caller must yield. */

@@ -35,7 +35,7 @@ export class RowFunction {
   /** The memory of a result stays charged until the next call. */
   constructor(callable: Callable, run: Run, memory: Memory) {
     this.#callable = callable
-    this.#evaluation = new Evaluation(run, memory.open())
+    this.#evaluation = new Evaluation(run, memory.open(), 'rows')
   }
 
   /** Calls the function once, without vectors. */

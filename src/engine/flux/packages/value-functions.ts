@@ -33,9 +33,10 @@ export const VALUE_FUNCTIONS = {
   uint: cast('unsigned'),
   contains: pure('Whether the set has the value.', { value: any, set }, 'boolean', ({ value, set }) => {
     if (value.type === 'null' || set.type === null) return false
+    // ioBroker tells booleans from other fields by the text of this error.
     return value.type === set.type
       ? set.ids.has(entryId(value))
-      : fail(`value type ${typeName(value.type)} does not match set type ${typeName(set.type)}`)
+      : fail(`type conflict: ${typeName(set.type)} != ${typeName(value.type)}`)
   }),
   length: pure('The number of elements.', { arr: piped(array) }, 'integer', ({ arr }) => BigInt(arr.length)),
   display: builtin('Any value as a string.', { v: any }, function* ({ v }) {

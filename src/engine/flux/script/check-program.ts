@@ -22,6 +22,8 @@ interface Known {
 }
 
 const PROBLEM_COUNT_MAX = 20
+const DASHBOARD_HINT =
+  '; outside Grafana, define it first: v = {timeRangeStart: -1h, timeRangeStop: now(), windowPeriod: 1m}'
 const UNKNOWN: Known = {}
 const KNOWN_PRELUDE = new Scope<Known>(null)
 for (const [name, value] of PRELUDE) KNOWN_PRELUDE.define(name, knownOf(value))
@@ -134,6 +136,7 @@ class Checker {
 }
 
 function hintFor(name: string, scope: Scope<Known>): string {
+  if (name === 'v') return DASHBOARD_HINT
   const path = [...PACKAGES.keys()].find((each) => each === name || each.endsWith(`/${name}`))
   return path === undefined ? didYouMean(name, scope.names()) : `; add import "${path}"`
 }

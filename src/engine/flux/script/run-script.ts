@@ -57,7 +57,7 @@ function startEvaluation(context: ScriptContext, isDry: boolean): Evaluation {
   const { nowNs, lastSuccessNs = null } = context
   const library = new Scope(LIBRARY_SCOPE).define(LAST_SUCCESS_OPTION, scalar('time', lastSuccessNs))
   const run: Run = { context, graph: new Graph(), library, isDry, nowNs }
-  return new Evaluation(run, context.pace.memory.open())
+  return new Evaluation(run, context.pace.memory.open(), 'statements')
 }
 
 function* evaluateProgram({ imports, body }: Program, evaluation: Evaluation): Work<ReadonlyMap<string, Stream>> {

@@ -120,6 +120,7 @@ function offerOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowA
 }
 
 function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: Plan): Start {
+  const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
   return perTable((table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
     const { output: reduced, create, rowOf } = bindReduction(reduction, withHeadings(table, boundHeadings(bounds)))
@@ -143,7 +144,8 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
       *end() {
         const rows: Cell[][] = []
         const filled = yield* sortListInSteps([...reducers.keys()], compareCells)
-        for (const index of mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])) {
+        const indexes = mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])
+        for (const index of tiedEnd === null ? indexes : filledFirst(indexes, filled, tiedEnd)) {
           const cells = rowOf(reducers.get(index) ?? create())
           const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
           if (cells !== null || createEmpty)
@@ -156,6 +158,17 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
       },
     }
   })
+}
+
+/** The windows before `tiedEnd` are all stamped with the start of the range. Of those, Flux lists the ones with rows first. */
+function* filledFirst(indexes: Iterable<bigint>, filled: readonly bigint[], tiedEnd: bigint): Generator<bigint> {
+  const moved = filled.filter((index) => index < tiedEnd)
+  yield* moved
+  let next = 0
+  for (const index of indexes) {
+    if (index === moved[next]) next++
+    else yield index
+  }
 }
 
 /** The union of two ascending lists. */

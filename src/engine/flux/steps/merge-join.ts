@@ -13,7 +13,7 @@ import type { Callable } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { merging } from '../streams/operators.js'
 import type { Output } from '../streams/stream.js'
-import { conjunctsOf, propertyOf } from '../syntax/ast.js'
+import { childrenOf, conjunctsOf, type Expression, propertyOf } from '../syntax/ast.js'
 import type { Chunk, Table } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { cellAt, chunkOf, conform } from '../tables/chunks.js'
@@ -62,9 +62,10 @@ export const JOIN = {
       }
       const start = merging((memory) => {
         const fn = new RowFunction(as, evaluation.run, memory)
-        return holdingSides(memory.open(), (sides, share) =>
-          joinSides(sides, plan, share, ([l, r]) => fn.map({ l, r }, l.table)),
-        )
+        return holdingSides(memory.open(), (sides, share) => {
+          requireUsedColumns(as, sides)
+          return joinSides(sides, plan, share, ([l, r]) => fn.map({ l, r }, l.table))
+        })
       })
       return streamValue(evaluation.addStep([left, right], { start }))
     },
@@ -102,6 +103,27 @@ function comparedColumns({ closure }: Callable): string[][] {
         : refuse(),
     ),
   )
+}
+
+/** Unlike the function of `map`, `as` may not name a column that its input lacks. */
+function requireUsedColumns({ closure }: Callable, sides: Sides): void {
+  if (closure === undefined) return
+  const { body, result } = closure.node
+  for (const [side, record] of ['l', 'r'].entries()) {
+    if (body.some((statement) => statement.kind === 'assignment' && statement.name === record)) continue
+    const used = [...body.map(({ value }) => value), result].flatMap((node) => usedProperties(node, record))
+    for (const name of new Set(used)) {
+      if (sides[side].length > 0 && sides[side].every(({ table }) => indexOf(table, name) < 0))
+        fail(`the ${side === 0 ? 'left' : 'right'} table is missing label ${name}`)
+    }
+  }
+}
+
+/** Skips inner functions, where the record's name can mean something else. */
+function usedProperties(node: Expression, record: string): string[] {
+  if (node.kind === 'function') return []
+  const name = propertyOf(node, record)
+  return name === null ? childrenOf(node).flatMap((child) => usedProperties(child, record)) : [name]
 }
 
 function* joinSides(

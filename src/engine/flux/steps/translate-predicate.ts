@@ -124,8 +124,10 @@ export class PredicateTranslator {
     return inner && (yield* this.translateAll([fn.raw.closure!.node.result], inner))[0]
   }
 
+  /** A set of another type than `_value` must fail, and storage would just match nothing. */
   #anyOf(column: string | null, set: Value | null): Predicate | null {
-    if (column === null || set?.type !== 'array' || !this.#hasRoomFor(set.raw.length)) return null
+    if (column === null || column === '_value' || set?.type !== 'array' || !this.#hasRoomFor(set.raw.length))
+      return null
     if (set.raw.length === 0) return { kind: 'constant', value: false }
     const operands = set.raw.map((value) => compare(column, '==', value))
     return operands.every((operand) => operand !== null) ? { kind: 'or', operands } : null
