@@ -37,6 +37,8 @@ export interface Heading {
   readonly zone?: string | undefined
   /** The time has InfluxDB's data type `dateTime`: each cell is a text or a number, by default of nanoseconds. */
   readonly hasDateTime?: boolean
+  /** The rows of units below the names. */
+  readonly units?: readonly (readonly string[])[] | undefined
 }
 
 export interface RowBlock {

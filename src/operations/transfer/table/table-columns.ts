@@ -38,6 +38,8 @@ export class TableColumns {
   readonly #missing = new Set<string>()
   /** Columns that flags name and some row has. */
   readonly #found = new Set<string>()
+  /** By the row of units and the name of the column. */
+  readonly #units = new Map<string, string>()
   #first: RowBlock | null = null
   #timeNames: readonly string[]
   #layout: { readonly heading: Heading; readonly layout: RowLayout; readonly zone: string } | null = null
@@ -102,6 +104,7 @@ export class TableColumns {
     const layout = layOut(heading, roles)
     if (isRenamed && layout.times.length === 0) throw missingColumn(this.#timeNames[0], heading.names)
     this.#checkParts(heading, rows, layout)
+    this.#checkUnits(heading, layout, lines[0])
     for (const name of lacking) this.#missing.add(name)
     for (const name of [...namesIn(asked), dedupColumn])
       if (indexOfName(heading.names, name) !== -1) this.#found.add(name)
@@ -126,6 +129,22 @@ export class TableColumns {
       this.remarks.add(`the file states that its times are in ${stated}, so --timezone ${asked} does not apply to them`)
     }
     return stated
+  }
+
+  /** A field has no unit, so its values in W could not be told from those in kW. */
+  #checkUnits({ names, units = [] }: Heading, { fields }: RowLayout, line: number): void {
+    for (const [level, row] of units.entries()) {
+      for (const { index } of fields.filter((field) => row[field.index])) {
+        const key = `${level} ${names[index]}`
+        const earlier = this.#units.get(key) ?? row[index]
+        if (earlier !== row[index]) {
+          throw new TableFault(
+            `the column ${names[index]} has the unit ${earlier}, but ${row[index]} from line ${line} on; convert its values, or give it another name in that header`,
+          )
+        }
+        this.#units.set(key, earlier)
+      }
+    }
   }
 
   /** More than two parts of a time need a pattern. A part that is left out gets a remark. */

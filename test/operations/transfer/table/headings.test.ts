@@ -137,3 +137,18 @@ test.each([',date,3', 'restart', 'time,synced', 'Time,12:00', 'Total,,3'])(
     expect(refused).toHaveLength(1)
   },
 )
+
+test.each([
+  ['the same header', 'time,P,E\nISO,kW,kWh', 6],
+  ['another order', 'time,E,P\nISO,kWh,kW', 6],
+  ['a table without units between', `time,P,E\n${T},5,6\ntime,P,E\nISO,kW,kWh`, 8],
+])('a column that changes its unit is refused, with %s', async (_, heading, line) => {
+  const text = `time,P,E\nISO,W,kWh\n${T},1,2\n${heading}\n${T},3,4\n`
+  expect(await refusalOf({ 'm.csv': text })).toContain(`the column P has the unit W, but kW from line ${line} on`)
+  expect((await readTables({ 'm.csv': text.replace(',W,', ',kW,') })).refused).toEqual([])
+})
+
+test('the example for #constant has the separator of the file', async () => {
+  const text = `sep=;\n#constant tag,site,Bern\ntime;v\n${T};1\n`
+  expect(await refusalOf({ 'm.csv': text })).toContain('as in #constant tag;site;north')
+})

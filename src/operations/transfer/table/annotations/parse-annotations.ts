@@ -61,7 +61,11 @@ export function zoneOf({ cells }: Annotation): string {
 }
 
 /** The columns of the row of names, and then the added ones. Throws `TableFault` when the annotations do not fit. */
-export function parseColumns(annotations: readonly Annotation[], row: readonly Cell[]): AnnotatedColumn[] {
+export function parseColumns(
+  annotations: readonly Annotation[],
+  row: readonly Cell[],
+  separator = ',',
+): AnnotatedColumn[] {
   const [types, groups, defaults] = ['datatype', 'group', 'default'].map((name) => cellsOf(annotations, name, row))
   const isShort = hasShorthand(row)
   const own = row.map((cell, at) => {
@@ -73,7 +77,9 @@ export function parseColumns(annotations: readonly Annotation[], row: readonly C
       fallback: defaults[at] || rest.join('|').trim(),
     }
   })
-  const added = annotations.filter(({ name }) => name === 'constant' || name === 'concat').map(addedColumn)
+  const added = annotations
+    .filter(({ name }) => name === 'constant' || name === 'concat')
+    .map((one) => addedColumn(one, separator))
   const names = [...own, ...added].map(({ name }) => name)
   const columns = [
     ...own.map((column, at) => ({ ...column, role: roleOf(column, /^\s*true\s*$/i.test(groups[at]), names) })),
@@ -94,14 +100,15 @@ function cellsOf(annotations: readonly Annotation[], name: string, row: readonly
   throw new TableFault(`#${name} has ${widthOf(cells)} columns, but the header has ${row.length}; ${advice}`)
 }
 
-function addedColumn({ name: annotation, cells }: Annotation): Omit<AnnotatedColumn, 'role'> {
+function addedColumn({ name: annotation, cells }: Annotation, separator: string): Omit<AnnotatedColumn, 'role'> {
   const [text = '', ...rest] = cells.slice(cells[0] === '' ? 1 : 0)
   const dataType = parseDataType(text)
   const isNameOptional = dataType.type === 'measurement' || dataType.type === 'dateTime'
   const [label = '', value] = isNameOptional && widthOf(rest) === 1 ? ['', rest[0]] : rest
   const name = label.trim() || (isNameOptional ? dataType.type : '')
   if (name === '' || value === undefined || widthOf(rest) > 2) {
-    throw new TableFault(`#${annotation} needs a data type, a name and one value, as in #${annotation} tag,site,north`)
+    const example = ['tag', 'site', 'north'].join(separator)
+    throw new TableFault(`#${annotation} needs a data type, a name and one value, as in #${annotation} ${example}`)
   }
   return {
     name,

@@ -108,6 +108,7 @@ export class CsvSource implements TableSource {
       ...this.#options,
       first: this.#first,
       remarks: this.#remarks,
+      separator: this.#dialect.separator,
       isTyped: false,
       isAllQuoted: this.#isAllQuoted,
       areEmptyCellsSeen: this.#dialect.separator !== ' ',

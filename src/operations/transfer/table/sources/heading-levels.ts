@@ -1,5 +1,5 @@
 /**
- * Reads a heading of several rows. Rows of units are passed over. A further level becomes a part of the names only if
+ * Reads a heading of several rows. Rows of units are kept apart. A further level becomes a part of the names only if
  * the columns cannot be told apart without it. Pure.
  *
  *   Price,Close,Close
@@ -7,7 +7,7 @@
  *   Date,,
  */
 
-import { type Cell, TableFault, widthOf } from '../cell.js'
+import { type Cell, type Heading, TableFault, widthOf } from '../cell.js'
 import { zoneInName } from '../values/parse-zone.js'
 import { isDated, isValue, isWord, textOf } from './cell-shapes.js'
 
@@ -30,6 +30,7 @@ export interface FoundHeading {
   readonly unnamed: readonly string[]
   /** The zone that a row of units gives to the time. */
   readonly zone?: string | undefined
+  readonly units?: Heading['units']
 }
 
 const LOWER_ROWS_MAX = 4
@@ -73,6 +74,7 @@ export function headingAt(
     end,
     names,
     unnamed: names.filter((_, at) => texts[at] === ''),
+    units: lower.map((row) => row.map(textOf)),
     zone: lower.map((row) => zoneInName(textOf(row[timeAt]))).find((zone) => zone !== undefined),
   }
 }

@@ -24,6 +24,8 @@ export interface RowRules extends AnnotationOptions, NameTests {
   readonly first: TableStart | null
   /** The file is a sheet: it has real numbers, and no annotations. */
   readonly isTyped: boolean
+  /** A sheet has none. */
+  readonly separator?: string
   /** Every cell has quotes, so `""` means no value. */
   readonly isAllQuoted: boolean
   /** False when blanks separate the cells: a row with an empty cell looks like a row with fewer cells. */
@@ -141,7 +143,11 @@ export class TableRows {
     }
     if (cells.some(isDated))
       throw new TableFault(`line ${line} has data, but the names of the columns must follow the annotations`)
-    this.#annotated = new AnnotatedTable(parseColumns(this.#annotations, cells), this.#zone, this.#rules)
+    this.#annotated = new AnnotatedTable(
+      parseColumns(this.#annotations, cells, this.#rules.separator),
+      this.#zone,
+      this.#rules,
+    )
     this.#areNamesNext = false
     const { names, roles } = this.#annotated.heading
     const timeAt = roles.slice(0, cells.length).findIndex((role) => role?.kind === 'time')
@@ -150,12 +156,14 @@ export class TableRows {
     this.#mayUnitsFollow = timeAt !== -1
   }
 
-  #beginPlain({ names, unnamed, zone, roles, dated }: TableStart): void {
+  #beginPlain({ names, unnamed, zone, units, roles, dated }: TableStart): void {
     const { isTyped, isTimeName } = this.#rules
-    if (names.join('\n') === this.#heading.names.join('\n') && (zone === undefined || zone === this.#heading.zone))
+    if (names.join('\n') === this.#heading.names.join('\n') && (zone === undefined || zone === this.#heading.zone)) {
+      if (String(units) !== String(this.#heading.units)) this.#heading = { ...this.#heading, units }
       return
+    }
     const timeAt = dated.find((at) => isTimeName(names[at])) ?? dated[0] ?? names.findIndex(isTimeName)
-    this.#heading = { names, roles, isTyped, zone }
+    this.#heading = { names, roles, isTyped, zone, units }
     this.#table = { names, timeAt, isTimeName }
     this.#namedCount = names.findLastIndex((name) => !unnamed.includes(name)) + 1 || names.length
   }
