@@ -104,6 +104,7 @@ export {
   bucketIdOf,
   findBucket,
   findBucketById,
+  findRenamed,
   idOfBucketName,
   isAlias,
   listBuckets,

@@ -7,4 +7,5 @@ export interface AliasDocument {
   readonly id: string
   readonly database: string
   readonly retention_policy: string
+  readonly renamed?: true
 }

@@ -1,6 +1,6 @@
 /**
- * Turns a request to `/api/v2/delete` into a DELETE statement. The predicate is that of InfluxDB 2: `tag="x"`, joined
- * by AND. The tag `_measurement` is the name of the measurement.
+ * Turns a request to `/api/v2/delete` into a DELETE statement. The predicate is that of InfluxDB 2: `tag="x"` or
+ * `tag!="x"`, joined by AND. The tag `_measurement` is the name of the measurement.
  */
 
 import { quoteName, quoteText } from '../../engine/client.js'
@@ -19,7 +19,7 @@ export interface DeleteOrder {
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
 const COMPARISON =
-  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*/uy
+  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*/uy
 /** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
 const NO_TAGS = new Set([
   '_field',
@@ -39,15 +39,23 @@ export function deleteStatement({ retentionPolicy, start, stop, predicate, inclu
   const [first, last] = [timeOf('start', start), timeOf('stop', stop)]
   const conditions = [`time >= ${first}`, `time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
   let measurement: string | null = null
-  for (const [tag, value] of comparisonsOf(predicate)) {
+  for (const [tag, operator, value] of comparisonsOf(predicate)) {
     if (NO_TAGS.has(tag)) throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
     if (tag === '_measurement' && value === '') throw invalid('_measurement is empty')
-    if (tag !== '_measurement') conditions.push(`${quoteName(tag)} = ${quoteText(value)}`)
+    if (operator === '!=') conditions.push(otherValuesOf(tag, value))
+    else if (tag !== '_measurement') conditions.push(`${quoteName(tag)} = ${quoteText(value)}`)
     else if (measurement === null) measurement = value
     else throw invalid('the predicate names _measurement twice')
   }
   const policy = retentionPolicy === '' ? '' : `${quoteName(retentionPolicy)}.`
   return `DELETE FROM ${policy}${measurement === null ? '/.*/' : quoteName(measurement)} WHERE ${conditions.join(' AND ')}`
+}
+
+/** In InfluxDB 2, a series without the tag does not match. In InfluxQL it would. */
+function otherValuesOf(tag: string, value: string): string {
+  if (['_measurement', '_name', 'time'].includes(tag.toLowerCase()))
+    throw invalid(`!= can only compare tags, not ${tag}`)
+  return `${quoteName(tag)} != ${quoteText(value)} AND ${quoteName(tag)} != ''`
 }
 
 function timeOf(name: string, text: string): string {
@@ -59,15 +67,15 @@ function isSameTime(a: string, b: string): boolean {
   return Date.parse(a) === Date.parse(b) && Number(TIME.exec(a)![1] ?? 0) === Number(TIME.exec(b)![1] ?? 0)
 }
 
-function comparisonsOf(predicate: string): [tag: string, value: string][] {
-  const comparisons: [string, string][] = []
+function comparisonsOf(predicate: string): [tag: string, operator: string, value: string][] {
+  const comparisons: [string, string, string][] = []
   if (predicate.trim() === '') return comparisons
   for (let at = 0; ; ) {
     COMPARISON.lastIndex = at
     const match = COMPARISON.exec(predicate)
     if (match === null) throw badPredicate(predicate, at)
-    const [, name, quotedName, value, otherValue] = match
-    comparisons.push([name ?? plainOf(quotedName), plainOf(value ?? otherValue)])
+    const [, name, quotedName, operator, value, otherValue] = match
+    comparisons.push([name ?? plainOf(quotedName), operator, plainOf(value ?? otherValue)])
     AND.lastIndex = COMPARISON.lastIndex
     if (AND.lastIndex === predicate.length) return comparisons
     if (!AND.test(predicate)) throw badPredicate(predicate, COMPARISON.lastIndex)

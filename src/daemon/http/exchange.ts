@@ -121,7 +121,7 @@ export class Exchange {
     // Clients of Flux accept CSV, but read an error as JSON.
     const isV2 = this.path.startsWith(V2_PATH) && (format === 'application/json' || this.path === `${V2_PATH}query`)
     const { contentType, body } = isV2
-      ? encodeV2Error(status, text)
+      ? encodeV2Error(this.path, status, text)
       : encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)
   }

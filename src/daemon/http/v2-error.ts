@@ -9,13 +9,14 @@ const CODES: Readonly<Record<number, string>> = {
   405: 'method not allowed',
   409: 'conflict',
   413: 'request too large',
-  422: 'conflict',
+  422: 'unprocessable entity',
   429: 'too many requests',
   503: 'unavailable',
 }
 
-export function encodeV2Error(status: number, message: string): { contentType: string; body: string } {
-  const code = CODES[status] ?? (status < 500 ? 'invalid' : 'internal error')
+export function encodeV2Error(path: string, status: number, message: string): { contentType: string; body: string } {
+  const isRepeatedSetup = status === 422 && path === `${V2_PATH}setup`
+  const code = isRepeatedSetup ? 'conflict' : (CODES[status] ?? (status < 500 ? 'invalid' : 'internal error'))
   return { contentType: 'application/json', body: `${JSON.stringify({ error: message, code, message })}\n` }
 }
 

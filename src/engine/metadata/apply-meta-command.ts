@@ -106,7 +106,10 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'alter-retention-policy':
     case 'drop-retention-policy': {
       const before = requireDatabase(databases, command.database)
-      if (command.kind === 'create-retention-policy') refuseAliasName(state, `${before.name}/${command.policy.name}`)
+      if (command.kind === 'create-retention-policy') {
+        refuseAliasName(state, `${before.name}/${command.policy.name}`)
+        if (before.retentionPolicies.length === 0) refuseAliasName(state, before.name)
+      }
       databases = withEntry(databases, command.database, withPolicyChange(before, withChange(before, command)))
       break
     }

@@ -1,6 +1,7 @@
 /**
  * The buckets of InfluxDB 2.x. The bucket `db` is the default policy of that database, and `db/rp` is any policy.
- * A policy may also have an alias, which is looked up first. No alias is the name of another database or policy.
+ * A policy may also have an alias, which is looked up first. No alias is the name of another policy, or of another
+ * database that has policies. A rename changes only the alias, so the points and the privileges stay with their database.
  */
 
 import { createHash } from 'node:crypto'
@@ -26,7 +27,21 @@ const NO_ALIASES: Aliases = new Map()
 const aliasIndexes = new WeakMap<MetaState['databases'], Aliases>()
 
 export function findBucket(meta: MetaState, name: string): Bucket | undefined {
-  return aliasesOf(meta).get(name) ?? findByOwnName(meta, name)
+  return aliasesOf(meta).get(name) ?? (findRenamed(meta, name) ? undefined : findByOwnName(meta, name))
+}
+
+/** The bucket that is stored under `db` or `db/rp`, but has given up that name. */
+export function findRenamed(meta: MetaState, ownName: string): Bucket | undefined {
+  const database = meta.hasHadAliases && meta.databases.get(ownName.split('/', 1)[0])
+  if (!database) return undefined
+  for (const policy of database.retentionPolicies) {
+    const { alias } = policy
+    if (!alias?.renamed || alias.name === database.name) continue
+    // With another default policy, the name `db` would otherwise return with the ID that this bucket has kept.
+    if (policy === findByOwnName(meta, ownName)?.policy || alias.id === idOfBucketName(ownName))
+      return { name: alias.name, database, policy }
+  }
+  return undefined
 }
 
 export function findBucketById(meta: MetaState, id: string): Bucket | undefined {
@@ -76,7 +91,7 @@ export function placeOfBucket(name: string): { readonly database: string; readon
   return { database: clean(database), retentionPolicy: clean(policy) }
 }
 
-/** An alias can get another ID, but not another name. Throws `invalid`, `conflict` or `retention-policy-not-found`. */
+/** An alias can get another ID, or with `renamed` another name, but not both. Throws `invalid`, `conflict` or `retention-policy-not-found`. */
 export function withAlias(meta: MetaState, { database: databaseName, retentionPolicy, alias }: SetAlias): MetaState {
   if (!ALIAS_NAME.test(alias.name) || !ID.test(alias.id)) {
     throw new HyperbyteError(
@@ -89,7 +104,9 @@ export function withAlias(meta: MetaState, { database: databaseName, retentionPo
   if (own === undefined) throw new HyperbyteError('retention-policy-not-found', `retention policy not found: ${place}`)
   const { database, policy } = own
   const namesake = findByOwnName(meta, alias.name)
-  if (alias.name !== database.name && (meta.databases.has(alias.name) || (namesake && namesake.policy !== policy))) {
+  const isOfOtherDatabase = alias.name !== database.name && meta.databases.get(alias.name)?.retentionPolicies.length
+  const isOfOtherPolicy = namesake && namesake.policy !== policy && (alias.renamed || alias.name !== database.name)
+  if (isOfOtherDatabase || isOfOtherPolicy) {
     throw new HyperbyteError(
       'conflict',
       `the bucket ${alias.name} cannot lead to ${place}: another database or policy has its name`,
@@ -97,7 +114,9 @@ export function withAlias(meta: MetaState, { database: databaseName, retentionPo
   }
   for (const other of aliasesOf(meta).values()) {
     const isNamesake = other.name === alias.name
-    if (other.policy === policy ? !isNamesake : isNamesake || bucketIdOf(other) === alias.id) throw taken(other)
+    const hasSameId = bucketIdOf(other) === alias.id
+    const mayReplace = isNamesake || (alias.renamed && hasSameId)
+    if (other.policy === policy ? !mayReplace : isNamesake || hasSameId) throw taken(other)
   }
   const retentionPolicies = database.retentionPolicies.map((each) => (each === policy ? { ...each, alias } : each))
   const databases = withEntry(meta.databases, database.name, { ...database, retentionPolicies })

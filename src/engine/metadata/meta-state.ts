@@ -37,6 +37,8 @@ export interface BucketAlias {
   readonly name: string
   /** 16 hexadecimal digits. */
   readonly id: string
+  /** The bucket is no longer found under the names of its database and policy. */
+  readonly renamed?: true
 }
 
 export interface Database {

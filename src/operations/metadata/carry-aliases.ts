@@ -20,7 +20,9 @@ export async function readAliases(source: HttpClient, database: string): Promise
   })
   const { aliases = [] } = Object(document) as { aliases?: AliasDocument[] }
   const own = aliases.filter((each) => each.database === database)
-  return new Map(own.map(({ name, id, retention_policy }) => [retention_policy, { name, id }]))
+  return new Map(
+    own.map(({ name, id, renamed, retention_policy }) => [retention_policy, { name, id, ...(renamed && { renamed }) }]),
+  )
 }
 
 /** Running it again changes nothing. `isConflict`: in the target, the name or the policy belongs to another bucket. */
@@ -30,7 +32,9 @@ export async function carryAliases(target: Target, database: string, policies: r
     if (alias === undefined) continue
     try {
       if (target instanceof HttpClient)
-        await target.postJson(ALIASES_PATH, { search: { db: database, rp: name, ...alias } })
+        await target.postJson(ALIASES_PATH, {
+          search: { db: database, rp: name, name: alias.name, id: alias.id, ...(alias.renamed && { renamed: 'true' }) },
+        })
       else
         await (target as Target & { engine: Engine }).engine.applyMeta({
           kind: 'set-alias',

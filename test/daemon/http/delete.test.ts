@@ -28,7 +28,8 @@ test('a policy is the only one that loses rows', () => {
 })
 
 test.each([
-  [{ predicate: 'host != "a"' }, /found "host != \\"a\\""/],
+  [{ predicate: 'host <> "a"' }, /found "host <> \\"a\\""/],
+  [{ predicate: '_measurement != "a"' }, /!= can only compare tags/],
   [{ predicate: 'host="a" OR host="b"' }, /joined by AND; found "OR host/],
   [{ predicate: 'host="a" AND' }, /found ""/],
   [{ predicate: '_measurement="a" AND _measurement="b"' }, /twice/],

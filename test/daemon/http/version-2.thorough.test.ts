@@ -141,3 +141,44 @@ test.each(['a sign-out', 'a new password', 'an idle hour'])(
     expect(await statusOf('/api/v2/orgs')).toBe(401)
   },
 )
+
+test('a rename needs an admin and a free name, hides the old name, and moves no privilege', async () => {
+  await db.ask("CREATE DATABASE old; CREATE DATABASE next; CREATE USER eve WITH PASSWORD 'p'; GRANT ALL ON next TO eve")
+  await db.ask("CREATE USER joe WITH PASSWORD 'p'; GRANT ALL ON old TO joe")
+  await write('old')
+  const buckets = new BucketsAPI(client)
+  const find = async (name: string, by = client) => (await new BucketsAPI(by).getBuckets({ name })).buckets!
+  const [old] = await find('old')
+  const rename = (name: string, by = client) => new BucketsAPI(by).patchBucketsID({ bucketID: old.id!, body: { name } })
+  for (const name of ['next', 'next/autogen', 'first'])
+    await expect(rename(name)).rejects.toMatchObject({ statusCode: 409 })
+  await buckets.deleteBucketsID({ bucketID: (await find('next'))[0].id! })
+  await expect(rename('next', clientOf('joe:p'))).rejects.toMatchObject({ statusCode: 403 })
+  for (const name of ['between', 'next', 'next']) expect(await rename(name)).toEqual({ ...old, name })
+  for (const name of ['old', 'old/', 'old/autogen', 'between']) {
+    expect(await find(name)).toEqual([])
+    await expect(valuesIn(`bucket: "${name}"`)).rejects.toMatchObject({ statusCode: 404 })
+    for (const route of ['write', 'delete'])
+      await expect(
+        client.transport.request(`/api/v2/${route}?bucket=${name}`, '', { method: 'POST' }),
+      ).rejects.toMatchObject({ statusCode: 404 })
+  }
+  for (const name of ['old', 'old/autogen', 'next'])
+    await expect(buckets.postBuckets({ body: { orgID: old.orgID!, name } })).rejects.toMatchObject({ statusCode: 409 })
+  expect(await find('next', clientOf('eve:p'))).toEqual([])
+  expect(await find('next', clientOf('joe:p'))).toHaveLength(1)
+  expect(await rename('old')).toEqual(old)
+  await rename('next')
+  await db.ask('CREATE RETENTION POLICY other ON old DURATION 1w REPLICATION 1 DEFAULT')
+  expect(await find('old')).toEqual([])
+  expect(await valuesIn('bucket: "next"')).toEqual([1, 2, 3, 4])
+})
+
+test('a delete with != spares the series that lack the tag', async () => {
+  await db.ask('CREATE DATABASE hosts')
+  const lines = 'm,host=a v=1 1\nm,host=b v=2 1\nm v=3 1\nn v=4 1'
+  await client.transport.request('/api/v2/write?bucket=hosts', lines, { method: 'POST' })
+  const body = { start: '1970-01-01T00:00:00Z', stop: '1971-01-01T00:00:00Z', predicate: 'host != "a"' }
+  await new DeleteAPI(client).postDelete({ org, bucket: 'hosts', body })
+  expect((await valuesIn('bucket: "hosts"')).sort()).toEqual([1, 3, 4])
+})

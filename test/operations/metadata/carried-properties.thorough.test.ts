@@ -19,7 +19,7 @@ async function openSource() {
     CREATE ROLLUP ON db.raw EVERY 1d DURATION INF;
     CREATE CONTINUOUS QUERY weekly ON db BEGIN SELECT sum(v) INTO sums FROM m GROUP BY time(1w) END;
     CREATE SUBSCRIPTION echo ON db.raw DESTINATIONS ANY '${source.url}'`)
-  const alias = { name: 'sensors', id: '0123456789abcdef' }
+  const alias = { name: 'sensors', id: '0123456789abcdef', renamed: true } as const
   await source.db.engine.applyMeta({ kind: 'set-alias', database: 'db', retentionPolicy: 'autogen', alias })
   await source.save()
   return source

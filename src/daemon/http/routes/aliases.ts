@@ -27,7 +27,8 @@ async function setAlias(context: ServerContext, exchange: Exchange): Promise<Ali
   const values = ['db', 'rp', 'name', 'id'].map((key) => exchange.param(key))
   if (values.includes('')) throw new HyperbyteError('invalid', 'the parameters db, rp, name and id are required')
   const [database, retentionPolicy, name, id] = values
+  const alias = { name, id, ...(exchange.param('renamed') === 'true' && { renamed: true as const }) }
   logChangeByRoute(context, exchange)
-  await context.engine.applyMeta({ kind: 'set-alias', database, retentionPolicy, alias: { name, id } })
-  return { name, id, database, retention_policy: retentionPolicy }
+  await context.engine.applyMeta({ kind: 'set-alias', database, retentionPolicy, alias })
+  return { ...alias, database, retention_policy: retentionPolicy }
 }

@@ -1,15 +1,24 @@
 /**
- * `/api/v2/buckets`, which InfluxDB has since 1.10: lists, creates, changes and drops retention policies. Each change is one
- * InfluxQL statement, with its privileges and errors. A user sees the buckets of the databases that SHOW DATABASES lists.
+ * `/api/v2/buckets`, which InfluxDB has since 1.10: lists, creates, changes and drops retention policies. Each change but a
+ * rename is one InfluxQL statement, with its privileges and errors.
+ * A user sees the buckets of the databases that SHOW DATABASES lists.
  */
 
 import { quoteName } from '../../../engine/client.js'
-import { bucketIdOf, findBucket, HyperbyteError, listBuckets, type NamedBucket } from '../../../engine/index.js'
+import {
+  bucketIdOf,
+  findBucket,
+  findRenamed,
+  HyperbyteError,
+  listBuckets,
+  type NamedBucket,
+} from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { visibilityOf } from '../../auth/query-authorizer.js'
 import { bucketOf, isOfVersion1, parseBucketOrder } from '../bucket-documents.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
+import { renameBucket } from '../rename-bucket.js'
 import { runChange } from '../run-change.js'
 import type { ServerContext } from '../server-context.js'
 import { readQueryBody } from './query.js'
@@ -89,6 +98,7 @@ async function create(call: Call): Promise<void> {
   const existing = context.engine.catalog.database(database)
   const policy = rest.join('/') || rp || existing?.defaultRetentionPolicy || 'autogen'
   if (rp !== '' && rp !== policy) throw new HyperbyteError('invalid', 'name and rp have different policies')
+  refuseFormerNames(call, [name, `${database}/${policy}`])
   const durations = `DURATION ${everySeconds ?? 0}s REPLICATION 1 SHARD DURATION ${shardSeconds}s`
   const text =
     existing === undefined
@@ -100,12 +110,23 @@ async function create(call: Call): Promise<void> {
   exchange.json(201, JSON.stringify(bucketOf(created)))
 }
 
+/** CREATE accepts a policy that exists, so the client would take the renamed bucket for a new one. */
+function refuseFormerNames({ context: { engine }, identity }: Call, names: readonly string[]): void {
+  const [renamed] = names.flatMap((name) => findRenamed(engine.catalog.meta, name) ?? [])
+  if (renamed === undefined || !visibilityOf(identity, engine.catalog)(renamed.database.name)) return
+  throw new HyperbyteError('conflict', `the bucket ${renamed.name} is still stored as ${names[0]}; choose another name`)
+}
+
 async function change(call: Call, bucket: NamedBucket, policy: string) {
   const { name, everySeconds, shardSeconds } = parseBucketOrder(call.body)
-  if (name !== '' && name !== bucket.name) throw new HyperbyteError('invalid', 'a bucket cannot be renamed')
-  if (everySeconds === null) throw new HyperbyteError('invalid', 'only the retentionRules of a bucket can be changed')
-  const text = `ALTER ${policy} DURATION ${everySeconds}s${shardSeconds === 0 ? '' : ` SHARD DURATION ${shardSeconds}s`}`
-  await runChange(call.context, call.exchange, call.identity, { text, database: bucket.database.name })
+  if (everySeconds === null && (name === '' || (name === bucket.name && isOfVersion1(bucket))))
+    throw new HyperbyteError('invalid', 'only the name and the retentionRules of a bucket can be changed')
+  // The name comes first, so that a refused request never shortens the retention.
+  if (name !== '' && name !== bucket.name) await renameBucket(call.context, call.exchange, call.identity, bucket, name)
+  if (everySeconds !== null) {
+    const text = `ALTER ${policy} DURATION ${everySeconds}s${shardSeconds === 0 ? '' : ` SHARD DURATION ${shardSeconds}s`}`
+    await runChange(call.context, call.exchange, call.identity, { text, database: bucket.database.name })
+  }
   call.exchange.json(200, JSON.stringify(bucketOf(requireBucket(call, bucketIdOf(bucket)))))
 }
 

@@ -32,10 +32,8 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  const alias = catalog.database(database)?.retentionPolicies.find(({ name }) => name === retentionPolicy)?.alias
-  const includesStop = [alias?.name, alias?.id].includes(exchange.param('bucket') || exchange.param('bucketID'))
   await runChange(context, exchange, identity, {
-    text: deleteStatement({ retentionPolicy, includesStop, ...orderOf(body) }),
+    text: deleteStatement({ retentionPolicy, includesStop: bucket.isAlias, ...orderOf(body) }),
     database,
   })
   exchange.json(200, '')

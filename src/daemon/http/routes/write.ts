@@ -8,7 +8,9 @@ import {
   aliasesOf,
   type Engine,
   findBucketById,
+  findRenamed,
   HyperbyteError,
+  isAlias,
   type MetaState,
   type Precision,
   type WriteFormat,
@@ -29,6 +31,7 @@ export interface WriteTarget {
   readonly database: string
   readonly retentionPolicy: string
   readonly precision: Precision
+  readonly isAlias?: boolean
 }
 
 export type TargetOutcome =
@@ -83,7 +86,15 @@ export function readV2Target(exchange: Exchange, meta: MetaState): TargetOutcome
   const bucket = readBucket(exchange, meta)
   return bucket.kind === 'refused'
     ? bucket
-    : { kind: 'target', target: { database: bucket.database, retentionPolicy: bucket.retentionPolicy, precision } }
+    : {
+        kind: 'target',
+        target: {
+          database: bucket.database,
+          retentionPolicy: bucket.retentionPolicy,
+          precision,
+          isAlias: bucket.isAlias,
+        },
+      }
 }
 
 type Refused = Extract<TargetOutcome, { kind: 'refused' }>
@@ -93,13 +104,22 @@ export interface Bucket {
   readonly database: string
   /** '' = the bucket names none. */
   readonly retentionPolicy: string
+  /** The request has the name or the ID of an alias, so it gets the behavior of 2.x where 1.x differs. */
+  readonly isAlias: boolean
 }
 
 /** The parameter is an alias, `db`, `db/rp` or an ID. */
 export function readBucket(exchange: Exchange, meta: MetaState): Bucket | Refused {
   const bucket = exchange.param('bucket') || exchange.param('bucketID')
   const known = aliasesOf(meta).get(bucket) ?? (meta.databases.has(bucket) ? undefined : findBucketById(meta, bucket))
-  if (known !== undefined) return { kind: 'bucket', database: known.database.name, retentionPolicy: known.policy.name }
+  if (known !== undefined)
+    return {
+      kind: 'bucket',
+      database: known.database.name,
+      retentionPolicy: known.policy.name,
+      isAlias: isAlias(known),
+    }
+  if (findRenamed(meta, bucket)) return refuse(404, `bucket not found: ${JSON.stringify(bucket)}`)
   if (bucket === '') {
     return refuse(404, 'bucket name "" is missing a slash; not in "database/retention-policy" format')
   }
@@ -109,7 +129,7 @@ export function readBucket(exchange: Exchange, meta: MetaState): Bucket | Refuse
   }
   const database = slash === -1 ? bucket : bucket.slice(0, slash)
   const retentionPolicy = slash === -1 ? '' : bucket.slice(slash + 1)
-  return { kind: 'bucket', database, retentionPolicy }
+  return { kind: 'bucket', database, retentionPolicy, isAlias: false }
 }
 
 function refuse(status: number, text: string): Refused {
@@ -136,7 +156,8 @@ export async function serveWrite(
     if (doubt !== null) return refuseUnread(exchange, 503, doubt)
     // The node may have learned an alias.
     const learned = readTarget(exchange, engine.catalog.meta)
-    if (learned.kind === 'target') target = learned.target
+    if (learned.kind === 'refused') return refuseUnread(exchange, learned.status, learned.text)
+    target = learned.target
     refusal = checkWrite(identity, target, engine.catalog.meta)
   }
   if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(target.database))
@@ -172,7 +193,7 @@ function clientOf({ req, user }: Exchange): string {
 async function writeBody(
   context: ServerContext,
   exchange: Exchange,
-  target: WriteTarget & { readonly client: string; readonly isRestore: boolean },
+  { isAlias: isOfVersion2, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
   body: Uint8Array,
   write: Engine['write'],
 ): Promise<void> {
@@ -192,6 +213,8 @@ async function writeBody(
     exchange.storedPointCount = outcome.writtenCount
     exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
+    else if (isOfVersion2 && exchange.refusal?.cause === 'retention')
+      exchange.error(422, `failure writing points to database: ${outcome.message}`)
     else exchange.error(400, outcome.message)
   } catch (error) {
     counts.failedWriteCount++
