@@ -63,7 +63,9 @@ test('a deletion is answered without a body, and its refusal with the reason', a
   expect((await ask('nosuch', body)).status).toBe(404)
   expect((await ask('d/nosuch', body)).status).toBe(404)
   expect((await ask('d', '{')).status).toBe(400)
-  expect((await ask('d', '{}')).text).toBe('{"error":"start must be a time such as 2026-01-01T00:00:00Z"}\n')
+  expect((await ask('d', '{}')).text).toBe(
+    '{"error":"start must be a time such as 2026-01-01T00:00:00Z","code":"invalid","message":"start must be a time such as 2026-01-01T00:00:00Z"}\n',
+  )
   target.engine.queryAnswer = () => eventsOf([endOf(0, 'fields not supported in WHERE clause during deletion')])
   expect((await ask('d', body)).status).toBe(400)
 })
