@@ -47,6 +47,8 @@ export interface ConfigSources {
   readonly isFromInfluxdb?: boolean
   /** The options that follow from the settings of InfluxDB 2.x. Only flags and our own variables win over them. */
   readonly ofVersion2?: Layer | undefined
+  /** Whether a data directory has authentication unless a setting turns it off. */
+  readonly isAuthDefault?: (dataDir: string) => boolean
   /** Receives the faults instead of an error, for a caller that has further checks. A faulty option then has its default. */
   readonly faults?: string[] | undefined
 }
@@ -113,6 +115,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   const findings = { ...noFindings(), ...ofSource }
   const { inherited, ...resolved } = resolveOptions(sources, CONFIG_KEYS, findings)
   const loaded = resolved as Pick<LoadedConfig, 'values' | 'origins'>
+  if (loaded.origins['http.auth-enabled'].kind === 'default' && sources.isAuthDefault?.(loaded.values['data.dir']))
+    Object.assign(loaded.values, { 'http.auth-enabled': true })
   const isLimitSet = loaded.origins['memory.limit'].kind !== 'default'
   findings.warnings.push(...fitCache(loaded.values, inherited, sources.machine, isLimitSet))
   checkForeignVariables(sources.environment, loaded.values, findings)

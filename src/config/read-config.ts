@@ -26,6 +26,7 @@ export interface ReadConfigOptions {
   /** See `ConfigSources`. */
   readonly isFromInfluxdb?: boolean
   readonly ofVersion2?: Layer
+  readonly isAuthDefault?: (dataDir: string) => boolean
   readonly faults?: string[] | undefined
 }
 
@@ -35,6 +36,7 @@ export function readConfig({
   profile,
   isFromInfluxdb = false,
   ofVersion2,
+  isAuthDefault,
   faults,
 }: ReadConfigOptions): LoadedConfig {
   const machine = thisMachine()
@@ -42,6 +44,7 @@ export function readConfig({
     flags,
     isFromInfluxdb,
     ofVersion2,
+    isAuthDefault,
     faults,
     environment: process.env,
     files: readConfigFiles(configFile),

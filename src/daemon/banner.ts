@@ -12,6 +12,7 @@ export interface BannerFacts {
   readonly store?: FoundSection | undefined
   readonly isDev: boolean
   readonly isAuthEnabled: boolean
+  readonly hasDatabases?: boolean
 }
 
 export function renderBanner(facts: BannerFacts): string {
@@ -19,12 +20,13 @@ export function renderBanner(facts: BannerFacts): string {
   const data = `${store ? 'metadata' : 'data'} in ${dataDir}`
   const mode = isDev ? `DEVELOPMENT MODE: ${data}, removed on exit; a write creates its database` : data
   const access = isAuthEnabled ? 'authentication on' : 'no authentication'
-  const steps = [
+  const firstSteps = [
     ...(isDev ? [] : [`curl -XPOST '${url}/query' --data-urlencode 'q=CREATE DATABASE demo'`]),
     `curl -XPOST '${url}/write?db=demo' --data-binary 'cpu,host=a usage=42.5'`,
     `hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
     ...(postgresUrl === undefined || store ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
   ]
+  const steps = facts.hasDatabases ? [`hyperbyte query --host ${url} -e 'SHOW DATABASES'`] : firstSteps
   return [
     '',
     `  hyperbyte ${version} · ${mode} · ${access}`,

@@ -281,8 +281,10 @@ async function serveClients(
     notifyStarted(`listening on ${url}`, log)
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
     const [store] = measureSections(services.engine, STORE_SECTIONS)
+    const hasDatabases = services.engine.catalog.meta.databases.size > 0
     const render = demo?.renderBanner ?? renderBanner
-    if (isBannerShown) process.stderr.write(render({ version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled }))
+    if (isBannerShown)
+      process.stderr.write(render({ version, url, postgresUrl, dataDir, store, isDev, isAuthEnabled, hasDatabases }))
     log.info('stopping; a second signal stops immediately', { signal: await signals.first })
   } finally {
     await demoWrites?.close()

@@ -9,8 +9,6 @@ export {
   RESTORE_STAGE,
   RESTORE_STATE,
   readTokenNames,
-  SWITCH_RECORD,
-  SWITCH_STAGE,
   unfinishedRestore,
   unfinishedSwitch,
 } from './backup/inspect-data-directory.js'
@@ -43,6 +41,7 @@ export type { CounterRow, CounterValues } from './domain/counter-row.js'
 export { filesBelow } from './domain/disk/files-below.js'
 export { makeDirectory, makeDirectorySync } from './domain/disk/make-directory.js'
 export { makePrivateDirectory, type PrivateModes, privateModesIn } from './domain/disk/private-directory.js'
+export { SWITCH_RECORD, SWITCH_STAGE } from './domain/disk/switch-names.js'
 export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'

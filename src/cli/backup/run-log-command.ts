@@ -6,6 +6,8 @@ import { endNsOf } from '../../operations/backup/archive/chain.js'
 import { type Extension, extendArchive, NoStartError } from '../../operations/backup/archive/extend-archive.js'
 import { isEndCutOff } from '../../operations/backup/archive/list-archive.js'
 import { BackupError } from '../../operations/backup/backup-error.js'
+import { isSameHistory } from '../../operations/backup/history.js'
+import { readOrigins } from '../../operations/backup/made-order.js'
 import type { Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
@@ -53,11 +55,12 @@ async function archiveServer(source: BackupSource, job: BackupJob, program: stri
     if (!(error instanceof NoStartError)) throw error
     const last = (await repository.completeSets()).at(-1)
     if (last !== undefined)
-      job.pace.warn(
-        `${error.message}, so a new set is taken; changes before it that no backup has cannot be restored. If this server is a restored copy for a trial, give it a repository of its own`,
-      )
+      job.pace.warn(`${error.message}, so a new set is taken; changes before it that no backup has cannot be restored`)
   }
+  const previous = (await readOrigins(repository)).at(-1)
   const { manifest: newSet } = await takeSet(source, job, { selection: null, program })
+  if (previous !== undefined && !isSameHistory(previous.restores, newSet.restores ?? []))
+    job.pace.warn('if this server is a restored copy for a trial, give it a repository of its own')
   const extension = await extend(repository, log, job).catch((cause) => {
     if (!(cause instanceof NoStartError)) throw cause
     const hint = "raise data.backup-log-size, or free space on the server's disk"

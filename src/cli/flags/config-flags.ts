@@ -43,12 +43,14 @@ type ConfigFlagValues = { readonly [name: string]: unknown; readonly config?: st
 export async function readConfigFromFlags(flags: ConfigFlagValues, faults?: string[]): Promise<LoadedConfig> {
   const { readConfig } = await import('../../config/read-config.js')
   const { inputsNeedingConsent } = await import('../../config/inputs/load-inputs.js')
+  const { replacesVersion2 } = await import('../../operations/switch/replaces-version2.js')
   const influxDir = flags['from-influxdb']
   const options = {
     faults,
     flags: givenOptions(flags),
     configFile: namedFile(flags),
     isFromInfluxdb: Boolean(influxDir),
+    isAuthDefault: flags['dev'] ? undefined : replacesVersion2,
     profile: flags.profile ?? null,
   }
   const config = influxDir

@@ -14,6 +14,7 @@ import { stateIdOf, userStates, writtenShards } from '../../operations/switch/so
 import { isSwitched, readRecord, type SwitchRecord, saveRecord } from '../../operations/switch/switch-record.js'
 import { liesIn } from '../backfill/open-source.js'
 import { OperationError } from '../failure/operation-error.js'
+import { keepCommand } from './expired-points.js'
 import { lossesOf } from './losses.js'
 import { directoryTroubles } from './watch-switch.js'
 
@@ -51,7 +52,10 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
     // A service that may not read InfluxDB's files compares only this time.
     const isStale = (await metaChangedAtMs(record.place)) > record.finishedAtMs
     if (id === settle || isStale) await saveRecord(dataDir, isSettled ? { ...checked, settled: id } : checked)
-    return `${isSettled ? 'the changes are settled' : 'no new points or users'}: ${verdict}`
+    const expiry = record.lacksExpired
+      ? `\nbut the switch left out expired points; if you want them and have not copied them since, first run ${keepCommand(record.place)}`
+      : ''
+    return `${isSettled ? 'the changes are settled' : 'no new points or users'}: ${verdict}${expiry}`
   }
   if (settle !== undefined) findings.unshift(`${settle} is not the ID of their present state`)
   throw new OperationError(["do not delete InfluxDB's files yet:", ...findings].join('\n  '), {

@@ -23,14 +23,16 @@ import { listSome } from '../../operations/influx-files/join-meta.js'
 import { carryTasks } from '../../operations/metadata/carry-tasks.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
-import { fingerprintOf, namedShards, readShardStates, type ShardStates } from '../../operations/switch/source-state.js'
+import { fingerprintOf, namedShards, readShardStates } from '../../operations/switch/source-state.js'
 import { StepJournal } from '../../operations/switch/step-journal.js'
 import { copyDatabase, type SwitchWork, verifyDatabase } from '../../operations/switch/switch-phases.js'
+import type { SwitchRecord } from '../../operations/switch/switch-record.js'
 import { planFromFlags } from '../backfill/plan-from-flags.js'
 import { warnOfMetadata } from '../backup/warn-of-metadata.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
 import { tokensOf } from '../with-tokens.js'
+import { explainExpiry, isAboutExpiry, keepCommand } from './expired-points.js'
 import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
 
 export interface CopyCall {
@@ -44,13 +46,15 @@ export interface CopyCall {
   readonly signal: AbortSignal
 }
 
+export type Copied = Pick<SwitchRecord, 'shards' | 'lacksExpired'>
+
 type PlanCall = Omit<CopyCall, 'target' | 'stateDir'>
 
 const JOB_COUNT = 2
 /** A copy of hours should not notice only at its end that influxd still writes. */
 const WATCH_INTERVAL_MS = 30_000
 
-export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
+export async function copyAndVerify(given: CopyCall): Promise<Copied> {
   const changed = new AbortController()
   const call = { ...given, signal: AbortSignal.any([given.signal, changed.signal]) }
   const { files, reporter: progress, signal } = call
@@ -59,13 +63,16 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
   const watch = setInterval(() => refuseChanged(call).catch((error) => changed.abort(error)), WATCH_INTERVAL_MS)
   try {
     const plans = await planAll(source, call)
-    for (const text of new Set(plans.flatMap(({ warnings }) => warnings))) {
-      if (!MISSING_PARTS.has(text) && !files.version2?.losses.includes(text)) progress.warn(explainFlags(text))
+    const warnings = plans.flatMap((plan) => plan.warnings)
+    for (const text of new Set(warnings)) {
+      if (isAboutExpiry(text)) progress.warn(explainExpiry(text, call.place))
+      else if (!MISSING_PARTS.has(text) && !files.version2?.losses.includes(text)) progress.warn(explainFlags(text))
     }
     const byteCount = namedShards(files).reduce((sum, [, shard]) => sum + shard.byteCount, 0)
     const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
     const work = { source, target: call.target, journal, progress, signal }
-    const refusals = [...(await copyPoints(work, plans, call)), ...(await copyMetadata(source, plans, call))]
+    const { rejections, lacksExpired } = await copyPoints(work, plans, call)
+    const refusals = [...rejections, ...(await copyMetadata(source, plans, call))]
     const { pointCount, differences } = await verifyAll(work, plans, call)
     const states = await readShardStates(files, journal, {
       readers: source.readers,
@@ -80,17 +87,18 @@ export async function copyAndVerify(given: CopyCall): Promise<ShardStates> {
     for (const loss of losses) progress.warn(loss)
     await warnOfMetadata(call.target, (text) => progress.warn(text))
     progress.note(`the copy is finished; ${formatCount(pointCount)} values were compared`)
-    return states
+    return { shards: states, lacksExpired: lacksExpired || warnings.some(isAboutExpiry) }
   } finally {
     clearInterval(watch)
     await source.close()
   }
 }
 
-/** Throws for the losses that the indexes and the WAL show. It writes nothing. */
-export async function checkShards(call: PlanCall): Promise<void> {
+/** Throws for the losses that the indexes and the WAL show, and resolves with warnings of expired shards. It writes nothing. */
+export async function checkShards(call: PlanCall): Promise<string[]> {
   const source = await openSource(call, { surveyFolder: null, scratch: '' })
-  await planAll(source, call).finally(() => source.close())
+  const plans = await planAll(source, call).finally(() => source.close())
+  return plans.flatMap(({ warnings }) => warnings.filter(isAboutExpiry)).map((text) => explainExpiry(text, call.place))
 }
 
 function openSource(
@@ -111,12 +119,9 @@ async function planAll(source: FileSource, { files, areLossesAccepted }: PlanCal
   return plans
 }
 
-/** Resolves with a line for each reason of rejected points. */
-async function copyPoints(
-  work: SwitchWork,
-  plans: readonly BackfillPlan[],
-  { target, reporter }: CopyCall,
-): Promise<string[]> {
+/** `rejections` has a line for each reason of rejected points. */
+async function copyPoints(work: SwitchWork, plans: readonly BackfillPlan[], { place, target, reporter }: CopyCall) {
+  let lacksExpired = false
   const rejected = new RejectedLines(null)
   for (const plan of plans) {
     const { database } = plan.source
@@ -128,9 +133,14 @@ async function copyPoints(
       for (const { reason, count } of leftOut.rejections) rejected.addCount(reason, count)
       expiredRowCount += leftOut.expiredRowCount
     }
-    if (expiredRowCount > 0) reporter.warn(`${database}: left out ${formatCount(expiredRowCount)} expired points`)
+    if (expiredRowCount === 0) continue
+    lacksExpired = true
+    reporter.warn(
+      `${database}: left out ${formatCount(expiredRowCount)} expired points; once the server runs, ${keepCommand(place)} copies them`,
+    )
   }
-  return rejected.reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
+  const rejections = rejected.reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
+  return { rejections, lacksExpired }
 }
 
 /** Resolves with a line for each refusal. It runs after all points, because a continuous query may name another database. */

@@ -50,7 +50,7 @@ function describeQuery({ database, name, reason }: QueryFault): string {
 
 /** The messages of a backfill name flags that `serve` does not have. */
 export function explainFlags(text: string): string {
-  return / --(source|all-shards|keep-expired|json)/.test(text) ? `${text} (with hyperbyte backfill run)` : text
+  return / --(source|all-shards|json)/.test(text) ? `${text} (with hyperbyte backfill run)` : text
 }
 
 export function refuseLosses(losses: readonly string[], exit: 'partial' | 'mismatch'): void {

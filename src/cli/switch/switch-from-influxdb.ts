@@ -19,7 +19,7 @@ import { quoteName } from '../../engine/client.js'
 import { makePrivateDirectory, unfinishedSwitch } from '../../engine/index.js'
 import { checkPort } from '../../operations/doctor/check-surroundings.js'
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
-import { fingerprintOf, type ShardStates, userStates } from '../../operations/switch/source-state.js'
+import { fingerprintOf, userStates } from '../../operations/switch/source-state.js'
 import {
   isFirstStart,
   isSwitched,
@@ -36,7 +36,7 @@ import { STDERR_LOG } from '../open-target.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
-import { checkShards, copyAndVerify } from './copy-and-verify.js'
+import { type Copied, checkShards, copyAndVerify } from './copy-and-verify.js'
 import { findSource, type SwitchSource } from './find-source.js'
 import { planSetup, runSetup } from './first-setup.js'
 import { lossesOf, notesOf, refuseLosses } from './losses.js'
@@ -56,7 +56,7 @@ export interface SwitchCall {
   readonly faults: readonly string[]
 }
 
-type Fill = (target: DirectoryTarget, reporter: ProgressReporter, signal: AbortSignal) => Promise<ShardStates>
+type Fill = (target: DirectoryTarget, reporter: ProgressReporter, signal: AbortSignal) => Promise<Copied>
 
 /** Resolves with warnings for the log when the directory may be served. */
 export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall): Promise<string[]> {
@@ -82,6 +82,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   if (files?.version2) await obstacles.attempt(() => requireAdmin(files, values))
   const fill = source && (await obstacles.attempt(() => planFill(dataDir, source, values, call)))
   obstacles.refuse()
+  let ofExpiry: string[] = []
   if (!call.isCheck) {
     if (files) await refuseTakenPort(values)
     await fillDirectory(dataDir, source!, config, fill!, call).catch((error) => {
@@ -89,7 +90,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
     })
   } else if (files && call.accepted !== 'losses') {
     const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
-    await runInterruptible(
+    ofExpiry = await runInterruptible(
       () => null,
       (signal) => checkShards({ place: source.place, files, areLossesAccepted: false, reporter, signal }),
     ).finally(() => reporter.finish())
@@ -98,7 +99,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   const ofPort = call.isCheck ? backupPortTroubles(config).map(({ text, hint }) => `${text}; ${hint}`) : []
   // The copy prints these by itself.
   const ofPlan = call.isCheck && files?.version2 ? files.warnings : []
-  return [...(files ? notesOf(files) : []), ...ofPlan, ...ofPort]
+  return [...(files ? notesOf(files) : []), ...ofPlan, ...ofExpiry, ...ofPort]
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */
@@ -203,7 +204,7 @@ async function planFill(
       return async ({ engine }, reporter) => {
         reporter.warn(`${call.influxDir} has no data of InfluxDB, so the server starts empty`)
         for (const warning of await runVersion2Setup(engine, order)) reporter.warn(warning)
-        return {}
+        return { shards: {} }
       }
     }
     const setup = planSetup(process.env, { initDir: call.initDir, isAuthEnabled: values['http.auth-enabled'] })
@@ -212,7 +213,7 @@ async function planFill(
       await dropEverything(target)
       await runSetup(target, setup, signal)
       for (const warning of setup.warnings) reporter.warn(warning)
-      return {}
+      return { shards: {} }
     }
   }
   const areLossesAccepted = call.accepted === 'losses'
@@ -251,11 +252,10 @@ async function fillDirectory(
     if (isSwitched(dataDir)) return
     const resume = () => resumeCommand(process.argv.slice(2))
     await runInterruptible(resume, async (signal) => {
-      const shards = await fill(target, reporter, signal)
+      const copied = await fill(target, reporter, signal)
       await target.flush()
       await saveRecord(dataDir, {
         place,
-        shards,
         isVersion2,
         hadNoFiles: files === null,
         users: files === null ? {} : userStates(files),
@@ -263,6 +263,7 @@ async function fillDirectory(
         openBackupPort,
         areLossesAccepted: accepted === 'losses',
         finishedAtMs: Date.now(),
+        ...copied,
       })
       signal.throwIfAborted()
     })

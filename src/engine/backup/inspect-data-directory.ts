@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
+import { SWITCH_RECORD, SWITCH_STAGE } from '../domain/disk/switch-names.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkUnlocked } from '../leveldb/open-leveldb.js'
 import type { MetaState } from '../metadata/meta-state.js'
@@ -19,11 +20,6 @@ const OUR_FILES = ['meta/CURRENT', 'meta/LOCK', 'wal/CURRENT', 'wal/LOCK', `wal/
 export function isDataDirectory(dataDir: string): boolean {
   return OUR_FILES.some((file) => existsSync(path.join(dataDir, file)))
 }
-
-/** `serve --from-influxdb` keeps its progress in this folder of the data directory. */
-export const SWITCH_STAGE = 'from-influxdb.unfinished'
-/** It writes this file when the directory is ready to be served. */
-export const SWITCH_RECORD = 'from-influxdb.json'
 
 /** Says that `serve --from-influxdb` has not finished the directory; otherwise null. */
 export function unfinishedSwitch(dataDir: string): string | null {

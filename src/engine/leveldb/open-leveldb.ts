@@ -65,11 +65,14 @@ export function checkRepaired(directory: string, isPresent = hasStore): void {
   throw new HyperbyteError('corrupt', `cannot open ${directory}: its repair was interrupted`)
 }
 
-/** Whether there is a store, or a part of one. A look at a missing store leaves a folder with a lock and messages. */
+/**
+ * Whether there is a store, or a part of one. A look at a missing store leaves a folder with a lock and messages. An interrupted
+ * creation also leaves the first MANIFEST, which LevelDB replaces before it takes an entry.
+ */
 export function hasStore(directory: string): boolean {
   return (
     existsSync(directory) &&
-    readdirSync(directory).some((name) => /^CURRENT$|^MANIFEST-|^\d+\.(ldb|sst|log)$/.test(name))
+    readdirSync(directory).some((name) => /^CURRENT$|^MANIFEST-(?!000001$)|^\d+\.(ldb|sst|log)$/.test(name))
   )
 }
 

@@ -10,7 +10,14 @@ import { bytesText } from '../domain/collections/bytes-text.js'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { flushDriveCache } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { checkUnlocked, isNoSpace, type LevelStore, openLevelDb, translateLevelError } from '../leveldb/open-leveldb.js'
+import {
+  checkUnlocked,
+  hasStore,
+  isNoSpace,
+  type LevelStore,
+  openLevelDb,
+  translateLevelError,
+} from '../leveldb/open-leveldb.js'
 import { checkLevelDb } from '../leveldb/read-leveldb.js'
 import { formatOf } from './directory-format.js'
 import { KEYS_OF_WAL, type RegistryEntry } from './registry-entry.js'
@@ -238,6 +245,7 @@ interface IteratorRange {
  * `locked`.
  */
 async function checkFiles(directory: string): Promise<void> {
+  if (!hasStore(directory)) return
   const faults = await checkLevelDb(directory)
   if (faults.length === 0) return
   // The faults may come from another process that is changing the files. Then this throws `locked`.

@@ -31,10 +31,13 @@ export async function copyTasks(
     return warn(
       "the source's tasks are copied only with all its databases, under their own names; hyperbyte task show prints a script",
     )
+  let createdCount = 0
   const refusals = await carryTasks(
     target,
     tasks.map((task) => ({ ...task, status: 'inactive' })),
+    () => createdCount++,
   )
   for (const { subject, reason } of refusals) warn(`${subject} is not carried over: ${reason}`)
-  warn('copied tasks are inactive; after the switch, run hyperbyte task update NAME --status active for each')
+  if (createdCount > 0)
+    warn('copied tasks are inactive; after the switch, run hyperbyte task update NAME --status active for each')
 }

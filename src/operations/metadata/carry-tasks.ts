@@ -11,7 +11,11 @@ import type { Refusal } from './carry-definitions.js'
 export type CarriedTask = TaskOrder & { readonly id: string; readonly name?: string }
 
 /** A task whose ID the target has stays as it is. */
-export async function carryTasks(target: Target, tasks: readonly CarriedTask[]): Promise<Refusal[]> {
+export async function carryTasks(
+  target: Target,
+  tasks: readonly CarriedTask[],
+  onCreated?: () => void,
+): Promise<Refusal[]> {
   if (tasks.length === 0) return []
   const admin = await tasksOf(target)
   const refusals: Refusal[] = []
@@ -24,7 +28,7 @@ export async function carryTasks(target: Target, tasks: readonly CarriedTask[]):
   const present = await admin.list().catch((error) => refuse('the list of tasks', error))
   for (const task of tasks) {
     if (present?.every(({ id }) => id !== task.id))
-      await admin.create(task).catch((error) => refuse(`task ${task.name ?? task.id}`, error))
+      await admin.create(task).then(onCreated, (error) => refuse(`task ${task.name ?? task.id}`, error))
   }
   return refusals
 }

@@ -39,6 +39,8 @@ export interface SwitchRecord {
   /** The address at which other machines could take backups of InfluxDB. */
   readonly openBackupPort?: string
   readonly areLossesAccepted?: boolean
+  /** The copy has left out expired points. Versions before 0.7.0 did not record it. */
+  readonly lacksExpired?: boolean
   /** The end of the copy, or the time of a later check that has passed. */
   readonly finishedAtMs?: number
   /** The state of InfluxDB's files whose changes the operator has dealt with. */

@@ -108,7 +108,7 @@ export async function backupOf(
   }
 }
 
-function metaOf(ids: readonly string[]): Buffer {
+export function metaOf(ids: readonly string[], durationNs = 0n): Buffer {
   const databases = ids.map((id, at) => {
     const group = message(
       5,
@@ -121,7 +121,7 @@ function metaOf(ids: readonly string[]): Buffer {
       5,
       message(1, id),
       message(2, 'autogen'),
-      message(3, message(1, 'autogen'), integer(2, 0n), integer(3, WEEK_NS), group),
+      message(3, message(1, 'autogen'), integer(2, durationNs), integer(3, WEEK_NS), group),
     )
   })
   return Buffer.concat([integer(2, 1n), integer(3, 7n), ...databases, integer(9, 9n)])

@@ -7,13 +7,14 @@ import { runHere } from '../../../support/run-here.js'
 import { serveBin, stopServed } from '../../../support/serve-bin.js'
 import { query, write } from '../../backfill/from-influxd.js'
 import { fingerprintOf, OldServer } from '../../backfill/old-server.js'
-import { folderWith } from '../make-influx-files.js'
+import { folderWith, WEEK_NS } from '../make-influx-files.js'
 import { expectMigrated } from './expect-migrated.js'
-import { backupOf, boltOf, catalogWith, HOME, ORG, SHED, SYSTEM } from './make-version2.js'
+import { backupOf, boltOf, catalogWith, directoryOf, HOME, metaOf, ORG, SHED, SYSTEM } from './make-version2.js'
 
-async function succeed(cwd: string, line: string): Promise<void> {
+async function succeed(cwd: string, line: string): Promise<string> {
   const { exit, stdout, stderr } = await runHere(line.split(' '), { cwd })
   expect(exit, stdout + stderr).toBe(0)
+  return stdout + stderr
 }
 
 test('a backup of 2.x keeps working through a backfill, a backup, a restore and three nodes', async () => {
@@ -24,6 +25,42 @@ test('a backup of 2.x keeps working through a backfill, a backup, a restore and 
   const restore = (dataDir: string) => succeed(cwd, `restore --repo repo --into ${dataDir}`)
   const cluster = await TestCluster.start({ HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }, restore, { isLocked: true })
   for (const node of [3, 2, 1]) await expectMigrated(cluster.urlOf(node), 'inactive')
+})
+
+test('a switch survives an early kill, names expired points, and keeps authentication', async () => {
+  const source = folderWith(directoryOf({ v1_tsm1_metadata: { 'meta.db': metaOf([HOME, SHED, SYSTEM], WEEK_NS) } }))
+  const cwd = folderWith({
+    'a/from-influxdb.unfinished/source': '',
+    'a/meta/MANIFEST-000001': '',
+    'a/meta/000001.dbtmp': 'MANIFEST-000001\n',
+    'open.toml': 'http.auth-enabled = false',
+  })
+  const flags = ['--from-influxdb', source, '--data-dir', join(cwd, 'a')]
+  const checked = await succeed(cwd, `serve ${flags.join(' ')} --bind 127.0.0.1:0 --check`)
+  const [command] = /backfill run --source .* --to URL --keep-expired/.exec(checked)!
+  const server = await serveBin(flags)
+  await stopServed(server)
+  expect(server.log()).toContain(command)
+  expect(await succeed(cwd, 'serve --data-dir a --check-influxdb')).toContain(command)
+  expect(await succeed(cwd, 'config show --data-dir a')).toMatch(/^auth-enabled = true/m)
+  expect(await succeed(cwd, 'config show --data-dir a --config open.toml')).toMatch(/^auth-enabled = false/m)
+  const copy = (name: string) =>
+    succeed(cwd, command.replace('--to URL', `--data-dir ${name} --state s${name} --users`))
+  expect(await copy('a')).not.toContain('tasks are inactive')
+  expect(await copy('b')).toContain('tasks are inactive')
+})
+
+test('only a restored server is told to use a repository of its own', async () => {
+  const [source, cwd] = [folderWith(directoryOf()), folderWith({})]
+  const fill = (state: string) => succeed(cwd, `backfill run --source ${source} --data-dir a --state ${state}`)
+  await fill('first')
+  await succeed(cwd, 'backup --data-dir a --repo repo')
+  await fill('second')
+  const ofOriginal = await succeed(cwd, 'backup --data-dir a --repo repo --log')
+  expect(ofOriginal).toContain('a new set is taken')
+  expect(ofOriginal).not.toContain('restored copy')
+  await succeed(cwd, 'restore --repo repo --into b')
+  expect(await succeed(cwd, 'backup --data-dir b --repo repo --log')).toContain('restored copy')
 })
 
 needs('influxd').test('shards of a real influxd, in the layout of 2.x, give equal values', async () => {

@@ -1,0 +1,21 @@
+/** Says that a switch leaves out expired points, and how to keep them. */
+
+import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import type { InfluxPlace } from '../../operations/influx-files/influx-files.js'
+
+const FLAG = '--keep-expired'
+
+/** Takes a warning of a backfill's plan. */
+export function isAboutExpiry(warning: string): boolean {
+  return warning.includes(FLAG)
+}
+
+export function explainExpiry(warning: string, place: InfluxPlace): string {
+  return warning.replace(FLAG, () => `once the server runs, ${keepCommand(place)}`)
+}
+
+export function keepCommand({ path, walPath, metaPath }: InfluxPlace): string {
+  const flags = Object.entries({ source: path, 'source-wal': walPath, 'source-meta': metaPath })
+  const words = flags.flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))
+  return `\`hyperbyte backfill run ${words.join(' ')} --to URL ${FLAG}\``
+}
