@@ -75,5 +75,6 @@ function errorJson(text: string, isPretty: boolean, details: ErrorDetails): Uint
 /** What follows the message of an error of SQL: its SQLSTATE, and its place in the statement. */
 export interface ErrorDetails {
   readonly code?: string
+  readonly message?: string
   readonly position?: number
 }

@@ -118,11 +118,12 @@ export class Exchange {
     if (status === 401) extraHeaders.push('WWW-Authenticate', 'Basic realm="InfluxDB"')
     else extraHeaders.push('X-Influxdb-Error', headerText(text))
     if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
+    const isPretty = this.params.get('pretty') === 'true'
     // Clients of Flux accept CSV, but read an error as JSON.
     const isV2 = this.path.startsWith(V2_PATH) && (format === 'application/json' || this.path === `${V2_PATH}query`)
     const { contentType, body } = isV2
-      ? encodeV2Error(this.path, status, text)
-      : encodeError(format, text, this.params.get('pretty') === 'true', this.errorDetails)
+      ? encodeV2Error(this.path, status, text, isPretty)
+      : encodeError(format, text, isPretty, this.errorDetails)
     this.body(status, contentType, body, ...extraHeaders)
   }
 

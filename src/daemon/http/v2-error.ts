@@ -1,5 +1,7 @@
 /** The errors of `/api/v2`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. */
 
+import { encodeError } from './answer-format.js'
+
 export const V2_PATH = '/api/v2/'
 
 const CODES: Readonly<Record<number, string>> = {
@@ -14,10 +16,15 @@ const CODES: Readonly<Record<number, string>> = {
   503: 'unavailable',
 }
 
-export function encodeV2Error(path: string, status: number, message: string): { contentType: string; body: string } {
+export function encodeV2Error(
+  path: string,
+  status: number,
+  message: string,
+  isPretty: boolean,
+): ReturnType<typeof encodeError> {
   const isRepeatedSetup = status === 422 && path === `${V2_PATH}setup`
   const code = isRepeatedSetup ? 'conflict' : (CODES[status] ?? (status < 500 ? 'invalid' : 'internal error'))
-  return { contentType: 'application/json', body: `${JSON.stringify({ error: message, code, message })}\n` }
+  return encodeError('application/json', message, isPretty, { code, message })
 }
 
 /** By the first part of the path. */
