@@ -27,7 +27,7 @@ export const onlyKeys = builtin(
     streamValue(run.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
 )
 
-export const buckets = listing('The buckets that the user may read.', () => true, {
+export const buckets = listing('The buckets that the user may read.', ({ name }) => name, {
   name: 'name',
   id: 'id',
   organizationID: 'organizationId',
@@ -37,7 +37,7 @@ export const buckets = listing('The buckets that the user may read.', () => true
 
 export const databases = listing(
   'The databases and their retention policies.',
-  ({ name, database, retentionPolicy }) => name === `${database}/${retentionPolicy}`,
+  ({ database, retentionPolicy }) => `${database}/${retentionPolicy}`,
   {
     organizationID: 'organizationId',
     databaseName: 'database',
@@ -53,7 +53,8 @@ export function bucketOf({ bucket, bucketID }: { readonly bucket?: string; reado
   return bucket === undefined ? { id: bucketID! } : { name: bucket }
 }
 
-function listing(text: string, isListed: (bucket: BucketInfo) => boolean, columns: Record<string, keyof BucketInfo>) {
+/** Of several buckets with one key, it lists the last. */
+function listing(text: string, keyOf: (bucket: BucketInfo) => string, columns: Record<string, keyof BucketInfo>) {
   const types: Partial<Record<keyof BucketInfo, ColumnType>> = { durationNs: 'integer', isDefault: 'boolean' }
   function list(all: readonly BucketInfo[]): Output {
     if (all.length === 0) return []
@@ -66,7 +67,9 @@ function listing(text: string, isListed: (bucket: BucketInfo) => boolean, column
     return [
       chunkOf(
         tableOf(headings),
-        all.filter(isListed).map((bucket) => properties.map((property) => bucket[property])),
+        [...new Map(all.map((bucket) => [keyOf(bucket), bucket])).values()].map((bucket) =>
+          properties.map((property) => bucket[property]),
+        ),
       ),
     ]
   }
