@@ -14,6 +14,6 @@ export interface PastRestore {
    * restored database does not continue.
    */
   readonly lastSequence: string | null
-  /** The last restored record, decimal, and its run if that is known. Absent before version 0.7.0. */
-  readonly end?: { readonly sequence: string; readonly run?: string }
+  /** The last restored record, decimal, and its run if that is known. Absent before version 0.7.0. The head of a chain would read a key `sequence` as a bigint. */
+  readonly end?: { readonly record: string; readonly run?: string }
 }

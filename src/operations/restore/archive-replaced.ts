@@ -67,7 +67,7 @@ async function hasOwnPoints(dataDir: string): Promise<boolean> {
     let [restored, newest] = [-1n, -1n]
     for await (const entry of decodeRegistry(state.registry())) {
       const restore = metadataOf(entry)?.restores?.at(-1)
-      restored = BigInt(restore?.end?.sequence ?? restore?.lastSequence ?? restored)
+      restored = BigInt(restore?.end?.record ?? restore?.lastSequence ?? restored)
       newest = later(newest, fileEntryOf(entry)?.maxSequence ?? newest)
     }
     for await (const record of state.wal()) {

@@ -96,7 +96,7 @@ function settleMetadata(
     time: new Date().toISOString(),
     setTime: isAll ? manifest.time : null,
     lastSequence: isAll && manifest.node === 0 ? String(end.sequence) : null,
-    end: { sequence: String(end.sequence), ...(end.run !== undefined && { run: end.run }) },
+    end: { record: String(end.sequence), ...(end.run !== undefined && { run: end.run }) },
   }
   const databases = new Map([...meta.databases].map(([name, each]) => [name, settleDatabase(each, plan, options)]))
   return { ...settled, databases, restores: [...end.history, restore] }

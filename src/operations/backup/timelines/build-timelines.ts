@@ -182,5 +182,5 @@ function beginningOf(
 
 /** The position that was restored; null when it is not recorded. */
 export function sourceOf({ end }: PastRestore): LogPosition | null {
-  return end?.run === undefined ? null : { run: end.run, sequence: BigInt(end.sequence) }
+  return end?.run === undefined ? null : { run: end.run, sequence: BigInt(end.record) }
 }

@@ -208,3 +208,16 @@ test('a copy of a copy does not take over the chain of an idle original', async 
   await putAndLog(lab, 'second', 4)
   expect(await lab.restored(`--at ${at}`)).toBe(2)
 })
+
+test('a server can be backed up after several restores from the archive', async () => {
+  const lab = await openLive()
+  for (const value of [1, 2, 3]) {
+    await putAndLog(lab, 'live')
+    await putAndLog(lab, 'live', value)
+    await lab.stop('live')
+    await lab.succeed(`restore --at latest --into restored-${value}`)
+    lab.copy(`restored-${value}`, 'live')
+    await lab.start('live')
+  }
+  expect(await lab.ask('live', 'SELECT v FROM temp')).toEqual([1, 2, 3])
+})
