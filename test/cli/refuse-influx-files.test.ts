@@ -18,6 +18,8 @@ const folder = folderWith({
   'old/notes/a.pdf': '',
   'disk1/tsm/db/autogen/1/000000001-000000001.tsm': '',
   'disk2/log/db/autogen/1/_00001.wal': '',
+  'disk2/saved/20250501T080000Z.manifest': '{}',
+  'disk2/saved/20250501T080000Z.bolt.gz': '',
   'two/influxd.bolt': '',
   'ours/data/db/autogen/1/00_00000001.parquet': '',
   'influxdb.conf': '[meta]\ndir = "old/meta"\n[data]\ndir = "old/data"\nwal-dir = "old/wal"\n',

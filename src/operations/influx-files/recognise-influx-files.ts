@@ -39,8 +39,9 @@ export function influxFilesAround(path: string): { path: string; kind: InfluxLay
   const levels = isPart(path, 3) ? 5 : 1
   for (let level = 0, place = path; level < levels; level++, place = join(place, '..')) {
     const kind = recogniseInfluxFiles(place)
+    const isBackup = kind === 'backup' || (kind === '2.x' && holdsOnlyBackups(place))
     // Backups beside a WAL or a meta.db have nothing to do with it.
-    const isRelated = kind !== 'backup' || level === 0 || isOfBackup(basename(path))
+    const isRelated = !isBackup || level === 0 || isOfBackup(basename(path))
     if (kind !== null && isRelated) return { path: place, kind }
   }
   return null
@@ -126,6 +127,10 @@ function directoryOf(data: string, homes: readonly string[]): InfluxLayout {
 function backupFoldersIn(path: string): string[] {
   const folders = [path, ...foldersIn(path).map((name) => join(path, name))]
   return folders.filter((folder) => namesIn(folder).some(isOfBackup))
+}
+
+function holdsOnlyBackups(path: string): boolean {
+  return ![BOLT_NAME, 'engine'].some((name) => existsSync(join(path, name))) && backupFoldersIn(path).length > 0
 }
 
 export function isVersion2Backup(folder: string): boolean {
