@@ -34,9 +34,10 @@ test('only variables without an effect get a warning', () => {
     INFLUXDB_ADMIN_PASSWORD: 'p',
     INFLUXDB_DATA_INDEX_VERSION: 'tsi1',
     INFLUXDB_HTTP_FLUX_ENABLED: 'true',
+    INFLUXDB_HTTP_NO_SUCH_SETTING: 'true',
   })
   expect(values).toMatchObject({ 'http.auth-enabled': true, 'http.admin-user': 'ada', 'data.max-values-per-tag': 0 })
-  expect(warnings).toEqual([expect.stringMatching(/ignored: INFLUXDB_HTTP_FLUX_ENABLED$/)])
+  expect(warnings).toEqual([expect.stringMatching(/ignored: INFLUXDB_HTTP_NO_SUCH_SETTING$/)])
 })
 
 test.each([
