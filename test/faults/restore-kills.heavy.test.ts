@@ -6,7 +6,7 @@
  */
 
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -62,10 +62,11 @@ describe('restores into a running server', () => {
     return readdirSync(staging, { recursive: true }).join()
   }
 
+  /** A journal exists before it has its first line. */
   function isStaged(ending: string): boolean {
     return stagedNames()
       .split(',')
-      .some((name) => name.endsWith(ending))
+      .some((name) => name.endsWith(ending) && statSync(path.join(staging, name)).size > 0)
   }
 
   /** Runs the restore to its end, and stops the server to compare the directories. */
