@@ -1,10 +1,16 @@
 /** Runs around each test file. The files of a worker share its process, so this undoes what a server in it has changed. */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
 import { afterAll, expect } from 'vitest'
 
 const STAT = '/proc/self/stat'
 const TICKS_PER_SECOND = 100
+
+// A backup lowers the priority of its process, and only root can undo that. All later servers of this worker would inherit it, and starve.
+os.setPriority = () => {}
+syncBuiltinESMExports()
 
 const umask = process.umask()
 const startSeconds = cpuSeconds()
