@@ -23,7 +23,6 @@ export default {
     { at: 'hyperbyte serve', after: (box) => expectSample(box) },
     { at: './from-backups', after: hasPointsIn('from-backups') },
     { at: './from-tar', after: hasPointsIn('from-tar') },
-    { at: 'hyperbyte import', before: (box) => box.rows('', 'DROP DATABASE telegraf', 'new:8086') },
   ],
   check: (box) => expectSample(box, 'new:8086'),
 } satisfies Scene
