@@ -26,5 +26,12 @@ export function remoteLog(client: HttpClient): LogSource {
     async release(repository, position) {
       await client.askApi('POST', `${pathOf(position)}&repository=${encodeURIComponent(repository)}`)
     },
+    async fork() {
+      await client.askApi('DELETE', PATH).catch((error) => {
+        if (!(error instanceof ClientError) || error.status !== 405) throw error
+        const text = 'the server has gone back to an earlier state: upgrade it, or back it up into a new repository'
+        throw new ClientError('unexpected', text, { status: 405, cause: error })
+      })
+    },
   }
 }

@@ -411,6 +411,7 @@ export class LocalEngine implements Engine, WritePath {
       .dropFeature(wal.acknowledgedSequence)
       .then(() => this.repairs.dropFeature())
       .then(() => this.#changes.dropFeature())
+      .then(() => (this.#state.isReadOnly ? undefined : this.#state.feed.noteStop()))
       .catch((error) => this.#state.logFault('update the format of the directory', error))
     await storage.close()
     for (const store of [duckdbs.background, duckdbs.duckdb, wal]) await store.close()

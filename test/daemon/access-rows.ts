@@ -69,6 +69,7 @@ const HTTP = `
   401 401 401 403 403 404  GET /api/v1/cluster?diff=1,2
   401 401 401 403 403 200  GET /api/v1/log
   401 401 401 403 403 400  POST /api/v1/log
+  401 401 401 403 403 204  DELETE /api/v1/log
   401 401 401 403 403 200  GET /api/v1/backups
   401 401 401 403 403 400  POST /api/v1/backups
   401 401 401 403 403 400  GET /api/v1/clickhouse/backup

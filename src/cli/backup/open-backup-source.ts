@@ -15,8 +15,11 @@ import {
   ROWS_IN_CLICKHOUSE,
   type TableBackups,
 } from '../../engine/index.js'
+import { Archive } from '../../operations/backup/archive/archive.js'
+import { forkIfRewound, REWOUND } from '../../operations/backup/archive/fork-if-rewound.js'
 import { type CreateOptions, type CreateOutcome, createBackup } from '../../operations/backup/create-backup.js'
 import { createClickHouseBackup } from '../../operations/backup/create-clickhouse-backup.js'
+import { Repository } from '../../operations/backup/repository/repository.js'
 import { openClients } from '../open-client.js'
 import { type TargetFlagValues, withDirectory } from '../open-target.js'
 import { talk } from '../talk/talk.js'
@@ -65,14 +68,26 @@ export async function withBackupSource<T>(
 }
 
 /** Makes the kind of set that the database can give. */
-export function createSet(
+export async function createSet(
   source: BackupSource,
   options: Omit<CreateOptions, 'openCheckpoint'>,
 ): Promise<CreateOutcome> {
-  return createBackup({ openCheckpoint: source.openCheckpoint, ...options }).catch((error: Error) => {
+  if (!options.isDryRun && (await hasForked(source, options.store)))
+    options.pace.warn(`${REWOUND}, so this set begins a new timeline`)
+  return await createBackup({ openCheckpoint: source.openCheckpoint, ...options }).catch((error: Error) => {
     if (error.message !== ROWS_IN_CLICKHOUSE) throw error
     return createClickHouseBackup({ backups: source.tableBackups(), ...options })
   })
+}
+
+async function hasForked(source: BackupSource, store: CreateOptions['store']): Promise<boolean> {
+  const repository = await Repository.openIfThere(store)
+  const chains = repository === null ? [] : await new Archive(repository).chains()
+  if (chains.length === 0) return false
+  // A server may give a set without showing its WAL. The checkpoint reports any other failure.
+  const readState = async () => await source.log().state()
+  const state = await readState().catch(() => null)
+  return state !== null && (await forkIfRewound(chains, source.log(), state))
 }
 
 /** The first server that responds: another one may be down, or lack what its cluster has. */
@@ -97,6 +112,7 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
       state: () => askInTurn(() => remoteLog(client).state()),
       read: (from, through) => remoteLog(client).read(from, through),
       release: (repository, position) => remoteLog(client).release(repository, position),
+      fork: () => remoteLog(client).fork(),
     }),
     laterLogs: () => clients.slice(clients.indexOf(client) + 1).map((other) => remoteLog(other)),
     tableBackups: () => remoteTableBackups(client),

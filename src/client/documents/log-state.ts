@@ -6,6 +6,7 @@ export interface RunDocument {
   readonly id: string
   readonly after: string
   readonly start_ns?: string
+  readonly follows?: Run['follows']
 }
 
 export type LogStateDocument = ReturnType<typeof printLogState>
@@ -32,10 +33,20 @@ export function readLogState({ instance, node, runs, floor, last_sequence, time_
   }
 }
 
-export function printRun({ id, after, startNs }: Run): RunDocument {
-  return { id, after: String(after), ...(startNs !== undefined && { start_ns: String(startNs) }) }
+export function printRun({ id, after, startNs, follows }: Run): RunDocument {
+  return {
+    id,
+    after: String(after),
+    ...(startNs !== undefined && { start_ns: String(startNs) }),
+    ...(follows && { follows }),
+  }
 }
 
-export function readRun({ id, after, start_ns }: RunDocument): Run {
-  return { id, after: BigInt(after), ...(start_ns !== undefined && { startNs: BigInt(start_ns) }) }
+export function readRun({ id, after, start_ns, follows }: RunDocument): Run {
+  return {
+    id,
+    after: BigInt(after),
+    ...(start_ns !== undefined && { startNs: BigInt(start_ns) }),
+    ...(follows && { follows }),
+  }
 }

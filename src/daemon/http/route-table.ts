@@ -225,7 +225,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
   [ALIASES_PATH, api(({ req }) => (req.method === 'GET' ? 'query' : 'admin'), ['GET', 'POST'], serveAliases)],
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],
-  ['/api/v1/log', api('backup', ['GET', 'POST'], serveLog)],
+  ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/clickhouse/shards', api('admin', ['POST'], serveAddShards)],

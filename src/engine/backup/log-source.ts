@@ -31,13 +31,15 @@ export interface LogSource {
   read(from: LogPosition, through: bigint): AsyncIterable<Uint8Array>
   /** Reports that the repository has all records up to the position, so that the WAL may remove them. */
   release(repository: string, position: LogPosition): Promise<void>
+  /** Reports that the WAL contradicts an archive. All positions end, and the next set begins a timeline. */
+  fork(): Promise<void>
 }
 
 export const LOG_PAGE_BYTES = 16 * 2 ** 20
 /** Small records are joined into pieces of this size, because each piece is a write to a socket. */
 const PIECE_BYTES = 2 ** 16
 
-export function logSourceOf({ wal, feed, redo, options }: FeedState & { readonly redo: RedoLog }): LogSource {
+export function logSourceOf({ wal, feed, redo, commits, options }: FeedState & { readonly redo: RedoLog }): LogSource {
   const checkKept = (): void => {
     if (wal.isKept && options.backupLogBytesMax !== 0) return
     const cause = wal.isKept
@@ -74,6 +76,10 @@ export function logSourceOf({ wal, feed, redo, options }: FeedState & { readonly
       check(position)
       await redo.noteArchived(repository, position.sequence)
     },
+    async fork() {
+      feed.interrupt('a backup has found that this server has gone back to an earlier state', 'nothing')
+      await commits.recordOwed()
+    },
   }
 }
 
@@ -105,6 +111,7 @@ export async function openSurvivingWal(place: string): Promise<LogSource> {
     },
     read: ({ sequence }, through) => pageOf(records(sequence), sequence, through),
     release: async () => {},
+    fork: async () => {},
   }
 }
 

@@ -214,8 +214,12 @@ export function hasAdmin({ users }: MetaState): boolean {
   return false
 }
 
-/** `bounds`: in a cluster, of a command that removes rows. */
-export type MetaCommand = Change & { readonly bounds?: RemovalBounds }
+export type MetaCommand = Change & {
+  /** In a cluster, of a command that removes rows. */
+  readonly bounds?: RemovalBounds
+  /** In a cluster. A restore sees from it whether a node has got the command late. */
+  readonly proposedNs?: bigint
+}
 
 type Change =
   | { readonly kind: 'create-database'; readonly name: string; readonly policy: RetentionPolicy }

@@ -67,7 +67,8 @@ export class MetadataChanges {
       const isAlter = command.kind === 'alter-retention-policy'
       if (isAlter) await agreement.catchUp('confirmed-rows', 'this change').catch(() => {})
       const completed = this.#complete(command)
-      return await this.#room.admit(this.#state.meta, completed, () => agreement.change(completed))
+      const time = this.#state.hasLevel(ALIASES_LEVEL) && { proposedNs: this.#state.options.nowNs() }
+      return await this.#room.admit(this.#state.meta, completed, () => agreement.change({ ...completed, ...time }))
     }
     return await this.#queue.run(async () => {
       await this.#logDrops()

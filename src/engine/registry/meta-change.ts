@@ -29,8 +29,11 @@ export interface FeedNote {
     readonly id: string
     readonly after: bigint
     readonly startNs?: bigint
+    readonly follows?: 'nothing' | 'stop' | 'crash'
     readonly hasNotes?: true
   }[]
+  /** The last run has ended with a clean stop. */
+  readonly isStopped?: true
   /** The end of each policy's newest expired shard group, by the key of its shared table. */
   readonly expiredEnds?: ReadonlyMap<string, bigint> | undefined
   /** The directory has never had a change feed. */

@@ -4,6 +4,7 @@
  *   GET  /api/v1/log                              which records the WAL has
  *   GET  /api/v1/log?from=POSITION&through=N      the first records after the position; 409 when it is gone
  *   POST /api/v1/log?repository=ID&from=POSITION  the repository needs only the records after the position
+ *   DELETE /api/v1/log                            the WAL contradicts an archive, so all positions end
  */
 
 import { printLogState } from '../../../client/documents/log-state.js'
@@ -14,6 +15,10 @@ import type { ServerContext } from '../server-context.js'
 
 export async function serveLog({ engine, settings }: ServerContext, exchange: Exchange): Promise<void> {
   const { log } = engine.requireFiles('archive')
+  if (exchange.req.method === 'DELETE') {
+    await log.fork()
+    return exchange.noContent()
+  }
   const isRead = exchange.req.method === 'GET'
   if (isRead && exchange.param('from') === '') {
     await settings.cluster?.gather()

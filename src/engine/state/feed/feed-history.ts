@@ -93,7 +93,8 @@ export class FeedHistory {
       facts.lossId <= stored.lossId &&
       // A program without the feed has not opened the directory meanwhile.
       startCount <= stored.startCount
-    const runs = [...(isContinued ? stored.runs : []), this.#newRun(stored?.runs.at(-1)?.hasNotes)]
+    const run = this.#newRun(stored?.runs.at(-1)?.hasNotes, stored?.isStopped ? 'stop' : 'crash')
+    const runs = [...(isContinued ? stored.runs : []), run]
     const isForBackups = stored?.isForBackups === true && options.changeFeed === undefined
     this.#note = {
       runs: runs.slice(-RUN_COUNT_MAX),
@@ -107,8 +108,19 @@ export class FeedHistory {
   /** Begins the first run with notes. */
   beginNotes(): void {
     const note: FeedNote = this.#note ?? { runs: [], isForBackups: true, ...this.#facts() }
-    this.#note = { ...note, runs: [...note.runs, this.#newRun(true)] }
+    const follows = note.runs.some(({ hasNotes }) => hasNotes) ? undefined : 'nothing'
+    this.#note = { ...note, runs: [...note.runs, this.#newRun(true, follows)] }
     this.save()
+  }
+
+  /** Call it at a clean stop. On a full disk, the stop counts as a crash. */
+  async noteStop(): Promise<void> {
+    if (!this.hasNotes) return
+    this.#note = { ...this.#note!, isStopped: true }
+    this.save()
+    await this.#state.commits.recordOwed().catch((error) => {
+      if (!isNoSpace(error)) throw error
+    })
   }
 
   /** Returns why the feed cannot go on from the position; null when it can. */
@@ -127,10 +139,10 @@ export class FeedHistory {
   }
 
   /** Ends all positions. Call it before the commit that changes rows without a record. */
-  interrupt(cause: string): void {
+  interrupt(cause: string, follows?: 'nothing'): void {
     this.#cause = cause
     if (this.#note === null) return
-    this.#note = { ...this.#note, runs: [this.#newRun(this.hasNotes)] }
+    this.#note = { ...this.#note, runs: [this.#newRun(this.hasNotes, follows)] }
     this.onInterrupt()
     this.save()
   }
@@ -190,10 +202,14 @@ export class FeedHistory {
     return { isMember: options.agreement !== undefined, lossId, startCount: this.startCount, isWhole: wal.isKept }
   }
 
-  #newRun(hasNotes = false): FeedNote['runs'][number] {
+  #newRun(hasNotes = false, follows?: Run['follows']): FeedNote['runs'][number] {
     const { options, wal } = this.#state
     const id = Buffer.from(options.randomBytes(RUN_ID_BYTES)).toString('hex')
-    return { id, after: wal.acknowledgedSequence, ...(hasNotes && { hasNotes, startNs: options.nowNs() }) }
+    return {
+      id,
+      after: wal.acknowledgedSequence,
+      ...(hasNotes && { hasNotes, startNs: options.nowNs(), ...(follows && { follows }) }),
+    }
   }
 }
 

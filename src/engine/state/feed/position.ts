@@ -11,6 +11,8 @@ export interface Run {
   readonly after: bigint
   /** Absent from the runs of version 0.6.0. */
   readonly startNs?: bigint
+  /** `nothing`: no backup precedes the run. To a start, a copy of a running server looks like a `crash`. Absent when it is unknown. */
+  readonly follows?: 'nothing' | 'stop' | 'crash'
 }
 
 /** The place after a whole record. */

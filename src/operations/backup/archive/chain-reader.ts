@@ -7,7 +7,7 @@ import { type Archive, describeGap, type LogObject, nullIfDamaged } from './arch
 import type { Chain } from './chain.js'
 
 export interface ChainRecord extends Pick<TimedRecord, 'sequence' | 'loggedNs' | 'note'> {
-  /** When a cluster accepted the change. Only removals and the points from other nodes have this time. */
+  /** When a cluster accepted the change. A node's own points lack this time, and so do most commands of version 0.6.0. */
   readonly acceptedNs: bigint | null
   readonly byteCount: number
 }
@@ -115,8 +115,9 @@ export class ChainReader {
     for await (const bytes of readRecords([await this.#archive.readRecords(object)], object.first - 1n, object.last)) {
       const { sequence, loggedNs, note } = clock.read(bytes)
       const received = readReceived(bytes)
-      const removalNs = note?.kind === 'command' ? note.command.bounds?.timeNs : undefined
-      const acceptedNs = removalNs ?? (received && readRecordHead(received.record).timeNs)
+      const command = note?.kind === 'command' ? note.command : undefined
+      const acceptedNs =
+        command?.bounds?.timeNs ?? command?.proposedNs ?? (received && readRecordHead(received.record).timeNs)
       records.push({ sequence, loggedNs, note, acceptedNs, byteCount: bytes.length })
     }
     this.#kept = { object, records }

@@ -30,6 +30,8 @@ export interface Chain {
   /** It has the records in `(after, last]`. */
   readonly after: bigint
   readonly last: bigint
+  /** Tells that record from another one with its sequence. Version 0.6.0 extends a chain without changing this. */
+  readonly lastRecord?: { readonly sequence: bigint; readonly timeNs: bigint | null }
   readonly runs: readonly Run[]
   /** At least one. */
   readonly spans: readonly Span[]

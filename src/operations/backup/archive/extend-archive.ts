@@ -4,8 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { ClientError } from '../../../client/client-error.js'
-import { HyperbyteError, type LogPosition, type LogSource, type LogState, later } from '../../../engine/index.js'
+import { type LogPosition, type LogSource, type LogState, later, readRecordHead } from '../../../engine/index.js'
 import { bytesOf } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
 import type { BytePace } from '../byte-pace.js'
@@ -18,6 +17,7 @@ import { formatTimeNs } from '../set-id.js'
 import { positionIn, RunTree } from '../timelines/run-tree.js'
 import { Archive, type ArchivedChange, type LogPage } from './archive.js'
 import { type Chain, endNsOf, endOf, extendSpans, isInRuns, joinRuns, type Span, setsIn, startAt } from './chain.js'
+import { forkIfRewound, isGone, REWOUND } from './fork-if-rewound.js'
 
 export interface ExtendOptions {
   readonly repository: Repository
@@ -47,10 +47,7 @@ export function extendArchive(options: ExtendOptions): Promise<Extension> {
       try {
         return await extend(options, confirm)
       } catch (error) {
-        const isGone =
-          (error instanceof HyperbyteError && error.code === 'conflict') ||
-          (error instanceof ClientError && error.status === 409)
-        throw isGone ? new NoStartError('damaged', error.message, { cause: error }) : error
+        throw isGone(error) ? new NoStartError('damaged', error.message, { cause: error }) : error
       }
     },
   )
@@ -68,6 +65,7 @@ async function extend(options: ExtendOptions, confirm: () => Promise<void>): Pro
   const archive = new Archive(repository)
   const state = await source.state()
   const chains = (await archive.chains()).filter(({ instance }) => instance === state.instanceId)
+  if (await forkIfRewound(chains, source, state)) throw new NoStartError('conflict', REWOUND)
   const found = (await findChain(chains, state, options)) ?? (await beginChain(chains, state, options))
   const spans = [...found.spans]
   const clock = new RecordClock()
@@ -77,9 +75,9 @@ async function extend(options: ExtendOptions, confirm: () => Promise<void>): Pro
   do {
     if (chain.last < state.lastSequence) {
       const records = await bytesOf(pace.pass(source.read(endOf(chain), state.lastSequence)))
-      const page = await readPage(records, chain.last, spans, clock)
+      const { lastRecord, ...page } = await readPage(records, chain.last, spans, clock)
       addedBytes += await archive.writePage(chain, page)
-      chain = { ...chain, last: page.last }
+      chain = { ...chain, last: page.last, lastRecord }
     }
     if (chain.last === state.lastSequence) extendSpans(spans, chain.last, state.timeNs, null)
     await confirm()
@@ -165,16 +163,22 @@ async function beginChain(chains: readonly Chain[], state: LogState, options: Ex
 }
 
 /** Checks the records, and adds them to the spans. */
-async function readPage(records: Uint8Array, after: bigint, spans: Span[], clock: RecordClock): Promise<LogPage> {
+async function readPage(
+  records: Uint8Array,
+  after: bigint,
+  spans: Span[],
+  clock: RecordClock,
+): Promise<LogPage & Required<Pick<Chain, 'lastRecord'>>> {
   const changes: ArchivedChange[] = []
-  let [last, firstNs, lastNs] = [after, 0n, 0n]
+  let [last, firstNs, lastNs, newest] = [after, 0n, 0n, records]
   for await (const record of readRecords([records], after)) {
     const { sequence, loggedNs: timeNs, note } = clock.read(record)
     if (last === after) firstNs = timeNs
-    ;[last, lastNs] = [sequence, timeNs]
+    ;[last, lastNs, newest] = [sequence, timeNs, record]
     extendSpans(spans, sequence, timeNs, note)
     if (note !== null && 'destruction' in note) changes.push({ sequence, timeNs, ...note.destruction! })
   }
   if (last === after) throw new BackupError('damaged', `the server has sent no record after ${after}`)
-  return { first: after + 1n, last, firstNs, lastNs, records, changes }
+  const lastRecord = { sequence: last, timeNs: readRecordHead(newest).timeNs }
+  return { first: after + 1n, last, firstNs, lastNs, records, changes, lastRecord }
 }

@@ -33,7 +33,7 @@ export async function isBehind(
       atNs = acceptedNs ?? loggedNs
       isMetadataCurrent = isMetadataNote(note)
     } else if (acceptedNs === null) {
-      // Other changes of metadata have no time, so one that follows the start may be from before the moment.
+      // A change of metadata that has no time and follows the start may be from before the moment.
       if (isMetadataNote(note) && !isMetadataCurrent && (hasRestarted || note.kind === 'snapshot')) return true
     } else if (acceptedNs > atNs) {
       // A node applies the changes of metadata in their order, and before the points that were written after them.

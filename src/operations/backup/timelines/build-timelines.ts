@@ -1,6 +1,6 @@
 /** Arranges the sets and chains of a repository as a tree of timelines. Restores are recorded; `splitWal` finds the other forks. Pure. */
 
-import { earlier, type LogPosition, type PastRestore } from '../../../engine/index.js'
+import { earlier, type LogPosition, type PastRestore, type Run } from '../../../engine/index.js'
 import { type Chain, endNsOf } from '../archive/chain.js'
 import { type History, ownerOf } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
@@ -27,8 +27,11 @@ interface HistoryContent {
 }
 
 const TARGET_ID = ''
+/** Stands for the WAL of a target that has never been backed up. */
+const UNSAVED: Run = { id: '', after: 0n, follows: 'nothing' }
 
-export function buildTimelines({ sets, chains }: RepositoryContent, target: TargetOrigin | null = null): TimelineTree {
+export function buildTimelines({ sets, chains }: RepositoryContent, origin: TargetOrigin | null = null): TimelineTree {
+  const target = origin?.runs.length === 0 && chains.length > 0 ? { ...origin, runs: [UNSAVED] } : origin
   const runs = new RunTree([...sets, ...chains, target].map((each) => each?.runs ?? []))
   const histories = new Map<string, HistoryContent>()
   const contentOf = (instance: string, history: History): HistoryContent => {
@@ -100,6 +103,7 @@ function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginni
       endNs: lastBackupNs(own),
       name: (own.sets.at(-1) ?? own.chains.at(-1))?.id ?? null,
       borrowed: group.flatMap((branch) => borrowedChains(branch, chains)),
+      rivalry: group.at(0)?.rivalry ?? null,
       ends: ends[index],
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
       ...places,

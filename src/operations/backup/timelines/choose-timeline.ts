@@ -25,7 +25,9 @@ export function chooseTimeline(tree: TimelineTree, timeNs: bigint | null, of?: s
 
 function followAncestry(tree: TimelineTree, given: readonly Timeline[], timeNs: bigint | null): Timeline[] {
   const isMeant = (timeline: Timeline): boolean =>
-    (timeNs === null || (timeline.earliestNs ?? timeNs) <= timeNs) &&
+    (timeNs === null ||
+      (timeline.earliestNs ?? timeNs) <= timeNs ||
+      (tree.chains.length > 0 && hasRival(timeline, timeNs))) &&
     (timeline.endNs !== null || (timeNs !== null && tree.chains.length > 0))
   const own = given.filter(isMeant)
   if (own.length > 0) return own.length === 1 ? own : currentOf(tree, own, timeNs)
@@ -50,7 +52,9 @@ function currentOf({ chains }: TimelineTree, timelines: readonly Timeline[], tim
   const current = begun.filter((old) => !begun.some((next) => replaces(next, old) && !replaces(old, next)))
   const alive =
     hasArchive && timeNs !== null && instances.size === 1 ? current.filter((each) => isAlive(each, timeNs)) : []
-  return alive.length > 0 ? alive : current
+  if (alive.length === 0) return current
+  const idle = timelines.filter((each) => each.endNs !== null && each.rivalry?.mayHaveRun && hasRival(each, timeNs!))
+  return [...alive, ...idle]
 }
 
 /** When only a relative of the target has backups of the moment, the user may mean that one. */
@@ -67,6 +71,10 @@ function checkTarget({ timelines, chains }: TimelineTree, chosen: Timeline, time
 
 function hasBegun({ beginNs }: Timeline, timeNs: bigint | null): boolean {
   return timeNs === null || beginNs === null || beginNs <= timeNs
+}
+
+function hasRival(timeline: Timeline, timeNs: bigint): boolean {
+  return timeline.rivalry !== null && timeline.rivalry.sinceNs <= timeNs && !hasBegun(timeline, timeNs)
 }
 
 function isAlive(timeline: Timeline, timeNs: bigint): boolean {

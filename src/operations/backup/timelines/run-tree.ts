@@ -36,6 +36,11 @@ export class RunTree {
     return position.sequence <= (this.#pathTo(end).get(position.run)?.after ?? -1n)
   }
 
+  /** Whether all runs of the WAL that ends at `end` are known, back to its first backup. */
+  isComplete(end: LogPosition): boolean {
+    return this.#runs.get([...this.#pathTo(end).keys()].at(-1)!)?.follows === 'nothing'
+  }
+
   /** Whether the two are known to have different records after a common run. */
   haveParted(a: LogPosition, b: LogPosition): boolean {
     return !this.leadsTo(a, b) && !this.leadsTo(b, a) && this.departure(a, b) !== null

@@ -8,6 +8,7 @@
 
 import { earlier, type LogPosition, later } from '../../../engine/index.js'
 import type { RunTree } from './run-tree.js'
+import type { Timeline } from './timeline.js'
 
 /** A set, a chain or the target of a restore, as a range of one WAL. */
 export interface WalRange {
@@ -31,6 +32,7 @@ export interface Branch {
   beginNs: bigint | null
   /** False: `beginNs` is only its first backup. */
   isBeginExact: boolean
+  rivalry: Timeline['rivalry']
   parents: Branch[]
   /** Younger branches, and up to when they are the same as this one. */
   readonly twins: Map<Branch, bigint>
@@ -47,7 +49,15 @@ export function splitWal(ranges: readonly WalRange[], runs: RunTree): Branch[] {
     const proven = possible.filter(({ tips }) => tips.some(({ end }) => runs.leadsTo(range.end, end)))
     const homes = proven.length > 0 ? proven : possible.filter((branch) => mayPrecede(range, branch, runs))
     if (homes.length === 0) {
-      homes.push({ ranges: new Set(), tips: [], beginNs: null, isBeginExact: false, parents: [], twins: new Map() })
+      homes.push({
+        ranges: new Set(),
+        tips: [],
+        beginNs: null,
+        isBeginExact: false,
+        rivalry: null,
+        parents: [],
+        twins: new Map(),
+      })
       branches.push(homes[0])
     }
     for (const home of homes) {
@@ -65,7 +75,7 @@ function hasOutlived({ end, toNs }: WalRange, { tips }: Branch, runs: RunTree): 
 }
 
 function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): boolean {
-  if (tips.some(({ end }) => runs.haveParted(range.end, end))) return false
+  if (tips.some(({ end }) => runs.isComplete(end) || runs.haveParted(range.end, end))) return false
   for (const next of ranges) {
     if (runs.leadsTo(next.end, range.end)) continue
     if (next.after < range.end.sequence || next.rank < range.rank) return false
@@ -76,7 +86,11 @@ function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): b
 
 /** The branch that has stayed in the common run for longer was there first. Otherwise it is the one that has started first. */
 function link(a: Branch, b: Branch, runs: RunTree): void {
-  const [elder, younger] = [leave(a, b, runs), leave(b, a, runs)].sort(
+  const both = [leave(a, b, runs), leave(b, a, runs)]
+  // Only the original has seen the clean stop that followed the copy.
+  if (both.some(({ follows }) => follows === 'crash'))
+    for (const each of both) each.hasStayed ||= each.follows === 'stop'
+  const [elder, younger] = both.sort(
     (x, y) => Number(y.after - x.after) || Number(y.hasStayed) - Number(x.hasStayed) || Number(x.timeNs - y.timeNs),
   )
   const { branch, timeNs } = younger
@@ -87,6 +101,12 @@ function link(a: Branch, b: Branch, runs: RunTree): void {
   }
   if (timeNs === branch.beginNs) branch.parents.push(elder.branch)
   const isStopped = elder.isExact && younger.isExact && elder.after === younger.after
+  if (isStopped && !elder.hasStayed) {
+    branch.rivalry = {
+      sinceNs: earlier(elder.timeNs, branch.rivalry?.sinceNs ?? timeNs),
+      mayHaveRun: younger.follows === 'crash' || branch.rivalry?.mayHaveRun === true,
+    }
+  }
   elder.branch.twins.set(branch, isStopped ? earlier(elder.timeNs, timeNs) : elder.sharedNs)
 }
 
@@ -110,6 +130,7 @@ function leave(branch: Branch, other: Branch, runs: RunTree) {
     after: departure?.after ?? 0n,
     timeNs: startNs ?? seenNs,
     isExact: startNs !== undefined,
+    follows: departure?.run?.follows,
     sharedNs,
     hasStayed,
   }

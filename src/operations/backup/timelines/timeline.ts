@@ -18,6 +18,11 @@ export interface Timeline {
   readonly beginNs: bigint | null
   /** It may have begun as early as this. The two differ when only its first backup shows the fork. */
   readonly earliestNs: bigint | null
+  /**
+   * Another timeline has started earlier from the very same state, so either one may be the original. `mayHaveRun`: this one did not
+   * stop cleanly, so it may have been up and idle meanwhile.
+   */
+  readonly rivalry: { readonly sinceNs: bigint; readonly mayHaveRun: boolean } | null
   /** The time of its last backup; null when it has none of its own. */
   readonly endNs: bigint | null
   /** The timeline that it has left. There are several when it has left a part that they share. */

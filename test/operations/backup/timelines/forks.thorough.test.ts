@@ -1,11 +1,13 @@
 /** Copies, snapshots and rollbacks: a restore gives the state of the timeline that is meant, or refuses. */
 
 import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { runBin } from '../../../support/built-bin.js'
 import { type Lab, openLab } from './open-lab.js'
+import { startWithRandomness } from './sites.js'
 
 async function openLive(): Promise<Lab> {
   const lab = openLab()
@@ -220,4 +222,65 @@ test('a server can be backed up after several restores from the archive', async 
     await lab.start('live')
   }
   expect(await lab.ask('live', 'SELECT v FROM temp')).toEqual([1, 2, 3])
+})
+
+test('an original takes nothing from a copy that was backed up first, although its own WAL is longer', async () => {
+  const lab = await openLive()
+  await copyStopped(lab, 'live', 'trial')
+  await lab.start('trial')
+  await putAndLog(lab, 'trial', 999)
+  const undo = `restore @live --at ${await lab.mark()} --if-exists merge --temp-dir .`
+  await putAndLog(lab, 'trial')
+  await lab.put('live', 1, 2, 3)
+  expect(await lab.run(undo)).toMatchObject({ exit: 2 })
+  await putAndLog(lab, 'live')
+  expect(await lab.run(undo)).toMatchObject({ exit: 2 })
+})
+
+test.each([
+  ['stop', 0],
+  ['kill', 2],
+])('an original that is idle from a copy until its %s takes nothing from that copy', async (end, exit) => {
+  const lab = await openLive()
+  await putAndLog(lab, 'live', 1)
+  lab.servers.get('live')!.snapshot!(lab.pathOf('trial'))
+  await lab.start('trial')
+  const at = await lab.put('trial', 999).then(lab.mark)
+  await putAndLog(lab, 'trial')
+  await lab.stop('live', end === 'kill')
+  await lab.start('live')
+  await putAndLog(lab, 'live', 2)
+  expect(await lab.run(`restore @live --at ${at} --if-exists merge --temp-dir .`)).toMatchObject({ exit })
+  expect([await lab.ask('live', 'SELECT v FROM temp'), await lab.restored(`--at ${at}`)]).toEqual([[1, 2], 2])
+})
+
+test.each([
+  ['--log', [11]],
+  ['--log', [11, 12, 13]],
+  ['--type full', [11, 12]],
+])('after a virtual machine was resumed, backup %s of %j begins a timeline', async (flags, values) => {
+  // A start with the same random bytes continues the same run, as a snapshot of the memory does.
+  let runByte: number | null = null
+  const lab = openLab((dataDir) =>
+    startWithRandomness(dataDir, (count) => (runByte === null ? randomBytes(count) : Buffer.alloc(count, runByte))),
+  )
+  const resume = async (from: string, to: string) => {
+    runByte = 7
+    await copyStopped(lab, from, to)
+    runByte = null
+  }
+  await lab.start('live')
+  await lab.ask('live', 'CREATE DATABASE db')
+  await putAndLog(lab, 'live', 1)
+  await resume('live', 'snapshot')
+  const abandoned = await lab.put('live', 2, 3).then(lab.mark)
+  await putAndLog(lab, 'live')
+  await resume('snapshot', 'live')
+  await lab.put('live', ...values)
+  expect(await lab.run(`backup @live ${flags}`)).toMatchObject({ exit: 0, text: expect.stringContaining('gone back') })
+  await putAndLog(lab, 'live', 20)
+  expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned}`)]).toEqual([
+    [1, ...values, 20],
+    [1, 2, 3],
+  ])
 })

@@ -12,6 +12,8 @@ test.each([
   ['an outage that began after the moment', 'start 20, points 21 15', false],
   ['a change of metadata that follows a start', 'start 20, command 21', true],
   ['a change of metadata on a running node', 'command 21', false],
+  ['a change of metadata that a partition has held up', 'command 21 9', true],
+  ['a later change of metadata that follows a start', 'start 20, command 21 21', false],
   ['a snapshot of the metadata', 'snapshot 21', true],
 ])('%s', async (_, text, expected) => {
   const records = text.split(', ').map((record, index) => {

@@ -2,9 +2,6 @@
  * A generated history of one repository: writes, drops, sets, `--log`, prunes, kills, outages of a node, copies that go on, snapshots
  * that are put back, and rollbacks. The model has the points of each timeline after each step. A restore must give the points of its
  * moment and server, or exit with a code other than 0. With one timeline and a complete archive, it must succeed.
- *
- * The steps avoid two cases that a repository cannot tell from a single timeline: a snapshot from before a server's first backup, and a
- * server that logs nothing between its snapshot and its next stop.
  */
 
 import { rmSync } from 'node:fs'
@@ -25,8 +22,6 @@ interface ModelLine {
   /** By step, while its server ran. */
   readonly states: Map<number, Points>
   points: Points
-  /** Those at its last snapshot without a stop. */
-  copiedPoints?: Points
   /** The step of its last backup. */
   savedStep: number
   /** A restore has replaced its directory, and has archived its WAL first. */
@@ -127,11 +122,9 @@ export class RepositoryHistory {
       await this.#lab.servers.get(name)!.toggleOutage!(this.#random.choice([1, 1, 2]))
     },
     snapshot: async (name) => {
-      if (this.#running.get(name)!.savedStep < 0) await this.#save(name, ' --log')
       rmSync(this.#lab.pathOf('snapshot'), { recursive: true, force: true })
       if (this.#random.below(2) === 0) {
         this.#lab.servers.get(name)!.snapshot!(this.#lab.pathOf('snapshot'))
-        this.#running.get(name)!.copiedPoints = this.#running.get(name)!.points
       } else {
         await this.#stop(name)
         this.#lab.copy(name, 'snapshot')
@@ -197,10 +190,11 @@ export class RepositoryHistory {
             .filter((line) => isKnown(line) || (line.isReplaced && line.states.has(step)))
             .map(({ states }) => states.get(step)!)
         : lines.flatMap((line) => pointsOnDisk(line, step))
-    const ofServer = (line: ModelLine): Points[] => {
+    const ofServer = (line: ModelLine, isNamed = false): Points[] => {
       if (line.states.has(step)) return [line.states.get(step)!]
       const family = ancestryOf(line)
-      if (family.some(isKnown) && this.#release === undefined) return allowed(family)
+      if (family.some(isKnown) && this.#release === undefined)
+        return [...allowed(family), ...(isNamed ? family.flatMap((each) => pointsOnDisk(each, step)) : [])]
       // Without backups of an ancestor, a start from its snapshot looks like its restart.
       for (const other of this.#lines)
         if (other.source?.isSnapshot && family.includes(other.source.line)) family.push(other)
@@ -211,7 +205,7 @@ export class RepositoryHistory {
     const kind = this.#random.below(3)
     if (kind === 0) return this.#judge(await this.#merged(name, at, step), ofServer(line), mustSucceed)
     if (kind === 1 && this.#sets.has(line.ownSet!)) {
-      return this.#judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line), mustSucceed)
+      return this.#judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line, true), mustSucceed)
     }
     const isAmbiguous = this.#release === undefined && this.#lines.filter(isKnown).length > 1
     return this.#judge(await this.#lab.restored(at), isAmbiguous ? [] : allowed(this.#lines), mustSucceed)
@@ -229,8 +223,6 @@ export class RepositoryHistory {
   }
 
   async #stop(name: string): Promise<void> {
-    const line = this.#running.get(name)!
-    if (line.points === line.copiedPoints) await this.#steps.write(name)
     await this.#lab.stop(name, this.#random.below(2) === 0)
   }
 

@@ -23,7 +23,12 @@ export interface Server {
 
 export type StartServer = (dataDir: string, bin?: string) => Promise<Server>
 
-export const startInProcess: StartServer = async (dataDir) => {
+export const startInProcess: StartServer = (dataDir) => startWithRandomness(dataDir, randomBytes)
+
+export async function startWithRandomness(
+  dataDir: string,
+  randomBytes: (count: number) => Uint8Array,
+): Promise<Server> {
   const { engine } = await openAt(dataDir, { nowNs: createSystemClock(), randomBytes, hasHousekeeping: false })
   const { server } = await openServerFor(engine)
   return {
