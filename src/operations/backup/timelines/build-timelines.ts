@@ -1,6 +1,6 @@
 /** Arranges the sets and chains of a repository as a tree of timelines. Restores are recorded; `splitWal` finds the other forks. Pure. */
 
-import { earlier, type LogPosition, type PastRestore, type Run } from '../../../engine/index.js'
+import { earlier, type LogPosition, later, type PastRestore, type Run } from '../../../engine/index.js'
 import { type Chain, endNsOf } from '../archive/chain.js'
 import { type History, ownerOf } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
@@ -97,13 +97,14 @@ function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginni
     const own = { sets: sets.filter(isOwn), chains: chains.filter(isOwn) }
     const parents = timelines.filter((_, other) => groups[other].some((branch) => group[0].parents.includes(branch)))
     const earliestNs = group.at(0)?.isBeginExact ? group[0].beginNs : beginning.earliestNs
+    const rivalry = group.at(0)?.rivalry ?? null
     timelines.push({
       instance,
       history,
       endNs: lastBackupNs(own),
       name: (own.sets.at(-1) ?? own.chains.at(-1))?.id ?? null,
       borrowed: group.flatMap((branch) => borrowedChains(branch, chains)),
-      rivalry: group.at(0)?.rivalry ?? null,
+      rivalry: rivalry && { ...rivalry, sinceNs: later(rivalry.sinceNs, beginning.earliestNs ?? 0n) },
       ends: ends[index],
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
       ...places,

@@ -101,7 +101,10 @@ function link(a: Branch, b: Branch, runs: RunTree): void {
   }
   if (timeNs === branch.beginNs) branch.parents.push(elder.branch)
   const isStopped = elder.isExact && younger.isExact && elder.after === younger.after
-  if (isStopped && !elder.hasStayed) {
+  // Nothing is known about a copy before its first backup.
+  if (!younger.isExact && branch.tips.some(({ end }) => runs.isComplete(end)) && younger.sharedNs === 0n)
+    branch.rivalry = { sinceNs: 0n, mayHaveRun: true }
+  else if (isStopped && !elder.hasStayed) {
     branch.rivalry = {
       sinceNs: earlier(elder.timeNs, branch.rivalry?.sinceNs ?? timeNs),
       mayHaveRun: younger.follows === 'crash' || branch.rivalry?.mayHaveRun === true,

@@ -19,8 +19,8 @@ export interface Timeline {
   /** It may have begun as early as this. The two differ when only its first backup shows the fork. */
   readonly earliestNs: bigint | null
   /**
-   * Another timeline has started earlier from the very same state, so either one may be the original. `mayHaveRun`: this one did not
-   * stop cleanly, so it may have been up and idle meanwhile.
+   * Another timeline was seen first, but either one may be the original: they have started from the very same state, or share no backup.
+   * `mayHaveRun`: this one may have been up meanwhile.
    */
   readonly rivalry: { readonly sinceNs: bigint; readonly mayHaveRun: boolean } | null
   /** The time of its last backup; null when it has none of its own. */

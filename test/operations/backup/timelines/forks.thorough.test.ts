@@ -279,7 +279,8 @@ test.each([
   await lab.put('live', ...values)
   expect(await lab.run(`backup @live ${flags}`)).toMatchObject({ exit: 0, text: expect.stringContaining('gone back') })
   await putAndLog(lab, 'live', 20)
-  expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned}`)]).toEqual([
+  const [original] = (await lab.run(`restore --at ${abandoned} --into new`)).text.match(/--set \S+/)!
+  expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned} ${original}`)]).toEqual([
     [1, ...values, 20],
     [1, 2, 3],
   ])
