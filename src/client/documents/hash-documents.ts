@@ -8,6 +8,7 @@ export interface HashedToken {
   readonly scopes: readonly string[]
   /** Absent: it never expires. */
   readonly expires_in_s?: number
+  readonly without_tasks?: boolean
 }
 
 export interface Hashes {

@@ -7,6 +7,8 @@ export const NAME_COUNT_MAX = 1000
 export interface TokenOrder {
   readonly names: readonly string[]
   readonly scopes: readonly string[]
+  /** The scope `write` then does not allow creating tasks. */
+  readonly without_tasks?: boolean | undefined
   readonly expires_in_s?: number | undefined
   /** Absent: each token gets a random one. */
   readonly value?: string | undefined

@@ -33,7 +33,12 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       const { names, expires_in_s: lifeS, value, hashes } = order
       const scopes = [...new Set(order.scopes)] as Scope[]
       const createdMs = Date.now()
-      const shared = { scopes, createdMs, ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }) }
+      const shared = {
+        scopes,
+        createdMs,
+        ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }),
+        ...(order.without_tasks && { isWithoutTasks: true as const }),
+      }
       const values = names.map(() => value ?? makeTokenValue())
       const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
       onChange(`token create ${scopes.map((scope) => `--allow ${scope}`).join(' ')} ${names.join(' ')}`)
@@ -55,8 +60,10 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
 }
 
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */
-function checkOrder({ names, scopes, expires_in_s: lifeS, value, hashes, ...rest }: TokenOrder): string | null {
-  if (Object.keys(rest).length > 0) return 'only the keys names, scopes, expires_in_s, value and hashes are allowed'
+function checkOrder(order: TokenOrder): string | null {
+  const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: _, ...rest } = order
+  if (Object.keys(rest).length > 0)
+    return 'only the keys names, scopes, expires_in_s, without_tasks, value and hashes are allowed'
   if (!isListOf(NAME, names)) {
     return 'each token needs a name of 1 to 64 letters, digits and the characters _ . @ -; it has no spaces, and does not begin with hb_ . @ or -'
   }

@@ -38,6 +38,11 @@ export function taskAdminOf(
     async create(order) {
       if (!isAdmin && ![...catalog.meta.databases.keys()].some((name) => may(identity, 'write', name, catalog.meta)))
         throw new HyperbyteError('forbidden', 'creating a task needs the privilege WRITE, or the scope write')
+      if (identity.kind === 'token' && identity.token.isWithoutTasks)
+        throw new HyperbyteError(
+          'forbidden',
+          'this token has no permission for tasks: use one from hyperbyte token create',
+        )
       const given = isAdmin ? order : {}
       const id = given.id ?? tasks.newId()
       if (typeof id !== 'string' || !/^[\da-f]{16}$/.test(id)) refuse('"id" must have 16 hexadecimal digits')

@@ -109,6 +109,8 @@ export interface Token {
   readonly createdMs: number
   /** Absent: it never expires. */
   readonly expiresMs?: number
+  /** It comes from InfluxDB 2.x, where it could write points but not create tasks. */
+  readonly isWithoutTasks?: true
 }
 
 export interface MetaState {

@@ -25,15 +25,15 @@ export function stepsOfSetup({ name, policy, alias, admin, token }: SetUp) {
 }
 
 export function needsAliasesLevel(command: MetaCommand): boolean {
-  if (command.kind === 'create-tokens') return command.tokens.some(hasWideScope)
+  if (command.kind === 'create-tokens') return command.tokens.some(isForVersion2)
   return command.kind === 'set-alias' || command.kind === 'set-up'
 }
 
 /** Whether the directory needs the feature `influxdb-2`. Short tokens only arrive together with aliases. */
 export function servesVersion2({ hasHadAliases, tokens = [] }: MetaState): boolean {
-  return hasHadAliases === true || tokens.some(hasWideScope)
+  return hasHadAliases === true || tokens.some(isForVersion2)
 }
 
-function hasWideScope({ scopes }: Token): boolean {
-  return scopes.some((scope) => WIDE_SCOPES.includes(scope))
+function isForVersion2({ scopes, isWithoutTasks }: Token): boolean {
+  return isWithoutTasks ?? scopes.some((scope) => WIDE_SCOPES.includes(scope))
 }

@@ -36,7 +36,7 @@ export async function carryTokens(
     const scopes = token.scopes.flatMap((scope) => translateScope(scope, databases))
     const lacking = scopes.filter((scope) => !present.get(token.name)?.includes(scope))
     if (lacking.length === 0) continue
-    const key = JSON.stringify([scopes, token.expires_in_s])
+    const key = JSON.stringify([scopes, token.expires_in_s, token.without_tasks])
     if (present.has(token.name))
       onWarning(
         `the target's token ${token.name} lacks ${lacking.join(', ')}: revoke it there, and copy all its databases in one run`,
@@ -58,9 +58,9 @@ async function createAlike(
   tokens: readonly HashedToken[],
   onWarning: (text: string) => void,
 ): Promise<void> {
-  const [{ scopes, expires_in_s }] = tokens
+  const [{ scopes, expires_in_s, without_tasks }] = tokens
   const names = tokens.map(({ name }) => name)
-  const order = { names, hashes: tokens.map(({ sha256 }) => sha256), scopes, expires_in_s }
+  const order = { names, hashes: tokens.map(({ sha256 }) => sha256), scopes, expires_in_s, without_tasks }
   await warnIfRefused(`token ${names.join(', ')}`, onWarning, () =>
     target.create(order).catch(async (error) => {
       if (tokens.length === 1 || (error.status !== 409 && error.code !== 'conflict')) throw error

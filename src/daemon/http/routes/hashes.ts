@@ -12,10 +12,11 @@ export async function serveHashes({ engine, settings }: ServerContext, exchange:
   const nowMs = Date.now()
   const hashes: Hashes = {
     users: Array.from(users.values(), ({ name, passwordHash }) => ({ name, password_hash: passwordHash })),
-    tokens: tokens.flatMap(({ name, sha256, scopes, expiresMs }) => {
-      if (expiresMs === undefined) return { name, sha256, scopes }
+    tokens: tokens.flatMap(({ name, sha256, scopes, expiresMs, isWithoutTasks }) => {
+      const token = { name, sha256, scopes, ...(isWithoutTasks && { without_tasks: true }) }
+      if (expiresMs === undefined) return token
       const lifeS = Math.floor((expiresMs - nowMs) / 1000)
-      return lifeS < 1 ? [] : { name, sha256, scopes, expires_in_s: lifeS }
+      return lifeS < 1 ? [] : { ...token, expires_in_s: lifeS }
     }),
   }
   exchange.body(200, 'application/json', `${JSON.stringify(hashes)}\n`, 'Cache-Control', 'no-store')

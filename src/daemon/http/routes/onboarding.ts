@@ -10,6 +10,8 @@ import { isFromOtherOrigin } from '../sessions.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { readOrder } from './read-order.js'
 
+const COMPLETED = 'onboarding has already been completed'
+
 /** Without authentication, the admin and the token of a setup would protect nothing. */
 export async function serveSetup(context: ServerContext, exchange: Exchange): Promise<void> {
   const { engine, settings, log } = context
@@ -18,14 +20,19 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   const order = isAllowed() ? await readOrder(context, exchange) : {}
   if (order === null) return
   if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify({ allowed: isAllowed() }))
-  if (!isAllowed()) return exchange.error(422, 'onboarding has already been completed')
+  if (!isAllowed()) return exchange.error(422, COMPLETED)
   if (isFromOtherOrigin(exchange)) return exchange.error(403, 'a page of another origin cannot set up this server')
   const [username, password, org, bucket, chosen] = ['username', 'password', 'org', 'bucket', 'token'].map((key) =>
     stringOf(order, key),
   )
   const retentionNs = retentionOf(order)
   logChangeByRoute(context, exchange, `set up the admin ${username} and the bucket ${bucket}`)
-  const { token, warnings } = await setUp(engine, { username, password, bucket, retentionNs, token: chosen })
+  const outcome = await setUp(engine, { username, password, bucket, retentionNs, token: chosen }).catch((error) => {
+    if (error.message !== COMPLETED) throw error
+  })
+  // Another setup was faster.
+  if (outcome === undefined) return exchange.error(422, COMPLETED)
+  const { token, warnings } = outcome
   for (const text of warnings) log.warn(text)
   const document = {
     user: { name: username, status: 'active' },

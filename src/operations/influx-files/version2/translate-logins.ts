@@ -61,7 +61,8 @@ function toToken(stored: Authorization, context: Context): HashedToken | null {
     const databases = rights[action]
     return databases === 'all' ? `${action}-all` : databases.map((database) => `${action}:${database}`)
   })
-  return { name, sha256, scopes: rights.isAdmin ? ['admin'] : scopes }
+  if (rights.isAdmin) return { name, sha256, scopes: ['admin'] }
+  return { name, sha256, scopes, ...(!rights.mayCreateTasks && { without_tasks: true }) }
 }
 
 /** The ID makes the name unique, and the same in each run. Some people paste the value into the description. */

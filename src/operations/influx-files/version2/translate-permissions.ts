@@ -7,6 +7,7 @@ export interface Rights {
   readonly read: readonly string[] | 'all'
   readonly write: readonly string[] | 'all'
   readonly isAdmin: boolean
+  readonly mayCreateTasks: boolean
   /** The permissions cover only some buckets of a database, which no right can express. */
   readonly isPartial: boolean
   readonly hasUnknown: boolean
@@ -46,7 +47,8 @@ export function translatePermissions(stored: readonly unknown[], { databases, or
     return names
   })
   const isAdmin = read === 'all' && write === 'all' && resourcesOf('write', 'authorizations').some(isUnlimited)
-  return { read, write, isAdmin, isPartial, hasUnknown: permissions.length < stored.length }
+  const mayCreateTasks = resourcesOf('write', 'tasks').some(({ id }) => id == null)
+  return { read, write, isAdmin, mayCreateTasks, isPartial, hasUnknown: permissions.length < stored.length }
 }
 
 /** An unknown key may narrow the permission. */

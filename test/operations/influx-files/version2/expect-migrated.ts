@@ -30,6 +30,7 @@ export async function expectMigrated(url: string, status: 'active' | 'inactive')
     await writer.write('shed', 'm v=1 1'),
     await reader.write('home', 'm v=1 1'),
   ]).toEqual([204, 403, 403])
+  expect((await writer.send('/api/v2/tasks', JSON.stringify({ flux: SCRIPT }))).status).toBe(403)
   const ask = async (login: string, q: string) => (await clientFor(url, login).send(`/query?db=house&q=${q}`)).status
   for (const login of ['panel:secret', `ada:${TOKENS.reader}`])
     expect([await ask(login, 'SELECT v FROM m'), await ask(login, 'SHOW USERS')]).toEqual([200, 403])

@@ -118,3 +118,12 @@ test('all that would stop is a loss, and the rest is named', async () => {
   expect(files.version2!.losses).toEqual(parts.map((part) => expect.stringContaining(part)))
   expect(files.warnings.slice(-2)).toEqual(['dashboards stay behind (1): Weather', 'secrets stay behind (1): api-key'])
 })
+
+test.each([
+  [may('write', { type: 'tasks' }), undefined],
+  [may('write', { type: 'tasks', id: NEW }), true],
+  [may('read', { type: 'tasks' }), true],
+])('with the permission %j, without_tasks is %s', async (permission, expected) => {
+  const files = await list(directoryOf({ authorizationsv1: { [NEW]: login('value', [may('write'), permission]) } }))
+  expect(files.version2!.tokens[3].without_tasks).toBe(expected)
+})
