@@ -2,6 +2,7 @@
  * Queries over merged files that are many times larger than the column cache, with `memory.limit = "512m"`. Each panel runs first after
  * a start with no file in the page cache, and then on warm servers, with new hosts and times for each run.
  */
+
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +18,7 @@ import { scaleOf } from './measure-load.js'
 import { type FamilyResult, measurePanels, warmUp } from './measure-queries.js'
 import { type TimedStatement, timeStatements, withTimeout } from './measure-statements.js'
 import type { BenchOptions } from './options.js'
+import { profileDuring } from './profile-by-kind.js'
 import { SeededRandom } from './seeded-random.js'
 import { type ServerKind, withEnvironment } from './server-kinds.js'
 
@@ -77,7 +79,9 @@ export async function measureLarge(
 
   servers = await start(SMALL)
   await warmUp(servers, load.panels, 1000 + seed)
-  const warm = await measurePanels(servers, load.panels, { ...options, seed: 2000 + seed })
+  const warm = await profileDuring(servers.at(-1)!, `the warm panels of large-${name}`, () =>
+    measurePanels(servers, load.panels, { ...options, seed: 2000 + seed }),
+  )
   const measurements = await readMeasurements(servers.at(-1)!)
   const statements = await timeStatements(servers, generateShortStatements(measurements, scale), measurements, options)
   for (const server of servers) await server.stop()

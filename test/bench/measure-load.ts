@@ -2,6 +2,7 @@
  * Takes the servers through one of the real loads: the writes, the panels right after them, the panels after a restart and once warm,
  * and twenty panels at once beside further writes. While one server takes writes, the others stand still, so that their compactions take no CPU time from it.
  */
+
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { BenchServer } from './bench-server.js'
@@ -10,9 +11,11 @@ import { type LoadFile, writeRequests } from './load-file.js'
 import { DAY_S, type Load, type LoadScale } from './loads/load.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 import { type BusyResult, measureBusy } from './measure-busy.js'
+import { timeDashboard, timeRefreshes } from './measure-dashboard.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { type FamilyResult, measurePanels, warmUp } from './measure-queries.js'
 import type { Part } from './options.js'
+import { profileDuring } from './profile-by-kind.js'
 import type { ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -44,6 +47,8 @@ export type LoadResult = {
   recent?: FamilyResult[]
   fresh?: FamilyResult[]
   warm?: FamilyResult[]
+  firstDashboardMs?: number[]
+  warmDashboardMs?: number[]
   busy?: BusyResult[]
   restartedPeakRssBytes?: number[]
 }
@@ -87,14 +92,18 @@ export async function measureLoad(
   if (parts.has('recent')) result.recent = await measurePanels(servers, load.panels, { ...options, seed: 3 * seed + 1 })
   for (const server of servers) result.firstRuns.push(await stop(server))
 
-  if (parts.has('fresh') || parts.has('warm') || parts.has('busy')) {
+  if (parts.has('dashboard')) result.firstDashboardMs = await timeFirstDashboards(servers, load, 3000 + seed)
+  const isWarmed = parts.has('warm') || parts.has('dashboard')
+  if (parts.has('fresh') || isWarmed || parts.has('busy')) {
     const again: BenchServer[] = []
     for (const { kind, folder } of servers) again.push(await BenchServer.start(kind, folder))
     if (parts.has('fresh')) result.fresh = await measurePanels(again, load.panels, { ...options, seed: 3 * seed + 2 })
+    if (isWarmed) await warmUp(again, load.panels, 1000 + seed)
     if (parts.has('warm')) {
-      await warmUp(again, load.panels, 1000 + seed)
-      result.warm = await measurePanels(again, load.panels, { ...options, seed: 2000 + seed })
+      const measure = () => measurePanels(again, load.panels, { ...options, seed: 2000 + seed })
+      result.warm = await profileDuring(again.at(-1)!, `the warm panels of ${name}`, measure)
     }
+    if (parts.has('dashboard')) result.warmDashboardMs = await timeRefreshes(again, load.panels, 4000 + seed)
     if (parts.has('busy')) {
       const later = REAL_LOADS[name].create({ ...scale, endS: scale.endS + Math.round(scale.days * DAY_S) })
       const rowsPerSecond = Math.min(...result.writes.map((writes) => writes.rowsPerSecond)) / 3
@@ -106,6 +115,19 @@ export async function measureLoad(
   }
   rmSync(workDir, { recursive: true })
   return result
+}
+
+/** Returns the median of three starts for each server. The dashboard follows the first response to `/ping`. */
+async function timeFirstDashboards(stopped: readonly BenchServer[], { panels }: Load, seed: number): Promise<number[]> {
+  const ms = stopped.map((): number[] => [])
+  for (let round = 0; round < 3; round++) {
+    for (const [i, { kind, folder }] of stopped.entries()) {
+      const server = await BenchServer.start(kind, folder)
+      ms[i]!.push(await timeDashboard(server, panels, seed + round))
+      await server.stop()
+    }
+  }
+  return ms.map(median)
 }
 
 /** Returns the servers of the last round. They stand still. */
@@ -121,7 +143,7 @@ async function measureWrites(
   for (let left = roundCount; left > 0; left--) {
     for (const kind of left % 2 === 1 ? all : [...all].reverse()) {
       const server = await startEmpty(kind, join(workDir, kind.name))
-      rounds.get(kind)!.push(await write(server, load, file))
+      rounds.get(kind)!.push(await profileDuring(server, 'the writes', () => write(server, load, file)))
       if (left <= 1 && kind !== victoria) {
         server.pause()
         kept.set(kind, server)

@@ -5,7 +5,7 @@ import { DIMENSIONS, type DimensionName } from './loads/dimensions.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 import { SETUPS, type Setup } from './measure-shapes.js'
 
-const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'busy'] as const
+const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'dashboard', 'busy'] as const
 const PARTS = [
   ...DEFAULT_PARTS,
   'memory',
@@ -92,6 +92,7 @@ export type BenchOptions = {
   otherDir: string | undefined
   keptDir: string | undefined
   profileDir: string | undefined
+  isProfiled: boolean
 }
 
 export const HELP = `usage: npm run bench -- [flags]
@@ -101,7 +102,8 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --load NAME[,NAME]   tsbs, fleet, home, devices, events (all)
   --only PART[,PART]   by default, for each load:
                          ingest; recent (queries right after it); fresh (queries after a restart);
-                         and except for tsbs: warm (panels after 600 other queries); busy (twenty panels at once beside writes)
+                         and except for tsbs: warm (panels after 600 other queries); busy (twenty panels at once beside writes);
+                         dashboard (all panels at once: the first time after a restart, and warm)
                        on request, with the load fleet:
                          memory (of writes alone, and after --idle-seconds; --scale 10 takes ten times the days)
                        on request, with the loads fleet, home and events:
@@ -165,12 +167,14 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --beside DIR         another built checkout of ours instead of influxd
   --keep DIR           keep the data of large-fleet and large-items in DIR, for the next run
   --profile DIR        leave processor profiles of our server in DIR
+  --kinds              print profiles of the writes and warm panels by thread and kind of code; needs perf
 `
 
 export function parseOptions(args: string[]): BenchOptions | undefined {
   const { values } = parseArgs({
     args,
     options: {
+      kinds: { type: 'boolean', default: false },
       only: { type: 'string', multiple: true },
       load: { type: 'string', multiple: true },
       dimension: { type: 'string', multiple: true },
@@ -243,6 +247,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     isSelfComparison: values.self,
     otherDir: values.beside,
     keptDir: values.keep,
+    isProfiled: values.kinds,
     profileDir: values.profile,
   }
 }

@@ -50,6 +50,7 @@ import { measureVersion } from './measure-version.js'
 import { measureViews } from './measure-views.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
 import { killOwnChildren } from './own-children.js'
+import { withProfile } from './profile-by-kind.js'
 import { listFailures, type Measurements, renderReport } from './report/render-report.js'
 import {
   hyperbyte,
@@ -64,7 +65,7 @@ import {
 
 // Compiled, this file is bench-results/.compiled/bench/run.js.
 const REPOSITORY = fileURLToPath(new URL('../../..', import.meta.url))
-const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'warm', 'busy']
+const PARTS_OF_LOADS: readonly Part[] = ['ingest', 'recent', 'fresh', 'warm', 'dashboard', 'busy']
 const NEEDS_LOADED_TSBS: readonly Part[] = ['ingest', 'disk', 'fresh', 'repeated', 'slow-reader', 'restart']
 
 type Run = BenchOptions & { workDir: string; kinds: ServerKind[]; victoria: ServerKind | undefined }
@@ -338,9 +339,10 @@ function findVictoria({ parts, isReferenceSkipped, isSelfComparison, otherDir }:
 }
 
 function serverKinds(options: BenchOptions): ServerKind[] {
-  const ours = options.isSelfComparison
+  const plain = options.isSelfComparison
     ? influxd('influxd-again')
     : hyperbyte(REPOSITORY, options.profileDir === undefined ? undefined : resolve(options.profileDir))
+  const ours = options.isProfiled && !options.isSelfComparison ? withProfile(plain) : plain
   if (options.isReferenceSkipped) return [ours]
   const other = options.otherDir
   return [other === undefined ? influxd('influxd') : { ...hyperbyte(resolve(other), undefined), name: 'other' }, ours]

@@ -26,6 +26,7 @@ export type ServerKind = {
   name: string
   hasStallProbe: boolean
   hasInfluxql: boolean
+  isProfiled?: true
   command(request: StartRequest): StartCommand
   /** Merges all files now. Absent: the server does so by itself when it is started to settle. */
   compact?(port: number): Promise<unknown>

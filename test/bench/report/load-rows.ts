@@ -23,6 +23,7 @@ export function loadRows(result: LoadResult): Row[] {
     ...panelRows('after a restart', result.fresh),
     ...firstRunRows(result.fresh),
     ...panelRows('warm', result.warm, WARM_SPEEDUP),
+    ...dashboardRows(result),
     ...busyRows(result),
   ]
   return rows.map((row) => ({ ...row, what: `${result.load}: ${row.what}` }))
@@ -45,6 +46,7 @@ function writeRows({ load, rowCount, writes, victoria, firstRuns }: LoadResult):
   return [
     ...rows,
     limited('CPU time of the writes, s', ofWrites('cpuSeconds'), tenth),
+    limited('that of the main thread, s', ofWrites('mainThreadSeconds'), tenth),
     limited("the main thread's share of it", [ours.mainThreadSeconds / ours.cpuSeconds], percent),
     limited('CPU time of the clean stop, s', ofRuns('stopCpuSeconds'), tenth),
     limited('peak RSS until the stop, MiB', ofRuns('peakRssBytes'), mebibytes),
@@ -73,6 +75,14 @@ function panelRows(state: string, panels: FamilyResult[] = [], speedup = PANEL_S
     ...rows,
     ratioRow(`${state}: geometric mean`, geometricMean(ratios), speedup),
     ratioRow(`${state}: the worst panel`, Math.min(...ratios), 1),
+  ]
+}
+
+function dashboardRows({ firstDashboardMs, warmDashboardMs }: LoadResult): Row[] {
+  if (firstDashboardMs === undefined || warmDashboardMs === undefined) return []
+  return [
+    shorter('the first whole dashboard after a restart, ms', firstDashboardMs, 1.5),
+    shorter('a whole dashboard, warm, ms', warmDashboardMs, WARM_SPEEDUP),
   ]
 }
 
