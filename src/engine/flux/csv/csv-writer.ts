@@ -67,15 +67,19 @@ export class CsvWriter {
   /** Writes rows until the buffer is full. Returns the next row. */
   rows(prefix: Buffer, fields: readonly Field[], from: number, to: number): number {
     while (this.#times.length < fields.length) this.#times.push(new TimeText())
+    const last = fields.length - 1
+    // One copy ends a row and begins the next one.
+    const between = last < 0 || to - from < 2 ? null : Buffer.concat([fields[last].suffix, prefix])
     let row = from
     for (; row < to && !this.isFull; row++) {
-      this.#copy(prefix)
-      for (let i = 0; i < fields.length; i++) {
+      if (between === null || row === from) this.#copy(prefix)
+      for (let i = 0; i <= last; i++) {
         const field = fields[i]
         if (isValid(field.column.validity, row)) this.#cell(field, row, this.#times[i])
-        this.#copy(field.suffix)
+        this.#copy(i === last && between !== null ? between : field.suffix)
       }
     }
+    if (between !== null && row > from) this.#at -= prefix.length
     return row
   }
 

@@ -90,6 +90,10 @@ export function keepRows(chunk: Chunk, isKept: (row: number) => boolean): Chunk 
 
 /** Returns the rows for each combination of values in these columns. */
 export function partitionRows(chunk: Chunk, indexes: readonly number[]): Iterable<number[]> {
+  const only = indexes.length === 1 ? chunk.columns[indexes[0]] : null
+  // The times of a table mostly ascend, and hashing them would take most of the work.
+  if (only?.type === 'time' && only.validity === null && isAscending(only.values, chunk.rowCount))
+    return new Array(chunk.rowCount).fill(0).map((_, row) => [row])
   const parts = new Map<Cell, number[]>()
   for (let row = 0; row < chunk.rowCount; row++) {
     const id = rowId(chunk, indexes, row)
@@ -98,6 +102,11 @@ export function partitionRows(chunk: Chunk, indexes: readonly number[]): Iterabl
     else rows.push(row)
   }
   return parts.values()
+}
+
+function isAscending(times: BigInt64Array, count: number): boolean {
+  for (let row = 1; row < count; row++) if (times[row] <= times[row - 1]) return false
+  return true
 }
 
 export function chunkBytes({ columns, rowCount }: Chunk): number {

@@ -6,6 +6,7 @@
  * It fails if a row then needs a table that has ended, or a new column.
  */
 
+import { columnOf } from './cells.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { type Pieces, pieceRows } from '../../domain/work/steps.js'
@@ -151,26 +152,54 @@ export class Regrouper {
   *#drain({ table, parts }: Group): Pieces<Chunk> {
     const names = table.schema.filter(({ isKey }) => !isKey).map(({ name }) => name)
     const isAlone = parts.length === 1
-    const copied: Cell[][] = []
-    let indexed: Schema | null = null
-    let indexes: number[] = []
     parts.reverse()
     while (parts.length > 0) {
-      const { chunk, schema, rows, byteCount } = parts.pop()!
-      const rowCount = rows?.length ?? chunk.rowCount
-      this.#share.take(-byteCount)
-      if (isAlone || rowCount >= PASSED_ROWS_MIN) {
-        if (copied.length > 0) yield chunkOf(table, copied.splice(0))
-        for (const piece of piecesOf(rows === null ? chunk : takeRows(chunk, rows), names.length))
-          yield conform(piece, table)
+      if (!isAlone && rowCountOf(parts.at(-1)!) < PASSED_ROWS_MIN) {
+        const joined = joinParts(table, this.#popShort(parts, pieceRows(names.length)))
+        yield joined.rowCount > 0 || parts.length === 0 ? joined : null
         continue
       }
-      if (schema !== indexed) indexes = names.map((name) => indexOf(chunk.table, name))
-      indexed = schema
-      for (let i = 0; i < rowCount; i++)
-        copied.push(indexes.map((index) => (index < 0 ? null : cellAt(chunk, index, rows?.[i] ?? i))))
-      if (parts.length === 0 || copied.length >= pieceRows(names.length)) yield chunkOf(table, copied.splice(0))
-      if (isYieldDue(parts.length)) yield null
+      const { chunk, rows, byteCount } = parts.pop()!
+      this.#share.take(-byteCount)
+      for (const piece of piecesOf(rows === null ? chunk : takeRows(chunk, rows), names.length))
+        yield conform(piece, table)
     }
   }
+
+  /** Takes short parts from the end, until they have `rowCountMin` rows. An empty part counts as one row. */
+  #popShort(parts: Part[], rowCountMin: number): Part[] {
+    const short: Part[] = []
+    let byteCount = 0
+    for (let rowCount = 0; rowCount < rowCountMin && parts.length > 0; ) {
+      const part = parts[parts.length - 1]
+      if (rowCountOf(part) >= PASSED_ROWS_MIN) break
+      rowCount += rowCountOf(part) || 1
+      byteCount += part.byteCount
+      short.push(parts.pop()!)
+    }
+    this.#share.take(-byteCount)
+    return short
+  }
+}
+
+function rowCountOf({ rows, chunk }: Part): number {
+  return rows === null ? chunk.rowCount : rows.length
+}
+
+function joinParts(table: Table, parts: readonly Part[]): Chunk {
+  const columns = table.schema.map(({ name, type, isKey }) => (isKey ? null : columnOf(type, cellsOf(parts, name))))
+  return { table, rowCount: parts.reduce((sum, part) => sum + rowCountOf(part), 0), columns }
+}
+
+function cellsOf(parts: readonly Part[], name: string): Cell[] {
+  const cells: Cell[] = []
+  let indexed: Schema | null = null
+  let index = -1
+  for (const part of parts) {
+    const { chunk, schema, rows } = part
+    if (schema !== indexed) index = indexOf(chunk.table, name)
+    indexed = schema
+    for (let i = 0; i < rowCountOf(part); i++) cells.push(index < 0 ? null : cellAt(chunk, index, rows === null ? i : rows[i]))
+  }
+  return cells
 }
