@@ -18,6 +18,7 @@ interface Kernel {
     end: number,
     encoding: number,
     dictionary: number,
+    firstRow: number,
     rowCount: number,
     target: number,
     size: number,
@@ -109,6 +110,7 @@ const MEMORY_PAGE_BYTES = 65_536
 const SLACK_BYTES = 16
 
 let memory = new Uint8Array(kernel.memory.buffer)
+let words = new Int32Array(memory.buffer)
 /** The memory before this place holds unfinished results. */
 let keptEnd = 0
 
@@ -125,6 +127,10 @@ export function keepingUpTo(end: number, work: () => void): void {
 /** All of the kernel's memory. Valid until it grows. */
 export function kernelBytes(): Uint8Array<ArrayBuffer> {
   return memory
+}
+
+export function kernelWords(): Int32Array {
+  return words
 }
 
 /** Like `place`, for the values `[from, to)` of a typed array. */
@@ -147,6 +153,7 @@ export function placeAfter(at: number, byteCount: number): number {
   if (next > memory.length) {
     kernel.memory.grow(Math.ceil((next - memory.length) / MEMORY_PAGE_BYTES))
     memory = new Uint8Array(kernel.memory.buffer)
+    words = new Int32Array(memory.buffer)
   }
   return next
 }

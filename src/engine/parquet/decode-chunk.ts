@@ -5,7 +5,7 @@
 
 import { validityWordCount } from '../domain/columns/column.js'
 import { orBits, setBits } from '../domain/columns/validity-bits.js'
-import { KERNEL_START, kernel, place, placeAfter } from '../kernel/kernel.js'
+import { KERNEL_START, kernel, kernelBytes, kernelWords, place, placeAfter } from '../kernel/kernel.js'
 import { PAGE_KIND } from './format.js'
 import type { Unpack } from './open-codecs.js'
 
@@ -50,18 +50,19 @@ export function decodeChunk<T>(
   column: NumberColumn,
   readPage?: (page: Page) => T | null,
 ): T | null {
-  return decodePages(pageReader(chunk, unpack), column, readPage)
+  return decodePages(pageReader(chunk, unpack), column, 0, readPage)
 }
 
-/** As `decodeChunk`. */
+/** As `decodeChunk`. It passes over `skippedCount` rows of the first page, and stops when the column is full. */
 export function decodePages<T>(
   nextPage: () => UnpackedPage,
   column: NumberColumn,
+  skippedCount = 0,
   readPage?: (page: Page) => T | null,
 ): T | null {
   const dictionary = placeAfter(KERNEL_START, HEADER_BYTES_MAX + 4 * HEADER_FIELD_COUNT)
   let at = dictionary
-  for (let row = 0; row < column.values.length; ) {
+  for (let row = 0 - skippedCount; row < column.values.length; ) {
     const { isDictionary, bytes, rowCount, encoding } = nextPage()
     if (isDictionary) {
       at = place(bytes, dictionary)
@@ -86,21 +87,21 @@ export interface UnpackedPage {
   readonly next: number
 }
 
-/** Returns a function that unpacks one page of the chunk after the other. */
-export function pageReader(chunk: Uint8Array, unpack: Unpack): () => UnpackedPage {
+/** Returns a function that unpacks one page after the other. It begins with `dictionary` if the bytes are only a part of their chunk. */
+export function pageReader(chunk: Uint8Array, unpack: Unpack, dictionary?: UnpackedPage): () => UnpackedPage {
   let page: UnpackedPage | undefined
-  return () => (page = unpackPage(chunk, page?.next ?? 0, unpack))
+  return () => (page = page === undefined && dictionary ? dictionary : unpackPage(chunk, page?.next ?? 0, unpack))
 }
 
 /** Uses the first `HEADER_BYTES_MAX` bytes of the kernel's memory, and a few more. */
 function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): UnpackedPage {
   const fields = place(chunk.subarray(position, position + HEADER_BYTES_MAX), KERNEL_START)
   const start = position + kernel.readPageHeader(KERNEL_START, fields) - KERNEL_START
-  const header = new Int32Array(kernel.memory.buffer, fields, HEADER_FIELD_COUNT)
-  const kind = header[0]
-  const levelBytes = header[5]
-  const byteCount = header[1] - levelBytes
-  const next = start + header[2]
+  const [header, at] = [kernelWords(), fields >>> 2]
+  const kind = header[at]
+  const levelBytes = header[at + 5]
+  const byteCount = header[at + 1] - levelBytes
+  const next = start + header[at + 2]
   const isDictionary = kind === PAGE_KIND.dictionary
   if (kind !== PAGE_KIND.data && kind !== PAGE_KIND.dataV2 && !isDictionary) {
     throw new Error(`a Parquet page has the kind ${kind}`)
@@ -108,7 +109,7 @@ function unpackPage(chunk: Uint8Array, position: number, unpack: Unpack): Unpack
   const unpacked = unpack(chunk.subarray(start + levelBytes, next), byteCount)
   if (unpacked.length !== byteCount) throw new Error('a Parquet page cannot be decompressed')
   const bytes = kind === PAGE_KIND.dataV2 ? asVersion1(chunk.subarray(start, start + levelBytes), unpacked) : unpacked
-  return { isDictionary, bytes, rowCount: header[3], encoding: header[4], next }
+  return { isDictionary, bytes, rowCount: header[at + 3], encoding: header[at + 4], next }
 }
 
 /** A page of version 2 has the length of its levels in the header, and does not compress them. */
@@ -118,26 +119,30 @@ function asVersion1(levels: Uint8Array, values: Uint8Array): Uint8Array {
   return Buffer.concat([length, levels, values])
 }
 
-/** The rows go to the column from row `row` on. */
-export function decodePage(page: Page, column: NumberColumn, row: number): void {
-  const { at, end, encoding, dictionary, rowCount, free: target } = page
-  const { BYTES_PER_ELEMENT: width } = column.values
-  const words = validityWordCount(rowCount)
-  const presence = placeAfter(target, rowCount * width)
+/** The page begins at `firstRow` of the column. Its rows before and after the column are left out. */
+export function decodePage(page: Page, column: NumberColumn, firstRow: number): void {
+  const { at, end, encoding, dictionary, free: target } = page
+  const { values } = column
+  const width = values.BYTES_PER_ELEMENT
+  const from = Math.max(0, -firstRow)
+  const to = Math.min(page.rowCount, values.length - firstRow)
+  const row = firstRow + from
+  const words = validityWordCount(to)
+  const presence = placeAfter(target, to * width)
   placeAfter(presence, words * 4)
-  const present = new Uint32Array(kernel.memory.buffer, presence, words).fill(0)
-  const size = column.values instanceof Uint8Array ? 0 : width
-  const count = kernel.decodePage(at, end, encoding, dictionary, rowCount, target, size, presence)
+  const size = values instanceof Uint8Array ? 0 : width
+  const count = kernel.decodePage(at, end, encoding, dictionary, from, to, target, size, presence)
   if (count < 0) throw new Error(`a Parquet page has the encoding ${encoding}`)
-  const decoded = new Uint8Array(kernel.memory.buffer, target, rowCount * width)
-  new Uint8Array(column.values.buffer, column.values.byteOffset + row * width, decoded.length).set(decoded)
-  if (count === rowCount) {
-    if (column.validity !== null) setBits(column.validity, row, rowCount)
+  const { buffer } = kernelBytes()
+  const Values = values.constructor as Float64ArrayConstructor
+  ;(values as Float64Array).set(new Values(buffer, target + from * width, to - from), row)
+  if (count === to) {
+    if (column.validity !== null) setBits(column.validity, row, to - from)
     return
   }
   if (column.validity === null) {
-    column.validity = new Uint32Array(validityWordCount(column.values.length))
+    column.validity = new Uint32Array(validityWordCount(values.length))
     setBits(column.validity, 0, row)
   }
-  orBits(present, 0, column.validity, row, rowCount)
+  orBits(new Uint32Array(buffer, presence, words), from, column.validity, row, to - from)
 }

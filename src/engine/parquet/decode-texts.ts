@@ -40,11 +40,6 @@ export class PackedTexts {
     return this.#bytes.length + this.#bounds.byteLength
   }
 
-  /** The rows `[from, to)`. They share the bytes. */
-  cut(from: number, to: number): PackedTexts {
-    return new PackedTexts(this.#bytes, this.#bounds.slice(2 * from, 2 * to))
-  }
-
   slice(from = 0, to = this.length): string[] {
     const bounds = this.#bounds
     const texts: string[] = []

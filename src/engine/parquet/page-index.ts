@@ -25,6 +25,8 @@ export class PageIndex {
   readonly byteCount: number
   /** Of the key columns. */
   readonly pageCount: number
+  /** How many key pages readers have taken one by one. */
+  readPageCount = 0
   readonly #rowCount: number
   /** Each has the minima of all pages, and then their maxima. */
   readonly #times: BigInt64Array
@@ -64,19 +66,40 @@ export class PageIndex {
     return found
   }
 
-  /** Null when the key page has several series. */
-  onlySeriesOf(page: number): bigint | null {
-    return this.#series[page] === this.#series[this.pageCount + page] ? this.#series[page] : null
+  hasOneSeries(keyPage: number): boolean {
+    return this.#series[keyPage] === this.#series[this.pageCount + keyPage]
   }
 
-  /** Returns the page of the file's column at `position` that covers a key page. */
-  locate(position: number, keyPage: number): PageLocation {
-    const firstRowOf = (location: number): number => this.#locations[location * LOCATION_LENGTH + FIRST_ROW]
+  rowsOf(keyPage: number): { readonly from: number; readonly to: number } {
+    const to = keyPage + 1 < this.pageCount ? this.#firstRowOf(keyPage + 1) : this.#rowCount
+    return { from: this.#firstRowOf(keyPage), to }
+  }
+
+  /** The offset of the first page of the file's column at `position`. Its dictionary, if any, ends there. */
+  firstOffsetOf(position: number): number {
+    return this.#locations[this.#columnStarts[position] * LOCATION_LENGTH]
+  }
+
+  /** Returns the pages of that column that cover the rows `[from, to)`, as one location. */
+  locate(position: number, from: number, to: number): PageLocation {
+    const locations = this.#locations
     const end = this.#columnStarts[position + 1]
-    const next = firstNotBelow(firstRowOf, this.#columnStarts[position], end, firstRowOf(keyPage) + 1)
-    const at = (next - 1) * LOCATION_LENGTH
-    const firstRow = firstRowOf(next - 1)
-    const rowCount = (next < end ? firstRowOf(next) : this.#rowCount) - firstRow
-    return { offset: this.#locations[at], byteCount: this.#locations[at + 1], firstRow, rowCount }
+    let first = this.#columnStarts[position]
+    while (first + 1 < end && this.#firstRowOf(first + 1) <= from) first++
+    let last = first
+    while (last + 1 < end && this.#firstRowOf(last + 1) < to) last++
+    const offset = locations[first * LOCATION_LENGTH]
+    const byteCount = locations[last * LOCATION_LENGTH] + locations[last * LOCATION_LENGTH + 1] - offset
+    const firstRow = this.#firstRowOf(first)
+    return {
+      offset,
+      byteCount,
+      firstRow,
+      rowCount: (last + 1 < end ? this.#firstRowOf(last + 1) : this.#rowCount) - firstRow,
+    }
+  }
+
+  #firstRowOf(location: number): number {
+    return this.#locations[location * LOCATION_LENGTH + FIRST_ROW]
   }
 }

@@ -14,7 +14,7 @@ import { ScriptError } from '../script-error.js'
 import type { Cell, Chunk, Schema, Table, TableColumn } from '../table.js'
 import { isYieldDue, type Memory } from '../work.js'
 import { CellIndex, tupleId } from './cell-index.js'
-import { cellAt, chunkBytes, chunkOf, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
+import { cellAt, chunkBytes, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
 import {
   compareTuples,
   dataHeading,

@@ -19,14 +19,16 @@ const WIDTH: usize = 8
 const UNKNOWN_ENCODING: i32 = -1
 
 /**
- * Writes the values of a page's rows to `target`, each in `size` bytes; booleans, whose `size` is 0, take one. The bits at `presence`
- * tell which rows have a value; they have to be 0 before. Returns how many do, or a negative number when the encoding is unknown.
+ * Writes the values of a page's first rows to `target`, each in `size` bytes; booleans, whose `size` is 0, take one. It may leave out those
+ * before `firstRow`. Returns how many rows have a value, or a negative number when the encoding is unknown. Unless all do, the bits at
+ * `presence` tell which.
  */
 export function decodePage(
   page: usize,
   end: usize,
   encoding: i32,
   dictionary: usize,
+  firstRow: i32,
   rowCount: i32,
   target: usize,
   size: i32,
@@ -36,9 +38,10 @@ export function decodePage(
   const levels = page + 4
   const start = levels + (load<u32>(page) as usize)
   const count = countPresent(levels, rowCount, 0)
-  const isKnown = decodeValues(start, end, encoding, dictionary, count, target, size)
+  const isKnown = decodeValues(start, end, encoding, dictionary, count === rowCount ? firstRow : 0, count, target, size)
   if (!isKnown) return UNKNOWN_ENCODING
   if (count < rowCount) {
+    memory.fill(presence, 0, ((rowCount + 31) >>> 5) << 2)
     countPresent(levels, rowCount, presence)
     spread(count, rowCount, target, size === 0 ? 1 : size, presence)
   }
@@ -85,6 +88,7 @@ function decodeValues(
   end: usize,
   encoding: i32,
   dictionary: usize,
+  first: i32,
   count: i32,
   target: usize,
   size: i32,
@@ -93,8 +97,9 @@ function decodeValues(
   else if (encoding === RLE && size === 0) unpackBitRuns(start, count, target)
   else if (encoding === PLAIN) copyValues(start, count, target, size)
   else if (encoding === DELTA_BINARY_PACKED) unpackDeltas(start, count, target, size)
-  else if (encoding === RLE_DICTIONARY || encoding === PLAIN_DICTIONARY) lookUp(start, dictionary, count, target, size)
-  else if (encoding === BYTE_STREAM_SPLIT) joinBytes(start, end, count, target)
+  else if (encoding === RLE_DICTIONARY || encoding === PLAIN_DICTIONARY)
+    lookUp(start, dictionary, first, count, target, size)
+  else if (encoding === BYTE_STREAM_SPLIT) joinBytes(start, end, first, count, target)
   else return false
   return true
 }
@@ -117,13 +122,14 @@ function unpackBitRuns(start: usize, count: i32, target: usize): void {
 }
 
 function copyValues(start: usize, count: i32, target: usize, size: i32): void {
-  for (let i = 0; i < count; i++) put(target, i, size, load<i64>(start + (i as usize) * WIDTH))
+  if (size === 8) memory.copy(target, start, (count as usize) * WIDTH)
+  else for (let i = 0; i < count; i++) put(target, i, size, load<i64>(start + (i as usize) * WIDTH))
 }
 
 /** All first bytes of the values, then all second bytes, and so on. */
-function joinBytes(start: usize, end: usize, count: i32, target: usize): void {
+function joinBytes(start: usize, end: usize, first: i32, count: i32, target: usize): void {
   const stride = (end - start) / WIDTH
-  for (let i = 0; i < count; i++) {
+  for (let i = first; i < count; i++) {
     let value: u64 = 0
     for (let part: usize = 0; part < WIDTH; part++) {
       value |= (load<u8>(start + part * stride + (i as usize)) as u64) << ((part << 3) as u64)
@@ -133,7 +139,7 @@ function joinBytes(start: usize, end: usize, count: i32, target: usize): void {
 }
 
 /** Values are places in the dictionary: runs of one place, and runs of places packed in a fixed number of bits. */
-function lookUp(start: usize, dictionary: usize, count: i32, target: usize, size: i32): void {
+function lookUp(start: usize, dictionary: usize, first: i32, count: i32, target: usize, size: i32): void {
   const width = load<u8>(start) as u64
   startAt(start + 1)
   let at: i32 = 0
@@ -141,10 +147,11 @@ function lookUp(start: usize, dictionary: usize, count: i32, target: usize, size
     const run = readRun(width)
     const end = min(at + runLength, count)
     if (isPacked) {
-      for (let i = at; i < end; i++) put(target, i, size, entryAt(dictionary, run, (i - at) * (width as i32), width))
+      for (let i = max(at, first); i < end; i++)
+        put(target, i, size, entryAt(dictionary, run, (i - at) * (width as i32), width))
     } else {
       const value = entryAt(dictionary, run, 0, width)
-      for (let i = at; i < end; i++) put(target, i, size, value)
+      for (let i = max(at, first); i < end; i++) put(target, i, size, value)
     }
     at = end
   }

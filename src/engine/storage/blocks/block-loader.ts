@@ -1,4 +1,4 @@
-/** Reads columns of a row group, or of one of its pages: most are decoded here. DuckDB reads chunks of long strings. */
+/** Reads whole columns of a row group: most are decoded here. DuckDB reads chunks of long strings. */
 
 import type { ColumnType, SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
@@ -11,15 +11,15 @@ import { decodeSparse } from '../../parquet/decode-sparse.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import { PageIndex, type PageLocation } from '../../parquet/page-index.js'
+import { PageIndex } from '../../parquet/page-index.js'
 import { isCold } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
 import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import { CheckedReads, type OpenedFile } from './checked-reads.js'
-import { type CompactColumn, compactColumn, cutColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
+import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
 import { type ChunkRead, decodeChunks } from './decode-chunks.js'
-import { oneSeries, type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
+import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
   /** Its name in the file. */
@@ -36,16 +36,11 @@ export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 export interface BlockPlace extends OpenedFile {
   /** Number of the row group. */
   readonly block: number
-  /** A key page of the row group. Absent: all its rows. */
-  readonly page?: { readonly index: PageIndex; readonly number: number }
 }
 
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 
 type Piece = CompactColumn | SeriesRuns | BlockTimes
-
-/** Returns undefined when it would have to wait. */
-type ReadAtOnce = <T>(offset: number, byteCount: number, use: (bytes: Uint8Array) => T) => T | undefined
 
 interface ColumnRead {
   readonly column: StoredColumn
@@ -64,16 +59,10 @@ export interface FileAccess {
   readonly pause: () => Promise<void>
 }
 
-/** The loader keeps this many long pages, of up to this size each. */
-const LONG_PAGES_MAX = 16
-const LONG_PAGE_BYTES_MAX = 256 * 1024
-
 export class BlockLoader {
   /** Counts 8 bytes for each row of each decoded column. */
   decodedByteCount = 0
   readonly #reads: CheckedReads
-  /** Pages that cover several key pages. A read often needs the next of those too. */
-  readonly #longPages = new Map<string, CompactColumn>()
   readonly #access: FileAccess
   #codecs: Codecs | null = null
 
@@ -95,12 +84,6 @@ export class BlockLoader {
 
   /** Of the series, returns where each one begins, and of the times runs of equal steps. */
   async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
-    if (place.page !== undefined) {
-      const pieces: Piece[] = []
-      for (const column of wanted) pieces.push(await this.#loadPage(place, column))
-      await this.#access.pause()
-      return pieces
-    }
     const rowCount = rowCountOf(place)
     this.decodedByteCount += 8 * rowCount * wanted.length
     const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
@@ -122,60 +105,10 @@ export class BlockLoader {
 
   /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
   loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    if (place.page !== undefined)
-      return this.#pageFrom(place, column, (offset, byteCount, use) =>
-        this.#reads.atOnce(place, offset, byteCount, use),
-      )
     const { chunk } = planRead(column, 0, place, rowCountOf(place))
     const piece = chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
     if (piece !== undefined) this.decodedByteCount += 8 * rowCountOf(place)
     return piece
-  }
-
-  /** Fetches each part for which the decoding stops: the dictionary, and then the page. */
-  async #loadPage(place: BlockPlace, column: StoredColumn): Promise<Piece> {
-    this.#codecs ??= await openCodecs()
-    const fetched = new Map<number, Uint8Array>()
-    let lacking = { offset: 0, byteCount: 0 }
-    for (;;) {
-      const piece = this.#pageFrom(place, column, (offset, byteCount, use) => {
-        lacking = { offset, byteCount }
-        return fetched.has(offset) ? use(fetched.get(offset)!) : undefined
-      })
-      if (piece !== undefined) return piece
-      fetched.set(lacking.offset, await this.#reads.read(place, lacking.offset, lacking.byteCount, copyOf))
-    }
-  }
-
-  #pageFrom(place: BlockPlace, column: StoredColumn, read: ReadAtOnce): Piece | undefined {
-    const { index, number } = place.page!
-    const wanted = index.locate(0, number)
-    const onlyId = column === SERIES ? index.onlySeriesOf(number) : null
-    if (onlyId !== null) return oneSeries(onlyId, wanted.rowCount)
-    const stored = index.locate(place.layout.column(column.column).position, number)
-    if (stored.rowCount === wanted.rowCount) return this.#decodePage(place, column, stored, read)
-    const key = `${place.file.sha256}/${stored.offset}`
-    const long =
-      this.#longPages.get(key) ?? (this.#decodePage(place, column, stored, read) as CompactColumn | undefined)
-    if (long === undefined) return undefined
-    if (long.byteCount <= LONG_PAGE_BYTES_MAX) this.#longPages.set(key, long)
-    if (this.#longPages.size > LONG_PAGES_MAX) this.#longPages.delete(this.#longPages.keys().next().value!)
-    const from = wanted.firstRow - stored.firstRow
-    return cutColumn(long, from, from + wanted.rowCount)
-  }
-
-  /** With the dictionary before it, a page decodes like a chunk. */
-  #decodePage(place: BlockPlace, column: StoredColumn, page: PageLocation, read: ReadAtOnce): Piece | undefined {
-    const codecs = this.#codecs
-    const chunk = planRead(column, 0, place, page.rowCount).chunk!
-    const firstPage = place.page!.index.locate(place.layout.column(column.column).position, 0)
-    const dictionary =
-      firstPage.offset === chunk.offset ? null : read(chunk.offset, firstPage.offset - chunk.offset, copyOf)
-    if (codecs === null || dictionary === undefined) return undefined
-    return read(page.offset, page.byteCount, (bytes) => {
-      this.decodedByteCount += 8 * page.rowCount
-      return chunk.decode(dictionary === null ? bytes : Buffer.concat([dictionary, bytes]), codecs)
-    })
   }
 
   /** Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes. */
@@ -232,18 +165,19 @@ export class BlockLoader {
   }
 }
 
-function copyOf(bytes: Uint8Array): Uint8Array {
-  return Buffer.from(bytes)
-}
-
 function rowCountOf({ layout, block }: BlockPlace): number {
   return layout.groupStarts[block + 1] - layout.groupStarts[block]
 }
 
-function planRead(column: StoredColumn, index: number, { layout, block }: BlockPlace, rowCount: number): ColumnRead {
-  const { isDecoded, offsets, byteCounts, codecs, bounds } = layout.column(column.column)
-  const isBounded = column.type === 'integer' && bounds !== null
-  const narrow = isBounded ? narrowTypeOf(bounds.min[block], bounds.max[block]) : undefined
+export function narrowTypeAt({ layout, block }: BlockPlace, { column, type }: StoredColumn): NarrowType | undefined {
+  const bounds = type === 'integer' ? layout.column(column).bounds : null
+  return bounds === null ? undefined : narrowTypeOf(bounds.min[block], bounds.max[block])
+}
+
+function planRead(column: StoredColumn, index: number, place: BlockPlace, rowCount: number): ColumnRead {
+  const { layout, block } = place
+  const { isDecoded, offsets, byteCounts, codecs } = layout.column(column.column)
+  const narrow = narrowTypeAt(place, column)
   if (!isDecoded) return { column, index, narrow, chunk: null }
   const decode = (bytes: Uint8Array, opened: Codecs): Piece => {
     const unpack = opened.unpack[codecs[block]]
@@ -266,7 +200,7 @@ function planSparseRead({ column, type }: StoredColumn, place: BlockPlace): Chun
   }
 }
 
-function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {
+export function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {
   if (narrow === undefined) return roomFor(type, rowCount)
   return { type, values: new narrow.Values(rowCount), validity: null }
 }
@@ -279,7 +213,7 @@ function pieceOf(column: StoredColumn, collected: CollectedColumn): Piece {
 let scratch = new ArrayBuffer(0)
 
 /** For the series ids and the times of rows, of which only runs are kept. */
-function scratchFor({ type }: StoredColumn, rowCount: number): CollectedColumn {
+export function scratchFor({ type }: StoredColumn, rowCount: number): CollectedColumn {
   if (scratch.byteLength < rowCount * 8) scratch = new ArrayBuffer(rowCount * 8)
   const Values = type === 'time' ? BigInt64Array : BigUint64Array
   return { type, values: new Values(scratch, 0, rowCount), validity: null }

@@ -25,6 +25,7 @@ const ROWS_PER_RUN_MIN = 8
 
 /** Does not keep `times`. */
 export function blockTimesOf(times: BigInt64Array): BlockTimes {
+  if (times.length <= ROWS_PER_RUN_MIN) return { byteCount: times.byteLength, values: times.slice(), runs: null }
   const free = placeValues(times, 0, times.length, KERNEL_START)
   const runs = takeRuns(times.length, free, (...places) => kernel.findSteps(KERNEL_START, times.length, ...places))
   return runs ?? { byteCount: times.byteLength, values: times.slice(), runs: null }
@@ -46,7 +47,7 @@ function takeRuns(
   placeAfter(startsAt, countMax * 4)
   const count = find(firstsAt, stepsAt, startsAt, countMax)
   if (count < 0) return null
-  const { buffer } = kernel.memory
+  const { buffer } = kernelBytes()
   return {
     byteCount: count * RUN_BYTES,
     values: new BigInt64Array(buffer, firstsAt, count).slice(),

@@ -10,7 +10,7 @@ import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
-import { PackedTexts } from '../../parquet/decode-texts.js'
+import type { PackedTexts } from '../../parquet/decode-texts.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 
 export interface BlockColumn extends Omit<CollectedColumn, 'values'> {
@@ -46,12 +46,6 @@ export function compactColumn(column: BlockColumn): CompactColumn {
     ? values.reduce((sum, text) => sum + STRING_BYTES + text.length, 0)
     : values.byteLength
   return { type, values, validity, byteCount: valueBytes + (validity?.byteLength ?? 0) }
-}
-
-/** Returns rows `[from, to)`, which keep their compact form. */
-export function cutColumn({ type, values, validity }: CompactColumn, from: number, to: number): CompactColumn {
-  const part = values instanceof PackedTexts ? values.cut(from, to) : values.slice(from, to)
-  return compactColumn({ type, values: part, validity: sliceValidity(validity, from, to) })
 }
 
 /** Returns rows `[from, to)` as a separate column. */

@@ -1,7 +1,7 @@
 /**
  * Reads a few series of Parquet files. A file is sorted by (`_series`, `time`), and its footer tells the first and the last series of
- * each row group. So a query reads only the row groups with its series, or only some of their pages. Either is a *block*. The cache keeps
- * what was decoded, and most queries need no SQL.
+ * each row group. So a query reads only the row groups (*blocks*) with its series, or only some of their pages. The cache keeps
+ * the blocks that were decoded, and most queries need no SQL.
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
@@ -28,14 +28,18 @@ import type { BlockTimes } from './block-times.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
 import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
+import { type Dictionary, PageReader, type PageRequest } from './page-reader.js'
+import type { RowSlice } from './row-slice.js'
 import type { SeriesRuns } from './series-runs.js'
 
-/** A read that has waited for the disk asks for so many further parts at once. The WAL's syncs need the rest of the thread pool. */
-export const AHEAD_READS_MAX = 8
+/** A read that has waited for the disk asks for so many further parts at once. */
+export const AHEAD_READS_MAX = 32
+/** The rest of the cache stays for footers, page indexes and dictionaries. */
+const BOUGHT_SHARE_MAX = 1 / 2
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
-/** A row group or a page: which series it has, and the columns that were asked for. */
+/** A row group: which series it has, and the columns that were asked for. */
 export interface Block {
   readonly series: SeriesRuns
   readonly times: BlockTimes
@@ -53,7 +57,7 @@ interface SeriesIds {
   readonly ids: BigUint64Array
 }
 
-export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PageIndex
+export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PageIndex | Dictionary
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
 export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {
@@ -76,11 +80,13 @@ export class FileReader {
   readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess
   readonly #loader: BlockLoader
+  readonly #pages: PageReader
 
   constructor(cache: ColumnCache<CachedPiece>, access: FileAccess) {
     this.#cache = cache
     this.#access = access
     this.#loader = new BlockLoader(access)
+    this.#pages = new PageReader(cache, access)
   }
 
   /** A scan that decodes more bytes than this would push everything else out of the cache. */
@@ -103,7 +109,7 @@ export class FileReader {
   }
 
   get decodedByteCount(): number {
-    return this.#loader.decodedByteCount
+    return this.#loader.decodedByteCount + this.#pages.decodedByteCount
   }
 
   /** How often any read has had to wait for the disk. */
@@ -114,6 +120,18 @@ export class FileReader {
   /** The file must have one. */
   pageIndex(place: BlockPlace): Promise<PageIndex> {
     return this.#cached(`${place.file.id}/${place.block}`, () => this.#loader.loadIndex(place))
+  }
+
+  readPages(request: PageRequest & { readonly columns: readonly (FileColumn | null)[] }): Promise<RowSlice[]> {
+    this.use.note(request.place.file.table, request.columns)
+    return this.#pages.read(request)
+  }
+
+  /** The ski-rental rule: once the single pages of a block have cost as much as all of them, it is decoded whole, if the cache has room. */
+  isWorthCaching(index: PageIndex, columnCount: number): boolean {
+    if (index.readPageCount < index.pageCount) return false
+    const byteCount = 8 * (columnCount + 1) * index.rowsOf(index.pageCount - 1).to
+    return this.#cache.byteCount + byteCount <= BOUGHT_SHARE_MAX * this.#cache.byteCountMax
   }
 
   /** Whether the cache has this column of the block. */
@@ -238,8 +256,8 @@ function layoutKeyOf({ id }: FileEntry): string {
   return `${id}/layout`
 }
 
-function keyOf({ file, block, page }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
-  return page === undefined ? `${file.id}/${block}/${column}` : `${file.id}/${block}.${page.number}/${column}`
+function keyOf({ file, block }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
+  return `${file.id}/${block}/${column}`
 }
 
 function blockOf(pieces: readonly (CachedPiece | null)[]): Block {

@@ -1,4 +1,4 @@
-/** Reads single series without SQL: from cached blocks of the files, and by the links of the memtables. */
+/** Reads single series without SQL: from the blocks or pages of the files, and by the links of the memtables. */
 
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange } from '../../domain/time-range.js'
@@ -8,6 +8,7 @@ import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
+import type { PageIndex } from '../../parquet/page-index.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import { type FileColumn, isCold } from '../../registry/file-entry.js'
 import {
@@ -20,7 +21,7 @@ import {
   spanOf,
 } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
-import { firstRowFrom, timeReader } from './block-times.js'
+import { type BlockTimes, firstRowFrom, timeReader } from './block-times.js'
 import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
 import { AHEAD_READS_MAX, type Block, blocksOf, type FileReader } from './file-reader.js'
 import { findFields } from './find-fields.js'
@@ -35,6 +36,7 @@ import {
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
 import { type Lookup, LookupOrder } from './lookup-order.js'
 import { orderSlices } from './order-slices.js'
+import type { PageRequest } from './page-reader.js'
 import { copyMemtableRows, readMemtableSeries } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { findSeries } from './series-runs.js'
@@ -68,7 +70,7 @@ interface OpenFile {
   layout: FileLayout | null
   /** Column of each field, or null. */
   readonly columns: readonly (FileColumn | null)[]
-  /** The blocks that the read holds, by `numberOf`. */
+  /** The blocks that the read holds. */
   readonly blocks: Map<number, Block>
 }
 
@@ -90,6 +92,8 @@ export class SeriesReader {
   /** By age, the block of a memtable that was copied last. The series come in the order of these blocks. */
   readonly #copied: ({ readonly block: number; readonly rows: BlockRows } | undefined)[] = []
   #lookups: LookupOrder | undefined
+  /** The lookups that have been read ahead, in their order. */
+  #ahead: (Lookup & { readonly range: TimeRange; readonly slices: Promise<RowSlice[]> })[] = []
   #heldByteCount = 0
   #readByteCount = 0
   #readCount = 0
@@ -143,54 +147,71 @@ export class SeriesReader {
       }
       const { waitCount } = reader
       const bytesBefore = this.#readByteCount
-      await this.#searchFile(source, ordinal, range, slices)
+      const ahead = this.#ahead.find((each) => each.ordinal === ordinal && each.age === age && each.range === range)
+      for (const slice of await (ahead?.slices ?? this.#searchFile(source, ordinal, range))) slices.push(slice)
       const byteCount = this.#readByteCount - bytesBefore
       if (byteCount > 0 && reader.waitCount > waitCount) await this.#readAhead({ ordinal, age }, range, byteCount)
     }
     return await this.#order(slices)
   }
 
-  async #searchFile(file: OpenFile, ordinal: number, range: TimeRange, slices: RowSlice[]): Promise<void> {
-    const seriesId = this.#context.seriesTable.idOf(ordinal)
+  async #searchFile(file: OpenFile, ordinal: number, range: TimeRange): Promise<RowSlice[]> {
+    const { reader, seriesTable } = this.#context
+    const { source, columns } = file
+    const seriesId = seriesTable.idOf(ordinal)
+    const choose = (times: BlockTimes, rows: RowRun) => visibleRuns(source, times, rows, seriesId, range)
+    const slices: RowSlice[] = []
     for (const number of blocksOf(file.layout ?? (await this.#readLayout(file)), seriesId, range)) {
-      const whole = placeOf(file, number)
-      const places = this.#takesPages(file, whole, range) ? await this.#findPages(whole, seriesId, range) : [whole]
-      for (const place of places) {
-        const block = file.blocks.get(numberOf(place)) ?? (await this.#readBlock(file, place))
-        for (const run of this.#visibleRuns(file, block, seriesId, range)) slices.push(cut(block, run))
+      const place = placeOf(file, number)
+      const index = this.#takesPages(file, place, range) ? await this.#openPages(file, place) : null
+      if (index === null) {
+        cutSeries(file.blocks.get(number) ?? (await this.#readBlock(file, place)), seriesId, choose, slices)
+        continue
+      }
+      const pages = index.pagesOf(seriesId, range)
+      if (pages.length === 0) continue
+      for (const slice of await reader.readPages({ place, index, pages, seriesId, columns, choose })) {
+        this.#readByteCount += sliceBytes(slice)
+        slices.push(slice)
       }
     }
+    return slices
   }
 
-  /** `last` has waited for the disk, and has decoded so many bytes. The next lookups then wait together, and the read holds their blocks. */
+  /** `last` has waited for the disk, and has decoded so many bytes. The next lookups then wait together. */
   async #readAhead(last: Lookup, range: TimeRange, byteCount: number): Promise<void> {
     const count = Math.min(
       AHEAD_READS_MAX,
       Math.floor(Math.min(AHEAD_BYTES_MAX, this.#context.heldBytes / 4) / byteCount),
     )
     this.#lookups ??= new LookupOrder(this.#request.groups, this.#sources.length)
-    const searches = this.#lookups.after(last, count).map(({ ordinal, age }) => {
+    this.#ahead = this.#lookups.after(last, count).flatMap(({ ordinal, age }) => {
       const file = this.#sources[age]
-      return file.kind === 'file' && !isCold(file.source.file) ? this.#searchFile(file, ordinal, range, []) : null
+      if (file.kind !== 'file' || isCold(file.source.file)) return []
+      return { ordinal, age, range, slices: this.#searchFile(file, ordinal, range) }
     })
     // A fault counts only when the read reaches it.
-    await Promise.allSettled(searches)
+    await Promise.allSettled(this.#ahead.map(({ slices }) => slices))
   }
 
-  /** A row group that is decoded already serves any range. */
+  /** A block that is decoded already serves any range. */
   #takesPages({ source, blocks, columns }: OpenFile, place: BlockPlace, range: TimeRange | null): boolean {
     const { reader, tableSeriesCount, pagedShareMax } = this.#context
     if (blocks.has(place.block) || !place.layout.hasPageIndex) return false
-    if (columns.every((each) => reader.isDecoded(place, each?.column ?? TIME_COLUMN)) && columns.length > 0)
+    if (
+      columns.every((each) => each === null || reader.isDecoded(place, each.column)) &&
+      reader.isDecoded(place, TIME_COLUMN)
+    )
       return false
     const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range, columns }
     return choosePages(source, place.layout, demand) !== null
   }
 
-  async #findPages(whole: BlockPlace, seriesId: bigint, range: TimeRange): Promise<BlockPlace[]> {
-    const { file, layout, block } = whole
-    const index = await this.#context.reader.pageIndex(whole)
-    return index.pagesOf(seriesId, range).map((number) => ({ file, layout, block, page: { index, number } }))
+  /** Null when the whole block has become the better choice. */
+  async #openPages({ columns }: OpenFile, place: BlockPlace): Promise<PageIndex | null> {
+    const { reader } = this.#context
+    const index = await reader.pageIndex(place)
+    return reader.isWorthCaching(index, columns.length) ? null : index
   }
 
   async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {
@@ -256,7 +277,7 @@ export class SeriesReader {
    * many. It reads only the sources that it needs. They must not be ranked.
    */
   async openFirstRows(): Promise<(ordinal: number) => Promise<SeriesSegment | null> | SeriesSegment | null> {
-    const { seriesTable, heldBytes, pause } = this.#context
+    const { reader, seriesTable, heldBytes, pause } = this.#context
     const { fields, groups, outputFieldCount } = this.#request
     const nearestFirst = sortByNearEnd(this.#set, this.#request).filter(({ age }) => {
       const source = this.#sources[age]
@@ -273,13 +294,21 @@ export class SeriesReader {
         for (const ordinal of series) all.push({ ordinal, id: Number(seriesTable.idOf(ordinal)) })
     }
     const ends = new Map<number, SeriesSegment>()
-    for (const { ordinal } of await finishWith(
+    const sorted = await finishWith(
       sortListInSteps(all, (a, b) => a.id - b.id),
       pause,
-    )) {
+    )
+    const readEnd = async ({ ordinal }: { readonly ordinal: number }): Promise<void> => {
       const end = await this.#readFirst(ordinal, nearestFirst)
       if (end !== null) ends.set(ordinal, end)
-      await pause()
+    }
+    for (let next = 0, count = 1; next < sorted.length; await pause()) {
+      const [{ waitCount }, bytesBefore] = [reader, this.#readByteCount]
+      const results = await Promise.allSettled(sorted.slice(next, (next += count)).map(readEnd))
+      for (const result of results) if (result.status === 'rejected') throw result.reason
+      // Series that need only pages wait for the disk together.
+      count =
+        reader.waitCount > waitCount && this.#readByteCount === bytesBefore ? Math.min(AHEAD_READS_MAX, 2 * count) : 1
     }
     return (ordinal) => ends.get(ordinal) ?? null
   }
@@ -345,44 +374,36 @@ export class SeriesReader {
     const { reader, seriesTable } = this.#context
     const seriesId = seriesTable.idOf(ordinal)
     const numbers = blocksOf(file.layout ?? (await this.#readLayout(file)), seriesId, range)
-    const segments: SeriesSegment[] = []
+    const { source, columns } = file
+    const parts: RowSlice[][] = []
     let isCut = false
     let room = rowCountMax
+    const choose = (times: BlockTimes, rows: RowRun): readonly RowRun[] => {
+      const first = cutRuns(visibleRuns(source, times, rows, seriesId, range), room, isDescending)
+      isCut = first.isCut
+      for (const { from, to } of first.runs) room -= to - from
+      return first.runs
+    }
     for (const number of isDescending ? numbers.reverse() : numbers) {
-      if (room === 0) isCut = true
-      if (isCut) break
-      const whole = placeOf(file, number)
-      const places = this.#takesPages(file, whole, null) ? await this.#findPages(whole, seriesId, range) : [whole]
-      for (const place of isDescending ? places.reverse() : places) {
-        isCut ||= room === 0
-        if (isCut) break
-        const held = file.blocks.get(numberOf(place))
+      if ((isCut ||= room === 0)) break
+      const place = placeOf(file, number)
+      const index = this.#takesPages(file, place, null) ? await this.#openPages(file, place) : null
+      if (index === null) {
+        const held = file.blocks.get(number)
         // A series that has ended is searched in many files. Only the file that has it needs to be decoded.
         if (held === undefined && findSeries(await reader.seriesOf(place), seriesId) === null) continue
-        const block = held ?? (await this.#readBlock(file, place))
-        const first = cutRuns(this.#visibleRuns(file, block, seriesId, range), room, isDescending)
-        if (first.runs.length === 0) continue
-        const segment = joinSegments(first.runs.map((run) => segmentOf(cut(block, run), this.#fields)))
-        segments.push(segment)
-        isCut = first.isCut
-        room -= segment.times.length
+        parts.push(cutSeries(held ?? (await this.#readBlock(file, place)), seriesId, choose, []))
+        continue
+      }
+      const pages = index.pagesOf(seriesId, range)
+      for (const page of isDescending ? pages.reverse() : pages) {
+        if ((isCut ||= room === 0)) break
+        parts.push(await reader.readPages({ place, index, pages: [page], seriesId, columns, choose }))
       }
     }
-    if (segments.length === 0) return null
-    return { segment: joinSegments(isDescending ? segments.reverse() : segments), isCut }
-  }
-
-  #visibleRuns(
-    { source }: OpenFile,
-    { series, times }: Block,
-    seriesId: bigint,
-    { startNs, endNs }: TimeRange,
-  ): RowRun[] {
-    const rows = findSeries(series, seriesId)
-    if (rows === null) return []
-    const from = startNs <= source.file.minNs ? rows.from : firstRowFrom(times, rows.from, rows.to, startNs)
-    const to = endNs > source.file.maxNs ? rows.to : firstRowFrom(times, from, rows.to, endNs)
-    return cutHidden({ from, to }, timeReader(times), hiddenRanges(source.hidden, seriesId))
+    const slices = parts.length === 1 ? parts[0] : (isDescending ? parts.reverse() : parts).flat()
+    if (slices.length === 0) return null
+    return { segment: joinSegments(slices.map((slice) => segmentOf(slice, this.#fields))), isCut }
   }
 
   async #readLayout(file: OpenFile): Promise<FileLayout> {
@@ -391,7 +412,7 @@ export class SeriesReader {
 
   async #readBlock(file: OpenFile, place: BlockPlace): Promise<Block> {
     const { reader, heldBytes } = this.#context
-    const number = numberOf(place)
+    const number = place.block
     // One large read must not push everything else out of the cache.
     const isCached = this.#readByteCount < reader.scanByteCountMax
     const block = await (isCached ? reader.block(place, file.columns) : reader.blockOnce(place, file.columns))
@@ -419,9 +440,30 @@ function placeOf({ source, layout }: OpenFile, block: number): BlockPlace {
   return { file: source.file, layout: layout!, block }
 }
 
-/** A row group has its own number. Pages get higher ones. */
-function numberOf({ layout, block, page }: BlockPlace): number {
-  return page === undefined ? block : block + (page.number + 1) * layout.groupStarts.length
+function visibleRuns(
+  source: FileSource,
+  times: BlockTimes,
+  rows: RowRun,
+  seriesId: bigint,
+  { startNs, endNs }: TimeRange,
+): RowRun[] {
+  const from = startNs <= source.file.minNs ? rows.from : firstRowFrom(times, rows.from, rows.to, startNs)
+  const to = endNs > source.file.maxNs ? rows.to : firstRowFrom(times, from, rows.to, endNs)
+  return cutHidden({ from, to }, timeReader(times), hiddenRanges(source.hidden, seriesId))
+}
+
+/** Adds to `slices`, and returns them. */
+function cutSeries(block: Block, seriesId: bigint, choose: PageRequest['choose'], slices: RowSlice[]): RowSlice[] {
+  const rows = findSeries(block.series, seriesId)
+  if (rows !== null) for (const run of choose(block.times, rows)) slices.push(cut(block, run))
+  return slices
+}
+
+function sliceBytes({ times, columns, from, to }: RowSlice): number {
+  let byteCount = times.byteCount
+  for (const column of columns)
+    if (column !== null) byteCount += Array.isArray(column.values) ? 8 * (to - from) : column.values.byteLength
+  return byteCount
 }
 
 function byteCountOf({ times, columns }: Block): number {

@@ -1,7 +1,7 @@
 /** Where the rows of each series are among rows that are sorted by series. */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
-import { KERNEL_START, kernel, placeAfter, placeValues } from '../../kernel/kernel.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { Page } from '../../parquet/decode-chunk.js'
 import type { RowRun } from './visible-runs.js'
 
@@ -31,15 +31,11 @@ export function seriesRunsIn({ at, encoding, dictionary, rowCount, free }: Page)
   return count < 0 ? null : takeRuns(count, rowCount, free, startsAt)
 }
 
-export function oneSeries(id: bigint, rowCount: number): SeriesRuns {
-  return { byteCount: RUN_BYTES, ids: BigUint64Array.of(id), starts: Uint32Array.of(0, rowCount) }
-}
-
 function takeRuns(count: number, rowCount: number, runsAt: number, startsAt: number): SeriesRuns {
   const starts = new Uint32Array(count + 1)
-  starts.set(new Uint32Array(kernel.memory.buffer, startsAt, count))
+  starts.set(new Uint32Array(kernelBytes().buffer, startsAt, count))
   starts[count] = rowCount
-  return { byteCount: count * RUN_BYTES, ids: new BigUint64Array(kernel.memory.buffer, runsAt, count).slice(), starts }
+  return { byteCount: count * RUN_BYTES, ids: new BigUint64Array(kernelBytes().buffer, runsAt, count).slice(), starts }
 }
 
 /** Returns the rows of a series, or null when there are none. */
