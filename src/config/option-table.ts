@@ -367,7 +367,7 @@ export const OPTIONS = {
   }),
   'data.compression-level': option<number>({
     parser: integer({ min: 1, max: 19 }),
-    default: 9,
+    default: 4,
     scope: 'start',
     text: 'Level of zstd. Higher levels make smaller files and take more CPU time. Small files use at most level 3, and a flush that is behind uses level 1.',
   }),

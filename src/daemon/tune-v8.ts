@@ -1,6 +1,6 @@
 /** The settings of V8 that the server changes. docs/internals/decisions/v8-tuning.md has what each of them gains. */
 
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
+import { constants, type NodeGCPerformanceDetail, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -17,6 +17,9 @@ const GROWTH_PERCENT = 100
 const YOUNG_BYTES_MIN = 32 * 2 ** 20
 /** Thousands of small writes at once are a tenth faster with 128 MiB, so a large server may take them. */
 const YOUNG_SHARE_OF_MEMORY = 1 / 32
+/** The young generation grows when its collections have exceeded this share of the time by so much. */
+const SCAVENGE_SHARE_MAX = 0.05
+const EXCESS_MS_MAX = 50
 /** The last major version of V8 that is known to have `--semi-space-growth-factor`. */
 const V8_VERSION_MAX = 14
 
@@ -26,24 +29,40 @@ const V8_VERSION_MAX = 14
  */
 export function paceGarbage(memoryBytes: number): void {
   new PerformanceObserver((list) => {
-    const kinds = list.getEntries().map((entry) => (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind)
+    const kinds = list.getEntries().map(kindOf)
     if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return
     setFlagsFromString(`--heap-growing-percent=${growthPercentOf(getHeapStatistics().used_heap_size, memoryBytes)}`)
   }).observe({ entryTypes: ['gc'] })
 }
 
-/** A running process cannot set the maximum size of its young generation, but it can set the factor by which that grows. */
+/**
+ * Lets the young generation grow only while its collections take much time, as under thousands of small writes at once. A small one
+ * frees the buffers of requests before they cause a full collection. A running process cannot set its size, only the factor of its growth.
+ */
 export function limitYoungGeneration(memoryBytes: number): void {
   const bytesMax = Math.max(YOUNG_BYTES_MIN, memoryBytes * YOUNG_SHARE_OF_MEMORY)
   if (Number.parseInt(process.versions.v8, 10) > V8_VERSION_MAX) return
-  let wasFull = false
-  new PerformanceObserver(() => {
+  let wasGrowing = true
+  let excessMs = 0
+  let lastMs = performance.now()
+  new PerformanceObserver((list) => {
+    // A leaky bucket.
+    for (const entry of list.getEntries()) {
+      if (kindOf(entry) !== constants.NODE_PERFORMANCE_GC_MINOR) continue
+      excessMs = Math.max(0, Math.min(2 * EXCESS_MS_MAX, excessMs) - SCAVENGE_SHARE_MAX * (entry.startTime - lastMs)) + entry.duration
+      lastMs = entry.startTime
+    }
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!
     // `space_size` omits the second semi-space while V8 has released it.
-    const isFull = 2 * (young.space_used_size + young.space_available_size) > 0.75 * bytesMax
-    if (isFull !== wasFull) setFlagsFromString(`--semi-space-growth-factor=${isFull ? 1 : 2}`)
-    wasFull = isFull
+    const byteCount = 2 * (young.space_used_size + young.space_available_size)
+    const isGrowing = byteCount <= 0.75 * (excessMs > EXCESS_MS_MAX ? bytesMax : YOUNG_BYTES_MIN / 2)
+    if (isGrowing !== wasGrowing) setFlagsFromString(`--semi-space-growth-factor=${isGrowing ? 2 : 1}`)
+    wasGrowing = isGrowing
   }).observe({ entryTypes: ['gc'] })
+}
+
+function kindOf(entry: PerformanceEntry): number | undefined {
+  return (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind
 }
 
 let collect: (() => void) | null = null

@@ -120,6 +120,11 @@ interface Conflict extends Field {
   readonly known: FieldType
 }
 
+/** The last schema that had all fields of a shape with their types. Neither ever changes, so the verdict needs no invalidation. */
+const coveringSchemas = new WeakMap<Shape, Schema>()
+/** For one batch. Rows with optional fields have a shape each, which never comes again. */
+const VERDICTS_MAX = 32
+
 /** One shard group, with its stored field types and those that this request would add. */
 class Group {
   readonly startNs: bigint
@@ -130,6 +135,7 @@ class Group {
   /** The first shape of each measurement that is new here. A backfill has the same one in many groups. */
   readonly #first = new Map<string, Schema>()
   #lastClaims: { readonly measurement: string; readonly types: Schema | undefined } | null = null
+  #verdictCount = 0
   /** The request has a point that is young enough for this group. */
   isYoung = false
   /** The request has two types for one field, so all its points in this group are refused. */
@@ -155,8 +161,10 @@ class Group {
   }
 
   /** Adds the new types of the shape, and returns null. When a field has another type, it adds none, and returns that field. */
-  admit(measurement: string, { fields }: Shape, schemaOf: (fields: readonly Field[]) => Schema): Conflict | null {
+  admit(measurement: string, shape: Shape, schemaOf: (fields: readonly Field[]) => Schema): Conflict | null {
     const stored = this.#known?.measurements.get(measurement) ?? this.#first.get(measurement)
+    const { fields } = shape
+    if (stored !== undefined && coveringSchemas.get(shape) === stored) return null
     let own = this.#added.get(measurement)
     const claimed = this.#claimsOf(measurement)
     const first = (stored ?? own ?? claimed) ? null : schemaOf(fields)
@@ -176,6 +184,7 @@ class Group {
       own.set(name, type)
       added.push(name)
     }
+    if (stored !== undefined && own === undefined && claimed === undefined && this.#verdictCount++ < VERDICTS_MAX) coveringSchemas.set(shape, stored)
     return null
   }
 

@@ -6,5 +6,5 @@ export interface Compression {
   readonly level: number
 }
 
-/** 7 % smaller than with level 3, for 9 % more time in COPY. Higher levels take 45 % more time for 15 %. */
-export const DEFAULT_COMPRESSION: Compression = { codec: 'zstd', level: 9 }
+/** Pages are so small that level 9 saves less than 1 %, and takes about twice as long. */
+export const DEFAULT_COMPRESSION: Compression = { codec: 'zstd', level: 4 }

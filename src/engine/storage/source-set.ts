@@ -98,6 +98,7 @@ export function rowCountOf(source: Source): number {
 
 /** Returns the part of a span that the range covers, from 0 to 1. */
 export function coveredShare(span: TimeSpan, range: TimeRange): number {
+  if (span.minNs >= range.startNs && span.maxNs < range.endNs) return 1
   const covered = clipSpan(span, range)
   if (covered === null) return 0
   return (Number(covered.maxNs - covered.minNs) + 1) / (Number(span.maxNs - span.minNs) + 1)

@@ -16,6 +16,8 @@ const FILE_ROWS_MIN = 16_384
 const PARTS: readonly WarmPart[] = ['index', 'fields']
 /** Few dashboards look at more fields of a wide measurement. */
 const FIELDS_MAX = 32
+/** Most guesses are wrong, so they end when the cache holds this much. */
+const GUESSED_BYTES_MAX = 32 * 2 ** 20
 /** A column leaves the cache after a whole round without a query. */
 const ROUND_MS = 15 * 60_000
 const LOOK_MS = 1000
@@ -29,6 +31,8 @@ const REST_FACTOR = 3
 const BUSY_REST_FACTOR = 30
 
 class Stopped extends Error {}
+/** Ends the guesses about one file. */
+class Guessed extends Error {}
 
 export class WarmUp {
   readonly #state: FileState
@@ -96,9 +100,11 @@ export class WarmUp {
     let hasRoom = true
     for (const { file, revision } of this.#filesWaitingFor(part)) {
       if (this.#waits.isStopped || options.monotonicMs() >= endMs) return
+      const isGuess = part === 'fields' && revision === 0
+      const step = () => (isGuess && storage.cacheByteCount >= GUESSED_BYTES_MAX ? Promise.reject(new Guessed()) : pause())
       try {
         if (hasRoom)
-          hasRoom = await storage.warm(file, { part, fields: part === 'index' ? [] : this.#fieldsOf(file) }, pause)
+          hasRoom = await storage.warm(file, { part, fields: part === 'index' ? [] : this.#fieldsOf(file) }, step)
       } catch (error) {
         // Other errors are for the query that needs this file.
         if (error instanceof Stopped) return
@@ -110,7 +116,7 @@ export class WarmUp {
   #fieldsOf(file: FileEntry): FileColumn[] {
     const numbers = file.columns.filter(({ kind, type }) => kind === 'field' && type !== 'string')
     const used = this.#state.storage.columnUseOf(file.table)?.columns
-    return numbers.filter(({ column }) => this.#guessed.has(file) || used?.has(column)).slice(0, FIELDS_MAX)
+    return numbers.filter(({ column }) => used?.has(column) ?? true).slice(0, FIELDS_MAX)
   }
 
   /** Newest first. */
@@ -121,7 +127,7 @@ export class WarmUp {
       const large = files.filter((file) => file.rowCount >= FILE_ROWS_MIN && !isCold(file))
       const use = large.length > 0 ? storage.columnUseOf(name) : undefined
       for (const file of large) {
-        const revision = this.#guessed.has(file) ? 0 : use?.revision
+        const revision = use?.revision ?? (this.#guessed.has(file) ? 0 : undefined)
         if (revision === undefined || this.#done[part].get(file) === revision || fileDamages.isFaulty(file)) continue
         if (part === 'index' || this.#done.index.has(file)) found.push({ file, revision })
       }

@@ -32,9 +32,10 @@ export interface Frame {
   readonly syncedSequence: bigint
 }
 
-export function encodeFrames(records: readonly SealedRecord[], syncedSequence: bigint, salt: number): Buffer {
+/** The result is a part of `room`, if that is large enough. */
+export function encodeFrames(records: readonly SealedRecord[], syncedSequence: bigint, salt: number, room?: Buffer): Buffer {
   const sizeMax = records.reduce((sum, { bytes }) => sum + HEADER_BYTES + compressedBytesMax(bytes.length), 0)
-  const frames = Buffer.allocUnsafe(sizeMax)
+  const frames = room !== undefined && sizeMax <= room.length ? room : Buffer.allocUnsafe(sizeMax)
   let at = 0
   for (const { sequence, bytes } of records) {
     const end = compressRecord(bytes, frames, at + HEADER_BYTES)

@@ -24,7 +24,11 @@ export interface SegmentHold {
   release(): Promise<void>
 }
 
+/** For the frames of one append. The system provides only the part that is used. */
+const ROOM_BYTES = 2 * 2 ** 20
+
 export class Segments {
+  #room: Buffer | null = null
   readonly #directory: string
   /** Each write also syncs: on Linux, in one system call. */
   readonly #isWriteSynced: boolean
@@ -77,7 +81,8 @@ export class Segments {
     }
     this.lastSequence = records[records.length - 1].sequence
     const { segment, file } = this.#writer ?? (await this.#beginSegment(records[0].sequence))
-    const frames = encodeFrames(records, syncedSequence, segment.salt)
+    this.#room ??= Buffer.allocUnsafeSlow(ROOM_BYTES)
+    const frames = encodeFrames(records, syncedSequence, segment.salt, this.#room)
     try {
       for (let at = 0; at < frames.length; ) {
         at += (await file.write(frames, at, frames.length - at, segment.byteCount + at)).bytesWritten

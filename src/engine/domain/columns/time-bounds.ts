@@ -1,5 +1,6 @@
 /** Finds the earliest and the latest timestamp, or the bounds of other 64-bit integers. Compares 32-bit halves, to avoid a bigint per row. */
 
+import type { TimeRange } from '../time-range.js'
 import { endianness } from 'node:os'
 import { assert } from '../errors.js'
 
@@ -29,6 +30,17 @@ export function integerBoundsOf(values: BigInt64Array | BigUint64Array, count: n
     else if (isLess(halves, max, row, flip)) max = row
   }
   return { min: values[min], max: values[max] }
+}
+
+/** Returns the first row from `from` on whose time is outside the range, or the number of rows. */
+export function endOfInside(timestamps: BigInt64Array, from: number, { startNs, endNs }: TimeRange): number {
+  const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, timestamps.length * 2)
+  const [startHigh, endHigh] = [Number(startNs >> 32n), Number(endNs >> 32n)]
+  for (let row = from; row < timestamps.length; row++) {
+    const high = halves[2 * row + 1]
+    if ((high <= startHigh || high >= endHigh) && (timestamps[row] < startNs || timestamps[row] >= endNs)) return row
+  }
+  return timestamps.length
 }
 
 function isLess(halves: Int32Array, a: number, b: number, flip: number): boolean {

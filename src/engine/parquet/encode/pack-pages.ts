@@ -21,7 +21,7 @@ export interface PackOptions {
 /** Before compression. A smaller file gains little from a high level, and the event loop may be waiting for it. */
 const LARGE_BYTES_MIN = 2 ** 20
 const SMALL_LEVEL_MAX = 3
-/** 9 % larger than with level 9, in a fraction of the time. A merge packs the rows again. */
+/** A few per cent larger than with the default level, in half of the time. A merge packs the rows again. */
 const HURRIED_LEVEL = 1
 
 /** `byteCount`: of the file's values. */

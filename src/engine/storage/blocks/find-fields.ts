@@ -1,3 +1,4 @@
+import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import type { ScanField } from '../../query/scan.js'
 
 /** Returns for each field what a source stores under its name, or null. Returns null when it stores one of them in two types. */
@@ -13,4 +14,15 @@ export function findFields<T extends { readonly name: string }>(
     else if (known !== undefined) return null
   }
   return fields.map(({ name }) => found.get(name) ?? null)
+}
+
+/** Returns `findFields` for files. Neighbouring files mostly share their list of columns, and then also the result. */
+export function columnFinder(fields: readonly ScanField[]): (file: FileEntry) => readonly (FileColumn | null)[] | null {
+  let last: FileEntry['columns'] | undefined
+  let found: (FileColumn | null)[] | null = null
+  return ({ columns }) => {
+    if (columns !== last) found = findFields(columns.filter(({ kind }) => kind === 'field'), fields)
+    last = columns
+    return found
+  }
 }

@@ -24,7 +24,7 @@ import type { BlockPlace } from './block-loader.js'
 import { type BlockTimes, firstRowFrom, timeReader } from './block-times.js'
 import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
 import { AHEAD_READS_MAX, type Block, blocksOf, type FileReader } from './file-reader.js'
-import { findFields } from './find-fields.js'
+import { columnFinder } from './find-fields.js'
 import {
   countPresent,
   dropUncertain,
@@ -107,10 +107,10 @@ export class SeriesReader {
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#isSequential = set.sources.map(spanOf).every((span, i, all) => i === 0 || all[i - 1].maxNs < span.minNs)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
+    const findColumns = columnFinder(this.#fields)
     this.#sources = set.sources.map((source) => {
       if (source.kind === 'memtable') return source
-      const stored = source.file.columns.filter(({ kind }) => kind === 'field')
-      return { kind: 'file', source, layout: null, columns: findFields(stored, this.#fields)!, blocks: new Map() }
+      return { kind: 'file', source, layout: null, columns: findColumns(source.file)!, blocks: new Map() }
     })
   }
 

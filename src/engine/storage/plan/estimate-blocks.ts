@@ -42,6 +42,7 @@ export async function estimateBlocks(
   let blockStringBytesMax = 0
   let lookupCount = 0
   const demand = { seriesCount: countSeries(groups), tableSeriesCount, pagedShareMax, range }
+  let stored: { readonly all: readonly FileColumn[]; readonly lists: FileColumn[][] } | undefined
   /** By the position of the file among the sources. */
   const visitors: ((block: number, group: number) => void)[] = []
   for (const [age, source] of sources.entries()) {
@@ -51,11 +52,15 @@ export async function estimateBlocks(
     if (reader.waitCount > waitCount) await openAhead(reader, sources.slice(age + 1, age + AHEAD_READS_MAX))
     await pause()
     const { groupStarts } = layout
-    const columns = columnsOf(source, fields)
+    if (stored?.all !== source.file.columns) {
+      const lists = [columnsOf(source, fields), columnsOf(source, fields.slice(0, 1)), stringsOf(source, fields)]
+      stored = { all: source.file.columns, lists }
+    }
+    const [columns, firstColumns, strings] = stored.lists
     const pageRows = places === null ? choosePages(source, layout, { columns, ...demand }) : null
     const rowBytes = TIME_BYTES + weigh(layout, columns)
-    const firstFieldBytes = TIME_BYTES + weigh(layout, columnsOf(source, fields.slice(0, 1)))
-    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, stringsOf(source, fields)) * groupStarts[1])
+    const firstFieldBytes = TIME_BYTES + weigh(layout, firstColumns)
+    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, strings) * groupStarts[1])
     const ids = layout.column(SERIES_COLUMN).bounds
     const times = layout.column(TIME_COLUMN).bounds
     const lastGroupOf = new Map<number, number>()

@@ -3,7 +3,7 @@
 import type { TimeRange } from '../../domain/time-range.js'
 import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import { isCold } from '../../registry/file-entry.js'
-import { findFields } from '../blocks/find-fields.js'
+import { columnFinder, findFields } from '../blocks/find-fields.js'
 import {
   clipToSources,
   estimateDirtyRows,
@@ -73,6 +73,7 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
   const { sources, dirtySpans } = set
   const files = sources.filter((source) => source.kind === 'file')
   const memtables = sources.filter((source) => source.kind === 'memtable')
+  const findColumns = columnFinder(fields)
   const inMemory = estimateRows(memtables, range)
   return {
     sourceCount: sources.length,
@@ -81,7 +82,7 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
     storedRange: clipToSources(sources, range) ?? range,
-    hasMixedTypes: sources.some((source) => findFields(storedFieldsOf(source), fields) === null),
+    hasMixedTypes: sources.some((source) => (source.kind === 'file' ? findColumns(source.file) : findFields(source.fields, fields)) === null),
     hasColdFiles: files.some(({ file }) => isCold(file)),
     isRanked: isRanked(set),
   }

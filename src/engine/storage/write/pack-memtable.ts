@@ -1,5 +1,6 @@
 /** Groups the tables of a memtable by the files that they will share, and joins the rows of each group for the encoder. */
 
+import { endOfInside } from '../../domain/columns/time-bounds.js'
 import { packTables, type SchemaColumn, type SmallTable, weighRows } from '../../compaction/pack-tables.js'
 import { groupBy } from '../../domain/collections/group-by.js'
 import { pushAll } from '../../domain/collections/push-all.js'
@@ -68,7 +69,7 @@ function countPeak(rows: TableContent, groups: readonly TimeRange[], countMax: n
     const end = timestamps.length
     for (let from = 0, to = 1; from < end && peak < countMax; from = to++) {
       const index = firstAfter(groups, timestamps[from]) - 1
-      while (to < end && index >= 0 && isInside(groups[index], timestamps[to])) to++
+      if (index >= 0) to = endOfInside(timestamps, to, groups[index])
       counts.set(index, (counts.get(index) ?? 0) + to - from)
       peak = Math.max(peak, counts.get(index)!)
     }

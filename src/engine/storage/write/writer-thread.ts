@@ -3,6 +3,10 @@
  * rows of a flush go back as bytes, and a merge is written under a temporary name that the event loop has chosen.
  */
 
+import { ByteWriter } from '../../domain/collections/byte-writer.js'
+import { FieldIndex } from '../../domain/points/field-index.js'
+import { SeriesNumbers } from '../../memtable/series-numbers.js'
+import { ThriftWriter } from '../../parquet/encode/thrift-writer.js'
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { constants, getPriority, setPriority } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -49,6 +53,8 @@ let bufferBytesMin = Number.POSITIVE_INFINITY
 /** Buffers that are sent to a closed port are freed at once. */
 const { port1: closedPort } = new MessageChannel()
 closedPort.close()
+/** A collection frees each hidden class that has no object, and with it the optimised code that uses it. These objects keep the hot ones. */
+const specimens: unknown[] = [null, new SeriesNumbers(), new ThriftWriter(new ByteWriter(0)), new FieldIndex({ fields: [], numbers: new Int32Array(0) }, new Int32Array(0), new Int32Array(0))]
 
 lowerPriority()
 void openCodecs().then((codecs) =>
@@ -87,6 +93,7 @@ function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedRo
   const encoded = finish(encodeRows(source, options))
   const buffers = source.chunks.map(({ words }) => words.buffer as ArrayBuffer)
   closedPort.postMessage(null, buffers)
+  specimens[0] = source.chunks[0]
   return encoded
 }
 
