@@ -33,7 +33,7 @@ import { pushedAggregates } from './select/push-aggregates.js'
 import { aggregateFrames, reducedGroups } from './select/run-aggregate-select.js'
 import { runRawSelect } from './select/run-raw-select.js'
 import { rankedPieces, selectedPieces } from './select/selected-pieces.js'
-import { subqueryPieces } from './select/subquery-pieces.js'
+import { rejectsAll, subqueryPieces } from './select/subquery-pieces.js'
 import type { SelectContext } from './select-context.js'
 import { seriesInTime } from './show/series-in-time.js'
 
@@ -178,7 +178,9 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
 async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGenerator<GroupPiece> {
   const scans = await planScans(plan, plan.tables.flat(), context)
   // SLIMIT also counts the groups of a subquery that no function reads.
-  const subqueries = plan.subqueries.filter((inner) => plan.seriesLimit > 0 || isComputed(inner, plan))
+  const subqueries = plan.subqueries.filter(
+    (inner) => plan.seriesLimit > 0 || (isComputed(inner, plan) && !rejectsAll(plan, inner)),
+  )
   const pieces = [
     ...scans.map((scan) => scannedPieces(plan, scan, context)),
     ...subqueries.map(

@@ -8,6 +8,8 @@ import { castColumn } from '../../domain/columns/cast-column.js'
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { takeTimes } from '../../domain/columns/take-values.js'
+import type { Expr } from '../../influxql/ast.js'
+import { varRefsOf } from '../../influxql/walk-expr.js'
 import { constantStrings, gatherColumn } from '../operators/column-slice.js'
 import { filterRows } from '../operators/filter-rows.js'
 import type { Rows } from '../operators/rows.js'
@@ -28,6 +30,21 @@ export async function* subqueryPieces(
     if (rows.rowCount === 0) continue
     yield { name: frame.name, values: keys.map((key) => tagOf(frame, key) ?? ''), rows, isLast: !frame.isPartial }
   }
+}
+
+/** Whether the outer condition fails for every row, because it needs a value in a name that the subquery does not have. */
+export function rejectsAll({ condition, conditionFields }: SelectPlan, inner: SelectPlan): boolean {
+  const isAbsent = (name: string) => name !== 'time' && !hasColumn(inner, name) && !inner.dimensions.includes(name)
+  const fails = (expr: Expr): boolean => {
+    if (expr.kind === 'paren') return fails(expr.expr)
+    if (expr.kind !== 'binary') return false
+    if (expr.op === 'AND') return fails(expr.lhs) || fails(expr.rhs)
+    return (
+      varRefsOf(expr).every(({ name }) => isAbsent(name)) &&
+      filterRows(expr, 1, () => constantStrings('', 1)).length === 0
+    )
+  }
+  return condition !== null && fails(settleCasts(condition, conditionFields, (name) => hasColumn(inner, name)))
 }
 
 /** `readers`: the refs that functions read. */

@@ -74,6 +74,30 @@ test('a short range of all series decodes as much when each has ten times the ro
   expect(decoded[1]).toBeLessThanOrEqual(1.5 * decoded[0])
 })
 
+test('pages stay out of the cache, until their row group has been read often', async () => {
+  const db = await openFilled([12_000])
+  onTestFinished(() => db.remove())
+  const ask = async () => {
+    expect(await db.ask('SELECT n FROM m WHERE time = 50000')).toEqual(['m | time=50000 n=25000000'])
+    return db.engine.observe.stats().decodedBytes
+  }
+  expect(await ask()).toBeLessThan(await ask())
+  for (let i = 0; i < 12; i++) await ask()
+  expect(await ask()).toBe(await ask())
+})
+
+test.each([
+  ["(SELECT n FROM m) WHERE host = '0' AND n > 0", [], false],
+  ["(SELECT n FROM m) WHERE host = '0' OR n > 0", ['m | time=0 count=9'], true],
+  ["(SELECT n FROM m) WHERE host != '0'", ['m | time=0 count=10'], true],
+  ["(SELECT n FROM m GROUP BY *) WHERE host = '0'", ['m | time=0 count=10'], true],
+])('a count of %s gives %j; it reads rows: %s', async (source, expected, isRead) => {
+  const db = await openFilled([10])
+  onTestFinished(() => db.remove())
+  expect(await db.ask(`SELECT count(n) FROM ${source}`)).toEqual(expected)
+  expect(db.engine.observe.stats().decodedBytes > 0).toBe(isRead)
+})
+
 test('another reader finds rows by the page index', async () => {
   const db = await openFilled([15_000])
   onTestFinished(() => db.remove())
