@@ -120,6 +120,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly continuousQueries: ContinuousQueryRunner
   readonly views: JobRunner<ViewStatus>
   readonly repairs: JobRunner<RepairStatus>
+  /** Calls `resume` at once, or when the engine is no longer idle. An idle engine has no continuous query, view, repair or task. */
+  whenAwake(resume: () => void): void
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
   /** Clears the statistics of statements. */

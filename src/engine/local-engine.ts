@@ -291,6 +291,7 @@ export class LocalEngine implements Engine, WritePath {
 
   #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {
     const { agreement } = this.#state.options
+    this.#state.idleness.wake()
     return agreement === undefined ? write() : writeInCluster(agreement, this.#state, write, consistency)
   }
 
@@ -312,7 +313,8 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   #stage(): QueryStage {
-    const { options, duckdbs } = this.#state
+    const { options, duckdbs, idleness } = this.#state
+    idleness.wake()
     return {
       agreement: options.agreement,
       rows: this.rows,
@@ -333,6 +335,10 @@ export class LocalEngine implements Engine, WritePath {
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
     }
+  }
+
+  whenAwake(resume: () => void): void {
+    this.#state.idleness.whenAwake(resume)
   }
 
   requireFiles(feature: keyof StoreRefusals = 'files'): LocalFiles {

@@ -40,7 +40,7 @@ export const BY_SQL = {
 }
 
 /** Limits with which the block reader takes single pages wherever a file has them. */
-export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY }
+export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY, boughtShareMax: 0 }
 
 /** Limits with which even a few rows are searched in several spans from the near end. */
 export const IN_SPANS = {

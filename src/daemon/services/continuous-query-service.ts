@@ -3,13 +3,16 @@
  * a run that takes longer than the interval delays the next check.
  */
 
-import type { ContinuousQueryRunner, EngineLog } from '../../engine/index.js'
+import type { ContinuousQueryRunner, Engine, EngineLog } from '../../engine/index.js'
 
-export interface ContinuousQueryServiceParts {
-  readonly runner: ContinuousQueryRunner
+export interface ServiceParts extends Pick<Engine, 'whenAwake'> {
   readonly intervalMs: number
-  readonly nowNs: () => bigint
   readonly log: EngineLog
+}
+
+export interface ContinuousQueryServiceParts extends ServiceParts {
+  readonly runner: ContinuousQueryRunner
+  readonly nowNs: () => bigint
 }
 
 export interface RunningService {
@@ -18,7 +21,7 @@ export interface RunningService {
 }
 
 export function startContinuousQueryService(parts: ContinuousQueryServiceParts): RunningService {
-  const { runner, intervalMs, nowNs, log } = parts
+  const { runner, intervalMs, nowNs, log, whenAwake } = parts
   const controller = new AbortController()
   let running: Promise<void> = Promise.resolve()
   let timer = setTimeout(look, intervalMs)
@@ -27,9 +30,11 @@ export function startContinuousQueryService(parts: ContinuousQueryServiceParts):
     running = runner
       .runDue(nowNs(), controller.signal)
       .catch((error) => log.error('continuous queries could not run', { error }))
-      .then(() => {
-        if (!controller.signal.aborted) timer = setTimeout(look, intervalMs)
-      })
+      .then(() =>
+        whenAwake(() => {
+          if (!controller.signal.aborted) timer = setTimeout(look, intervalMs)
+        }),
+      )
   }
 
   return {

@@ -1,7 +1,7 @@
 /** Gives materialized views, repairs or tasks a turn each second, and the next one at once while they have work and no client writes. */
 
-import type { EngineLog, JobRunner } from '../../engine/index.js'
-import type { RunningService } from './continuous-query-service.js'
+import type { JobRunner } from '../../engine/index.js'
+import type { RunningService, ServiceParts } from './continuous-query-service.js'
 
 const INTERVAL_MS_MAX = 1000
 /** While clients write, a long turn is followed by a rest of twice its length. */
@@ -12,8 +12,7 @@ const REST_MS_MAX = 5000
 export function startJobService(
   name: string,
   jobs: Pick<JobRunner<unknown>, 'runTurn'>,
-  intervalMs: number,
-  log: EngineLog,
+  { intervalMs, log, whenAwake }: ServiceParts,
 ): RunningService {
   const restMsMin = Math.min(intervalMs, INTERVAL_MS_MAX)
   const controller = new AbortController()
@@ -27,7 +26,9 @@ export function startJobService(
       .catch((error) => log.error(`${name} could not run`, { error }))
       .then((isHurried) => {
         const restMs = Math.max(restMsMin, Math.min(REST_FACTOR * (performance.now() - startMs), REST_MS_MAX))
-        if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)
+        whenAwake(() => {
+          if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)
+        })
       })
   }
 

@@ -21,20 +21,20 @@ export function startServices(engine: Engine, values: ConfigValues, log: EngineL
     reports.add(subscriptions)
     services.push(subscriptions)
   }
-  const intervalMs = values['continuous_queries.run-interval']
-  services.push(startJobService('materialized views', engine.views, intervalMs, log))
+  const parts = { intervalMs: values['continuous_queries.run-interval'], log, whenAwake: engine.whenAwake.bind(engine) }
+  services.push(startJobService('materialized views', engine.views, parts))
   // Apart from the views, which may wait for a locked slice.
-  services.push(startJobService('repairs', engine.repairs, intervalMs, log))
+  services.push(startJobService('repairs', engine.repairs, parts))
   if (values['continuous_queries.enabled']) {
     const runner = engine.continuousQueries
-    services.push(startContinuousQueryService({ runner, intervalMs, nowNs: createSystemClock(), log }))
+    services.push(startContinuousQueryService({ runner, nowNs: createSystemClock(), ...parts }))
   }
   // Apart from the continuous queries, which a long script must not delay.
   if (values['continuous_queries.enabled'] && values['http.flux-enabled']) {
     const limits = toSelectLimits(values)
     const runTurn = (signal: AbortSignal) =>
       engine.tasks.runDue(taskContextOf(engine, limits, signal)).then(() => false)
-    services.push(startJobService('tasks', { runTurn }, intervalMs, log))
+    services.push(startJobService('tasks', { runTurn }, parts))
   }
   return {
     close: async () => {

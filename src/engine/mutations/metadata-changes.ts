@@ -174,6 +174,7 @@ export class MetadataChanges {
 
   /** Changes the registry first, then memory and files. */
   async #carryOut(command: MetaCommand, state: MetaState, index?: number): Promise<void> {
+    this.#state.idleness.wake()
     const before = this.#state.meta
     const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
     const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'

@@ -19,6 +19,7 @@ import type { MetaChange } from '../registry/meta-change.js'
 import type { Registry } from '../registry/registry.js'
 import { TrustedClock } from './clock/trusted-clock.js'
 import { DatabaseRuntime } from './database-runtime.js'
+import { Idleness } from './idleness.js'
 import { MetadataMemory } from './metadata-memory.js'
 import { SliceLocks } from './slice-locks.js'
 
@@ -38,6 +39,7 @@ export class EngineMetadata {
   readonly metadataMemory: MetadataMemory = new MetadataMemory(this)
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()
+  readonly idleness = new Idleness()
   readonly safety = new SafetyChecks()
   /** Made at the first start. */
   ownInstanceId = ''

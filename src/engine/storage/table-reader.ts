@@ -353,6 +353,7 @@ export class TableReader implements Scanner {
       seriesTable,
       tableSeriesCount: this.#seriesCountOf({ table }),
       pagedShareMax: options.readLimits.pagedShareMax,
+      boughtShareMax: options.readLimits.boughtShareMax,
       heldBytes: this.#heldBytes,
       pause: this.#pauseOf(signal),
       places: null,

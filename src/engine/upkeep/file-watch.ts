@@ -6,6 +6,7 @@
 
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
+import { IDLE_FACTOR } from '../state/idleness.js'
 import { FileScrub, type ScrubProgress } from './file-scrub.js'
 
 const LOOK_MS = 1000
@@ -54,13 +55,12 @@ export class FileWatch {
   }
 
   start(): void {
-    this.#timer = setInterval(() => this.#look(), LOOK_MS)
-    this.#timer.unref()
+    this.#planLook()
     this.#scrub.start()
   }
 
   async stop(): Promise<void> {
-    if (this.#timer !== null) clearInterval(this.#timer)
+    if (this.#timer !== null) clearTimeout(this.#timer)
     await this.#scrub.stop()
     await this.#nextLook
     await this.#faultyLook
@@ -70,9 +70,16 @@ export class FileWatch {
     return this.#scrub.progress()
   }
 
-  #look(): void {
+  /** An idle engine makes several looks at once. */
+  #planLook(): void {
+    const count = this.#state.idleness.isIdle ? IDLE_FACTOR : 1
+    this.#timer = setTimeout(() => this.#look(count), count * LOOK_MS).unref()
+  }
+
+  #look(count: number): void {
     const { options } = this.#state
-    this.#nextLook ??= this.#lookAtNext().finally(() => {
+    this.#planLook()
+    this.#nextLook ??= this.#lookAtNext(count).finally(() => {
       this.#nextLook = null
     })
     if (this.#faultyLook !== null || options.monotonicMs() - this.#faultyLookMs < FAULTY_LOOK_MS) return
@@ -82,14 +89,14 @@ export class FileWatch {
     })
   }
 
-  async #lookAtNext(): Promise<void> {
+  async #lookAtNext(count: number): Promise<void> {
     const { storage } = this.#state
     if (this.#unchecked.length === 0) {
       this.#unchecked = this.#files().filter((file) => !isCold(file))
       const share = Math.ceil(this.#unchecked.length / LOOKS_PER_PASS)
       this.#lookCount = Math.min(LOOK_COUNT_MAX, Math.max(LOOK_COUNT_MIN, share))
     }
-    for (const file of this.#unchecked.splice(0, this.#lookCount)) {
+    for (const file of this.#unchecked.splice(0, count * this.#lookCount)) {
       if (storage.has(file)) await storage.files.checkForChange(file)
     }
   }

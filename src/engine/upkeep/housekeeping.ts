@@ -11,6 +11,7 @@ import type { TableName } from '../domain/table-name.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { EngineState } from '../state/engine-state.js'
+import { IDLE_FACTOR } from '../state/idleness.js'
 import type { Flusher } from './flusher.js'
 import type { DiskRecovery } from './full-disk/disk-recovery.js'
 import { MergeRunner, totalBytes } from './merge-runner.js'
@@ -88,8 +89,7 @@ export class Housekeeping {
 
   start(): void {
     this.#checkedMeta = this.#state.meta
-    this.#timer = setInterval(() => this.#tick(), TICK_MS)
-    this.#timer.unref()
+    this.#tickEvery(TICK_MS)
     // At once, so that the sweep's flush finds few new rows, and new series get the free ordinals.
     this.#state.commits.onRemoval = () => this.#sweepSeries()
     this.#noteTime()
@@ -165,8 +165,27 @@ export class Housekeeping {
     }))
   }
 
+  #tickEvery(intervalMs: number): void {
+    clearInterval(this.#timer ?? undefined)
+    if (!this.#isStopped) this.#timer = setInterval(() => this.#tick(), intervalMs).unref()
+  }
+
+  /** A node of a cluster is never idle, because other nodes give it work. */
+  #judgeIdleness(): void {
+    const { idleness, storage, options, meta, isReadOnly } = this.#state
+    const isWorking = storage.memoryRowCount > 0 || this.#chores.size > 0 || this.#compacting !== null || isReadOnly
+    if (isWorking || options.agreement !== undefined || hasJobs(meta)) idleness.wake()
+    else if (!idleness.isIdle) {
+      idleness.noteQuiet()
+      if (!idleness.isIdle) return
+      this.#tickEvery(IDLE_FACTOR * TICK_MS)
+      idleness.whenAwake(() => this.#tickEvery(TICK_MS))
+    }
+  }
+
   #tick(): void {
     const { options, wal } = this.#state
+    this.#judgeIdleness()
     if (this.#checkStall()) return
     this.#flusher.flushIfDue()
     this.#checkDisk()
@@ -247,6 +266,7 @@ export class Housekeeping {
         (bucket) => this.#isAtRest(bucket),
         (merge) => this.#merges.waitMsOf(merge) === 0,
       )
+      if (done !== null) this.#state.idleness.wake()
     } while (done !== null && monotonicMs() < endMs && !this.#flusher.isBusy)
   }
 
@@ -280,4 +300,10 @@ export class Housekeeping {
       .then(() => void this.#chores.delete(chore))
     this.#chores.add(chore)
   }
+}
+
+function hasJobs({ databases, repairs, tasks }: MetaState): boolean {
+  for (const { continuousQueries, views } of databases.values())
+    if (continuousQueries?.length || views?.length) return true
+  return Boolean(repairs?.list.length || tasks?.length)
 }

@@ -8,6 +8,7 @@ import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import { openCodecs } from '../parquet/open-codecs.js'
 import { type FileColumn, type FileEntry, isCold } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
+import { IDLE_FACTOR } from '../state/idleness.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
 /** Smaller files take no longer to read than DuckDB takes to open them. */
@@ -90,7 +91,7 @@ export class WarmUp {
       }
       this.#sliceStartMs = monotonicMs()
       for (const part of PARTS) await this.#takeTurn(part, monotonicMs() + TURN_MS, () => this.#rest())
-      await this.#waits.wait(LOOK_MS)
+      await this.#waits.wait(this.#state.idleness.isIdle ? IDLE_FACTOR * LOOK_MS : LOOK_MS)
     }
   }
 
@@ -101,7 +102,8 @@ export class WarmUp {
     for (const { file, revision } of this.#filesWaitingFor(part)) {
       if (this.#waits.isStopped || options.monotonicMs() >= endMs) return
       const isGuess = part === 'fields' && revision === 0
-      const step = () => (isGuess && storage.cacheByteCount >= GUESSED_BYTES_MAX ? Promise.reject(new Guessed()) : pause())
+      const step = () =>
+        isGuess && storage.cacheByteCount >= GUESSED_BYTES_MAX ? Promise.reject(new Guessed()) : pause()
       try {
         if (hasRoom)
           hasRoom = await storage.warm(file, { part, fields: part === 'index' ? [] : this.#fieldsOf(file) }, step)

@@ -13,6 +13,7 @@ function recorded(run: (signal: AbortSignal) => Promise<void>) {
   const times: bigint[] = []
   const errors: string[] = []
   const service = startContinuousQueryService({
+    whenAwake: (resume) => resume(),
     runner: {
       list: () => [],
       runDue: (nowNs, signal) => {

@@ -34,8 +34,6 @@ import type { SeriesRuns } from './series-runs.js'
 
 /** A read that has waited for the disk asks for so many further parts at once. */
 export const AHEAD_READS_MAX = 32
-/** The rest of the cache stays for footers, page indexes and dictionaries. */
-const BOUGHT_SHARE_MAX = 1 / 2
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
@@ -128,10 +126,10 @@ export class FileReader {
   }
 
   /** The ski-rental rule: once the single pages of a block have cost as much as all of them, it is decoded whole, if the cache has room. */
-  isWorthCaching(index: PageIndex, columnCount: number): boolean {
+  isWorthCaching(index: PageIndex, columnCount: number, shareMax: number): boolean {
     if (index.readPageCount < index.pageCount) return false
     const byteCount = 8 * (columnCount + 1) * index.rowsOf(index.pageCount - 1).to
-    return this.#cache.byteCount + byteCount <= BOUGHT_SHARE_MAX * this.#cache.byteCountMax
+    return this.#cache.byteCount + byteCount <= shareMax * this.#cache.byteCountMax
   }
 
   /** Whether the cache has this column of the block. */

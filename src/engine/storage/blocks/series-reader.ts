@@ -45,6 +45,8 @@ import { sortByStamp } from './sort-by-stamp.js'
 import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
 
 export interface BlockContext extends Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
+  /** See `READ_LIMITS`. */
+  readonly boughtShareMax: number
   readonly reader: FileReader
   readonly seriesTable: SeriesTable
   /** A read holds this many bytes of blocks, whatever the cache keeps, because many series share a block. */
@@ -211,7 +213,7 @@ export class SeriesReader {
   async #openPages({ columns }: OpenFile, place: BlockPlace): Promise<PageIndex | null> {
     const { reader } = this.#context
     const index = await reader.pageIndex(place)
-    return reader.isWorthCaching(index, columns.length) ? null : index
+    return reader.isWorthCaching(index, columns.length, this.#context.boughtShareMax) ? null : index
   }
 
   async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {

@@ -42,7 +42,7 @@ export async function estimateBlocks(
   let blockStringBytesMax = 0
   let lookupCount = 0
   const demand = { seriesCount: countSeries(groups), tableSeriesCount, pagedShareMax, range }
-  let stored: { readonly all: readonly FileColumn[]; readonly lists: FileColumn[][] } | undefined
+  let stored: { readonly all: FileSource['file']['columns']; readonly lists: FileColumn[][] } | undefined
   /** By the position of the file among the sources. */
   const visitors: ((block: number, group: number) => void)[] = []
   for (const [age, source] of sources.entries()) {

@@ -4,14 +4,7 @@ import type { TimeRange } from '../../domain/time-range.js'
 import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import { isCold } from '../../registry/file-entry.js'
 import { columnFinder, findFields } from '../blocks/find-fields.js'
-import {
-  clipToSources,
-  estimateDirtyRows,
-  estimateRows,
-  isRanked,
-  type SourceSet,
-  storedFieldsOf,
-} from '../source-set.js'
+import { clipToSources, estimateDirtyRows, estimateRows, isRanked, type SourceSet } from '../source-set.js'
 
 export interface GroupSurvey {
   readonly seriesCount: number
@@ -82,7 +75,9 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
     storedRange: clipToSources(sources, range) ?? range,
-    hasMixedTypes: sources.some((source) => (source.kind === 'file' ? findColumns(source.file) : findFields(source.fields, fields)) === null),
+    hasMixedTypes: sources.some(
+      (source) => (source.kind === 'file' ? findColumns(source.file) : findFields(source.fields, fields)) === null,
+    ),
     hasColdFiles: files.some(({ file }) => isCold(file)),
     isRanked: isRanked(set),
   }

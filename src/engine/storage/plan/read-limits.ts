@@ -27,6 +27,8 @@ export const READ_LIMITS = {
   decodesPerBlockMax: 8,
   /** A read takes single pages if they have at most this share of the rows in their row groups. */
   pagedShareMax: 2 / 3,
+  /** Row groups whose pages are read often are decoded whole while the cache is below this share. Footers and dictionaries need the rest. */
+  boughtShareMax: 1 / 2,
   /** The first span of a search from the near end has at least this many rows, and this many for each wanted row. */
   searchedRowsMin: 512,
   searchedRowsPerWanted: 3,

@@ -1,12 +1,12 @@
 /** Groups the tables of a memtable by the files that they will share, and joins the rows of each group for the encoder. */
 
-import { endOfInside } from '../../domain/columns/time-bounds.js'
 import { packTables, type SchemaColumn, type SmallTable, weighRows } from '../../compaction/pack-tables.js'
 import { groupBy } from '../../domain/collections/group-by.js'
 import { pushAll } from '../../domain/collections/push-all.js'
+import { endOfInside } from '../../domain/columns/time-bounds.js'
 import type { Field } from '../../domain/points/shape.js'
 import { sharedTableOf, tableKey } from '../../domain/table-name.js'
-import { isInside, type TimeRange } from '../../domain/time-range.js'
+import type { TimeRange } from '../../domain/time-range.js'
 import { hidesSeries } from '../../domain/tombstone.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { type HiddenRows, MemtableTable, type TableContent } from '../../memtable/memtable-table.js'
