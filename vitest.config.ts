@@ -16,6 +16,11 @@ const CLICKHOUSE = 'clickhouse/**'
 const SOURCE = path.join(import.meta.dirname, 'src', path.sep)
 const BUILT = path.join(import.meta.dirname, 'dist', path.sep)
 
+/** Node 24 would collect the whole heap after each few engines, because of their buffers. Other versions lack the flag. */
+const FEWER_COLLECTIONS = process.versions.v8.startsWith('13.6.')
+  ? ['--external-memory-accounted-in-global-limit', '--initial-old-space-size=512']
+  : []
+
 /** Node runs `dist` itself, which is faster than vitest's transformed modules. */
 const importBuilt: Plugin = {
   name: 'import-built',
@@ -39,7 +44,7 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       isolate: false,
       maxWorkers: Math.min(availableParallelism(), 8),
       // A larger young generation saves a tenth of the CPU time.
-      execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32'],
+      execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32', ...FEWER_COLLECTIONS],
       experimental: { fsModuleCache: !isBuilt },
       server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
       // A machine that does other things as well makes a test slow, not wrong.

@@ -13,7 +13,11 @@ export async function* aggregateInKernel(
   request: AggregateRequest,
   buckets: Buckets,
 ): AsyncGenerator<GroupAggregates> {
-  const reader = new SeriesReader(context, set, request)
+  const { calls, fields } = request
+  const reader = new SeriesReader(context, set, request, {
+    times: buckets.count === 1 && calls.every((call) => call.function !== 'first' && call.function !== 'last'),
+    values: fields.map((_, field) => calls.every((call) => call.field !== field || call.function === 'count')),
+  })
   for (let group = 0; group < request.groups.length; group++) {
     const slices: RowSlice[] = []
     for (const { series } of request.groups[group].parts) {

@@ -34,14 +34,25 @@ export interface PageRequest {
   readonly pages: readonly number[]
   readonly seriesId: bigint
   readonly columns: readonly (StoredColumn | null)[]
-  /** Returns the wanted ones among the rows of the series, ascending. It must not keep the times. */
-  readonly choose: (times: BlockTimes, rows: RowRun) => readonly RowRun[]
+  /** Null: all rows are wanted, and their times do not matter. They then have the time 0. */
+  readonly choose: ChooseRows | null
+  /** For each column, whether it matters only which rows have a value. The values may then be missing. */
+  readonly areOnlyCounted?: readonly boolean[] | undefined
 }
+
+/** Returns the wanted ones among the rows of a series, ascending. It must not keep the times. */
+export type ChooseRows = (times: BlockTimes, rows: RowRun) => readonly RowRun[]
 
 export type Dictionary = UnpackedPage & { readonly byteCount: number }
 
 /** `rows` count from the first page, and all pages together have `rowCount` rows. */
 type Decode<T> = (nextPage: () => UnpackedPage, rows: RowRun, rowCount: number) => T
+
+const NO_TIMES: BlockTimes = {
+  byteCount: 0,
+  values: BigInt64Array.of(0n),
+  runs: { starts: Uint32Array.of(0), steps: BigInt64Array.of(0n) },
+}
 
 export class PageReader {
   /** Counts 8 bytes for each row of each page that was unpacked. */
@@ -64,13 +75,18 @@ export class PageReader {
     const last = pages.length === 1 ? first : await this.#findSeries(request, pages[pages.length - 1])
     if (first.from === first.to) return []
     const own = { from: first.from, to: last.to }
-    const { runs, times } = await this.#decode(request, TIME, own, (next, rows) => chooseTimes(next, rows, choose))
+    const { runs, times } =
+      choose === null
+        ? { runs: [{ from: 0, to: own.to - own.from }], times: NO_TIMES }
+        : await this.#decode(request, TIME, own, (next, rows) => chooseTimes(next, rows, choose))
     if (times === null) return []
     const skippedCount = runs[0].from
     const wanted = { from: own.from + skippedCount, to: own.from + runs[runs.length - 1].to }
     const columns: (BlockColumn | null)[] = []
-    for (const column of request.columns) {
-      columns.push(column && (await this.#decode(request, column, wanted, fieldDecoder(place, column))))
+    for (const [i, column] of request.columns.entries()) {
+      const isFull = column !== null && place.layout.column(column.column).valueCount === place.file.rowCount
+      if (isFull && request.areOnlyCounted?.[i]) columns.push(roomForRead(column, undefined, 0))
+      else columns.push(column && (await this.#decode(request, column, wanted, fieldDecoder(place, column))))
       await this.#pause()
     }
     index.readPageCount += pages.length
@@ -122,7 +138,7 @@ function keep({ bytes, rowCount, encoding }: UnpackedPage): Dictionary {
 }
 
 /** The times reach from the first chosen row to the last one. */
-function chooseTimes(nextPage: () => UnpackedPage, { from, to }: RowRun, choose: PageRequest['choose']) {
+function chooseTimes(nextPage: () => UnpackedPage, { from, to }: RowRun, choose: ChooseRows) {
   const values = scratchFor(TIME, to - from).values as BigInt64Array
   decodePages(nextPage, { values, validity: null }, from)
   const runs = choose({ byteCount: 0, values, runs: null }, { from: 0, to: to - from })

@@ -36,7 +36,7 @@ import {
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
 import { type Lookup, LookupOrder } from './lookup-order.js'
 import { orderSlices } from './order-slices.js'
-import type { PageRequest } from './page-reader.js'
+import type { ChooseRows } from './page-reader.js'
 import { copyMemtableRows, readMemtableSeries } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { findSeries } from './series-runs.js'
@@ -61,6 +61,8 @@ const SERIES_PER_PAUSE = 32
 /** A search that has passed n files opens the next cold ones together: this many times n. */
 const COLD_AHEAD_FACTOR = 15
 const COLD_AHEAD_MAX = 128
+/** The objects of a slice. */
+const SLICE_BYTES = 256
 const AHEAD_BYTES_MAX = 2 * 2 ** 20
 
 type BlockRows = Pick<RowSlice, 'times' | 'columns'>
@@ -74,6 +76,13 @@ interface OpenFile {
   readonly columns: readonly (FileColumn | null)[]
   /** The blocks that the read holds. */
   readonly blocks: Map<number, Block>
+}
+
+/** What a caller that only adds up rows does not need. */
+export interface Unneeded {
+  readonly times: boolean
+  /** For each field, whether its values are only counted. */
+  readonly values: readonly boolean[]
 }
 
 /** No source may have a requested field in two types. */
@@ -100,14 +109,17 @@ export class SeriesReader {
   #readByteCount = 0
   #readCount = 0
   readonly #seriesCount: number
+  readonly #unneeded: Unneeded | undefined
 
-  constructor(context: BlockContext, set: SourceSet, request: ScanRequest) {
+  constructor(context: BlockContext, set: SourceSet, request: ScanRequest, unneeded?: Unneeded) {
     this.#context = context
     this.#set = set
     this.#request = request
     this.#seriesCount = countSeries(request.groups)
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#isSequential = set.sources.map(spanOf).every((span, i, all) => i === 0 || all[i - 1].maxNs < span.minNs)
+    // Ordering and merging need whole rows.
+    this.#unneeded = this.#isSequential && !this.#hasRepeats ? unneeded : undefined
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
     const findColumns = columnFinder(this.#fields)
     this.#sources = set.sources.map((source) => {
@@ -172,7 +184,10 @@ export class SeriesReader {
       }
       const pages = index.pagesOf(seriesId, range)
       if (pages.length === 0) continue
-      for (const slice of await reader.readPages({ place, index, pages, seriesId, columns, choose })) {
+      const isTimeless = this.#unneeded?.times && isAllVisible(source, range)
+      const areOnlyCounted = this.#unneeded?.values.map((is, i) => is && columns[i]?.type === this.#fields[i].type)
+      const request = { place, index, pages, seriesId, columns, choose: isTimeless ? null : choose, areOnlyCounted }
+      for (const slice of await reader.readPages(request)) {
         this.#readByteCount += sliceBytes(slice)
         slices.push(slice)
       }
@@ -442,6 +457,10 @@ function placeOf({ source, layout }: OpenFile, block: number): BlockPlace {
   return { file: source.file, layout: layout!, block }
 }
 
+function isAllVisible({ file, hidden }: FileSource, { startNs, endNs }: TimeRange): boolean {
+  return hidden.length === 0 && startNs <= file.minNs && file.maxNs < endNs
+}
+
 function visibleRuns(
   source: FileSource,
   times: BlockTimes,
@@ -455,14 +474,14 @@ function visibleRuns(
 }
 
 /** Adds to `slices`, and returns them. */
-function cutSeries(block: Block, seriesId: bigint, choose: PageRequest['choose'], slices: RowSlice[]): RowSlice[] {
+function cutSeries(block: Block, seriesId: bigint, choose: ChooseRows, slices: RowSlice[]): RowSlice[] {
   const rows = findSeries(block.series, seriesId)
   if (rows !== null) for (const run of choose(block.times, rows)) slices.push(cut(block, run))
   return slices
 }
 
 function sliceBytes({ times, columns, from, to }: RowSlice): number {
-  let byteCount = times.byteCount
+  let byteCount = SLICE_BYTES + times.byteCount
   for (const column of columns)
     if (column !== null) byteCount += Array.isArray(column.values) ? 8 * (to - from) : column.values.byteLength
   return byteCount

@@ -46,6 +46,8 @@ test('pages give the answers of DuckDB, also with overwrites and deletes, and af
     return [
       `SELECT * FROM m WHERE ${range} GROUP BY host`,
       `SELECT sum(n), count(burst), max(seventh) FROM m WHERE ${range} AND host = '${random.below(6)}'`,
+      `SELECT count(*), sum(n), min(v) FROM m WHERE host = '${random.below(6)}'`,
+      `SELECT count(*) FROM m WHERE ${range} GROUP BY time(1u), host`,
       `SELECT last(burst), first(v) FROM m WHERE time <= ${start} GROUP BY host`,
       `SELECT * FROM m WHERE time <= ${start} GROUP BY host ORDER BY time DESC LIMIT ${1 + random.below(1200)}`,
     ]
