@@ -36,9 +36,9 @@ export class RunTree {
     return position.sequence <= (this.#pathTo(end).get(position.run)?.after ?? -1n)
   }
 
-  /** Whether all runs of the WAL that ends at `end` are known, back to its first backup. */
-  isComplete(end: LogPosition): boolean {
-    return this.#runs.get([...this.#pathTo(end).keys()].at(-1)!)?.follows === 'nothing'
+  /** The oldest known run of the WAL that ends at `end`. */
+  rootOf(end: LogPosition): Run | undefined {
+    return this.#runs.get([...this.#pathTo(end).keys()].at(-1)!)
   }
 
   /** Whether the two are known to have different records after a common run. */
@@ -48,12 +48,13 @@ export class RunTree {
 
   /**
    * Whether a server was still idle at the position after a copy of it had started the WAL that ends at `end`. A start that is dated
-   * before the idle run itself shows only a wrong clock.
+   * before the idle run itself shows only a wrong clock. For a run of version 0.6.0, `startNsMax` stands in for its start.
    */
-  hasOutlived(position: LogPosition, seenNs: bigint, end: LogPosition): boolean {
+  hasOutlived(position: LogPosition, seenNs: bigint, end: LogPosition, startNsMax?: bigint): boolean {
     const next = this.#pathTo(end).get(position.run)?.run
-    if (next?.startNs === undefined || next.after !== position.sequence) return false
-    return (this.#runs.get(position.run)?.startNs ?? 0n) < next.startNs && next.startNs < seenNs
+    const startNs = next?.startNs ?? startNsMax
+    if (startNs === undefined || next?.after !== position.sequence) return false
+    return (this.#runs.get(position.run)?.startNs ?? 0n) < startNs && startNs < seenNs
   }
 
   /** Null when no common run is known. */

@@ -70,12 +70,16 @@ export function splitWal(ranges: readonly WalRange[], runs: RunTree): Branch[] {
   return branches.sort((a, b) => Number((a.beginNs ?? 0n) - (b.beginNs ?? 0n)))
 }
 
-function hasOutlived({ end, toNs }: WalRange, { tips }: Branch, runs: RunTree): boolean {
-  return tips.some((tip) => runs.hasOutlived(end, toNs, tip.end))
+function hasOutlived({ kind, end, toNs }: WalRange, { tips }: Branch, runs: RunTree): boolean {
+  return tips.some((tip) => runs.hasOutlived(end, toNs, tip.end, kind === 'chain' ? tip.toNs : undefined))
 }
 
 function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): boolean {
-  if (tips.some(({ end }) => runs.isComplete(end) || runs.haveParted(range.end, end))) return false
+  for (const { end } of tips) {
+    const root = runs.rootOf(end)
+    if (root !== undefined && (root.follows === 'nothing' || root.after < range.end.sequence)) return false
+    if (runs.haveParted(range.end, end)) return false
+  }
   for (const next of ranges) {
     if (runs.leadsTo(next.end, range.end)) continue
     if (next.after < range.end.sequence || next.rank < range.rank) return false
@@ -102,7 +106,11 @@ function link(a: Branch, b: Branch, runs: RunTree): void {
   if (timeNs === branch.beginNs) branch.parents.push(elder.branch)
   const isStopped = elder.isExact && younger.isExact && elder.after === younger.after
   // Nothing is known about a copy before its first backup.
-  if (!younger.isExact && branch.tips.some(({ end }) => runs.isComplete(end)) && younger.sharedNs === 0n)
+  if (
+    !younger.isExact &&
+    branch.tips.some(({ end }) => runs.rootOf(end)?.follows === 'nothing') &&
+    younger.sharedNs === 0n
+  )
     branch.rivalry = { sinceNs: 0n, mayHaveRun: true }
   else if (isStopped && !elder.hasStayed) {
     branch.rivalry = {

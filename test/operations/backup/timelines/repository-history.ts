@@ -203,12 +203,19 @@ export class RepositoryHistory {
     const name = this.#anyServer()
     const line = this.#running.get(name)!
     const kind = this.#random.below(3)
-    if (kind === 0) return this.#judge(await this.#merged(name, at, step), ofServer(line), mustSucceed)
+    // A prune can remove the last chain. Without an archive, `--at` may end at an earlier set.
+    const hasArchive = this.#prunedStep === 0 || (await this.#lab.succeed('backup list')).archive.length > 0
+    const ofSets = hasArchive
+      ? []
+      : [...this.#sets.values()].filter((set) => set.step <= step).map(({ points }) => points)
+    const judge = (result: Points | number, states: Points[]) =>
+      this.#judge(result, [...states, ...ofSets], mustSucceed)
+    if (kind === 0) return judge(await this.#merged(name, at, step), ofServer(line))
     if (kind === 1 && this.#sets.has(line.ownSet!)) {
-      return this.#judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line, true), mustSucceed)
+      return judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line, true))
     }
     const isAmbiguous = this.#release === undefined && this.#lines.filter(isKnown).length > 1
-    return this.#judge(await this.#lab.restored(at), isAmbiguous ? [] : allowed(this.#lines), mustSucceed)
+    return judge(await this.#lab.restored(at), isAmbiguous ? [] : allowed(this.#lines))
   }
 
   async #merged(name: string, at: string, step: number): Promise<Points | number> {
