@@ -25,8 +25,6 @@ export class PageIndex {
   readonly byteCount: number
   /** Of the key columns. */
   readonly pageCount: number
-  /** How many key pages readers have taken one by one. */
-  readPageCount = 0
   readonly #rowCount: number
   /** Each has the minima of all pages, and then their maxima. */
   readonly #times: BigInt64Array

@@ -6,7 +6,7 @@
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { Page } from '../../parquet/decode-chunk.js'
-import type { TimeOf } from './visible-runs.js'
+import type { RowRun, TimeOf } from './visible-runs.js'
 
 export interface BlockTimes {
   readonly byteCount: number
@@ -20,6 +20,7 @@ export interface BlockTimes {
 }
 
 const RUN_BYTES = 20
+const ONE_RUN = Uint32Array.of(0)
 /** Shorter runs would take longer to search, and save little memory. */
 const ROWS_PER_RUN_MIN = 8
 
@@ -86,6 +87,17 @@ export function timesOf(times: BlockTimes, from: number, to: number): BigInt64Ar
   if (times.runs === null) return times.values.slice(from, to)
   placeTimes(times, from, to, KERNEL_START)
   return new BigInt64Array(kernelBytes().buffer, KERNEL_START, to - from).slice()
+}
+
+/** Returns the times of some rows, which then count from 0. */
+export function cutTimes(times: BlockTimes, { from, to }: RowRun): BlockTimes {
+  const { runs } = times
+  const run = runs === null ? 0 : runOf(runs.starts, from)
+  if (runs === null || to > (runs.starts[run + 1] ?? to)) return blockTimesOf(timesOf(times, from, to))
+  const values = new BigInt64Array(1)
+  values[0] = timeReader(times)(from)
+  const steps = to - from === 1 ? null : runs.steps.slice(run, run + 1)
+  return { byteCount: RUN_BYTES, values, runs: steps && { starts: ONE_RUN, steps } }
 }
 
 /** Writes the times of the rows `[from, to)` into the kernel's memory, and returns the next free place. */

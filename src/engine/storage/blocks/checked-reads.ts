@@ -39,10 +39,8 @@ export class CheckedReads {
 
   /** As `atOnce`, but it waits if it must, and throws for a fault. */
   read<T>(opened: OpenedFile, offset: number, byteCount: number, use: (bytes: Uint8Array) => T): T | Promise<T> {
-    return (
-      this.atOnce(opened, offset, byteCount, use) ??
-      this.withReader(opened, (read) => read(offset, byteCount)).then(use)
-    )
+    const result = this.atOnce(opened, offset, byteCount, use)
+    return result === undefined ? this.withReader(opened, (read) => read(offset, byteCount)).then(use) : result
   }
 
   withReader<T>({ file, layout: { content, sums } }: OpenedFile, work: (read: ReadRange) => Promise<T>): Promise<T> {

@@ -28,12 +28,17 @@ import type { BlockTimes } from './block-times.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
 import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
-import { type Dictionary, PageReader, type PageRequest } from './page-reader.js'
+import { type Dictionary, type PagedGroup, PageReader, type PageRequest } from './page-reader.js'
 import type { RowSlice } from './row-slice.js'
 import type { SeriesRuns } from './series-runs.js'
 
 /** A read that has waited for the disk asks for so many further parts at once. */
 export const AHEAD_READS_MAX = 32
+/** Reading one key page by itself costs as much as so many in a row. */
+const PAGES_PER_READ = 4
+/** A page of times with equal steps takes about 70 bytes. */
+const REGULAR_PAGE_BYTES_MAX = 256
+const KEYS_BYTES_MAX = 2048
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
@@ -55,7 +60,7 @@ interface SeriesIds {
   readonly ids: BigUint64Array
 }
 
-export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PageIndex | Dictionary
+export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PagedGroup | Dictionary
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
 export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {
@@ -115,9 +120,37 @@ export class FileReader {
     return this.#access.files.disk.openFiles.useCount
   }
 
-  /** The file must have one. */
-  pageIndex(place: BlockPlace): Promise<PageIndex> {
-    return this.#cached(`${place.file.id}/${place.block}`, () => this.#loader.loadIndex(place))
+  /** The file must have a page index. */
+  async openPages(place: BlockPlace): Promise<PagedGroup> {
+    const key = `${place.file.id}/${place.block}`
+    const group =
+      (this.#cache.get(key) as PagedGroup | undefined) ??
+      (await this.#cached<PagedGroup>(key, async () => {
+        const index = await this.#loader.loadIndex(place)
+        return { byteCount: index.byteCount + KEYS_BYTES_MAX, index, readPageCount: 0, keys: undefined }
+      }))
+    if (group.keys === undefined && group.readPageCount * PAGES_PER_READ >= group.index.pageCount) {
+      group.keys = null
+      group.keys = await this.#loadKeys(place, group.index)
+    }
+    return group
+  }
+
+  /** Null unless the series are long, and their times have a fixed interval. */
+  async #loadKeys(place: BlockPlace, { pageCount }: PageIndex): Promise<PagedGroup['keys']> {
+    if (place.layout.column(TIME_COLUMN).byteCounts[place.block] > REGULAR_PAGE_BYTES_MAX * pageCount) return null
+    const pieces: CachedPiece[] = []
+    for (const column of [SERIES, TIME]) pieces.push(await this.#pieceOf(place, column))
+    return pieces[0].byteCount + pieces[1].byteCount <= KEYS_BYTES_MAX ? blockOf(pieces) : null
+  }
+
+  /** Does not add it to the cache. */
+  async #pieceOf(place: BlockPlace, column: StoredColumn): Promise<CachedPiece> {
+    return (
+      this.#cache.get(keyOf(place, column)) ??
+      this.#loader.loadAtOnce(place, column) ??
+      (await this.#loader.load(place, [column]))[0]
+    )
   }
 
   readPages(request: PageRequest & { readonly columns: readonly (FileColumn | null)[] }): Promise<RowSlice[]> {
@@ -126,8 +159,8 @@ export class FileReader {
   }
 
   /** The ski-rental rule: once the single pages of a block have cost as much as all of them, it is decoded whole, if the cache has room. */
-  isWorthCaching(index: PageIndex, columnCount: number, shareMax: number): boolean {
-    if (index.readPageCount < index.pageCount) return false
+  isWorthCaching({ index, readPageCount }: PagedGroup, columnCount: number, shareMax: number): boolean {
+    if (readPageCount < index.pageCount) return false
     const byteCount = 8 * (columnCount + 1) * index.rowsOf(index.pageCount - 1).to
     return this.#cache.byteCount + byteCount <= shareMax * this.#cache.byteCountMax
   }
@@ -170,12 +203,7 @@ export class FileReader {
       const place = { file, layout, block }
       for (const column of columns) {
         await pause()
-        const key = keyOf(place, column)
-        const piece =
-          this.#cache.get(key) ??
-          this.#loader.loadAtOnce(place, column) ??
-          (await this.#loader.load(place, [column]))[0]
-        if (!this.#cache.warm(part, file, key, piece)) return false
+        if (!this.#cache.warm(part, file, keyOf(place, column), await this.#pieceOf(place, column))) return false
       }
     }
     return true
@@ -240,9 +268,7 @@ export class FileReader {
 
   /** Returns where the series of a block begin. */
   seriesOf(place: BlockPlace): Promise<SeriesRuns> {
-    return this.#cached(keyOf(place, SERIES), async () => {
-      return (this.#loader.loadAtOnce(place, SERIES) ?? (await this.#loader.load(place, [SERIES]))[0]) as SeriesRuns
-    })
+    return this.#cached(keyOf(place, SERIES), () => this.#pieceOf(place, SERIES)) as Promise<SeriesRuns>
   }
 
   #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {

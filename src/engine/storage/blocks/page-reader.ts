@@ -18,23 +18,33 @@ import {
   scratchFor,
   TIME,
 } from './block-loader.js'
-import { type BlockTimes, blockTimesOf } from './block-times.js'
+import { type BlockTimes, blockTimesOf, cutTimes } from './block-times.js'
 import { CheckedReads } from './checked-reads.js'
 import type { ColumnCache } from './column-cache.js'
 import type { BlockColumn } from './compact-column.js'
-import type { CachedPiece } from './file-reader.js'
+import type { Block, CachedPiece } from './file-reader.js'
 import type { RowSlice } from './row-slice.js'
 import { findSeries, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 import type { RowRun } from './visible-runs.js'
 
+/** What the cache keeps of a row group that is read by pages. */
+export interface PagedGroup {
+  readonly byteCount: number
+  readonly index: PageIndex
+  /** How many key pages readers have taken one by one. */
+  readPageCount: number
+  /** The series and times of all rows, if they are only a few runs. Undefined until that is known. */
+  keys: Omit<Block, 'columns'> | null | undefined
+}
+
 export interface PageRequest {
   readonly place: BlockPlace
-  readonly index: PageIndex
+  readonly group: PagedGroup
   /** Key pages, ascending. */
   readonly pages: readonly number[]
   readonly seriesId: bigint
   readonly columns: readonly (StoredColumn | null)[]
-  /** Null: all rows are wanted, and their times do not matter. They then have the time 0. */
+  /** Null: all rows are wanted, and their times do not matter. They may then be wrong. */
   readonly choose: ChooseRows | null
   /** For each column, whether it matters only which rows have a value. The values may then be missing. */
   readonly areOnlyCounted?: readonly boolean[] | undefined
@@ -44,6 +54,13 @@ export interface PageRequest {
 export type ChooseRows = (times: BlockTimes, rows: RowRun) => readonly RowRun[]
 
 export type Dictionary = UnpackedPage & { readonly byteCount: number }
+
+interface FoundRows {
+  /** At least one. They count from the start of the row group. */
+  readonly runs: readonly RowRun[]
+  /** From the first of these rows on. */
+  readonly times: BlockTimes
+}
 
 /** `rows` count from the first page, and all pages together have `rowCount` rows. */
 type Decode<T> = (nextPage: () => UnpackedPage, rows: RowRun, rowCount: number) => T
@@ -69,34 +86,48 @@ export class PageReader {
   }
 
   async read(request: PageRequest): Promise<RowSlice[]> {
-    const { place, index, pages, choose } = request
+    const { place, group, pages } = request
     this.#codecs ??= await openCodecs()
+    group.readPageCount += pages.length
+    const found = group.keys ? findInKeys(request, group.keys) : await this.#findInPages(request)
+    if (found === null) return []
+    const { runs, times } = found
+    const wanted = hullOf(runs)
+    const columns: (BlockColumn | null)[] = []
+    for (const column of request.columns) {
+      const isCounted = request.areOnlyCounted?.[columns.length]
+      if (column === null) columns.push(null)
+      else if (isCounted && place.layout.column(column.column).valueCount === place.file.rowCount)
+        columns.push(roomForRead(column, undefined, 0))
+      else {
+        columns.push(await this.#decode(request, column, wanted, fieldDecoder(place, column)))
+        await this.#pause()
+      }
+    }
+    return runs.map(({ from, to }) => ({ times, columns, from: from - wanted.from, to: to - wanted.from }))
+  }
+
+  async #findInPages(request: PageRequest): Promise<FoundRows | null> {
+    const { pages, choose } = request
     const first = await this.#findSeries(request, pages[0])
     const last = pages.length === 1 ? first : await this.#findSeries(request, pages[pages.length - 1])
-    if (first.from === first.to) return []
+    if (first.from === first.to) return null
     const own = { from: first.from, to: last.to }
-    const { runs, times } =
-      choose === null
-        ? { runs: [{ from: 0, to: own.to - own.from }], times: NO_TIMES }
-        : await this.#decode(request, TIME, own, (next, rows) => chooseTimes(next, rows, choose))
-    if (times === null) return []
-    const skippedCount = runs[0].from
-    const wanted = { from: own.from + skippedCount, to: own.from + runs[runs.length - 1].to }
-    const columns: (BlockColumn | null)[] = []
-    for (const [i, column] of request.columns.entries()) {
-      const isFull = column !== null && place.layout.column(column.column).valueCount === place.file.rowCount
-      if (isFull && request.areOnlyCounted?.[i]) columns.push(roomForRead(column, undefined, 0))
-      else columns.push(column && (await this.#decode(request, column, wanted, fieldDecoder(place, column))))
-      await this.#pause()
-    }
-    index.readPageCount += pages.length
-    return runs.map(({ from, to }) => ({ times, columns, from: from - skippedCount, to: to - skippedCount }))
+    if (choose === null) return { runs: [own], times: NO_TIMES }
+    return await this.#decode(request, TIME, own, (nextPage, rows) => {
+      const values = scratchFor(TIME, own.to - own.from).values as BigInt64Array
+      decodePages(nextPage, { values, validity: null }, rows.from)
+      const runs = choose({ byteCount: 0, values, runs: null }, { from: 0, to: values.length })
+      if (runs.length === 0) return null
+      const times = blockTimesOf(values.subarray(runs[0].from, runs[runs.length - 1].to))
+      return { runs: runs.map(({ from, to }) => ({ from: own.from + from, to: own.from + to })), times }
+    })
   }
 
   /** Returns the rows of the series in a key page. They may be none. */
   #findSeries(request: PageRequest, page: number): RowRun | Promise<RowRun> {
-    const all = request.index.rowsOf(page)
-    if (request.index.hasOneSeries(page)) return all
+    const all = request.group.index.rowsOf(page)
+    if (request.group.index.hasOneSeries(page)) return all
     return this.#decode(request, SERIES, all, (nextPage, _, rowCount) => {
       const values = scratchFor(SERIES, rowCount).values as BigUint64Array
       const runs = decodePages(nextPage, { values, validity: null }, 0, seriesRunsIn) ?? seriesRunsOf(values)
@@ -105,47 +136,54 @@ export class PageReader {
     })
   }
 
-  async #decode<T>(
-    { place, index }: PageRequest,
+  #decode<T>(
+    { place, group: { index } }: PageRequest,
     { column }: StoredColumn,
     rows: RowRun,
     decode: Decode<T>,
-  ): Promise<T> {
+  ): T | Promise<T> {
     const { position, offsets, codecs } = place.layout.column(column)
     const unpack = this.#codecs!.unpack[codecs[place.block]]
-    const dictionaryBytes = index.firstOffsetOf(position) - offsets[place.block]
-    let dictionary: Dictionary | undefined
-    if (dictionaryBytes > 0) {
-      const key = `${place.file.id}/${place.block}d/${column}`
-      dictionary = this.#cache.get(key) as Dictionary | undefined
-      if (dictionary === undefined) {
-        dictionary = await this.#reads.read(place, offsets[place.block], dictionaryBytes, (bytes) =>
-          keep(pageReader(bytes, unpack)()),
-        )
-        this.#cache.put(key, dictionary)
-      }
-    }
     const { offset, byteCount, firstRow, rowCount } = index.locate(position, rows.from, rows.to)
     this.decodedByteCount += 8 * rowCount
-    return await this.#reads.read(place, offset, byteCount, (bytes) =>
-      decode(pageReader(bytes, unpack, dictionary), { from: rows.from - firstRow, to: rows.to - firstRow }, rowCount),
-    )
+    const readPages = (dictionary?: Dictionary) =>
+      this.#reads.read(place, offset, byteCount, (bytes) =>
+        decode(pageReader(bytes, unpack, dictionary), { from: rows.from - firstRow, to: rows.to - firstRow }, rowCount),
+      )
+    const dictionaryBytes = index.firstOffsetOf(position) - offsets[place.block]
+    if (dictionaryBytes === 0) return readPages()
+    const key = `${place.file.id}/${place.block}d/${column}`
+    const dictionary =
+      (this.#cache.get(key) as Dictionary | undefined) ??
+      this.#reads.read(place, offsets[place.block], dictionaryBytes, (bytes) => {
+        const kept = keep(pageReader(bytes, unpack)())
+        this.#cache.put(key, kept)
+        return kept
+      })
+    return dictionary instanceof Promise ? dictionary.then(readPages) : readPages(dictionary)
   }
+}
+
+function findInKeys(
+  { group: { index }, pages, seriesId, choose }: PageRequest,
+  keys: Omit<Block, 'columns'>,
+): FoundRows | null {
+  const all = findSeries(keys.series, seriesId)
+  if (all === null) return null
+  const own = {
+    from: Math.max(all.from, index.rowsOf(pages[0]).from),
+    to: Math.min(all.to, index.rowsOf(pages[pages.length - 1]).to),
+  }
+  const runs = choose?.(keys.times, own) ?? [own]
+  return runs.length === 0 ? null : { runs, times: cutTimes(keys.times, hullOf(runs)) }
+}
+
+function hullOf(runs: readonly RowRun[]): RowRun {
+  return { from: runs[0].from, to: runs[runs.length - 1].to }
 }
 
 function keep({ bytes, rowCount, encoding }: UnpackedPage): Dictionary {
   return { isDictionary: true, bytes: new Uint8Array(bytes), rowCount, encoding, next: 0, byteCount: bytes.length }
-}
-
-/** The times reach from the first chosen row to the last one. */
-function chooseTimes(nextPage: () => UnpackedPage, { from, to }: RowRun, choose: ChooseRows) {
-  const values = scratchFor(TIME, to - from).values as BigInt64Array
-  decodePages(nextPage, { values, validity: null }, from)
-  const runs = choose({ byteCount: 0, values, runs: null }, { from: 0, to: to - from })
-  return {
-    runs,
-    times: runs.length === 0 ? null : blockTimesOf(values.subarray(runs[0].from, runs[runs.length - 1].to)),
-  }
 }
 
 function fieldDecoder(place: BlockPlace, column: StoredColumn): Decode<BlockColumn> {

@@ -8,7 +8,6 @@ import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
-import type { PageIndex } from '../../parquet/page-index.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import { type FileColumn, isCold } from '../../registry/file-entry.js'
 import {
@@ -170,23 +169,23 @@ export class SeriesReader {
   }
 
   async #searchFile(file: OpenFile, ordinal: number, range: TimeRange): Promise<RowSlice[]> {
-    const { reader, seriesTable } = this.#context
+    const { reader, seriesTable, boughtShareMax } = this.#context
     const { source, columns } = file
     const seriesId = seriesTable.idOf(ordinal)
     const choose = (times: BlockTimes, rows: RowRun) => visibleRuns(source, times, rows, seriesId, range)
     const slices: RowSlice[] = []
     for (const number of blocksOf(file.layout ?? (await this.#readLayout(file)), seriesId, range)) {
       const place = placeOf(file, number)
-      const index = this.#takesPages(file, place, range) ? await this.#openPages(file, place) : null
-      if (index === null) {
+      const group = this.#takesPages(file, place, range) ? await reader.openPages(place) : null
+      if (group === null || reader.isWorthCaching(group, columns.length, boughtShareMax)) {
         cutSeries(file.blocks.get(number) ?? (await this.#readBlock(file, place)), seriesId, choose, slices)
         continue
       }
-      const pages = index.pagesOf(seriesId, range)
+      const pages = group.index.pagesOf(seriesId, range)
       if (pages.length === 0) continue
       const isTimeless = this.#unneeded?.times && isAllVisible(source, range)
       const areOnlyCounted = this.#unneeded?.values.map((is, i) => is && columns[i]?.type === this.#fields[i].type)
-      const request = { place, index, pages, seriesId, columns, choose: isTimeless ? null : choose, areOnlyCounted }
+      const request = { place, group, pages, seriesId, columns, choose: isTimeless ? null : choose, areOnlyCounted }
       for (const slice of await reader.readPages(request)) {
         this.#readByteCount += sliceBytes(slice)
         slices.push(slice)
@@ -222,13 +221,6 @@ export class SeriesReader {
       return false
     const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range, columns }
     return choosePages(source, place.layout, demand) !== null
-  }
-
-  /** Null when the whole block has become the better choice. */
-  async #openPages({ columns }: OpenFile, place: BlockPlace): Promise<PageIndex | null> {
-    const { reader } = this.#context
-    const index = await reader.pageIndex(place)
-    return reader.isWorthCaching(index, columns.length, this.#context.boughtShareMax) ? null : index
   }
 
   async #loadPlaces(ordinal: number, places: SeriesPlaces): Promise<RowSlice[]> {
@@ -321,8 +313,8 @@ export class SeriesReader {
     }
     for (let next = 0, count = 1; next < sorted.length; await pause()) {
       const [{ waitCount }, bytesBefore] = [reader, this.#readByteCount]
-      const results = await Promise.allSettled(sorted.slice(next, (next += count)).map(readEnd))
-      for (const result of results) if (result.status === 'rejected') throw result.reason
+      await (count === 1 ? readEnd(sorted[next]) : finishAll(sorted.slice(next, next + count).map(readEnd)))
+      next += count
       // Series that need only pages wait for the disk together.
       count =
         reader.waitCount > waitCount && this.#readByteCount === bytesBefore ? Math.min(AHEAD_READS_MAX, 2 * count) : 1
@@ -388,7 +380,7 @@ export class SeriesReader {
   /** Returns the first `rowCountMax` rows in the order of the answer. */
   async #readFileEnd(file: OpenFile, ordinal: number, rowCountMax: number): Promise<SeriesRead | null> {
     const { isDescending, range } = this.#request
-    const { reader, seriesTable } = this.#context
+    const { reader, seriesTable, boughtShareMax } = this.#context
     const seriesId = seriesTable.idOf(ordinal)
     const numbers = blocksOf(file.layout ?? (await this.#readLayout(file)), seriesId, range)
     const { source, columns } = file
@@ -404,18 +396,18 @@ export class SeriesReader {
     for (const number of isDescending ? numbers.reverse() : numbers) {
       if ((isCut ||= room === 0)) break
       const place = placeOf(file, number)
-      const index = this.#takesPages(file, place, null) ? await this.#openPages(file, place) : null
-      if (index === null) {
+      const group = this.#takesPages(file, place, null) ? await reader.openPages(place) : null
+      if (group === null || reader.isWorthCaching(group, columns.length, boughtShareMax)) {
         const held = file.blocks.get(number)
         // A series that has ended is searched in many files. Only the file that has it needs to be decoded.
         if (held === undefined && findSeries(await reader.seriesOf(place), seriesId) === null) continue
         parts.push(cutSeries(held ?? (await this.#readBlock(file, place)), seriesId, choose, []))
         continue
       }
-      const pages = index.pagesOf(seriesId, range)
+      const pages = group.index.pagesOf(seriesId, range)
       for (const page of isDescending ? pages.reverse() : pages) {
         if ((isCut ||= room === 0)) break
-        parts.push(await reader.readPages({ place, index, pages: [page], seriesId, columns, choose }))
+        parts.push(await reader.readPages({ place, group, pages: [page], seriesId, columns, choose }))
       }
     }
     const slices = parts.length === 1 ? parts[0] : (isDescending ? parts.reverse() : parts).flat()
@@ -447,6 +439,12 @@ export class SeriesReader {
     file.blocks.set(number, block)
     return block
   }
+}
+
+/** Fails only when all have ended, because the files are pinned no longer than the read lasts. */
+async function finishAll(reads: readonly Promise<void>[]): Promise<void> {
+  await Promise.allSettled(reads)
+  await Promise.all(reads)
 }
 
 function isUnopenedCold(source: OpenFile | MemtableSource): source is OpenFile & { layout: null } {

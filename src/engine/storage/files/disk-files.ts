@@ -64,6 +64,8 @@ export class DiskFiles implements FileBytes {
   readonly #options: DiskFilesOptions
   /** With a separator at its end. Joining paths again for each file of each query takes too long. */
   readonly #folder: string
+  /** A new string would be hashed again for each page that is read. */
+  #last = { file: null as string | null, path: '' }
   readonly #reads: QuickReads
   readonly #checks = new Map<number, FileCheck>()
 
@@ -74,7 +76,8 @@ export class DiskFiles implements FileBytes {
   }
 
   pathOf(file: Pick<FileEntry, 'path'>): string {
-    return this.#folder + file.path
+    if (this.#last.file !== file.path) this.#last = { file: file.path, path: this.#folder + file.path }
+    return this.#last.path
   }
 
   async readLayout(file: FileEntry): Promise<FileLayout> {

@@ -9,14 +9,14 @@ import { repetitions } from '../../../support/repetitions.js'
 import { BY_PAGES, BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 /** Has fields of each encoding, and sparse ones. Host `h` has `rowCounts[h]` rows, ten nanoseconds apart. */
-async function openFilled(rowCounts: readonly number[]): Promise<TestEngine> {
+async function openFilled(rowCounts: readonly number[], jitter = 9): Promise<TestEngine> {
   const db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default' })
   const random = new SeededRandom(1)
   for (const [host, length] of rowCounts.entries()) {
     const line = (_: unknown, i: number) => {
       const rare = `${i % 7 === 0 ? `,seventh=${i}i` : ''}${i % 5000 > 4000 ? `,burst="b${i}"` : ''}`
       const fields = `v=${random.float()},zero=0,digit=${random.below(10)},n=${i * i}i,ok=${i % 3 === 0},state="s${i % 4}"`
-      return `m,host=${host} ${fields}${rare} ${10 * i + (host % 2) * random.below(9)}`
+      return `m,host=${host} ${fields}${rare} ${10 * i + (host % 2) * random.below(jitter)}`
     }
     await db.write(Array.from({ length }, line).join('\n'))
   }
@@ -33,34 +33,37 @@ function fileOf({ dataDir }: TestEngine): string {
   )
 }
 
-test('pages give the answers of DuckDB, also with overwrites and deletes, and after a merge', async () => {
-  let db = await openFilled([15_000, 3, 1024, 6000, 700, 2049])
-  onTestFinished(() => db.remove())
-  await db.write(Array.from({ length: 3000 }, (_, i) => `m,host=0 v=${i} ${20 * i}`).join('\n'))
-  await db.ask('DELETE WHERE time >= 9000 AND time < 21000')
-  await db.engine.flush()
-  const random = new SeededRandom(2)
-  const questions = Array.from({ length: repetitions({ short: 12, long: 200 }) }, () => {
-    const start = random.below(2) === 0 ? 10_240 * random.below(14) : random.below(60_000)
-    const range = `time >= ${start} AND time <= ${start + random.below(3) * random.below(9000)}`
-    return [
-      `SELECT * FROM m WHERE ${range} GROUP BY host`,
-      `SELECT sum(n), count(burst), max(seventh) FROM m WHERE ${range} AND host = '${random.below(6)}'`,
-      `SELECT count(*), sum(n), min(v) FROM m WHERE host = '${random.below(6)}'`,
-      `SELECT count(*) FROM m WHERE ${range} GROUP BY time(1u), host`,
-      `SELECT last(burst), first(v) FROM m WHERE time <= ${start} GROUP BY host`,
-      `SELECT * FROM m WHERE time <= ${start} GROUP BY host ORDER BY time DESC LIMIT ${1 + random.below(1200)}`,
-    ]
-  }).flat()
-  db = await db.reopen({ readLimits: BY_SQL })
-  const expected: string[] = []
-  for (const text of questions) expected.push(String(await db.ask(text)))
-  for (const _state of ['flushed', 'merged']) {
-    db = await db.reopen({ readLimits: BY_PAGES })
-    for (const [i, text] of questions.entries()) expect(String(await db.ask(text)), text).toBe(expected[i])
-    await db.engine.files.compact()
-  }
-})
+test.each([9, 1])(
+  'with a jitter below %i, pages give the answers of DuckDB, also with overwrites and deletes, and after a merge',
+  async (jitter) => {
+    let db = await openFilled([15_000, 3, 1024, 6000, 700, 2049], jitter)
+    onTestFinished(() => db.remove())
+    await db.write(Array.from({ length: 3000 }, (_, i) => `m,host=0 v=${i} ${20 * i}`).join('\n'))
+    await db.ask('DELETE WHERE time >= 9000 AND time < 21000')
+    await db.engine.flush()
+    const random = new SeededRandom(2)
+    const questions = Array.from({ length: repetitions({ short: 12, long: 200 }) }, () => {
+      const start = random.below(2) === 0 ? 10_240 * random.below(14) : random.below(60_000)
+      const range = `time >= ${start} AND time <= ${start + random.below(3) * random.below(9000)}`
+      return [
+        `SELECT * FROM m WHERE ${range} GROUP BY host`,
+        `SELECT sum(n), count(burst), max(seventh) FROM m WHERE ${range} AND host = '${random.below(6)}'`,
+        `SELECT count(*), sum(n), min(v) FROM m WHERE host = '${random.below(6)}'`,
+        `SELECT count(*) FROM m WHERE ${range} GROUP BY time(1u), host`,
+        `SELECT last(burst), first(v) FROM m WHERE time <= ${start} GROUP BY host`,
+        `SELECT * FROM m WHERE time <= ${start} GROUP BY host ORDER BY time DESC LIMIT ${1 + random.below(1200)}`,
+      ]
+    }).flat()
+    db = await db.reopen({ readLimits: BY_SQL })
+    const expected: string[] = []
+    for (const text of questions) expected.push(String(await db.ask(text)))
+    for (const _state of ['flushed', 'merged']) {
+      db = await db.reopen({ readLimits: BY_PAGES })
+      for (const [i, text] of questions.entries()) expect(String(await db.ask(text)), text).toBe(expected[i])
+      await db.engine.files.compact()
+    }
+  },
+)
 
 test('a short range of all series decodes as much when each has ten times the rows', async () => {
   const decoded: number[] = []
