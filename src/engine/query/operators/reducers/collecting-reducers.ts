@@ -1,5 +1,6 @@
 /** Percentile and sample. They keep all values of the bucket, and the rows of these values. */
 
+import { firstNotBelow } from '../../../domain/collections/first-not-below.js'
 import { isValid } from '../../../domain/columns/column.js'
 import { selectInSteps } from '../../../domain/work/select-in-steps.js'
 import { countUp, sortInSteps } from '../../../domain/work/sort-in-steps.js'
@@ -8,32 +9,33 @@ import type { Rows } from '../rows.js'
 import type { SeriesBuilder, Value } from '../series-builder.js'
 import { appendRow, type BucketReducer, type ReduceSpec } from './bucket-reducer.js'
 
-/** For a value, its piece and row, its position in an order, and its share of the rows that are kept because of it. */
+/** For a value, its position in an order, and its share of the rows that are kept because of it. */
 const POINT_BYTES = 64
+const RUN_BYTES = 40
 
 /** Collects the values of the open bucket and their rows, for functions that need all of them. */
 export abstract class CollectingReducer implements BucketReducer {
   protected readonly spec: ReduceSpec
   protected values: Value[] = []
-  /** The piece of each value, and the row in that piece. */
-  #pieces: Rows[] = []
-  #rowNumbers: number[] = []
+  /** Runs of neighbouring rows. `position` is that of the first row's value. */
+  #runs: { readonly rows: Rows; readonly row: number; readonly position: number }[] = []
 
   constructor(spec: ReduceSpec) {
     this.spec = spec
   }
 
   get byteCount(): number {
-    return this.values.length * POINT_BYTES
+    return this.values.length * POINT_BYTES + this.#runs.length * RUN_BYTES
   }
 
   add(rows: Rows, from: number, to: number): void {
     const column = rows.columns[this.spec.column]
-    for (let row = from; row < to; row++) {
+    const { values } = this
+    for (let row = from, next = -1; row < to; row++) {
       if (!isValid(column.validity, row)) continue
-      this.values.push(column.values[row])
-      this.#pieces.push(rows)
-      this.#rowNumbers.push(row)
+      if (row !== next) this.#runs.push({ rows, row, position: values.length })
+      values[values.length] = column.values[row]
+      next = row + 1
     }
   }
 
@@ -45,8 +47,7 @@ export abstract class CollectingReducer implements BucketReducer {
     if (this.values.length === 0) return
     this.emit(series, bucketStartNs)
     this.values = []
-    this.#pieces = []
-    this.#rowNumbers = []
+    this.#runs = []
   }
 
   /** The slow work that `emit` depends on. */
@@ -67,11 +68,14 @@ export abstract class CollectingReducer implements BucketReducer {
   }
 
   protected originOf(position: number): { readonly rows: Rows; readonly row: number } {
-    return { rows: this.#pieces[position], row: this.#rowNumbers[position] }
+    const runs = this.#runs
+    const run = runs[firstNotBelow((i) => runs[i].position, 0, runs.length, position + 1) - 1]
+    return { rows: run.rows, row: run.row + position - run.position }
   }
 
   protected timeOf(position: number): bigint {
-    return this.#pieces[position].times[this.#rowNumbers[position]]
+    const { rows, row } = this.originOf(position)
+    return rows.times[row]
   }
 }
 
