@@ -49,7 +49,9 @@ export function limitYoungGeneration(memoryBytes: number): void {
     // A leaky bucket.
     for (const entry of list.getEntries()) {
       if (kindOf(entry) !== constants.NODE_PERFORMANCE_GC_MINOR) continue
-      excessMs = Math.max(0, Math.min(2 * EXCESS_MS_MAX, excessMs) - SCAVENGE_SHARE_MAX * (entry.startTime - lastMs)) + entry.duration
+      excessMs =
+        Math.max(0, Math.min(2 * EXCESS_MS_MAX, excessMs) - SCAVENGE_SHARE_MAX * (entry.startTime - lastMs)) +
+        entry.duration
       lastMs = entry.startTime
     }
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!

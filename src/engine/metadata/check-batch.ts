@@ -184,7 +184,8 @@ class Group {
       own.set(name, type)
       added.push(name)
     }
-    if (stored !== undefined && own === undefined && claimed === undefined && this.#verdictCount++ < VERDICTS_MAX) coveringSchemas.set(shape, stored)
+    if (stored !== undefined && own === undefined && claimed === undefined && this.#verdictCount++ < VERDICTS_MAX)
+      coveringSchemas.set(shape, stored)
     return null
   }
 

@@ -64,7 +64,10 @@ export class TableState {
     const overlaps = ({ minNs, maxNs }: TimeSpan): boolean => maxNs >= startNs && minNs < endNs
     const own = this.files.filter(overlaps)
     const shared = this.sharedFiles.filter(
-      (file) => overlaps(file) && !this.hasLeft(file) && ((file.minNs >= startNs && file.maxNs < endNs) || overlaps(this.rowsIn(file))),
+      (file) =>
+        overlaps(file) &&
+        !this.hasLeft(file) &&
+        ((file.minNs >= startNs && file.maxNs < endNs) || overlaps(this.rowsIn(file))),
     )
     return shared.length === 0 ? own : own.concat(shared).sort(bySequence)
   }

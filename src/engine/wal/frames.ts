@@ -33,7 +33,12 @@ export interface Frame {
 }
 
 /** The result is a part of `room`, if that is large enough. */
-export function encodeFrames(records: readonly SealedRecord[], syncedSequence: bigint, salt: number, room?: Buffer): Buffer {
+export function encodeFrames(
+  records: readonly SealedRecord[],
+  syncedSequence: bigint,
+  salt: number,
+  room?: Buffer,
+): Buffer {
   const sizeMax = records.reduce((sum, { bytes }) => sum + HEADER_BYTES + compressedBytesMax(bytes.length), 0)
   const frames = room !== undefined && sizeMax <= room.length ? room : Buffer.allocUnsafe(sizeMax)
   let at = 0

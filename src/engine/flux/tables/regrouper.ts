@@ -6,7 +6,6 @@
  * It fails if a row then needs a table that has ended, or a new column.
  */
 
-import { columnOf } from './cells.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { type Pieces, pieceRows } from '../../domain/work/steps.js'
@@ -14,6 +13,7 @@ import { ScriptError } from '../script-error.js'
 import type { Cell, Chunk, Schema, Table, TableColumn } from '../table.js'
 import { isYieldDue, type Memory } from '../work.js'
 import { CellIndex, tupleId } from './cell-index.js'
+import { columnOf } from './cells.js'
 import { cellAt, chunkBytes, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
 import {
   compareTuples,
@@ -199,7 +199,8 @@ function cellsOf(parts: readonly Part[], name: string): Cell[] {
     const { chunk, schema, rows } = part
     if (schema !== indexed) index = indexOf(chunk.table, name)
     indexed = schema
-    for (let i = 0; i < rowCountOf(part); i++) cells.push(index < 0 ? null : cellAt(chunk, index, rows === null ? i : rows[i]))
+    for (let i = 0; i < rowCountOf(part); i++)
+      cells.push(index < 0 ? null : cellAt(chunk, index, rows === null ? i : rows[i]))
   }
   return cells
 }

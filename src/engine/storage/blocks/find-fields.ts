@@ -1,5 +1,5 @@
-import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import type { ScanField } from '../../query/scan.js'
+import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 
 /** Returns for each field what a source stores under its name, or null. Returns null when it stores one of them in two types. */
 export function findFields<T extends { readonly name: string }>(
@@ -21,7 +21,11 @@ export function columnFinder(fields: readonly ScanField[]): (file: FileEntry) =>
   let last: FileEntry['columns'] | undefined
   let found: (FileColumn | null)[] | null = null
   return ({ columns }) => {
-    if (columns !== last) found = findFields(columns.filter(({ kind }) => kind === 'field'), fields)
+    if (columns !== last)
+      found = findFields(
+        columns.filter(({ kind }) => kind === 'field'),
+        fields,
+      )
     last = columns
     return found
   }

@@ -60,6 +60,8 @@ const SERIES_PER_PAUSE = 32
 /** A search that has passed n files opens the next cold ones together: this many times n. */
 const COLD_AHEAD_FACTOR = 15
 const COLD_AHEAD_MAX = 128
+const NARROW_FIELDS_MAX = 2
+const WIDE_AHEAD_MAX = 8
 /** The objects of a slice. */
 const SLICE_BYTES = 256
 const AHEAD_BYTES_MAX = 2 * 2 ** 20
@@ -194,10 +196,15 @@ export class SeriesReader {
     return slices
   }
 
+  /** Whether many lookups fit into memory at once, even if each turns out to need a whole block. */
+  get #isNarrow(): boolean {
+    return this.#fields.length <= NARROW_FIELDS_MAX && this.#fields.every(({ type }) => type !== 'string')
+  }
+
   /** `last` has waited for the disk, and has decoded so many bytes. The next lookups then wait together. */
   async #readAhead(last: Lookup, range: TimeRange, byteCount: number): Promise<void> {
     const count = Math.min(
-      AHEAD_READS_MAX,
+      this.#isNarrow ? AHEAD_READS_MAX : WIDE_AHEAD_MAX,
       Math.floor(Math.min(AHEAD_BYTES_MAX, this.#context.heldBytes / 4) / byteCount),
     )
     this.#lookups ??= new LookupOrder(this.#request.groups, this.#sources.length)
@@ -316,8 +323,8 @@ export class SeriesReader {
       await (count === 1 ? readEnd(sorted[next]) : finishAll(sorted.slice(next, next + count).map(readEnd)))
       next += count
       // Series that need only pages wait for the disk together.
-      count =
-        reader.waitCount > waitCount && this.#readByteCount === bytesBefore ? Math.min(AHEAD_READS_MAX, 2 * count) : 1
+      const isWaitingForPages = this.#isNarrow && reader.waitCount > waitCount && this.#readByteCount === bytesBefore
+      count = isWaitingForPages ? Math.min(AHEAD_READS_MAX, 2 * count) : 1
     }
     return (ordinal) => ends.get(ordinal) ?? null
   }

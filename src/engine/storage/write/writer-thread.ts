@@ -3,18 +3,18 @@
  * rows of a flush go back as bytes, and a merge is written under a temporary name that the event loop has chosen.
  */
 
-import { ByteWriter } from '../../domain/collections/byte-writer.js'
-import { FieldIndex } from '../../domain/points/field-index.js'
-import { SeriesNumbers } from '../../memtable/series-numbers.js'
-import { ThriftWriter } from '../../parquet/encode/thrift-writer.js'
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { constants, getPriority, setPriority } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
+import { ByteWriter } from '../../domain/collections/byte-writer.js'
+import { FieldIndex } from '../../domain/points/field-index.js'
 import type { Steps } from '../../domain/work/steps.js'
+import { SeriesNumbers } from '../../memtable/series-numbers.js'
 import type { Compression } from '../../parquet/compression.js'
 import type { PackOptions } from '../../parquet/encode/pack-pages.js'
+import { ThriftWriter } from '../../parquet/encode/thrift-writer.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
 import { type DigestJob, digestRows } from '../digest/digest-rows.js'
 import { type EncodedMerge, encodeMerge, type MergeJob } from './encode-merge.js'
@@ -54,7 +54,12 @@ let bufferBytesMin = Number.POSITIVE_INFINITY
 const { port1: closedPort } = new MessageChannel()
 closedPort.close()
 /** A collection frees each hidden class that has no object, and with it the optimised code that uses it. These objects keep the hot ones. */
-const specimens: unknown[] = [null, new SeriesNumbers(), new ThriftWriter(new ByteWriter(0)), new FieldIndex({ fields: [], numbers: new Int32Array(0) }, new Int32Array(0), new Int32Array(0))]
+const specimens: unknown[] = [
+  null,
+  new SeriesNumbers(),
+  new ThriftWriter(new ByteWriter(0)),
+  new FieldIndex({ fields: [], numbers: new Int32Array(0) }, new Int32Array(0), new Int32Array(0)),
+]
 
 lowerPriority()
 void openCodecs().then((codecs) =>
