@@ -49,7 +49,13 @@ export function buildTimelines({ sets, chains }: RepositoryContent, origin: Targ
     contentOf(target.instance, target.restores).target = target
   }
   for (const content of histories.values()) content.timelines = splitByMembership(content, runs)
-  return { sets, chains, runs, timelines: [...histories.values()].flatMap(({ timelines }) => timelines) }
+  return {
+    sets,
+    chains,
+    runs,
+    target: origin,
+    timelines: [...histories.values()].flatMap(({ timelines }) => timelines),
+  }
 }
 
 /** A single server may become a cluster, and a node a single server. If both then go on, one of them runs on a copy. */

@@ -51,13 +51,31 @@ export function chooseRoutes(tree: TimelineTree, choice: MomentChoice): Route[] 
   }
   const timeline = chooseTimeline(tree, choice.kind === 'at' ? choice.timeNs : null, choice.of)
   if (timeline === null) return []
-  if (choice.kind === 'at') return routesToTime(tree, timeline, choice.timeNs)
+  if (choice.kind === 'at')
+    return routesToTime(tree, timeline, choice.timeNs).map((route) => doubtIfUnlinked(tree, route, choice.of))
   const set = (choice.of === undefined ? withUnreadable(tree, timeline.sets) : timeline.sets).at(-1)
   if (set === undefined) return []
   if (choice.kind === 'latest' || set.instance === null) return [{ timeline, set, goal: null }]
   const chain = newestChain(timeline)
   if (chain !== null) return routesToRecord(timeline, chain, chain.last)
   return [{ timeline, set, goal: { ...goalOn(timeline, null), through: set.sequence } }]
+}
+
+/**
+ * In the backups of version 0.6.0, a copy from before the first backup looks like a gap in the WAL. So when the request names a server,
+ * by a set or as its target, a route must share a run with that server.
+ */
+function doubtIfUnlinked({ runs, target, chains }: TimelineTree, route: Route, of: string | undefined): Route {
+  const { timeline, goal } = route
+  const meant = of === undefined ? timeline.hasTarget && target : timeline.sets.find(({ id }) => id === of)
+  if (!meant || goal === null || chains.length === 0) return route
+  const end = positionIn(meant.runs, meant.sequence) ?? ('position' in meant ? meant.position : null)
+  // From the set of a parent, the log goes on in the first own one.
+  const used = timeline.sets.includes(route.set) ? route.set : timeline.sets.at(0)
+  if (end === null || !used?.position || used.node !== meant.node) return route
+  if (runs.rootOf(end)?.startNs !== undefined || runs.departure(used.position, end) !== null) return route
+  const cause = `version 0.6.0 has not recorded whether the set ${used.id} is of this server or of a copy. To take it, pass --set ${used.id}`
+  return { ...route, goal: { ...goal, doubt: goal.doubt ?? { cause } } }
 }
 
 function routesToRecord(timeline: Timeline, chain: Chain, through: bigint): Route[] {

@@ -60,6 +60,7 @@ export interface TimelineTree extends RepositoryContent {
   /** A timeline follows its parents. */
   readonly timelines: readonly Timeline[]
   readonly runs: RunTree
+  readonly target: TargetOrigin | null
 }
 
 /** The timeline on which a set or chain was made. */

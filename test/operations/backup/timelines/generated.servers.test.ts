@@ -8,6 +8,8 @@ import { RepositoryHistory } from './repository-history.js'
 import { startCluster, startInProcess, startProcess } from './sites.js'
 
 const RELEASE = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter).at(-1)
+/** Each of these has once found a fault. */
+const KEPT_SEEDS = RELEASE === undefined ? [7006] : [8102, 8160, 8477]
 
 describe.each([
   ['in this process', startInProcess, countOf('REPOSITORIES', { short: 5, long: 500 })],
@@ -16,7 +18,7 @@ describe.each([
 ] as const)('%s', (site, startServer, count) => {
   const exits: number[] = []
 
-  test.each(Array.from({ length: count }, (_, i) => SEED + i))(
+  test.each(Array.from({ length: count }, (_, i) => SEED + i).concat(startServer === startInProcess ? KEPT_SEEDS : []))(
     'each restore of history %i is right, or fails',
     async (seed) => {
       exits.push(...(await new RepositoryHistory(openLab(startServer, RELEASE), seed, RELEASE).run()))
