@@ -56,6 +56,17 @@ export function selectSources(sources: readonly Source[], range: TimeRange): Sou
   return { sources: touched, dirtySpans }
 }
 
+/** Whether each source begins after the one before has ended. */
+export function areSequential(sources: readonly Source[]): boolean {
+  return sources.every((source, i) => i === 0 || spanOf(sources[i - 1]).maxNs < spanOf(source).minNs)
+}
+
+/** If no two sources share a time, their ages do not matter. A merged file then takes its place by time again. */
+export function inTimeOrder(set: SourceSet): SourceSet {
+  const sources = set.sources.toSorted((a, b) => (spanOf(a).minNs < spanOf(b).minNs ? -1 : 1))
+  return areSequential(sources) ? { sources, dirtySpans: set.dirtySpans } : set
+}
+
 /** The spans in which rows of one source may repeat a point: of this source, or of one before it. */
 export function repeatingSpans(sources: readonly Source[], index: number): TimeSpan[] {
   const source = sources[index]

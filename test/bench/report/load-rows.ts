@@ -46,7 +46,7 @@ function writeRows({ load, rowCount, writes, victoria, firstRuns }: LoadResult):
   return [
     ...rows,
     limited('CPU time of the writes, s', ofWrites('cpuSeconds'), tenth),
-    limited('that of the main thread, s', ofWrites('mainThreadSeconds'), tenth),
+    limited('that of the first thread, s', ofWrites('mainThreadSeconds'), tenth),
     limited("the main thread's share of it", [ours.mainThreadSeconds / ours.cpuSeconds], percent),
     limited('CPU time of the clean stop, s', ofRuns('stopCpuSeconds'), tenth),
     limited('peak RSS until the stop, MiB', ofRuns('peakRssBytes'), mebibytes),

@@ -11,13 +11,14 @@ import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import { type FileColumn, isCold } from '../../registry/file-entry.js'
 import {
+  areSequential,
   type FileSource,
+  inTimeOrder,
   isRanked,
   type MemtableSource,
   repeatsOf,
   rowCountOf,
   type SourceSet,
-  spanOf,
 } from '../source-set.js'
 import type { BlockPlace } from './block-loader.js'
 import { type BlockTimes, firstRowFrom, timeReader } from './block-times.js'
@@ -90,7 +91,7 @@ export interface Unneeded {
 export class SeriesReader {
   readonly #context: BlockContext
   readonly #set: SourceSet
-  /** Oldest first. */
+  /** Oldest first, or in the order of time if none overlap. */
   readonly #sources: readonly (OpenFile | MemtableSource)[]
   /** Of the request, and after them the stamp when the sources are ranked. */
   readonly #fields: readonly ScanField[]
@@ -112,13 +113,15 @@ export class SeriesReader {
   readonly #seriesCount: number
   readonly #unneeded: Unneeded | undefined
 
-  constructor(context: BlockContext, set: SourceSet, request: ScanRequest, unneeded?: Unneeded) {
+  constructor(context: BlockContext, byAge: SourceSet, request: ScanRequest, unneeded?: Unneeded) {
+    // Places name their source by its position.
+    const set = context.places === null ? inTimeOrder(byAge) : byAge
     this.#context = context
     this.#set = set
     this.#request = request
     this.#seriesCount = countSeries(request.groups)
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
-    this.#isSequential = set.sources.map(spanOf).every((span, i, all) => i === 0 || all[i - 1].maxNs < span.minNs)
+    this.#isSequential = areSequential(set.sources)
     // Ordering and merging need whole rows.
     this.#unneeded = this.#isSequential && !this.#hasRepeats ? unneeded : undefined
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields

@@ -79,6 +79,21 @@ test('a short range of all series decodes as much when each has ten times the ro
   expect(decoded[1]).toBeLessThanOrEqual(1.5 * decoded[0])
 })
 
+test('a count decodes neither times nor values, also when a later file has earlier times', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false, readLimits: BY_PAGES })
+  onTestFinished(() => db.remove())
+  for (const start of [5000, 0]) {
+    await db.write(Array.from({ length: 3000 }, (_, i) => `m v=${start + i} ${start + i}`).join('\n'))
+    await db.engine.flush()
+  }
+  expect(await db.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=6000'])
+  expect(db.engine.observe.stats().decodedBytes).toBe(0)
+  expect(await db.ask('SELECT v FROM m WHERE time >= 2999 AND time <= 5000')).toEqual([
+    'm | time=2999 v=2999',
+    'm | time=5000 v=5000',
+  ])
+})
+
 test('pages stay out of the cache, until their row group has been read often', async () => {
   const db = await openFilled([12_000])
   onTestFinished(() => db.remove())
