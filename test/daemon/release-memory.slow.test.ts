@@ -27,11 +27,13 @@ test.each([
 })
 
 needs('glibc').test('the pages between live buffers go back to the system', async () => {
-  await releaseMemory()
+  // Other files of this worker may have left a heap that a server would not collect at once.
+  const release = () => releaseMemory(Number.POSITIVE_INFINITY)
+  await release()
   let buffers = Array.from({ length: 4000 }, () => new Uint8Array(50_000).fill(1))
   const fullBytes = process.memoryUsage.rss()
   buffers = buffers.filter((_, i) => i % 100 === 99)
-  const released = () => releaseMemory().then(() => fullBytes - process.memoryUsage.rss())
+  const released = () => release().then(() => fullBytes - process.memoryUsage.rss())
   await expect.poll(released, { timeout: 20_000 }).toBeGreaterThan(100 * MIB)
   expect(buffers).toHaveLength(40)
 })
