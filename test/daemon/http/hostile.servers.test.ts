@@ -11,6 +11,7 @@ import { FaultBoard } from '../../../src/daemon/faults/fault-board.js'
 import type { HttpSettings } from '../../../src/daemon/http/http-settings.js'
 import { BodyBuffers, readBody } from '../../../src/daemon/http/read-body.js'
 import { BodyBudget } from '../../../src/daemon/limits/body-budget.js'
+import { collectGarbage } from '../../../src/daemon/tune-v8.js'
 import { HyperbyteError, type QueryEvent } from '../../../src/engine/index.js'
 import { columnOf, endOf, FakeEngine, frameEvent, frameOf } from './fake-engine.js'
 import { openServerFor, openTestServer, type TestServer } from './open-test-server.js'
@@ -104,9 +105,11 @@ test('a body sent byte by byte is what was sent, and needs little more memory', 
   const room = { bytesMax: 0, silenceMsMax: 0, budget: new BodyBudget(0), buffers: new BodyBuffers() }
   const reading = readBody(req, room)
   await once(req, 'resume')
+  collectGarbage()
   const before = process.memoryUsage().heapUsed
   // Each with memory of its own, as they come from a socket.
   for (const byte of bytes) req.emit('data', Buffer.from([byte]))
+  collectGarbage()
   expect(process.memoryUsage().heapUsed - before).toBeLessThan(300_500 * 60)
   req.emit('end')
   const outcome = await reading
