@@ -58,7 +58,8 @@ test('a bucket is backed up to, listed, verified, copied from, restored from and
     AWS_ACCESS_KEY_ID: '',
     AWS_SESSION_TOKEN: '',
   }
-  const backup = ['backup', '--repo', REPO, '--data-dir', at('source')]
+  // A backup lowers its own priority, so on a busy machine it lasts long enough to print its progress.
+  const backup = ['backup', '--repo', REPO, '--data-dir', at('source'), '--progress', 'none']
   expect(await run(backup, profile)).toMatchObject({ exit: ok.code, stderr: '' })
   expect(await run([...backup, '--compress', 'none', '-q'])).toMatchObject({ exit: ok.code, stdout: '', stderr: '' })
   const listed = await run(['backup', 'list', '--repo', REPO, '--columns', 'type,state', '--no-header'])
