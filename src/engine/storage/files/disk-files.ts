@@ -272,7 +272,12 @@ export class DiskFiles implements FileBytes {
   }
 
   async #read(file: FileEntry, stat: FileStat | null, pause?: () => Promise<void>): Promise<Uint8Array | null> {
+    const earlier = this.#checks.get(file.id)
     const { fault, cause, bytes = null } = await this.#findFault(file, stat, pause)
+    const latest = this.#checks.get(file.id)
+    // Another check has seen the file change meanwhile. A verdict on the old bytes must not replace its verdict.
+    if (latest !== undefined && latest !== earlier && latest.stat?.text !== stat?.text)
+      return await this.#read(file, await this.#stat(file), pause)
     if (fault !== null) throw this.#options.onFault(file, fault, cause)
     this.#options.onIntact(file)
     return bytes
