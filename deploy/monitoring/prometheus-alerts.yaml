@@ -125,7 +125,7 @@ groups:
           summary: 'The last backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old.'
           description: Run hyperbyte backup by hand, and read its error.
 
-      # In a cluster, only one node's WAL is archived. If the job may change nodes, wrap the metric in min by (job).
+      # In a cluster, only the nodes with recent sets are archived. If the job may change nodes, wrap the metric in min by (job).
       - alert: HyperbyteBackupArchiveOld
         expr: hyperbyte_backup_archive_age_seconds > 600
         for: 5m

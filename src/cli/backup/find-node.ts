@@ -42,10 +42,41 @@ export async function findNodes(clients: readonly HttpClient[], asked: string): 
   throw faults.length === clients.length ? faults[0] : noSuchNode(asked, others.join('; '))
 }
 
+/**
+ * Returns a function that points one of the clients at a node, until its next call. Each server is asked for its place at most once.
+ * When no server leads to the node, the function throws the fault of one that is down, or else returns null.
+ */
+export function nodeFinderOf(clients: readonly HttpClient[]): (node: number) => Promise<HttpClient | null> {
+  const places = new Map<HttpClient, ClusterPlace | ClientError>()
+  const leading = new Map<number | null, HttpClient>()
+  const search = async (node: number): Promise<HttpClient | null> => {
+    for (const client of clients) {
+      const place = places.get(client) ?? (await readPlace(client))
+      places.set(client, place)
+      if (!(place instanceof ClientError) && place.node === node) return client
+    }
+    for (const [client, place] of places) {
+      if (place instanceof ClientError) continue
+      const isActive = place.nodes?.some(({ id, state }) => id === node && state === 'active')
+      if (isActive && (await client.leadsToNode(node))) return client
+    }
+    for (const place of places.values()) if (place instanceof ClientError) throw place
+    return null
+  }
+  return async (node) => {
+    for (const client of clients) leading.set(client.node, client)
+    return (leading.get(node) ?? (await search(node)))?.stayWithNode(node) ?? null
+  }
+}
+
+export function isNodeId(asked: string): boolean {
+  return /^\d+$/.test(asked)
+}
+
 export function isAsked(asked: string, { node, leader }: NodePlace): boolean {
   if (asked === 'leader') return node === leader
   if (asked === 'follower') return leader !== null && node !== leader
-  if (/^\d+$/.test(asked)) return Number(asked) === node
+  if (isNodeId(asked)) return Number(asked) === node
   throw new BackupError('usage', `--from-node ${asked} names no node`, {
     hint: '--from-node leader, follower or a node ID from hyperbyte cluster status',
   })

@@ -23,7 +23,7 @@ import { Repository } from '../../operations/backup/repository/repository.js'
 import { openClients } from '../open-client.js'
 import { type TargetFlagValues, withDirectory } from '../open-target.js'
 import { talk } from '../talk/talk.js'
-import { findNodes, isAsked, noSuchNode, SINGLE_NODE } from './find-node.js'
+import { findNodes, isAsked, nodeFinderOf, noSuchNode, SINGLE_NODE } from './find-node.js'
 
 type KnownBackup = Pick<BackupNote, 'id' | 'repository'>
 
@@ -31,8 +31,8 @@ export interface BackupSource {
   openCheckpoint(repository?: string | null): Promise<Checkpoint>
   /** Throws when the database has no WAL to archive. */
   log(): LogSource
-  /** The WALs of the servers that were named after the one in use. */
-  laterLogs?(): readonly LogSource[]
+  /** One node of the cluster; null when no host leads to it. Nodes may share a client, so use only the newest result. */
+  ofNode?(node: number): Promise<BackupSource | null>
   /** For a database that has refused a checkpoint, because its rows are in ClickHouse. */
   tableBackups(): TableBackups
   /** Resolves with the last backups that the database knows, newest first. */
@@ -61,7 +61,9 @@ export async function withBackupSource<T>(
   }
   const clients = await openClients(flags)
   try {
-    return await run(await sourceOf(node === undefined ? clients : await findNodes(clients, node)))
+    const source = await sourceOf(node === undefined ? clients : await findNodes(clients, node))
+    const find = nodeFinderOf(clients)
+    return await run({ ofNode: (id) => find(id).then((client) => client && sourceOf([client])), ...source })
   } finally {
     for (const client of clients) await client.close()
   }
@@ -114,7 +116,6 @@ async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSource> {
       release: (repository, position) => remoteLog(client).release(repository, position),
       fork: () => remoteLog(client).fork(),
     }),
-    laterLogs: () => clients.slice(clients.indexOf(client) + 1).map((other) => remoteLog(other)),
     tableBackups: () => remoteTableBackups(client),
     noteBackup: async (note) => {
       const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })

@@ -22,7 +22,7 @@ export default class BackupCreate extends BaseCommand {
 
 Without a --keep flag, a backup removes nothing. The repository remembers a --keep-log other than 0 for later backups and prunes.
 
-Any node of a cluster has all data. It first catches up with the other nodes, and the command warns about unreachable ones.
+Any node of a cluster has all data. It first catches up with the other nodes, and the command warns about unreachable ones. --log archives each node that has a recent set, so back up two nodes to cover an outage of one.
 
 A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.
 
@@ -103,8 +103,8 @@ ${EXIT_TEXT}`
     if (flags.log) {
       const { archivedDocument, describeArchived, runLogCommand } = await import('../../cli/backup/run-log-command.js')
       const archived = await runLogCommand(flags, this.config.version)
-      if (archived.newSet?.missing !== undefined) process.exitCode = exitCode('partial')
-      if (!flags.quiet) this.log(describeArchived(archived))
+      if (archived.some(({ newSet }) => newSet?.missing !== undefined)) process.exitCode = exitCode('partial')
+      if (!flags.quiet) this.log(archived.map(describeArchived).join('\n'))
       return archivedDocument(archived, flags.repo)
     }
     const [{ runCreateCommand }, { createdDocument, describeCreated }] = await Promise.all([

@@ -68,13 +68,13 @@ EXIT CODES
       })
       if (chains.some(({ isDamaged }) => isDamaged))
         talk.trouble('warning: the archive is damaged; see hyperbyte backup verify')
-      for (const { at } of changes.filter(({ isReachable }) => !isReachable)) {
+      for (const { at, cause } of changes.filter(({ isReachable }) => !isReachable)) {
         talk.trouble(
-          `warning: the archive lacks changes from before ${at}, so a restore of that moment exits with code 3. In a cluster, run backup --log with the --host of a node that was up then, and list the changes again`,
+          `warning: the archive lacks changes from before ${at}, so a restore of that moment exits with code 3${cause ? `: ${cause}` : ''}`,
         )
       }
       if (changes.length > 0) this.log(print.describeChanges(changes, tree, !flags['no-header']))
-      else talk.note(`the archive has no destructive statement; ${hint}`)
+      else talk.note(`the archive has no destructive statement in the times that backup list shows; ${hint}`)
       return {
         schema: 'hyperbyte.backup.changes/1',
         repo: flags.repo,

@@ -75,7 +75,7 @@ async function choose(repository: Repository, asked: MomentChoice, readTarget?: 
   const target = !isNamed && (stored.timelines.length > 1 || stored.chains.length > 0) && (await readTarget?.())
   const tree = target ? buildTimelines(stored, target) : stored
   const choice = await withKnownName(repository, tree, asked)
-  const route = await new RouteChecker(repository).chooseComplete(chooseRoutes(tree, choice))
+  const route = await new RouteChecker(repository, tree).chooseComplete(chooseRoutes(tree, choice))
   if (route === null) throw await explainAbsence(repository, tree, choice)
   const { timeline, set, goal } = route
   const manifest = await repository.manifest(set.id)

@@ -30,8 +30,6 @@ export interface Extension {
   readonly chain: Chain
   readonly recordCount: number
   readonly addedBytes: number
-  /** The other nodes of the cluster that were archived since the chain's last extension. */
-  readonly standIns: readonly number[]
 }
 
 /** The WAL continues neither a chain nor a set of the repository, so the archive needs a new set. */
@@ -84,13 +82,7 @@ async function extend(options: ExtendOptions, confirm: () => Promise<void>): Pro
     await archive.writeHead(chain)
     await source.release(repository.id, endOf(chain))
   } while (chain.last < state.lastSequence)
-  const standIns = chains
-    .filter(
-      (other) =>
-        other.node !== found.node && isSameHistory(other.restores, found.restores) && endNsOf(other) > endNsOf(found),
-    )
-    .map(({ node }) => node)
-  return { chain, recordCount: Number(chain.last - found.last), addedBytes, standIns }
+  return { chain, recordCount: Number(chain.last - found.last), addedBytes }
 }
 
 function isContinued({ runs, floor, lastSequence }: LogState, position: LogPosition | null): boolean {

@@ -23,6 +23,8 @@ export interface ListedChange extends Occurrence {
   readonly at: string
   /** False when each archived node was behind at that moment. */
   readonly isReachable: boolean
+  /** Why it is not reachable, if that is known. */
+  readonly cause?: string | undefined
 }
 
 /** Each statement once, oldest first. Without `onDamage`, it throws `damaged`. */
@@ -31,7 +33,7 @@ export async function listChanges(
   tree: TimelineTree,
   onDamage?: (reason: string) => void,
 ): Promise<ListedChange[]> {
-  const checker = new RouteChecker(repository)
+  const checker = new RouteChecker(repository, tree)
   const statements = new Map<string, Occurrence[]>()
   for (const chain of tree.chains) {
     for (const change of await new Archive(repository).changes(chain, chain.after, onDamage)) {
@@ -59,9 +61,11 @@ async function findMomentBefore(
   tree: TimelineTree,
   checker: RouteChecker,
 ): Promise<ListedChange> {
+  let cause: string | undefined
   const leadsTo = async ({ chain, sequence }: Occurrence, choice: MomentChoice): Promise<boolean> => {
     try {
       const goal = (await checker.chooseComplete(chooseRoutes(tree, choice)))?.goal
+      if (choice.kind === 'place') cause ??= goal?.doubt?.cause
       if (goal?.chain !== chain || goal.doubt !== null) return false
       return choice.kind === 'place' || (goal.after < sequence && sequence <= (goal.through ?? sequence))
     } catch (error) {
@@ -78,7 +82,7 @@ async function findMomentBefore(
     const isReachable = await leadsTo(each, { kind: 'place', chain: each.chain.id, sequence: each.sequence - 1n })
     if (isReachable) return { at: placeBefore(each), isReachable, ...each }
   }
-  return { at: placeBefore(occurrences[0]), isReachable: false, ...occurrences[0] }
+  return { at: placeBefore(occurrences[0]), isReachable: false, cause, ...occurrences[0] }
 }
 
 function byTime(a: ArchivedChange, b: ArchivedChange): number {

@@ -1,17 +1,21 @@
 /** Checks a route for the two things that only the records show: a node that was behind, and a timeline that has lost its head. */
 
 import { Archive, isDamage } from '../archive/archive.js'
-import type { Chain } from '../archive/chain.js'
+import { type Chain, endNsOf } from '../archive/chain.js'
 import { ChainReader } from '../archive/chain-reader.js'
 import { isBehind } from '../archive/is-behind.js'
+import { ownerOf } from '../history.js'
 import type { Repository } from '../repository/repository.js'
 import type { LogGoal, Route } from './choose-routes.js'
+import type { RepositoryContent } from './timeline.js'
 
 export class RouteChecker {
   readonly #archive: Archive
+  readonly #content: RepositoryContent
   readonly #readers = new Map<Chain, ChainReader>()
 
-  constructor(repository: Repository) {
+  constructor(repository: Repository, content: RepositoryContent) {
+    this.#content = content
     this.#archive = new Archive(repository)
   }
 
@@ -45,12 +49,28 @@ export class RouteChecker {
       if (!mayBeBehind) return null
       const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
       if (!(await isBehind(reader.recordsAround(sequence + 1n), { sequence, atNs }))) return null
+      const next = atNs === null ? await reader.recordAt(sequence + 1n) : null
+      const advice = adviseOnOutage(this.#content, chain, atNs ?? next?.acceptedNs ?? next?.loggedNs ?? endNsOf(chain))
       return {
-        cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had. Run backup --log with the --host of a node that was up`,
+        cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had. ${advice}`,
       }
     } catch (error) {
       if (!isDamage(error)) throw error
       return { cause: error.message, isDamage: true }
     }
   }
+}
+
+/** Another node can help only if it has a set from before the moment, and has not been archived since the moment. */
+function adviseOnOutage({ sets, chains }: RepositoryContent, behind: Chain, atNs: bigint): string {
+  const owner = ownerOf(behind)
+  const nodes = new Set<number>()
+  for (const { instance, restores, node, position, timeNs, isSafety } of sets) {
+    const isStart = instance !== null && position !== null && !isSafety && timeNs <= atNs
+    if (isStart && node !== 0 && node !== behind.node && ownerOf({ instance, restores }) === owner) nodes.add(node)
+  }
+  for (const chain of chains) if (ownerOf(chain) === owner && endNsOf(chain) >= atNs) nodes.delete(chain.node)
+  return nodes.size > 0
+    ? `Run backup --log with the --host of node ${[...nodes].join(' or ')}, and then run backup list --changes`
+    : 'No backup of another node has them. To cover the next outage, back up two nodes every night, each with --from-node ID'
 }
