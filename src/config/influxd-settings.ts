@@ -59,11 +59,13 @@ export function toOptions(settings: InfluxdSettings): { readonly layer: Layer; r
   return { layer, warnings: ignored.length === 0 ? [] : [warning] }
 }
 
-/** As in influxd, the path may be a folder, and the file may be missing. */
+/** As in influxd, the path may be a folder, which may have no such file. A path that does not exist throws. */
 function findFile(path: string | undefined): string | undefined {
-  const facts = path ? statSync(path, { throwIfNoEntry: false }) : undefined
-  if (!facts?.isDirectory()) return facts && path
-  return ['json', 'toml', 'yaml', 'yml'].map((extension) => join(path!, `config.${extension}`)).find(existsSync)
+  if (!path) return undefined
+  const facts = statSync(path, { throwIfNoEntry: false })
+  if (facts === undefined) throw new Error(`${path} does not exist; correct the variable, or unset it`)
+  if (!facts.isDirectory()) return path
+  return ['json', 'toml', 'yaml', 'yml'].map((extension) => join(path, `config.${extension}`)).find(existsSync)
 }
 
 function parseFile(text: string): [key: string, raw: string][] {

@@ -280,6 +280,9 @@ async function serveClients(
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     notifyStarted(`listening on ${url}`, log)
     const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
+    const { users, tokens = [] } = services.engine.catalog.meta
+    if (!isAuthEnabled && users.size + tokens.length > 0)
+      log.warn('this server has users or tokens, but checks none of them until you set http.auth-enabled')
     const [store] = measureSections(services.engine, STORE_SECTIONS)
     const hasDatabases = services.engine.catalog.meta.databases.size > 0
     const render = demo?.renderBanner ?? renderBanner

@@ -8,7 +8,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
 import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
-import { carryTokens, readHashes } from '../../operations/backfill/carry-hashes.js'
+import { carryTokens, ignoresLogins, readHashes } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
 import { warnIfRefused } from '../../operations/backfill/carry-metadata.js'
 import { copyTasks, listTasks } from '../../operations/backfill/copy-tasks.js'
@@ -220,6 +220,8 @@ class Run {
       tallies.push(await copy.copy())
     }
     await (flags.users ? this.#carryTokens() : this.#tellUsers())
+    if (flags.users && (await ignoresLogins(await this.#options.opening)))
+      reporter.warn('the target checks no password or token until you set http.auth-enabled there, and restart it')
     await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options.warnOnce)
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)

@@ -35,7 +35,7 @@ export interface CreatedTokens {
 
 /** The tokens of a server, or of a data directory. */
 export interface TokenAdmin {
-  list(): Promise<{ readonly tokens: readonly TokenDocument[] }>
+  list(): Promise<{ readonly tokens: readonly TokenDocument[] } & Pick<CreatedTokens, 'is_auth_enabled'>>
   create(order: TokenOrder): Promise<CreatedTokens>
   /** Null when there is no such token. */
   revoke(name: string): Promise<{ readonly unconfirmed_nodes: readonly number[] } | null>

@@ -51,21 +51,22 @@ EXIT CODES
     for (const text of [...printPlans(product, plans), ...describeDamages(damages)]) this.log(text)
     const damaged = damages.length > 0 && { damages: damageDocuments(damages) }
     const documents = plans.map((plan) => ({ ...planDocument(plan), slices: sliceCountOf(plan) }))
+    const hasLogins = plans.some(({ users, source }) => users.length + (source.files?.tokenCount ?? 0) > 0)
     if (flags.database === undefined) {
-      this.log(`next    ${runCommand(process.argv.slice(2), undefined)}`)
+      this.log(`next    ${runCommand(process.argv.slice(2), undefined, hasLogins)}`)
       return { schema: 'hyperbyte.backfill.plans/1', plans: documents, ...damaged }
     }
     if (flags.save !== undefined) savePlan(flags.save, planDocument(plans[0]))
-    this.log(`next    ${runCommand(process.argv.slice(2), flags.save)}`)
+    this.log(`next    ${runCommand(process.argv.slice(2), flags.save, hasLogins)}`)
     return { ...documents[0], ...damaged }
   }
 }
 
 /** The command that copies what was planned, with the typed flags of the source. */
-function runCommand(args: readonly string[], planFile: string | undefined): string {
+function runCommand(args: readonly string[], planFile: string | undefined, hasLogins: boolean): string {
   const typed = args.slice(args.indexOf('plan') + 1).filter((word) => !/^--(no-estimate|estimate|json)$/.test(word))
   const what = planFile === undefined ? typed : ['--plan', planFile, ...connectionFlagsOf(typed)]
-  return resumeCommand(['backfill', 'run', ...what, '--to', 'URL'])
+  return resumeCommand(['backfill', 'run', ...what, '--to', 'URL', ...(hasLogins ? ['--users'] : [])])
 }
 
 function savePlan(path: string, document: object): void {

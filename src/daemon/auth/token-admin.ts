@@ -61,9 +61,10 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
 
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */
 function checkOrder(order: TokenOrder): string | null {
-  const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: _, ...rest } = order
+  const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: isWithoutTasks = false, ...rest } = order
   if (Object.keys(rest).length > 0)
     return 'only the keys names, scopes, expires_in_s, without_tasks, value and hashes are allowed'
+  if (typeof isWithoutTasks !== 'boolean') return 'without_tasks must be true or false'
   if (!isListOf(NAME, names)) {
     return 'each token needs a name of 1 to 64 letters, digits and the characters _ . @ -; it has no spaces, and does not begin with hb_ . @ or -'
   }

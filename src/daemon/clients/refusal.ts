@@ -1,7 +1,7 @@
 /** A request that the server has refused, whole or in part, and the cause of each error of the engine. */
 
 import type { RefusalCause } from '../../client/documents/refusal-causes.js'
-import type { ErrorCode, HyperbyteError, WriteOutcome } from '../../engine/index.js'
+import { type ErrorCode, HyperbyteError, type WriteOutcome } from '../../engine/index.js'
 
 /** `other`: any other request, or a connection that never sent one. */
 export type Use = 'write' | 'query' | 'other'
@@ -43,7 +43,10 @@ const CAUSE_OF_ERROR = {
   internal: 'internal',
 } satisfies Record<ErrorCode, RefusalCause>
 
-export function refusalOfError({ code, message }: Pick<HyperbyteError, 'code' | 'message'>): Refusal {
+export function refusalOfError({ code, message, cause }: Pick<HyperbyteError, 'code' | 'message' | 'cause'>): Refusal {
+  // The client is told that a bucket is missing when it may not read it.
+  if (code === 'database-not-found' && cause instanceof HyperbyteError && cause.code === 'forbidden')
+    return { ...refusalOfError(cause), code }
   return { cause: CAUSE_OF_ERROR[code], reason: message, code }
 }
 

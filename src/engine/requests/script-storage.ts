@@ -52,7 +52,8 @@ export class ScriptStorage implements FluxStorage {
 
   from(ref: BucketRef): Source {
     const bucket = this.#find(ref)
-    if (bucket === undefined || !this.#mayRead(bucket)) throw notFound(ref)
+    if (bucket === undefined) throw notFound(ref)
+    if (!this.#mayRead(bucket)) throw notFound(ref, `requires READ on ${bucket.database.name}`)
     return new StoredSource(bucket, this.#context)
   }
 
@@ -63,7 +64,7 @@ export class ScriptStorage implements FluxStorage {
     const { authorizer, nowNs } = this.#request
     const checkPrivilege = (): void => {
       if (authorizer?.mayWrite(target.database) ?? true) return
-      if (!this.#mayRead(bucket)) throw notFound(ref)
+      if (!this.#mayRead(bucket)) throw notFound(ref, `requires WRITE on ${target.database}`)
       throw new HyperbyteError(
         'forbidden',
         `to() needs the privilege WRITE on ${target.database}, or the scope write:${target.database}`,
@@ -124,9 +125,11 @@ export class ScriptStorage implements FluxStorage {
   }
 }
 
-function notFound(ref: BucketRef): HyperbyteError {
+/** A client must not learn that a bucket exists which it may not read. Only the operator sees the `denial`. */
+function notFound(ref: BucketRef, denial?: string): HyperbyteError {
   return new HyperbyteError(
     'database-not-found',
     `could not find bucket ${JSON.stringify('name' in ref ? ref.name : ref.id)}`,
+    denial === undefined ? {} : { cause: new HyperbyteError('forbidden', denial) },
   )
 }

@@ -4,6 +4,7 @@ import { ClientError } from '../../client/client-error.js'
 import { HASHES_PATH, type HashedToken, type Hashes } from '../../client/documents/hash-documents.js'
 import { NAME_COUNT_MAX, TOKENS_PATH, type TokenAdmin } from '../../client/documents/token-documents.js'
 import { HttpClient } from '../../client/http-client.js'
+import { listUsers } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { warnIfRefused } from './carry-metadata.js'
 
@@ -16,6 +17,15 @@ export async function readHashes(source: HttpClient, target: Target): Promise<Ha
   // A target without an admin denies everything, but takes a hash for the first one.
   const answer = target instanceof HttpClient && (await target.getJson(TOKENS_PATH).catch(asRefusal))
   return answer instanceof ClientError && answer.kind !== 'denied' ? NONE : { ...NONE, ...(hashes as Hashes) }
+}
+
+/** Whether a server has users or tokens, but checks none. False when it does not tell, like InfluxDB or an older version. */
+export async function ignoresLogins(target: Target): Promise<boolean> {
+  if (!(target instanceof HttpClient)) return false
+  const answer = await target.getJson(TOKENS_PATH).catch(asRefusal)
+  if (answer instanceof ClientError) return false
+  const { tokens, is_auth_enabled: isChecked } = answer as Awaited<ReturnType<TokenAdmin['list']>>
+  return isChecked === false && (tokens.length > 0 || (await listUsers(target)).length > 0)
 }
 
 function asRefusal(error: unknown): ClientError {

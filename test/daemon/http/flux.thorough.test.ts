@@ -1,7 +1,8 @@
 /** Flux over HTTP with authentication, as InfluxData's JavaScript client sees it. */
 
 import { flux, InfluxDB } from '@influxdata/influxdb-client'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { ClientRecords } from '../../../src/daemon/clients/client-records.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { openServerFor, type TestServer } from './open-test-server.js'
 
@@ -80,6 +81,19 @@ test.each([
   ['reader', `${ALL} |> to(bucket: "other")`, 404, 'not found', 'other'],
 ])('%s gets an error for %s', async (name, script, statusCode, code, text) => {
   await expect(rowsOf(name, script)).rejects.toMatchObject({ statusCode, code, message: expect.stringContaining(text) })
+})
+
+test('the operator sees that a hidden bucket needs a privilege', async () => {
+  const refusals: unknown[] = []
+  const record = (_: string, fields?: object) => void refusals.push(fields)
+  const clients = new ClientRecords({ info: record, warn: record, error: record })
+  const { server, send } = await openServerFor(db.engine, { isAuthEnabled: true }, null, { clients })
+  onTestFinished(() => server.close())
+  for (const name of ['other', 'none']) {
+    const body = JSON.stringify({ query: `from(bucket: "${name}") |> range(start: 0)` })
+    await send('POST', '/api/v2/query', { body, headers: { authorization: `Token ${tokens.copier}` } })
+  }
+  await expect.poll(() => refusals).toMatchObject([{ cause: 'privilege' }, { cause: 'database' }])
 })
 
 test.each(['from(bucket: "db")', '{}', '{"query":"1","now":"today"}', '{"query":"1","dialect":{"annotations":["x"]}}'])(

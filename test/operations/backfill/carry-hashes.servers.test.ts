@@ -44,7 +44,7 @@ test.each(['server', 'directory'])('passwords and tokens work after a backfill i
   const args = ['backfill', 'run', '--source', asRoot(source), '-d', 'db', '--to-database', 'new', '--users', '-vv']
   for (const _ of ['first', 'again']) {
     const { exit, stderr } = await runHere([...args, ...to, '--state', state])
-    expect([exit, stderr]).toEqual([0, expect.not.stringMatching(/scrypt|new password|not carried|lacks/)])
+    expect([exit, stderr]).toEqual([0, expect.not.stringMatching(/scrypt|new password|not carried|lacks|checks no/)])
   }
   const files = readdirSync(state, { recursive: true }).map((name) => path.join(state, String(name)))
   for (const file of files) if (statSync(file).isFile()) expect(readFileSync(file, 'utf8')).not.toContain('scrypt')
@@ -59,7 +59,7 @@ test.each(['server', 'directory'])('passwords and tokens work after a backfill i
     { name: 'a', expires: null },
     { name: 'b' },
   ])
-  expect(target.log()).not.toContain('scrypt')
+  expect(target.log()).not.toMatch(/scrypt|checks none/)
 })
 
 test('an order needs a different SHA-256 for each name', async () => {
@@ -68,4 +68,9 @@ test('an order needs a different SHA-256 for each name', async () => {
     const order = JSON.stringify({ names: ['x', 'y'], scopes: ['monitor'], hashes })
     expect((await send(source, 'root:top', '/api/v1/tokens', order)).status).toBe(400)
   }
+})
+
+test.each(['false', 1, null])('without_tasks refuses %j', async (value) => {
+  const order = JSON.stringify({ names: ['x'], scopes: ['monitor'], without_tasks: value })
+  expect((await send(source, 'root:top', '/api/v1/tokens', order)).status).toBe(400)
 })

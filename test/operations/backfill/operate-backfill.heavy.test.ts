@@ -197,7 +197,10 @@ needs('influxd').describe('a backfill in the hands of an operator', () => {
       ],
     })
     const second = await runHere(args, { cwd: folder })
-    expect(second).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('warning') })
+    expect([second.exit, second.stderr.match(/warning.*/g)]).toEqual([
+      0,
+      [expect.stringContaining('checks no password')],
+    ])
     expect(readFileSync(file, 'utf8')).toBe(passwords)
   })
 

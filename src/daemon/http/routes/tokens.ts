@@ -26,8 +26,9 @@ export async function serveTokens(context: ServerContext, exchange: Exchange): P
   const admin = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
   const answer = (document: object) =>
     exchange.body(200, 'application/json', `${JSON.stringify(document)}\n`, 'Cache-Control', 'no-store')
-  if (order) return answer({ ...(await admin.create(order)), is_auth_enabled: context.authenticator.isEnabled })
-  if (exchange.req.method === 'GET') return answer(await admin.list())
+  const checking = { is_auth_enabled: context.authenticator.isEnabled }
+  if (order) return answer({ ...(await admin.create(order)), ...checking })
+  if (exchange.req.method === 'GET') return answer({ ...(await admin.list()), ...checking })
   const revoked = await admin.revoke(exchange.param('name'))
   if (revoked === null) return exchange.error(404, 'token not found')
   answer(cluster?.view ? { unconfirmed_nodes: await waitForNodes(cluster.view) } : revoked)

@@ -41,13 +41,24 @@ test('a switch survives an early kill, names expired points, and keeps authentic
   const server = await serveBin(flags)
   await stopServed(server)
   expect(server.log()).toContain(command)
-  expect(await succeed(cwd, 'serve --data-dir a --check-influxdb')).toContain(command)
+  expect((await succeed(cwd, 'serve --data-dir a --check-influxdb')).split('\n')[0]).toContain(command)
   expect(await succeed(cwd, 'config show --data-dir a')).toMatch(/^auth-enabled = true/m)
   expect(await succeed(cwd, 'config show --data-dir a --config open.toml')).toMatch(/^auth-enabled = false/m)
   const copy = (name: string) =>
     succeed(cwd, command.replace('--to URL', `--data-dir ${name} --state s${name} --users`))
   expect(await copy('a')).not.toContain('tasks are inactive')
   expect(await copy('b')).toContain('tasks are inactive')
+})
+
+test('a plan suggests --users, and a start and a backfill warn when no token is checked', async () => {
+  const [source, cwd] = [folderWith(directoryOf()), folderWith({})]
+  expect(await succeed(cwd, `backfill plan --source ${source}`)).toContain('--to URL --users')
+  await succeed(cwd, 'db create db --data-dir a')
+  await succeed(cwd, 'token create probe --allow monitor --data-dir a')
+  const server = await serveBin(['--data-dir', join(cwd, 'a')])
+  onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
+  const output = await succeed(cwd, `backfill run --source ${source} --to ${server.url} --users`)
+  for (const text of [output, server.log()]) expect(text).toContain('until you set http.auth-enabled')
 })
 
 test('only a restored server is told to use a repository of its own', async () => {
