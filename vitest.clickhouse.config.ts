@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config'
+import { LongestFirst } from './test/support/longest-first.js'
 import { project } from './vitest.config.js'
 
 // `npm run test:clickhouse`. The conformance cases run here once more, with the rows on two shards that have become three.
@@ -14,6 +15,7 @@ const FORMS = [...(process.env['HYPERBYTE_TEST_CLICKHOUSE'] === undefined ? ['gr
 
 export default defineConfig({
   test: {
+    sequence: { sequencer: LongestFirst },
     globalSetup: [
       'scripts/build-kernel.mjs',
       'test/support/temporary-folder.ts',

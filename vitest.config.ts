@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config'
+import { LongestFirst } from './test/support/longest-first.js'
 
 // A file's suffix chooses its project; CONTRIBUTING.md has the table.
 // HYPERBYTE_TEST unset: the quick and the thorough tests. `all`: also those that start servers or take many seconds.
@@ -86,6 +87,7 @@ const [thorough, ...slow] = Object.entries(SUFFIXES).map(([suffix, test]) =>
 
 export default defineConfig({
   test: {
+    sequence: { sequencer: LongestFirst },
     globalSetup: ['scripts/build-kernel.mjs', 'test/support/temporary-folder.ts', 'test/support/built-bin.ts'],
     // A live summary would overwrite what the static checks print beside it.
     ...(mode === 'built' && { reporters: [['default', { summary: false }], 'json'] }),
