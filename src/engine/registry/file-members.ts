@@ -23,6 +23,7 @@ const MEMBER_BYTES = 24
 const MEMBER_CHARACTERS = 32
 
 const decoded = Buffer.alloc(MEMBER_BYTES)
+const decodedNumbers = new BigInt64Array(decoded.buffer)
 
 export function packMembers(members: Iterable<Member>): FileMembers {
   const sorted = [...members].sort((a, b) => (a.measurement < b.measurement ? -1 : 1))
@@ -42,8 +43,8 @@ export function findMember({ names, rows }: FileMembers, measurement: string): M
   return {
     measurement,
     rowCount: decoded.readUInt32LE(0),
-    minNs: decoded.readBigInt64LE(8),
-    maxNs: decoded.readBigInt64LE(16),
+    minNs: decodedNumbers[1],
+    maxNs: decodedNumbers[2],
   }
 }
 

@@ -7,13 +7,13 @@
 
 import type { Field } from '../domain/points/shape.js'
 import { isStampField } from '../domain/stamp-field.js'
-import { ALL_TIME, type TimeRange, type TimeSpan } from '../domain/time-range.js'
+import { ALL_TIME, earlier, later, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import type { Tombstone } from '../domain/tombstone.js'
 import type { HiddenRows, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileColumn, FileEntry } from '../registry/file-entry.js'
 import type { Member } from '../registry/file-members.js'
 import type { StagedTable } from './sql/staged-table.js'
-import { clipSpan, unionSpans } from './time-span.js'
+import { clipSpan, reachesInto, unionSpans } from './time-span.js'
 
 export interface FileSource {
   readonly kind: 'file'
@@ -49,8 +49,10 @@ export const EMPTY_SOURCE_SET: SourceSet = { sources: [], dirtySpans: [] }
 
 /** `sources` must be oldest first. The result has those that overlap the range. */
 export function selectSources(sources: readonly Source[], range: TimeRange): SourceSet {
-  const touched = sources.filter((source) => clipSpan(spanOf(source), range) !== null)
-  const dirtySpans = unionSpans(touched.flatMap((_, i) => repeatingSpans(touched, i)))
+  const touched = sources.filter((source) => reachesInto(spanOf(source), range))
+  const repeating: TimeSpan[] = []
+  for (let i = 0; i < touched.length; i++) for (const span of repeatingSpans(touched, i)) repeating.push(span)
+  const dirtySpans = unionSpans(repeating)
     .map((span) => clipSpan(span, range))
     .filter((span) => span !== null)
   return { sources: touched, dirtySpans }
@@ -63,6 +65,7 @@ export function areSequential(sources: readonly Source[]): boolean {
 
 /** If no two sources share a time, their ages do not matter. A merged file then takes its place by time again. */
 export function inTimeOrder(set: SourceSet): SourceSet {
+  if (areSequential(set.sources)) return set
   const sources = set.sources.toSorted((a, b) => (spanOf(a).minNs < spanOf(b).minNs ? -1 : 1))
   return areSequential(sources) ? { sources, dirtySpans: set.dirtySpans } : set
 }
@@ -130,9 +133,14 @@ export function estimateDirtyRows({ sources, dirtySpans }: SourceSet): number {
 
 /** Returns the smallest range with all rows of the sources inside `range`, or null when there are none. */
 export function clipToSources(sources: readonly Source[], range: TimeRange): TimeRange | null {
-  const spans = sources.map((source) => clipSpan(spanOf(source), range)).filter((span) => span !== null)
-  if (spans.length === 0) return null
-  const startNs = spans.reduce((min, span) => (span.minNs < min ? span.minNs : min), spans[0].minNs)
-  const maxNs = spans.reduce((max, span) => (span.maxNs > max ? span.maxNs : max), spans[0].maxNs)
-  return { startNs, endNs: maxNs + 1n }
+  let minNs = range.endNs
+  let maxNs = range.startNs
+  for (const source of sources) {
+    const span = spanOf(source)
+    if (!reachesInto(span, range)) continue
+    minNs = earlier(minNs, span.minNs)
+    maxNs = later(maxNs, span.maxNs)
+  }
+  if (minNs === range.endNs) return null
+  return { startNs: later(range.startNs, minNs), endNs: earlier(range.endNs, maxNs + 1n) }
 }

@@ -533,7 +533,7 @@ export class TableReader implements Scanner {
   #select(name: TableName, range: TimeRange): SourceSet {
     const table = this.#parts.tables.find(name)
     if (table === undefined) return EMPTY_SOURCE_SET
-    const sources = table.filesIn(range).map((file): Source => this.#fileSource(table, file))
+    const sources = table.filesNear(range).map((file): Source => this.#fileSource(table, file))
     return selectSources(sources.concat(this.#parts.generations.sourcesOf(table)), range)
   }
 

@@ -12,6 +12,7 @@ import { type FileEntry, rowsIn } from '../registry/file-entry.js'
 import type { Member } from '../registry/file-members.js'
 import type { TombstoneChange, TombstoneEntry } from '../registry/tombstone-entry.js'
 import { type TableTotals, totalsOf } from './table-totals.js'
+import { reachesInto } from './time-span.js'
 import { moveTombstones } from './write/move-tombstones.js'
 
 const NO_TOMBSTONES: readonly TombstoneEntry[] = []
@@ -60,15 +61,15 @@ export class TableState {
   }
 
   /** Its own and the shared files with rows of it in the range, oldest first. */
-  filesIn({ startNs, endNs }: TimeRange): FileEntry[] {
-    const overlaps = ({ minNs, maxNs }: TimeSpan): boolean => maxNs >= startNs && minNs < endNs
-    const own = this.files.filter(overlaps)
-    const shared = this.sharedFiles.filter(
-      (file) =>
-        overlaps(file) &&
-        !this.hasLeft(file) &&
-        ((file.minNs >= startNs && file.maxNs < endNs) || overlaps(this.rowsIn(file))),
-    )
+  filesIn(range: TimeRange): FileEntry[] {
+    const isInside = ({ minNs, maxNs }: TimeSpan): boolean => minNs >= range.startNs && maxNs < range.endNs
+    return this.filesNear(range).filter((file) => isInside(file) || reachesInto(this.rowsIn(file), range))
+  }
+
+  /** As `filesIn`, but in a shared file the rows of any member count. That saves decoding the table's own span. */
+  filesNear(range: TimeRange): FileEntry[] {
+    const own = this.files.filter((file) => reachesInto(file, range))
+    const shared = this.sharedFiles.filter((file) => reachesInto(file, range) && !this.hasLeft(file))
     return shared.length === 0 ? own : own.concat(shared).sort(bySequence)
   }
 

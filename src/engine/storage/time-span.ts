@@ -17,6 +17,10 @@ export function unionSpans(spans: readonly TimeSpan[]): TimeSpan[] {
   return union
 }
 
+export function reachesInto({ minNs, maxNs }: TimeSpan, { startNs, endNs }: TimeRange): boolean {
+  return maxNs >= startNs && minNs < endNs && startNs < endNs
+}
+
 /** Returns the part of `span` inside the range, or null. */
 export function clipSpan(span: TimeSpan, range: TimeRange): TimeSpan | null {
   const minNs = span.minNs > range.startNs ? span.minNs : range.startNs

@@ -10,7 +10,6 @@ import type { TimeRange } from '../../domain/time-range.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import type { PageIndex } from '../../parquet/page-index.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import { isSmall } from '../files/file-bytes.js'
@@ -127,21 +126,23 @@ export class FileReader {
       (this.#cache.get(key) as PagedGroup | undefined) ??
       (await this.#cached<PagedGroup>(key, async () => {
         const index = await this.#loader.loadIndex(place)
-        return { byteCount: index.byteCount + KEYS_BYTES_MAX, index, readPageCount: 0, keys: undefined }
+        return { byteCount: index.byteCount + KEYS_BYTES_MAX, index, readPageCount: 0, series: undefined, times: null }
       }))
-    if (group.keys === undefined && group.readPageCount * PAGES_PER_READ >= group.index.pageCount) {
-      group.keys = null
-      group.keys = await this.#loadKeys(place, group.index)
-    }
+    if (group.series === undefined && group.readPageCount * PAGES_PER_READ >= group.index.pageCount)
+      await this.#addKeys(place, group)
     return group
   }
 
-  /** Null unless the series are long, and their times have a fixed interval. */
-  async #loadKeys(place: BlockPlace, { pageCount }: PageIndex): Promise<PagedGroup['keys']> {
-    if (place.layout.column(TIME_COLUMN).byteCounts[place.block] > REGULAR_PAGE_BYTES_MAX * pageCount) return null
-    const pieces: CachedPiece[] = []
-    for (const column of [SERIES, TIME]) pieces.push(await this.#pieceOf(place, column))
-    return pieces[0].byteCount + pieces[1].byteCount <= KEYS_BYTES_MAX ? blockOf(pieces) : null
+  /** Adds the series if they are long, and their times if those have a fixed interval. */
+  async #addKeys(place: BlockPlace, group: PagedGroup): Promise<void> {
+    group.series = null
+    const series = (await this.#pieceOf(place, SERIES)) as SeriesRuns
+    if (series.byteCount > KEYS_BYTES_MAX) return
+    group.series = series
+    if (place.layout.column(TIME_COLUMN).byteCounts[place.block] > REGULAR_PAGE_BYTES_MAX * group.index.pageCount)
+      return
+    const times = (await this.#pieceOf(place, TIME)) as BlockTimes
+    if (series.byteCount + times.byteCount <= KEYS_BYTES_MAX) group.times = times
   }
 
   /** Does not add it to the cache. */

@@ -22,9 +22,9 @@ import { type BlockTimes, blockTimesOf, cutTimes } from './block-times.js'
 import { CheckedReads } from './checked-reads.js'
 import type { ColumnCache } from './column-cache.js'
 import type { BlockColumn } from './compact-column.js'
-import type { Block, CachedPiece } from './file-reader.js'
+import type { CachedPiece } from './file-reader.js'
 import type { RowSlice } from './row-slice.js'
-import { findSeries, seriesRunsIn, seriesRunsOf } from './series-runs.js'
+import { findSeries, type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 import type { RowRun } from './visible-runs.js'
 
 /** What the cache keeps of a row group that is read by pages. */
@@ -33,8 +33,10 @@ export interface PagedGroup {
   readonly index: PageIndex
   /** How many key pages readers have taken one by one. */
   readPageCount: number
-  /** The series and times of all rows, if they are only a few runs. Undefined until that is known. */
-  keys: Omit<Block, 'columns'> | null | undefined
+  /** The series of all rows, if they are only a few runs. Undefined until that is known. */
+  series: SeriesRuns | null | undefined
+  /** The same for the times. */
+  times: BlockTimes | null
 }
 
 export interface PageRequest {
@@ -89,7 +91,9 @@ export class PageReader {
     const { place, group, pages } = request
     this.#codecs ??= await openCodecs()
     group.readPageCount += pages.length
-    const found = group.keys ? findInKeys(request, group.keys) : await this.#findInPages(request)
+    const own = group.series ? findInRuns(request, group.series) : await this.#findInPages(request)
+    if (own === null) return []
+    const found = group.times ? chooseInRuns(request, own, group.times) : await this.#chooseInPages(request, own)
     if (found === null) return []
     const { runs, times } = found
     const wanted = hullOf(runs)
@@ -107,14 +111,17 @@ export class PageReader {
     return runs.map(({ from, to }) => ({ times, columns, from: from - wanted.from, to: to - wanted.from }))
   }
 
-  async #findInPages(request: PageRequest): Promise<FoundRows | null> {
-    const { pages, choose } = request
+  async #findInPages(request: PageRequest): Promise<RowRun | null> {
+    const { pages } = request
     const first = await this.#findSeries(request, pages[0])
     const last = pages.length === 1 ? first : await this.#findSeries(request, pages[pages.length - 1])
-    if (first.from === first.to) return null
-    const own = { from: first.from, to: last.to }
+    return first.from === first.to ? null : { from: first.from, to: last.to }
+  }
+
+  #chooseInPages(request: PageRequest, own: RowRun): FoundRows | null | Promise<FoundRows | null> {
+    const { choose } = request
     if (choose === null) return { runs: [own], times: NO_TIMES }
-    return await this.#decode(request, TIME, own, (nextPage, rows) => {
+    return this.#decode(request, TIME, own, (nextPage, rows) => {
       const values = scratchFor(TIME, own.to - own.from).values as BigInt64Array
       decodePages(nextPage, { values, validity: null }, rows.from)
       const runs = choose({ byteCount: 0, values, runs: null }, { from: 0, to: values.length })
@@ -164,18 +171,16 @@ export class PageReader {
   }
 }
 
-function findInKeys(
-  { group: { index }, pages, seriesId, choose }: PageRequest,
-  keys: Omit<Block, 'columns'>,
-): FoundRows | null {
-  const all = findSeries(keys.series, seriesId)
+function findInRuns({ group: { index }, pages, seriesId }: PageRequest, series: SeriesRuns): RowRun | null {
+  const all = findSeries(series, seriesId)
   if (all === null) return null
-  const own = {
-    from: Math.max(all.from, index.rowsOf(pages[0]).from),
-    to: Math.min(all.to, index.rowsOf(pages[pages.length - 1]).to),
-  }
-  const runs = choose?.(keys.times, own) ?? [own]
-  return runs.length === 0 ? null : { runs, times: cutTimes(keys.times, hullOf(runs)) }
+  const from = Math.max(all.from, index.rowsOf(pages[0]).from)
+  return { from, to: Math.min(all.to, index.rowsOf(pages[pages.length - 1]).to) }
+}
+
+function chooseInRuns({ choose }: PageRequest, own: RowRun, times: BlockTimes): FoundRows | null {
+  const runs = choose?.(times, own) ?? [own]
+  return runs.length === 0 ? null : { runs, times: cutTimes(times, hullOf(runs)) }
 }
 
 function hullOf(runs: readonly RowRun[]): RowRun {

@@ -28,6 +28,9 @@ const STAT_AGE_MS_MAX = 1000
 const STATS_PER_TURN = 200
 
 const READ_BYTES = 2 ** 20
+/** Most footers are shorter, and then take one read. That also brings the page index of a small file into the page cache. */
+const FOOTER_GUESS_BYTES = 8192
+
 export interface DiskFilesOptions {
   readonly dataDir: string
   readonly monotonicMs: () => number
@@ -105,9 +108,11 @@ export class DiskFiles implements FileBytes {
   /** Reads from `leadBytes` before the footer to the end. */
   #readEnd(file: FileEntry, leadBytes: number): Promise<Uint8Array> {
     return this.withReader(file, async (read) => {
-      const endBytes = leadBytes + footerBytesOf(await read(file.byteCount - TAIL_BYTES, TAIL_BYTES)) + TAIL_BYTES
+      const readLast = (byteCount: number) => read(file.byteCount - byteCount, byteCount)
+      const guess = await readLast(Math.min(file.byteCount, leadBytes + FOOTER_GUESS_BYTES))
+      const endBytes = leadBytes + footerBytesOf(guess) + TAIL_BYTES
       if (endBytes > file.byteCount) throw new Error('the footer is longer than its file')
-      return await read(file.byteCount - endBytes, endBytes)
+      return endBytes <= guess.length ? guess.subarray(-endBytes) : await readLast(endBytes)
     })
   }
 
