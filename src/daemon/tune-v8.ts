@@ -45,6 +45,16 @@ export function limitYoungGeneration(memoryBytes: number): void {
   let wasGrowing = true
   let excessMs = 0
   let lastMs = performance.now()
+  const decide = (): void => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!
+    // `space_size` omits the second semi-space while V8 has released it.
+    const byteCount = 2 * (young.space_used_size + young.space_available_size)
+    const isGrowing = byteCount <= 0.75 * (excessMs > EXCESS_MS_MAX ? bytesMax : YOUNG_BYTES_MIN / 2)
+    if (isGrowing !== wasGrowing) setFlagsFromString(`--semi-space-growth-factor=${isGrowing ? 2 : 1}`)
+    wasGrowing = isGrowing
+  }
+  // Most objects of a start survive, so the very next collection would double the size.
+  decide()
   new PerformanceObserver((list) => {
     // A leaky bucket.
     for (const entry of list.getEntries()) {
@@ -54,12 +64,7 @@ export function limitYoungGeneration(memoryBytes: number): void {
         entry.duration
       lastMs = entry.startTime
     }
-    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')!
-    // `space_size` omits the second semi-space while V8 has released it.
-    const byteCount = 2 * (young.space_used_size + young.space_available_size)
-    const isGrowing = byteCount <= 0.75 * (excessMs > EXCESS_MS_MAX ? bytesMax : YOUNG_BYTES_MIN / 2)
-    if (isGrowing !== wasGrowing) setFlagsFromString(`--semi-space-growth-factor=${isGrowing ? 2 : 1}`)
-    wasGrowing = isGrowing
+    decide()
   }).observe({ entryTypes: ['gc'] })
 }
 
