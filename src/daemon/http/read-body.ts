@@ -7,7 +7,7 @@ import { constants } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import { gunzip, gunzipSync } from 'node:zlib'
-import { POOL_SHARES } from '../../engine/index.js'
+import { freeIfLarge, POOL_SHARES } from '../../engine/index.js'
 import type { BodyBudget } from '../limits/body-budget.js'
 
 /**
@@ -32,11 +32,10 @@ export class BodyBuffers {
     return Buffer.from(buffer, 0, byteCount)
   }
 
-  /**
-   * Takes back the memory of a body, which must not be used afterwards. Leaves other buffers to the garbage collector.
-   */
-  giveBack({ buffer }: Uint8Array): void {
-    if (!this.#owned.has(buffer) || this.#idleBytes + buffer.byteLength > IDLE_BYTES_MAX) return
+  /** Takes back or frees the memory of a body, which must not be used afterwards. */
+  giveBack(body: Uint8Array): void {
+    const { buffer } = body
+    if (!this.#owned.has(buffer) || this.#idleBytes + buffer.byteLength > IDLE_BYTES_MAX) return void freeIfLarge(body)
     this.#idle.push(buffer as ArrayBuffer)
     this.#idleBytes += buffer.byteLength
   }
@@ -129,8 +128,11 @@ function readPlain(
       if (length > bytesMax) return settle({ kind: 'too-large' })
       if (!budget.take(chunk.length)) return settle({ kind: 'budget-exhausted' })
       heldBytes = length
-      if (whole !== null) whole.set(chunk, length - chunk.length)
-      else if (chunks.push(chunk) - joinedCount >= LOOSE_COUNT_MAX) {
+      if (whole !== null) {
+        whole.set(chunk, length - chunk.length)
+        // Node gives each chunk a buffer of its own.
+        freeIfLarge(chunk)
+      } else if (chunks.push(chunk) - joinedCount >= LOOSE_COUNT_MAX) {
         chunks.push(Buffer.concat(chunks.splice(joinedCount)))
         joinedCount++
       }

@@ -10,8 +10,10 @@
  * repeat a point of earlier memtables. Both are exact while rows arrive nearly in order of time, and otherwise too wide.
  */
 
+import { freeBuffers } from '../domain/collections/free-buffers.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { withRoom } from '../domain/collections/with-room.js'
+import { assert } from '../domain/errors.js'
 import { copyWords, type MeasurementBatch, type PackedRows } from '../domain/points/point-batch.js'
 import { type Field, shapeOf } from '../domain/points/shape.js'
 import { fieldsAt, ShapeList } from '../domain/points/shape-list.js'
@@ -75,7 +77,6 @@ export interface MemtableChunk extends Pick<PackedRows, 'starts' | 'words'> {
 export class MemtableTable implements TableContent {
   readonly shapes = new ShapeList()
   readonly fields: readonly Field[] = this.shapes.fields
-  readonly chunks: MemtableChunk[] = []
   rowCount = 0
   wordCount = 0
   byteCount = 0
@@ -88,12 +89,18 @@ export class MemtableTable implements TableContent {
   /** In order of the deletes. The array is replaced, never changed in place, because running queries use it. */
   hidden = NOTHING_HIDDEN
 
+  #chunks: MemtableChunk[] | null = []
   readonly #numbers = new SeriesNumbers()
   /**
    * Two rows for each series, or -1. The first is its newest row. The second is a finger: the row after which its last overtaken row was
    * linked. A request that was overtaken has more rows for that place.
    */
   #heads: Int32Array = new Int32Array(0)
+
+  get chunks(): MemtableChunk[] {
+    assert(this.#chunks !== null, 'a table is freed after its last reader')
+    return this.#chunks
+  }
 
   get seriesCount(): number {
     return this.#numbers.count
@@ -126,7 +133,8 @@ export class MemtableTable implements TableContent {
 
   chunkOf(row: number): MemtableChunk {
     const chunks = this.chunks
-    let [low, high] = [0, chunks.length - 1]
+    let low = 0
+    let high = chunks.length - 1
     if (chunks[high].firstRow <= row) return chunks[high]
     while (high - low > 1) {
       const middle = (low + high) >>> 1
@@ -146,9 +154,7 @@ export class MemtableTable implements TableContent {
       const freeWords = chunk.words.length - chunk.starts[chunk.rowCount]
       to = Math.min(batch.rowCount, from + chunk.capacity - chunk.rowCount)
       while (starts[to] - starts[from] > freeWords) to--
-      copyRows(batch, from, to, numbers, chunk)
-      this.#linkRows(chunk, chunk.rowCount, to - from)
-      this.#widenSpan(chunk, chunk.rowCount, to - from)
+      this.#addRows(batch, from, to, numbers, chunk)
       chunk.rowCount += to - from
       this.rowCount += to - from
       this.wordCount += starts[to] - starts[from]
@@ -161,8 +167,8 @@ export class MemtableTable implements TableContent {
 
   *batches(): Generator<MeasurementBatch> {
     for (const { rowCount, series, timestamps, timeHalves, shapeOfRow, starts, words } of this.chunks) {
-      const offsets = shapeOfRow.subarray(0, rowCount)
-      const indexes = new Map(Array.from(new Set(offsets), (offset, index) => [offset, index]))
+      const indexes = new Map<number, number>()
+      const numbered = numberShapes(shapeOfRow, rowCount, indexes)
       yield {
         measurement: '',
         rowCount,
@@ -172,7 +178,7 @@ export class MemtableTable implements TableContent {
         shapes: Array.from(indexes.keys(), (at) =>
           shapeOf(Array.from(fieldsAt(this.shapes, at), (i) => this.fields[i])),
         ),
-        shapeOfRow: offsets.map((offset) => indexes.get(offset)!),
+        shapeOfRow: numbered,
         starts: starts.subarray(0, rowCount + 1),
         words: words.subarray(0, starts[rowCount]),
       }
@@ -181,6 +187,12 @@ export class MemtableTable implements TableContent {
 
   indexed(): this {
     return this
+  }
+
+  /** Frees the memory of the rows. No reader may hold the table any more. */
+  free(): void {
+    freeBuffers(this.chunks.map(({ words }) => words))
+    this.#chunks = null
   }
 
   /** Returns a chunk with room for the row `from`. */
@@ -201,24 +213,33 @@ export class MemtableTable implements TableContent {
     return chunk
   }
 
-  /** Links rows `[at, at + count)` of the chunk into their series. */
-  #linkRows(chunk: MemtableChunk, at: number, count: number): void {
-    const { series, previous, timeHalves, firstRow } = chunk
-
-    for (let i = at; i < at + count; i++) {
-      const ordinal = series[i]
+  /**
+   * Copies the rows `[from, to)` to the chunk, links them into their series and widens the span, in one pass. `shapes` has the table's
+   * offset for each shape of the batch.
+   */
+  #addRows(batch: MeasurementBatch, from: number, to: number, shapes: number[], chunk: MemtableChunk): void {
+    const { series, previous, timeHalves, shapeOfRow, starts, firstRow, rowCount: first } = chunk
+    const shift = starts[first] - batch.starts[from]
+    copyWords(batch.words, batch.starts[from], batch.starts[to], chunk.words, starts[first])
+    let min = first
+    let max = first
+    for (let row = from, i = first; row < to; row++, i++) {
+      const ordinal = (series[i] = batch.series[row])
+      const low = (timeHalves[2 * i] = batch.timeHalves[2 * row])
+      const high = (timeHalves[2 * i + 1] = batch.timeHalves[2 * row + 1])
+      shapeOfRow[i] = shapes[batch.shapeOfRow[row]]
+      starts[i + 1] = batch.starts[row + 1] + shift
+      if (compareTime(chunk, firstRow + max, low, high) < 0) max = i
+      else if (compareTime(chunk, firstRow + min, low, high) > 0) min = i
       const number = this.#numbers.find(ordinal)
       const head = 2 * (number < 0 ? this.#addSeries(ordinal) : number)
       const newest = this.#heads[head]
-      const low = timeHalves[2 * i]
-      const high = timeHalves[2 * i + 1]
-      if (newest < 0 || this.#compareTime(newest, low, high) < 0 || !this.isOrdered) {
+      if (newest < 0 || !this.isOrdered || this.#compareTime(newest, low, high) < 0) {
         previous[i] = newest
         this.#heads[head] = firstRow + i
-      } else {
-        this.#insertByTime(head, chunk, i)
-      }
+      } else this.#insertByTime(head, chunk, i)
     }
+    this.span = widenSpan(widenSpan(this.span, chunk.timestamps[min]), chunk.timestamps[max])
   }
 
   #addSeries(ordinal: number): number {
@@ -228,17 +249,6 @@ export class MemtableTable implements TableContent {
     this.#heads[2 * number] = this.#heads[2 * number + 1] = -1
     this.byteCount += this.#numbers.byteCount + this.#heads.byteLength - bytesBefore
     return number
-  }
-
-  #widenSpan(chunk: MemtableChunk, at: number, count: number): void {
-    const { timeHalves, timestamps } = chunk
-    let min = at
-    let max = at
-    for (let i = at + 1; i < at + count; i++) {
-      if (compareHalves(timeHalves, i, min) < 0) min = i
-      else if (compareHalves(timeHalves, i, max) > 0) max = i
-    }
-    this.span = widenSpan(widenSpan(this.span, timestamps[min]), timestamps[max])
   }
 
   /** Links row `i` of the chunk after all newer rows of its series. Its time must not be after that of the newest row. */
@@ -286,11 +296,6 @@ function compareTime({ firstRow, timeHalves }: MemtableChunk, row: number, low: 
   return timeHalves[at + 1] !== high ? timeHalves[at + 1] - high : (timeHalves[at] >>> 0) - (low >>> 0)
 }
 
-function compareHalves(halves: Int32Array, a: number, b: number): number {
-  const high = halves[2 * a + 1] - halves[2 * b + 1]
-  return high !== 0 ? high : (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
-}
-
 function emptyChunk(firstRow: number, capacity: number, wordCount: number): MemtableChunk {
   const buffer = new ArrayBuffer(ROW_BYTES * capacity + 4 + 4 * wordCount)
   return {
@@ -307,18 +312,15 @@ function emptyChunk(firstRow: number, capacity: number, wordCount: number): Memt
   }
 }
 
-/** `numbers` has the table's offset for each shape of the batch. */
-function copyRows(batch: MeasurementBatch, from: number, to: number, numbers: number[], chunk: MemtableChunk): void {
-  const start = chunk.starts[chunk.rowCount]
-  const shift = start - batch.starts[from]
-  for (let row = from, at = chunk.rowCount; row < to; row++, at++) {
-    chunk.series[at] = batch.series[row]
-    chunk.shapeOfRow[at] = numbers[batch.shapeOfRow[row]]
-    chunk.starts[at + 1] = batch.starts[row + 1] + shift
+/** Gives the distinct offsets numbers from 0 on, and returns the number of each row. */
+function numberShapes(offsets: Uint32Array, rowCount: number, numbers: Map<number, number>): Uint32Array {
+  const numbered = new Uint32Array(rowCount)
+  for (let row = 0, last = -1, number = 0; row < rowCount; row++) {
+    if (offsets[row] !== last) {
+      last = offsets[row]
+      numbers.set(last, (number = numbers.get(last) ?? numbers.size))
+    }
+    numbered[row] = number
   }
-  chunk.timestamps.set(
-    to - from === batch.rowCount ? batch.timestamps : batch.timestamps.subarray(from, to),
-    chunk.rowCount,
-  )
-  copyWords(batch.words, batch.starts[from], batch.starts[to], chunk.words, start)
+  return numbered
 }

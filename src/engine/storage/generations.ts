@@ -1,7 +1,7 @@
 /**
  * The rows in memory: the memtable that takes writes, the memtables that wait to be flushed, and copies of their rows
- * that queries have put into DuckDB. A memtable keeps its rows until its files are visible. Copies that a query has
- * pinned stay longer.
+ * that queries have put into DuckDB. A memtable keeps its rows until its files are visible. Rows and copies that a
+ * query has pinned stay longer.
  */
 
 import { assert } from '../domain/errors.js'
@@ -89,7 +89,7 @@ export class Generations {
   forgetOldest(memtable: Memtable): void {
     assert(this.#frozen[0] === memtable, 'memtables are flushed in order')
     this.#frozen = this.#frozen.slice(1)
-    for (const rows of memtable.tables.values()) this.#dropStaged(rows)
+    for (const rows of memtable.tables.values()) this.#retire(rows, (table) => table.free())
   }
 
   /** Removes the table's rows. */
@@ -115,9 +115,9 @@ export class Generations {
     return this.#contentsOf(key).flatMap(({ span }) => span ?? [])
   }
 
-  /** The times of the table's rows, in pieces of up to 65,536. */
-  *timesOf(key: string): Generator<BigInt64Array> {
-    for (const rows of this.#contentsOf(key)) yield* rows.times()
+  /** The times of the table's rows, in pieces of up to 65,536. They are copies, so they outlast a flush. */
+  timesOf(key: string): BigInt64Array[] {
+    return this.#contentsOf(key).flatMap((rows) => rows.times().map((times) => times.slice()))
   }
 
   /** The table's rows in memory may repeat points of these files, which came from another node. */
@@ -140,7 +140,7 @@ export class Generations {
     }))
   }
 
-  /** Keeps the copies in DuckDB until the returned function is called. */
+  /** Keeps the rows and their copies in DuckDB until the returned function is called. */
   pin(sources: readonly MemtableSource[]): () => void {
     const staged = sources.map((source) => source.staged)
     this.#pins.pin(staged)
@@ -182,7 +182,8 @@ export class Generations {
   #dropRows(memtable: Memtable, key: string): void {
     const rows = memtable.tables.get(key)
     memtable.drop(key)
-    if (rows !== undefined) this.#dropStaged(rows)
+    // A flush may still read these rows, so they are left to the garbage collector.
+    if (rows !== undefined) this.#retire(rows, () => {})
   }
 
   #stagedTable({ name }: TableState, rows: MemtableTable): StagedTable {
@@ -195,12 +196,13 @@ export class Generations {
     return staged
   }
 
-  #dropStaged(rows: TableContent): void {
+  /** Drops the table's copy in DuckDB when no query has it pinned, and then calls `onUnused`. */
+  #retire(rows: TableContent, onUnused: (rows: MemtableTable) => void): void {
     if (!(rows instanceof MemtableTable)) return
     const staged = this.#staged.get(rows)
-    if (staged === undefined) return
+    if (staged === undefined) return void onUnused(rows)
     this.#staged.delete(rows)
     const fault = (error: unknown): void => this.#options.logFault('drop a staged table', error)
-    this.#pins.retire(staged, () => void staged.drop().catch(fault))
+    this.#pins.retire(staged, () => void staged.drop().then(() => onUnused(rows), fault))
   }
 }

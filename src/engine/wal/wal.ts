@@ -12,6 +12,7 @@ import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
 import { Reserve } from '../disk/reserve.js'
 import { StorePlace } from '../disk/store-place.js'
 import type { Witness } from '../disk/witness.js'
+import { freeIfLarge } from '../domain/collections/free-buffers.js'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
 import { checkRepaired, isNoSpace } from '../leveldb/open-leveldb.js'
@@ -289,6 +290,11 @@ export class Wal {
       this.#pendingByteCount += bytes.length
       this.#writing ??= this.#writePending()
     })
+  }
+
+  /** Frees a record whose `append` has succeeded, unless other nodes may still read it from memory. */
+  release(bytes: Uint8Array): void {
+    if (this.#recent === null) freeIfLarge(bytes)
   }
 
   /** Returns a sequence for a record that is not stored. Only for the durability `none`. */

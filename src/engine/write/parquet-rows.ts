@@ -49,7 +49,9 @@ async function logAndStore(state: EngineState, { runtime, policy, batch, order }
     measurements: batch.measurements,
   } as const
   const encode = state.hasLevel(SEGMENTS_LEVEL) ? encodeRecord : encodeOldPoints
-  const sequence = await (wal.isKept ? wal.append(encode(record, runtime.seriesTable), mark.timeNs) : wal.skip())
+  const bytes = wal.isKept ? encode(record, runtime.seriesTable) : null
+  const sequence = await (bytes === null ? wal.skip() : wal.append(bytes, mark.timeNs))
+  if (bytes !== null) wal.release(bytes)
   // No pause follows, so rows enter the memtable in the order of the WAL.
   const isStored = state.store(runtime, policy.name, batch, { sequence, ...mark }, order.client ?? '')
   if (!isStored) return

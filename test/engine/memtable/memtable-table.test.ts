@@ -3,11 +3,12 @@ import { expect, test } from 'vitest'
 import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
 
-function tableOf(rows: readonly (readonly [series: number, time: number])[]): MemtableTable {
+function tableOf(rows: readonly (readonly [series: number, time: number])[], batchRows = 1): MemtableTable {
   const table = new MemtableTable()
-  for (const [series, time] of rows) {
+  for (let from = 0; from < rows.length; from += batchRows) {
     const writer = new BatchWriter()
-    writer.addRow('m', series, BigInt(time), [{ name: 'v', type: 'float', value: 1 }])
+    for (const [series, time] of rows.slice(from, from + batchRows))
+      writer.addRow('m', series, BigInt(time), [{ name: 'v', type: 'float', value: 1 }])
     table.append(writer.finish().measurements[0])
   }
   return table
@@ -29,8 +30,10 @@ test('the rows of a series are linked from the newest time to the oldest, and th
     size: 'max',
   })
   fc.assert(
-    fc.property(arrivals, (rows) => {
-      const table = tableOf(rows)
+    fc.property(arrivals, fc.integer({ min: 1, max: 50 }), (rows, batchRows) => {
+      const table = tableOf(rows, batchRows)
+      const times = BigInt64Array.from(rows, ([, time]) => BigInt(time)).sort()
+      expect(table.span).toEqual(rows.length === 0 ? null : { minNs: times[0], maxNs: times.at(-1) })
       for (const series of [0, 1, 1024]) {
         const own = rows.flatMap(([each], row) => (each === series ? row : []))
         expect(linkedRows(table, series)).toEqual(own.sort((a, b) => rows[b][1] - rows[a][1] || b - a))
@@ -45,4 +48,12 @@ test('rows that arrive backwards stay in order, and a row far from the last one 
   const backwards = Array.from({ length: 1000 }, (_, i) => [0, -i] as const)
   expect(tableOf(backwards).isOrdered).toBe(true)
   expect(tableOf([...backwards, [0, -500]]).isOrdered).toBe(false)
+})
+
+test('a table that is freed gives its memory back, and refuses readers', () => {
+  const table = tableOf([[0, 1]])
+  const { words } = table.chunkOf(0)
+  table.free()
+  expect(words.buffer.byteLength).toBe(0)
+  expect(() => table.times()).toThrow('freed after its last reader')
 })

@@ -68,7 +68,7 @@ export class ByteWriter {
 
   /** Seven bits in each byte, the lowest first. `value` is a safe integer, and not negative. */
   varint(value: number): void {
-    for (; value >= 0x80; value = Math.floor(value / 0x80)) this.u8((value % 0x80) | 0x80)
+    for (; value >= 0x80; value = Math.floor(value / 0x80)) this.u8((value & 0x7f) | 0x80)
     this.u8(value)
   }
 

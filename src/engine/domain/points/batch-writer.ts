@@ -114,7 +114,7 @@ export class BatchWriter {
 
   cut(): void {
     if (owner !== this) return
-    const parts = Array.from(this.#open.values(), emptyPart)
+    const parts = [...this.#open.values()].map(emptyPart)
     spreadRows(heads, this.#headEnd, values, parts)
     for (const part of parts) if (part.rowCount > 0) this.#parts.push(part)
     this.#open.clear()
@@ -182,7 +182,7 @@ function packValues(fields: readonly ValuedField[], row: Buffer): void {
 }
 
 function spreadRows(heads: Int32Array, end: number, values: Int32Array, parts: readonly MeasurementBatch[]): void {
-  const rowCounts = parts.map(() => 0)
+  const rowCounts = new Int32Array(parts.length)
   for (let at = 0; at < end; at += HEAD_WORDS) {
     const index = heads[at]
     const { shapeOfRow, series, timeHalves, starts, words } = parts[index]

@@ -7,8 +7,9 @@ import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { constants, getPriority, setPriority } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
+import { parentPort, workerData } from 'node:worker_threads'
 import { ByteWriter } from '../../domain/collections/byte-writer.js'
+import { freeBuffers } from '../../domain/collections/free-buffers.js'
 import { FieldIndex } from '../../domain/points/field-index.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { SeriesNumbers } from '../../memtable/series-numbers.js'
@@ -50,9 +51,6 @@ setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 /** The least memory that buffers have taken since the last collection. */
 let bufferBytesMin = Number.POSITIVE_INFINITY
-/** Buffers that are sent to a closed port are freed at once. */
-const { port1: closedPort } = new MessageChannel()
-closedPort.close()
 /** A collection frees each hidden class that has no object, and with it the optimised code that uses it. These objects keep the hot ones. */
 const specimens: unknown[] = [
   null,
@@ -96,8 +94,7 @@ function runTask(task: WriterTask, codecs: Codecs): unknown {
 function flush(rows: Omit<TableRows, 'chunks'>, options: PackOptions): EncodedRows {
   const source = { chunks: chunks.splice(0), ...rows }
   const encoded = finish(encodeRows(source, options))
-  const buffers = source.chunks.map(({ words }) => words.buffer as ArrayBuffer)
-  closedPort.postMessage(null, buffers)
+  freeBuffers(source.chunks.map(({ words }) => words))
   specimens[0] = source.chunks[0]
   return encoded
 }
