@@ -44,7 +44,7 @@ function recordParts(failing: 'engine' | 'http' | null = null, duringOpen: () =>
         events.push('engine opened')
         duringOpen()
         return {
-          catalog: { meta: { databases: new Map() } },
+          catalog: { meta: { databases: new Map(), users: new Map() } },
           files: { warmUp: async () => void events.push('warm-up') },
           close: async () => void events.push('engine closed'),
         } as unknown as Engine

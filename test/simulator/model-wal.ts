@@ -30,6 +30,7 @@ interface Pending extends StoredRecord {
 type WalPart = Pick<
   Wal,
   | 'append'
+  | 'release'
   | 'reopen'
   | 'replay'
   | 'snapshot'
@@ -99,6 +100,9 @@ export class ModelWal implements WalPart {
   recentRecords(sequence: bigint): readonly Uint8Array[] | null {
     return this.#recent.behind(sequence)
   }
+
+  /** A member keeps its records for the others. */
+  release(): void {}
 
   append(bytes: Uint8Array, timeNs = this.#nowNs()): Promise<bigint> {
     if (this.isBroken) return Promise.reject(new HyperbyteError('no-space', DISK_FULL))
