@@ -2,6 +2,7 @@
 // does this read a source map. Node's `--enable-source-maps` would read them all at each start.
 const { readFileSync } = require('node:fs')
 const path = require('node:path')
+const { gunzipSync } = require('node:zlib')
 
 const ROOT = path.dirname(__dirname)
 /** load-bundle.js gives a file a relative name, and `require` an absolute one. */
@@ -34,7 +35,7 @@ function lookUp(file, line, column) {
 
 function mapOf(file) {
   const { SourceMap } = require('node:module')
-  const map = maps.get(file)?.deref() ?? new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')))
+  const map = maps.get(file)?.deref() ?? new SourceMap(JSON.parse(gunzipSync(readFileSync(`${file}.map.gz`))))
   maps.set(file, new WeakRef(map))
   return map
 }

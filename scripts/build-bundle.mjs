@@ -1,10 +1,11 @@
 // Writes bundle/, the program that ships: src and its libraries as CommonJS, with source maps, compiled code, licences and an SBOM.
 // Only the `dependencies` of package.json stay outside. See docs/internals/decisions/one-bundle.md.
 
-import { copyFileSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { gzipSync } from 'node:zlib'
 import { build } from 'rolldown'
 import { writeCache } from '../bin/load-bundle.js'
 import { listLibraries, printNotices, printSbom } from './build-notices.mjs'
@@ -133,6 +134,12 @@ for (const { fileName, moduleIds } of chunks) {
   // The operator starts rarely, and its library would have the largest cache and map. Its traces still name the functions.
   if (moduleIds.some((id) => id.includes('/@kubernetes/'))) rmSync(`${file}.map`, { force: true })
   else writeCache(file)
+  if (existsSync(`${file}.map`)) compress(`${file}.map`)
+}
+
+function compress(file) {
+  writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
+  rmSync(file)
 }
 
 /** Paths and module IDs have backslashes on Windows. */
