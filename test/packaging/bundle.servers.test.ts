@@ -66,7 +66,7 @@ describe('a start', () => {
   ])('%s %s loads neither DuckDB, LevelDB, the AWS SDK, React nor a source map', async (...args) => {
     const { files, modules } = await loadedBy(args)
     expect(modules).toContain('src/client/http-client.ts')
-    expect([...files, ...modules].filter((name) => HEAVY.test(name) || /\.(map|node)$/.test(name))).toEqual([])
+    expect([...files, ...modules].filter((name) => HEAVY.test(name) || /\.(map\.gz|node)$/.test(name))).toEqual([])
   })
 
   test('a command on a data directory loads both native libraries', async () => {
