@@ -82,7 +82,8 @@ export class FakeEngine implements Engine {
   }
 
   write(request: WriteRequest): Promise<WriteOutcome> {
-    this.writes.push(request)
+    // The server reuses or frees a body after its write.
+    this.writes.push({ ...request, body: Buffer.from(request.body) })
     return this.writeAnswer(request)
   }
 
