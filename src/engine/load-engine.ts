@@ -17,5 +17,5 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
 /** `rowCountMax`: the collector has room for this many rows until the caller takes them. */
 export async function openColumnCollector(types: readonly ColumnType[], rowCountMax: number): Promise<ColumnCollector> {
   const { ColumnCollector: Collector } = await import('./duckdb/column-collector.js')
-  return Collector.of(types, rowCountMax)
+  return new Collector(types, rowCountMax)
 }

@@ -7,32 +7,19 @@ import type { DuckDBDataChunk } from '@duckdb/node-api'
 import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
 import { emptyColumn } from '../domain/columns/empty-column.js'
 import { orBits, setBits } from '../domain/columns/validity-bits.js'
-import { type CollectedValues, ColumnReader } from './column-reader.js'
+import { ColumnReader } from './column-reader.js'
 
-export interface CollectedColumn {
-  readonly type: ColumnType
-  readonly values: CollectedValues
-  readonly validity: Uint32Array | null
-}
-
-export class ColumnCollector<C extends CollectedColumn = Column> {
-  readonly #emptyColumns: () => readonly C[]
+export class ColumnCollector {
+  readonly #types: readonly ColumnType[]
   readonly #rowCountMax: number
   readonly #reader = new ColumnReader([])
-  #columns: readonly C[] = []
+  #columns: readonly Column[] = []
   rowCount = 0
 
-  /**
-   * `emptyColumns` must return columns with room for `rowCountMax` rows, which is the most that can be collected before
-   * `take`. Arrays of strings start empty, because strings are pushed.
-   */
-  constructor(emptyColumns: () => readonly C[], rowCountMax: number) {
-    this.#emptyColumns = emptyColumns
+  /** At most `rowCountMax` rows can be collected before `take`. */
+  constructor(types: readonly ColumnType[], rowCountMax: number) {
+    this.#types = types
     this.#rowCountMax = rowCountMax
-  }
-
-  static of(types: readonly ColumnType[], rowCountMax: number): ColumnCollector {
-    return new ColumnCollector(() => types.map((type) => roomFor(type, rowCountMax)), rowCountMax)
   }
 
   hasRoomFor(rowCount: number): boolean {
@@ -41,12 +28,12 @@ export class ColumnCollector<C extends CollectedColumn = Column> {
 
   add(chunk: DuckDBDataChunk): void {
     const at = this.rowCount
-    if (at === 0) this.#columns = this.#emptyColumns()
+    if (at === 0) this.#columns = this.#types.map((type) => roomFor(type, this.#rowCountMax))
     this.#columns = this.#columns.map((column, i) => this.#addVector(column, chunk, i, at))
     this.rowCount += chunk.rowCount
   }
 
-  take(): { rowCount: number; columns: readonly C[] } {
+  take(): { rowCount: number; columns: readonly Column[] } {
     const { rowCount } = this
     const columns = this.#columns.map((column) => firstRows(column, rowCount))
     this.#columns = []
@@ -54,7 +41,7 @@ export class ColumnCollector<C extends CollectedColumn = Column> {
     return { rowCount, columns }
   }
 
-  #addVector(column: C, chunk: DuckDBDataChunk, index: number, at: number): C {
+  #addVector(column: Column, chunk: DuckDBDataChunk, index: number, at: number): Column {
     const { rowCount } = chunk
     const added = this.#reader.readInto(chunk, index, column.values, at)
     if (added === null && column.validity === null) return column
@@ -65,18 +52,19 @@ export class ColumnCollector<C extends CollectedColumn = Column> {
   }
 }
 
+/** An array of strings starts empty, because strings are pushed. */
 export function roomFor(type: ColumnType, rowCount: number): Column {
   return emptyColumn(type, type === 'string' ? 0 : rowCount)
 }
 
-function firstRows<C extends CollectedColumn>(column: C, rowCount: number): C {
+function firstRows(column: Column, rowCount: number): Column {
   const { values, validity } = column
   if (values.length === rowCount) return column
   return {
     ...column,
     values: Array.isArray(values) ? values : values.subarray(0, rowCount),
     validity: validity?.subarray(0, validityWordCount(rowCount)) ?? null,
-  }
+  } as Column
 }
 
 function fullValidity(capacity: number, validCount: number): Uint32Array {

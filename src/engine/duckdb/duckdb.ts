@@ -18,7 +18,7 @@ import { BACKGROUND_CALL_COUNT_MAX, QUERY_CALL_COUNT_MAX } from '../domain/work/
 import { appendRows } from './append-rows.js'
 import { CallSlots } from './call-slots.js'
 import type { ColumnAppender } from './column-appender.js'
-import type { CollectedColumn, ColumnCollector } from './column-collector.js'
+import type { ColumnCollector } from './column-collector.js'
 import { type ColumnChunk, ColumnReader } from './column-reader.js'
 import { duckdbLibrary } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
@@ -121,7 +121,7 @@ export class Duckdb {
   }
 
   /** Adds all rows of a query to the collector, which must have room for them. */
-  async collect(sql: string, values: readonly SqlValue[], collector: ColumnCollector<CollectedColumn>): Promise<void> {
+  async collect(sql: string, values: readonly SqlValue[], collector: ColumnCollector): Promise<void> {
     for await (const chunk of this.chunks(sql, startWith(values), null)) collector.add(chunk)
   }
 

@@ -94,6 +94,10 @@ export class FileLayout {
     return this.#columns.size
   }
 
+  rowCountOf(group: number): number {
+    return this.groupStarts[group + 1] - this.groupStarts[group]
+  }
+
   /** Where the page index of a row group lies. */
   pageIndexOf(group: number): { readonly offset: number; readonly byteCount: number } {
     const read = (chunk: number): number => this.#chunks.getFloat64(chunk * CHUNK_BYTES + INDEX_AT, true)

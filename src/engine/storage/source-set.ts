@@ -97,6 +97,10 @@ export function isRanked(set: SourceSet): boolean {
   return set.dirtySpans.length > 0 && hasStamps(set)
 }
 
+export function filesOf({ sources }: Pick<SourceSet, 'sources'>): FileEntry[] {
+  return sources.filter((source) => source.kind === 'file').map(({ file }) => file)
+}
+
 export function storedFieldsOf(source: Source): readonly (FileColumn | Field)[] {
   return source.kind === 'file' ? source.file.columns.filter(({ kind }) => kind === 'field') : source.fields
 }

@@ -63,6 +63,7 @@ import { type SpansOf, searchEnds, searchRows, wantsOnlyEnds } from './search-sp
 import {
   EMPTY_SOURCE_SET,
   type FileSource,
+  filesOf,
   rowCountOf,
   type Source,
   type SourceSet,
@@ -553,8 +554,4 @@ export class TableReader implements Scanner {
 
 function coldFilesOf(set: SourceSet): FileEntry[] {
   return filesOf(set).filter(isCold)
-}
-
-function filesOf({ sources }: SourceSet): FileEntry[] {
-  return sources.filter((source) => source.kind === 'file').map(({ file }) => file)
 }

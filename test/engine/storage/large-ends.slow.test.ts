@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { BlockLoader } from '../../../src/engine/storage/blocks/block-loader.js'
 import { FileReader } from '../../../src/engine/storage/blocks/file-reader.js'
 import { openTestEngine } from '../open-test-engine.js'
 
@@ -18,7 +19,7 @@ test('without pages, the last points of a file that is too large for the cache c
   await db.engine.flush()
   await db.ask(`DELETE FROM m WHERE host = '107' AND time > 5`)
   await db.write(`m,host=108 ${valuesOf(108, 9000)} 9000`)
-  const reads = [vi.spyOn(FileReader.prototype, 'block'), vi.spyOn(FileReader.prototype, 'blockOnce')]
+  const reads = vi.spyOn(BlockLoader.prototype, 'load')
   onTestFinished(() => void vi.restoreAllMocks())
   expect(await db.ask('SELECT * FROM m GROUP BY host ORDER BY time DESC LIMIT 1')).toEqual(
     HOSTS.toReversed().map((host) => {
@@ -26,12 +27,11 @@ test('without pages, the last points of a file that is too large for the cache c
       return `m host=${host} | time=${time} ${valuesOf(host, time).join(' ')}`
     }),
   )
-  const [cached, passing] = reads.map(({ mock }) =>
-    mock.calls.flatMap(([{ block }, fields]) => (fields.length > 0 ? block : [])),
-  )
-  expect([...cached, ...passing]).toEqual([...Array(33).keys()])
+  const all = reads.mock.calls.flat(2)
+  const ofField = all.filter(({ column }) => column === all.at(-1).column)
+  expect(ofField.map(({ place }) => place.block)).toEqual([...Array(33).keys()])
   // The read has not filled the cache.
-  expect(passing).not.toEqual([])
+  expect([ofField[0].isKept, ofField[32].isKept]).toEqual([true, false])
 })
 
 test('the last value of a field that is no longer written needs only files that have the field', async () => {
@@ -41,10 +41,10 @@ test('the last value of a field that is no longer written needs only files that 
     await db.write(lines)
     await db.engine.flush()
   }
-  const reads = vi.spyOn(FileReader.prototype, 'block')
+  const reads = vi.spyOn(FileReader.prototype, 'blocks')
   onTestFinished(() => reads.mockRestore())
   expect(await db.ask('SELECT last(rare) FROM m GROUP BY host')).toEqual(['m host=a | time=1 last=1'])
-  expect(reads.mock.calls.map(([{ file }]) => file.minNs)).toEqual([1n])
+  expect(reads.mock.calls.flatMap(([places]) => places.map(({ file }) => file.minNs))).toEqual([1n])
 })
 
 test('the last rows in memory are right after points that came very late, or twice', async () => {

@@ -38,13 +38,8 @@ test('the least and the greatest integer of each size are read from a file as th
 })
 
 test('a type is chosen only when both bounds fit', () => {
-  const types = BOUNDS.map(([min, max]) => narrowTypeOf(min, max)?.sqlType ?? 'BIGINT')
-  expect(types).toEqual([
-    ...['TINYINT', 'SMALLINT', 'SMALLINT'],
-    ...['SMALLINT', 'INTEGER', 'INTEGER'],
-    ...['INTEGER', 'BIGINT', 'BIGINT'],
-    'BIGINT',
-  ])
+  const sizes = BOUNDS.map(([min, max]) => narrowTypeOf(min, max)?.BYTES_PER_ELEMENT ?? 8)
+  expect(sizes).toEqual([1, 2, 2, 2, 4, 4, 4, 8, 8, 8])
 })
 
 const WEEK_NS = 604_800_000_000_000

@@ -128,7 +128,7 @@ test('a search goes on in short spans only after one has matched', async () => {
     [600, 2],
   ]) {
     const text = `SELECT v FROM m WHERE v = ${least} OR v > 7000 GROUP BY host LIMIT 200`
-    const scans = vi.spyOn(SeriesReader.prototype, 'among')
+    const scans = vi.spyOn(SeriesReader.prototype, 'readGroups')
     const rows = await db.ask(text)
     const readers = new Set(scans.mock.contexts)
     scans.mockRestore()
@@ -153,7 +153,7 @@ test('first and last search once when nothing matches, but not when only one of 
   await db.write(
     Array.from({ length: 8000 }, (_, time) => `m ${time === 4000 ? '' : 'v=1,'}w=${time} ${time}`).join('\n'),
   )
-  const scans = vi.spyOn(SeriesReader.prototype, 'among')
+  const scans = vi.spyOn(SeriesReader.prototype, 'readGroups')
   onTestFinished(() => scans.mockRestore())
   expect(await db.ask('SELECT first(v), last(w) FROM m WHERE w = 0.5')).toEqual([])
   expect(new Set(scans.mock.contexts).size).toBe(2)

@@ -29,10 +29,12 @@ test('a new file is decoded before a query asks for it, but only its columns in 
   }
   await writeBoth(1)
   expect(await db.ask('SELECT sum(v) FROM m')).toEqual(['m | time=0 sum=990000'])
-  const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
+  const decode = vi.spyOn(BlockLoader.prototype, 'load')
   onTestFinished(() => decode.mockRestore())
   const decoded = () =>
-    new Set(decode.mock.calls.map(([{ file }, { column }]) => `${file.table.measurement}.${column}`))
+    new Set(
+      decode.mock.calls.flat(2).map(({ place: { file }, column: { column } }) => `${file.table.measurement}.${column}`),
+    )
   await writeBoth(8)
   await expect.poll(decoded, { timeout: 20_000 }).toContain('m.v')
   const afterAnHour = (): number => {
@@ -62,7 +64,7 @@ test('a new file is decoded although queries have filled the cache, and its firs
   await db.ask('SELECT sum(v) FROM m')
   await writeFile(43)
   await db.engine.requireFiles().warmUp(60_000)
-  const decode = vi.spyOn(BlockLoader.prototype, 'loadAtOnce')
+  const decode = vi.spyOn(BlockLoader.prototype, 'load')
   onTestFinished(() => decode.mockRestore())
   expect(await db.ask('SELECT sum(v) FROM m WHERE time >= 43d')).toEqual(['m | time=3715200000000000 sum=990000'])
   expect(decode).not.toHaveBeenCalled()

@@ -9,7 +9,8 @@ import { weighStrings } from '../plan/estimate-blocks.js'
 import { rowCountOf, type SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
 import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
-import { type RowSlice, sliceOf } from './row-slice.js'
+import { EndReader } from './end-reader.js'
+import type { RowSlice } from './row-slice.js'
 import { type BlockContext, SeriesReader } from './series-reader.js'
 
 export async function* aggregateEnds(
@@ -55,24 +56,22 @@ async function chooseByGroup(
 ): Promise<(Candidate | undefined)[]> {
   const name = call.function as 'first' | 'last'
   const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
-  const reader = new SeriesReader(context, set, { table, groups, range, rowLimitPerGroup: 1, ...ofField })
   const isByPlaces = context.places !== null && (await canHoldStrings(context, set, ofField.fields))
-  const readFirst = isByPlaces ? null : await reader.openFirstRows()
+  const reader = new (isByPlaces ? SeriesReader : EndReader)(context, set, {
+    table,
+    groups,
+    range,
+    rowLimitPerGroup: 1,
+    ...ofField,
+  })
   const field = fields[call.field]
   const isBetter = betterOf(name, field)
-  const chosen: (Candidate | undefined)[] = []
-  for (const { parts } of groups) {
-    let best: Candidate | undefined
-    for (const { series } of parts) {
-      for (const ordinal of reader.among(series)) {
-        const read = await (readFirst === null ? reader.read(ordinal) : readFirst(ordinal))
-        if (readFirst !== null) await context.pause()
-        if (read === null) continue
-        const found = endOf(Array.isArray(read) ? read : [sliceOf(read)], field, name === 'last')
-        if (found !== null && (best === undefined || isBetter(found, best))) best = found
-      }
+  const chosen = new Array<Candidate | undefined>(groups.length)
+  for await (const batch of reader.readGroups()) {
+    for (const { group, slices } of batch) {
+      const [found, best] = [endOf(slices, field, name === 'last'), chosen[group]]
+      if (found !== null && (best === undefined || isBetter(found, best))) chosen[group] = found
     }
-    chosen.push(best)
   }
   return chosen
 }

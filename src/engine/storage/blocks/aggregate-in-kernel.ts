@@ -16,17 +16,19 @@ export async function* aggregateInKernel(
   const { calls, fields } = request
   const reader = new SeriesReader(context, set, request, {
     times: buckets.count === 1 && calls.every((call) => call.function !== 'first' && call.function !== 'last'),
-    values: fields.map((_, field) => calls.every((call) => call.field !== field || call.function === 'count')),
+    values: fields.map(({ type }, field) =>
+      calls.every((call) => call.field !== field || call.function === 'count') ? type : null,
+    ),
   })
-  for (let group = 0; group < request.groups.length; group++) {
-    const slices: RowSlice[] = []
-    for (const { series } of request.groups[group].parts) {
-      for (const ordinal of reader.among(series)) {
-        for (const slice of await reader.read(ordinal)) slices.push(slice)
-      }
+  let all: RowSlice[] = []
+  for await (const batch of reader.readGroups()) {
+    for (const { group, slices, isLast } of batch) {
+      for (const slice of slices) all.push(slice)
+      if (!isLast || all.length === 0) continue
+      const aggregates = await finishWith(foldSlices(group, all, request, buckets), context.pause)
+      all = []
+      if (aggregates.rowCount > 0) yield aggregates
+      await context.pause()
     }
-    if (slices.length === 0) continue
-    const aggregates = await finishWith(foldSlices(group, slices, request, buckets), context.pause)
-    if (aggregates.rowCount > 0) yield aggregates
   }
 }

@@ -1,24 +1,22 @@
-/** Reads whole columns of a row group: most are decoded here. DuckDB reads chunks of long strings. */
+/** Gets whole columns of row groups, from the cache or from the files. Most are decoded here. DuckDB reads chunks of long strings. */
 
 import type { ColumnType, SparseColumn } from '../../domain/columns/column.js'
 import { assert } from '../../domain/errors.js'
-import { type CollectedColumn, ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
-import type { Duckdb } from '../../duckdb/duckdb.js'
+import { ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import { quoteIdentifier } from '../../duckdb/quote-sql.js'
 import { decodeChunk, type NumberValues } from '../../parquet/decode-chunk.js'
 import { decodeSparse } from '../../parquet/decode-sparse.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
-import { PageIndex } from '../../parquet/page-index.js'
+import { type Codecs, openCodecs, type Unpack } from '../../parquet/open-codecs.js'
 import { isCold } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
-import type { StoredFiles } from '../files/stored-files.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
-import { CheckedReads, type OpenedFile } from './checked-reads.js'
-import { type CompactColumn, compactColumn, type NarrowType, narrowTypeOf } from './compact-column.js'
-import { type ChunkRead, decodeChunks } from './decode-chunks.js'
+import type { ColumnCache } from './column-cache.js'
+import { type BlockColumn, type CompactColumn, compactColumn, narrowTypeOf } from './compact-column.js'
+import type { CachedPiece } from './file-reader.js'
+import { type BlockPlace, type FileAccess, type FilePart, readParts } from './read-parts.js'
 import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 
 export interface StoredColumn {
@@ -33,179 +31,131 @@ export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
 /** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
 export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 
-export interface BlockPlace extends OpenedFile {
-  /** Number of the row group. */
-  readonly block: number
-}
-
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 
-type Piece = CompactColumn | SeriesRuns | BlockTimes
-
-interface ColumnRead {
+export interface ColumnRead {
+  readonly place: BlockPlace
   readonly column: StoredColumn
-  /** Among the wanted columns. */
-  readonly index: number
-  /** Integers go to the narrowest array that holds them. */
-  readonly narrow: NarrowType | undefined
-  /** Null when DuckDB has to read it. */
-  readonly chunk: ChunkRead<Piece> | null
+  /** Whether the column goes into the cache. */
+  readonly isKept: boolean
 }
 
-/** The ways to the bytes of files. */
-export interface FileAccess {
-  readonly duckdb: Duckdb
-  readonly files: Pick<StoredFiles, 'pathOf' | 'watch' | 'bytesOf' | 'disk'>
-  readonly pause: () => Promise<void>
-}
+type Piece = CompactColumn | SeriesRuns | BlockTimes
 
 export class BlockLoader {
   /** Counts 8 bytes for each row of each decoded column. */
   decodedByteCount = 0
-  readonly #reads: CheckedReads
+  readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess
-  #codecs: Codecs | null = null
 
-  constructor(access: FileAccess) {
+  constructor(cache: ColumnCache<CachedPiece>, access: FileAccess) {
+    this.#cache = cache
     this.#access = access
-    this.#reads = new CheckedReads(access.files)
-  }
-
-  /** The file must have a page index. */
-  async loadIndex(place: BlockPlace): Promise<PageIndex> {
-    const { offset, byteCount } = place.layout.pageIndexOf(place.block)
-    return await this.#reads.read(
-      place,
-      offset,
-      byteCount,
-      (bytes) => new PageIndex(bytes, place.layout.columnCount, rowCountOf(place)),
-    )
   }
 
   /** Of the series, returns where each one begins, and of the times runs of equal steps. */
-  async load(place: BlockPlace, wanted: readonly StoredColumn[]): Promise<Piece[]> {
-    const rowCount = rowCountOf(place)
-    this.decodedByteCount += 8 * rowCount * wanted.length
-    const reads = wanted.map((column, index) => planRead(column, index, place, rowCount))
-    const others = reads.filter(({ chunk }) => chunk === null)
-    const ours = reads.filter(({ chunk }) => chunk !== null).sort((a, b) => a.chunk!.offset - b.chunk!.offset)
-    const pieces: Piece[] = []
-    for (const some of [ours, others]) {
-      if (some.length === 0) continue
-      const loaded = await (some === ours
-        ? this.#decode(
-            place,
-            some.map(({ chunk }) => chunk!),
-          )
-        : this.#collect(place, rowCount, some))
-      for (let i = 0; i < some.length; i++) pieces[some[i].index] = loaded[i]
+  async load(reads: readonly ColumnRead[]): Promise<CachedPiece[]> {
+    const cache = this.#cache
+    const pieces: CachedPiece[] = []
+    const parts: (FilePart & { readonly index: number; readonly key: string })[] = []
+    for (const { place, column, isKept } of reads) {
+      const key = keyOf(place, column.column)
+      let piece = cache.get(key)
+      if (piece === undefined && !place.layout.column(column.column).isDecoded) {
+        piece = await (isKept ? cache.load(key, () => this.#collect(place, column)) : this.#collect(place, column))
+      }
+      if (piece === undefined) parts.push({ index: pieces.length, key, ...chunkOf(place, column) })
+      pieces.push(piece!)
     }
+    await readParts(this.#access, parts, ({ index, key }, bytes, codecs) => {
+      // Another read may have decoded it meanwhile.
+      pieces[index] = cache.get(key) ?? this.#decode(reads[index], bytes, codecs)
+      if (reads[index].isKept) cache.put(key, pieces[index])
+    })
     return pieces
   }
 
-  /** As `load` for one column. Returns undefined when that would have to wait: for the file to open, for a slow disk, for a cold file, or for DuckDB. */
-  loadAtOnce(place: BlockPlace, column: StoredColumn): Piece | undefined {
-    const { chunk } = planRead(column, 0, place, rowCountOf(place))
-    const piece = chunk === null ? undefined : this.#decodeAtOnce(place, chunk)
-    if (piece !== undefined) this.decodedByteCount += 8 * rowCountOf(place)
-    return piece
-  }
-
-  /** Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes. */
+  /**
+   * Returns a function that decodes the values of one of these columns. If all lie within `heldBytesMax`, one read gets their bytes.
+   * The cache keeps no sparse column, because an entry would take more memory than its few values.
+   */
   async openSparse(place: BlockPlace, columns: readonly StoredColumn[], heldBytesMax: number): Promise<ReadSparse> {
-    const { file, layout } = place
-    const chunks = columns.map((column) => planSparseRead(column, place))
+    const { file, layout, block } = place
+    const chunks = columns.map((column) => chunkOf(place, column))
     const start = chunks.reduce((min, { offset }) => Math.min(min, offset), file.byteCount)
     const end = chunks.reduce((max, { offset, byteCount }) => Math.max(max, offset + byteCount), start)
-    const isHeld = layout.content === null && !isCold(file) && end > start && end - start <= heldBytesMax
-    const held = isHeld ? await this.#reads.withReader(place, (read) => read(start, end - start)) : null
-    const codecs = (this.#codecs ??= await openCodecs())
+    const isHeld = !isCold(file) && end > start && end - start <= heldBytesMax
+    const held = isHeld ? await this.#copy({ place, offset: start, byteCount: end - start }) : null
+    const codecs = await openCodecs()
     return async (column) => {
-      const chunk = planSparseRead(column, place)
-      if (held === null) return this.#decodeAtOnce(place, chunk) ?? (await this.#decode(place, [chunk]))[0]
-      return chunk.decode(held.subarray(chunk.offset - start, chunk.offset - start + chunk.byteCount), codecs)
+      const chunk = chunkOf(place, column)
+      const bytes =
+        held?.subarray(chunk.offset - start, chunk.offset - start + chunk.byteCount) ?? (await this.#copy(chunk))
+      return decodeSparse(bytes, unpackOf(place, column, codecs), column.type, layout.rowCountOf(block))
     }
   }
 
-  #decodeAtOnce<T>(place: BlockPlace, chunk: ChunkRead<T>): T | undefined {
-    const codecs = this.#codecs
-    if (codecs === null) return undefined
-    return this.#reads.atOnce(place, chunk.offset, chunk.byteCount, (bytes) => chunk.decode(bytes, codecs))
+  async #copy(part: FilePart): Promise<Uint8Array> {
+    let copy!: Uint8Array
+    await readParts(this.#access, [part], (_, bytes) => (copy = new Uint8Array(bytes)))
+    return copy
   }
 
-  async #decode<T>(place: BlockPlace, chunks: readonly ChunkRead<T>[]): Promise<T[]> {
-    this.#codecs ??= await openCodecs()
-    return await this.#reads.withReader(place, (read) => decodeChunks(read, chunks, this.#access.pause))
+  #decode({ place, column }: ColumnRead, bytes: Uint8Array, codecs: Codecs): Piece {
+    const rowCount = place.layout.rowCountOf(place.block)
+    const unpack = unpackOf(place, column, codecs)
+    this.decodedByteCount += 8 * rowCount
+    if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
+    const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
+    const room = runsIn === undefined ? roomForRead(place, column, rowCount) : scratchFor(column, rowCount)
+    const decoded = { values: room.values as NumberValues, validity: null }
+    return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
   }
 
-  async #collect(
-    { file, layout, block }: BlockPlace,
-    rowCount: number,
-    reads: readonly ColumnRead[],
-  ): Promise<Piece[]> {
+  async #collect({ file, layout, block }: BlockPlace, column: StoredColumn): Promise<Piece> {
     const first = layout.groupStarts[block]
-    const names = reads.map(({ column, narrow }) => {
-      const name = quoteIdentifier(column.column)
-      return narrow === undefined ? name : `${name}::${narrow.sqlType}`
-    })
-    const empty = () => reads.map(({ column, narrow }) => roomForRead(column, narrow, rowCount))
-    const collector = new ColumnCollector(empty, rowCount)
+    const rowCount = layout.rowCountOf(block)
+    this.decodedByteCount += 8 * rowCount
+    const collector = new ColumnCollector([column.type], rowCount)
     // A column of this name hides DuckDB's number of the row.
     const isNumberHidden = [...layout.names].some((name) => name.toLowerCase() === 'file_row_number')
     const rows = isNumberHidden
       ? `LIMIT ${rowCount} OFFSET ${first}`
       : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
-    const sql = `SELECT ${names.join(', ')} FROM ${FILE_RELATION} ${rows}`
+    const sql = `SELECT ${quoteIdentifier(column.column)} FROM ${FILE_RELATION} ${rows}`
     const { duckdb, files } = this.#access
-    const columns = reads.map(({ column }) => column.column)
-    const ranges = () => chunksOf(layout, columns, isNumberHidden ? null : block)
+    const ranges = () => chunksOf(layout, [column.column], isNumberHidden ? null : block)
     await files.bytesOf(file).withRanges(file, ranges, (path) => duckdb.collect(sql, [literalPath(path)], collector))
     assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
-    return collector.take().columns.map((column, i) => pieceOf(reads[i].column, column))
+    return pieceOf(column, collector.take().columns[0])
   }
 }
 
-function rowCountOf({ layout, block }: BlockPlace): number {
-  return layout.groupStarts[block + 1] - layout.groupStarts[block]
+export function keyOf({ file, block }: BlockPlace, column: string): string {
+  return `${file.id}/${block}/${column}`
 }
 
-export function narrowTypeAt({ layout, block }: BlockPlace, { column, type }: StoredColumn): NarrowType | undefined {
+function chunkOf(place: BlockPlace, { column }: StoredColumn): FilePart {
+  const { offsets, byteCounts } = place.layout.column(column)
+  return { place, offset: offsets[place.block], byteCount: byteCounts[place.block] }
+}
+
+function unpackOf({ layout, block }: BlockPlace, { column }: StoredColumn, { unpack }: Codecs): Unpack {
+  return unpack[layout.column(column).codecs[block]]
+}
+
+/** Integers get the narrowest array that holds all of their row group. */
+export function roomForRead(
+  { layout, block }: BlockPlace,
+  { column, type }: StoredColumn,
+  rowCount: number,
+): BlockColumn {
   const bounds = type === 'integer' ? layout.column(column).bounds : null
-  return bounds === null ? undefined : narrowTypeOf(bounds.min[block], bounds.max[block])
+  const Values = bounds && narrowTypeOf(bounds.min[block], bounds.max[block])
+  return Values ? { type, values: new Values(rowCount), validity: null } : roomFor(type, rowCount)
 }
 
-function planRead(column: StoredColumn, index: number, place: BlockPlace, rowCount: number): ColumnRead {
-  const { layout, block } = place
-  const { isDecoded, offsets, byteCounts, codecs } = layout.column(column.column)
-  const narrow = narrowTypeAt(place, column)
-  if (!isDecoded) return { column, index, narrow, chunk: null }
-  const decode = (bytes: Uint8Array, opened: Codecs): Piece => {
-    const unpack = opened.unpack[codecs[block]]
-    if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
-    const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
-    const room = runsIn === undefined ? roomForRead(column, narrow, rowCount) : scratchFor(column, rowCount)
-    const decoded = { values: room.values as NumberValues, validity: null }
-    return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
-  }
-  return { column, index, narrow, chunk: { offset: offsets[block], byteCount: byteCounts[block], decode } }
-}
-
-function planSparseRead({ column, type }: StoredColumn, place: BlockPlace): ChunkRead<SparseColumn> {
-  const { layout, block } = place
-  const { offsets, byteCounts, codecs } = layout.column(column)
-  return {
-    offset: offsets[block],
-    byteCount: byteCounts[block],
-    decode: (bytes, { unpack }) => decodeSparse(bytes, unpack[codecs[block]], type, rowCountOf(place)),
-  }
-}
-
-export function roomForRead({ type }: StoredColumn, narrow: NarrowType | undefined, rowCount: number): CollectedColumn {
-  if (narrow === undefined) return roomFor(type, rowCount)
-  return { type, values: new narrow.Values(rowCount), validity: null }
-}
-
-function pieceOf(column: StoredColumn, collected: CollectedColumn): Piece {
+function pieceOf(column: StoredColumn, collected: BlockColumn): Piece {
   if (column === SERIES) return seriesRunsOf(collected.values as BigUint64Array)
   return column === TIME ? blockTimesOf(collected.values as BigInt64Array) : compactColumn(collected)
 }
@@ -213,7 +163,7 @@ function pieceOf(column: StoredColumn, collected: CollectedColumn): Piece {
 let scratch = new ArrayBuffer(0)
 
 /** For the series ids and the times of rows, of which only runs are kept. */
-export function scratchFor({ type }: StoredColumn, rowCount: number): CollectedColumn {
+export function scratchFor({ type }: StoredColumn, rowCount: number): BlockColumn {
   if (scratch.byteLength < rowCount * 8) scratch = new ArrayBuffer(rowCount * 8)
   const Values = type === 'time' ? BigInt64Array : BigUint64Array
   return { type, values: new Values(scratch, 0, rowCount), validity: null }

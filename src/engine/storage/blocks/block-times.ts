@@ -89,11 +89,12 @@ export function timesOf(times: BlockTimes, from: number, to: number): BigInt64Ar
   return new BigInt64Array(kernelBytes().buffer, KERNEL_START, to - from).slice()
 }
 
-/** Returns the times of some rows, which then count from 0. */
+/** Copies the times of some rows, which then count from 0. */
 export function cutTimes(times: BlockTimes, { from, to }: RowRun): BlockTimes {
   const { runs } = times
-  const run = runs === null ? 0 : runOf(runs.starts, from)
-  if (runs === null || to > (runs.starts[run + 1] ?? to)) return blockTimesOf(timesOf(times, from, to))
+  if (runs === null) return blockTimesOf(times.values.subarray(from, to))
+  const run = runOf(runs.starts, from)
+  if (to > (runs.starts[run + 1] ?? to)) return blockTimesOf(timesOf(times, from, to))
   const values = new BigInt64Array(1)
   values[0] = timeReader(times)(from)
   const steps = to - from === 1 ? null : runs.steps.slice(run, run + 1)

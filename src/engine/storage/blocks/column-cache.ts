@@ -40,26 +40,15 @@ export class ColumnCache<T extends CacheEntry> {
     return kept.entry
   }
 
-  /** Returns the entry, or the promise of a load that has begun. */
-  peek(key: string): T | Promise<T> | undefined {
-    return this.get(key) ?? this.#loading.get(key)
-  }
-
-  /** Adds an entry as soon as it is loaded. */
-  load(key: string, loaded: Promise<T>): Promise<T> {
-    const kept = loaded.then(
-      (entry) => {
-        this.#loading.delete(key)
-        this.put(key, entry)
-        return entry
-      },
-      (error) => {
-        this.#loading.delete(key)
-        throw error
-      },
-    )
-    this.#loading.set(key, kept)
-    return kept
+  /** Returns the entry. If it is missing, adds it as soon as it is loaded. */
+  async load(key: string, load: () => Promise<T>): Promise<T> {
+    const known = this.get(key) ?? this.#loading.get(key)
+    if (known !== undefined) return known
+    const loading = load()
+    this.#loading.set(key, loading)
+    const entry = await loading.finally(() => this.#loading.delete(key))
+    this.put(key, entry)
+    return entry
   }
 
   put(key: string, entry: T): void {

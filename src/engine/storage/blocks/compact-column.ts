@@ -8,31 +8,23 @@ import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
-import type { CollectedColumn } from '../../duckdb/column-collector.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { PackedTexts } from '../../parquet/decode-texts.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 
-export interface BlockColumn extends Omit<CollectedColumn, 'values'> {
-  readonly values: CollectedColumn['values'] | PackedTexts
+export interface BlockColumn extends Pick<Column, 'type' | 'validity'> {
+  readonly values: Column['values'] | Int8Array | Int16Array | Int32Array | PackedTexts
 }
 
 export interface CompactColumn extends BlockColumn {
   readonly byteCount: number
 }
 
-/** SQL types of integers that need less than 8 bytes. */
-const NARROW_TYPES = [
-  { sqlType: 'TINYINT', bits: 8, Values: Int8Array },
-  { sqlType: 'SMALLINT', bits: 16, Values: Int16Array },
-  { sqlType: 'INTEGER', bits: 32, Values: Int32Array },
-] as const
-
-export type NarrowType = (typeof NARROW_TYPES)[number]
-
-/** Returns the narrowest type for integers from `min` to `max`, or undefined when they need 8 bytes. */
-export function narrowTypeOf(min: bigint, max: bigint): NarrowType | undefined {
-  return NARROW_TYPES.find(({ bits }) => BigInt.asIntN(bits, min) === min && BigInt.asIntN(bits, max) === max)
+/** Returns the narrowest array for integers from `min` to `max`, or undefined when they need 8 bytes. */
+export function narrowTypeOf(min: bigint, max: bigint) {
+  if (min < -0x8000_0000n || max > 0x7fff_ffffn) return undefined
+  if (min < -0x8000n || max > 0x7fffn) return Int32Array
+  return min < -0x80n || max > 0x7fn ? Int16Array : Int8Array
 }
 
 /** A string's header and its slot in the array. This is a guess, because equal strings can share memory. */
@@ -75,12 +67,7 @@ function narrowest(values: BigInt64Array): BigInt64Array | Int8Array | Int16Arra
     if (low < min) min = low
     else if (low > max) max = low
   }
-  const narrow =
-    min >= -0x80 && max <= 0x7f
-      ? new Int8Array(values.length)
-      : min >= -0x8000 && max <= 0x7fff
-        ? new Int16Array(values.length)
-        : new Int32Array(values.length)
+  const narrow = new (narrowTypeOf(BigInt(min), BigInt(max))!)(values.length)
   for (let i = 0; i < values.length; i++) narrow[i] = halves[2 * i]
   return narrow
 }

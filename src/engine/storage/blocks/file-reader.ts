@@ -7,37 +7,23 @@
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
+import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import { isSmall } from '../files/file-bytes.js'
-import {
-  BlockLoader,
-  type BlockPlace,
-  FILE_RELATION,
-  type FileAccess,
-  type ReadSparse,
-  SERIES,
-  type StoredColumn,
-  TIME,
-} from './block-loader.js'
+import { coveredShare } from '../source-set.js'
+import { BlockLoader, type ColumnRead, FILE_RELATION, keyOf, SERIES, TIME } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
 import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
-import { type Dictionary, type PagedGroup, PageReader, type PageRequest } from './page-reader.js'
-import type { RowSlice } from './row-slice.js'
+import { type Dictionary, type PagedGroup, PageReader } from './page-reader.js'
+import { type BlockPlace, type FileAccess, READS_AT_ONCE } from './read-parts.js'
 import type { SeriesRuns } from './series-runs.js'
 
-/** A read that has waited for the disk asks for so many further parts at once. */
-export const AHEAD_READS_MAX = 32
-/** Reading one key page by itself costs as much as so many in a row. */
-const PAGES_PER_READ = 4
-/** A page of times with equal steps takes about 70 bytes. */
-const REGULAR_PAGE_BYTES_MAX = 256
-const KEYS_BYTES_MAX = 2048
 /** A scan may decode so much however small the cache is. */
 const SCAN_BYTES_MIN = 16 * 2 ** 20
 
@@ -46,6 +32,11 @@ export interface Block {
   readonly series: SeriesRuns
   readonly times: BlockTimes
   readonly columns: readonly (CompactColumn | null)[]
+}
+
+export interface BlockColumns extends BlockPlace {
+  /** The column of each requested field, or null. */
+  readonly columns: readonly (FileColumn | null)[]
 }
 
 export interface WarmColumns {
@@ -77,18 +68,26 @@ export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange)
   return found
 }
 
+/** Estimates the rows of a row group in the range, as if they were evenly spread over time. */
+export function coveredRows({ layout, block }: Omit<BlockPlace, 'file'>, range: TimeRange): number {
+  const times = layout.column(TIME_COLUMN).bounds
+  return (
+    layout.rowCountOf(block) * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
+  )
+}
+
 export class FileReader {
   readonly use = new ColumnUse()
+  readonly loader: BlockLoader
+  readonly pages: PageReader
   readonly #cache: ColumnCache<CachedPiece>
   readonly #access: FileAccess
-  readonly #loader: BlockLoader
-  readonly #pages: PageReader
 
   constructor(cache: ColumnCache<CachedPiece>, access: FileAccess) {
     this.#cache = cache
     this.#access = access
-    this.#loader = new BlockLoader(access)
-    this.#pages = new PageReader(cache, access)
+    this.loader = new BlockLoader(cache, access)
+    this.pages = new PageReader(cache, access, this.loader)
   }
 
   /** A scan that decodes more bytes than this would push everything else out of the cache. */
@@ -100,8 +99,27 @@ export class FileReader {
   async layout(file: FileEntry): Promise<FileLayout> {
     const key = layoutKeyOf(file)
     // Loading a small file verifies it.
-    if (!isSmall(file) || this.#cache.peek(key) !== undefined) await this.#access.files.watch(file)
-    return await this.#cached(key, () => this.#loadLayout(file))
+    if (!isSmall(file) || this.#cache.get(key) !== undefined) await this.#access.files.watch(file)
+    return (await this.#cache.load(key, () => this.#loadLayout(file))) as FileLayout
+  }
+
+  /** As `layout`. The files that have to wait for the disk wait together. */
+  async layouts(files: readonly FileEntry[], pause: () => Promise<void>): Promise<FileLayout[]> {
+    const lacking: number[] = []
+    const layouts = files.map((file, i) => {
+      const layout = this.#access.files.isWatched(file) ? this.#cache.get(layoutKeyOf(file)) : undefined
+      if (layout === undefined) lacking.push(i)
+      return layout as FileLayout
+    })
+    for (let from = 0; from < lacking.length; from += READS_AT_ONCE) {
+      await eachAtOnce(
+        lacking.slice(from, from + READS_AT_ONCE),
+        READS_AT_ONCE,
+        async (i) => (layouts[i] = await this.layout(files[i])),
+      )
+      await pause()
+    }
+    return layouts
   }
 
   async #loadLayout(file: FileEntry): Promise<FileLayout> {
@@ -111,69 +129,17 @@ export class FileReader {
   }
 
   get decodedByteCount(): number {
-    return this.#loader.decodedByteCount + this.#pages.decodedByteCount
-  }
-
-  /** How often any read has had to wait for the disk. */
-  get waitCount(): number {
-    return this.#access.files.disk.openFiles.useCount
-  }
-
-  /** The file must have a page index. */
-  async openPages(place: BlockPlace): Promise<PagedGroup> {
-    const key = `${place.file.id}/${place.block}`
-    const group =
-      (this.#cache.get(key) as PagedGroup | undefined) ??
-      (await this.#cached<PagedGroup>(key, async () => {
-        const index = await this.#loader.loadIndex(place)
-        return { byteCount: index.byteCount + KEYS_BYTES_MAX, index, readPageCount: 0, series: undefined, times: null }
-      }))
-    if (group.series === undefined && group.readPageCount * PAGES_PER_READ >= group.index.pageCount)
-      await this.#addKeys(place, group)
-    return group
-  }
-
-  /** Adds the series if they are long, and their times if those have a fixed interval. */
-  async #addKeys(place: BlockPlace, group: PagedGroup): Promise<void> {
-    group.series = null
-    const series = (await this.#pieceOf(place, SERIES)) as SeriesRuns
-    if (series.byteCount > KEYS_BYTES_MAX) return
-    group.series = series
-    if (place.layout.column(TIME_COLUMN).byteCounts[place.block] > REGULAR_PAGE_BYTES_MAX * group.index.pageCount)
-      return
-    const times = (await this.#pieceOf(place, TIME)) as BlockTimes
-    if (series.byteCount + times.byteCount <= KEYS_BYTES_MAX) group.times = times
-  }
-
-  /** Does not add it to the cache. */
-  async #pieceOf(place: BlockPlace, column: StoredColumn): Promise<CachedPiece> {
-    return (
-      this.#cache.get(keyOf(place, column)) ??
-      this.#loader.loadAtOnce(place, column) ??
-      (await this.#loader.load(place, [column]))[0]
-    )
-  }
-
-  readPages(request: PageRequest & { readonly columns: readonly (FileColumn | null)[] }): Promise<RowSlice[]> {
-    this.use.note(request.place.file.table, request.columns)
-    return this.#pages.read(request)
-  }
-
-  /** The ski-rental rule: once the single pages of a block have cost as much as all of them, it is decoded whole, if the cache has room. */
-  isWorthCaching({ index, readPageCount }: PagedGroup, columnCount: number, shareMax: number): boolean {
-    if (readPageCount < index.pageCount) return false
-    const byteCount = 8 * (columnCount + 1) * index.rowsOf(index.pageCount - 1).to
-    return this.#cache.byteCount + byteCount <= shareMax * this.#cache.byteCountMax
+    return this.loader.decodedByteCount + this.pages.decodedByteCount
   }
 
   /** Whether the cache has this column of the block. */
   isDecoded(place: BlockPlace, column: string): boolean {
-    return this.#cache.peek(keyOf(place, { column })) !== undefined
+    return this.#cache.get(keyOf(place, column)) !== undefined
   }
 
   /** All series of a local file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
-    return this.#cached(`${file.id}/series`, async () => {
+    return this.#cache.load(`${file.id}/series`, async () => {
       const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
       const { duckdb, files } = this.#access
       const pieces: ColumnPiece[] = []
@@ -189,7 +155,7 @@ export class FileReader {
       }
       const ids = concatColumns(pieces, 0, count).values as BigUint64Array
       return { byteCount: ids.byteLength, ids }
-    })
+    }) as Promise<SeriesIds>
   }
 
   /**
@@ -204,7 +170,8 @@ export class FileReader {
       const place = { file, layout, block }
       for (const column of columns) {
         await pause()
-        if (!this.#cache.warm(part, file, keyOf(place, column), await this.#pieceOf(place, column))) return false
+        const [piece] = await this.loader.load([{ place, column, isKept: false }])
+        if (!this.#cache.warm(part, file, keyOf(place, column.column), piece)) return false
       }
     }
     return true
@@ -219,76 +186,49 @@ export class FileReader {
     })
   }
 
-  /** Returns columns of a block, and null for null. */
-  async block(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
-    this.use.note(place.file.table, fields)
-    const asked = [SERIES, TIME, ...fields]
-    const found: (CachedPiece | null)[] = []
-    for (const column of asked) {
-      let piece = column && this.#cache.get(keyOf(place, column))
-      if (column !== null && piece === undefined) {
-        piece = this.#loader.loadAtOnce(place, column)
-        if (piece === undefined)
-          return blockOf(found.concat(await this.#loadTogether(place, asked.slice(found.length))))
-        this.#cache.put(keyOf(place, column), piece)
-        await this.#access.pause()
-      }
-      found.push(piece ?? null)
+  /** Returns undefined unless the cache has all columns. */
+  cachedBlock(place: BlockColumns): Block | undefined {
+    const columns: (CachedPiece | null)[] = []
+    for (const field of place.columns) {
+      const piece = field && this.#cache.get(keyOf(place, field.column))
+      if (piece === undefined) return undefined
+      columns.push(piece)
     }
-    return blockOf(found)
+    const times = this.#cache.get(keyOf(place, TIME_COLUMN))
+    const series = this.#cache.get(keyOf(place, SERIES_COLUMN))
+    return times && series && ({ series, times, columns } as Block)
   }
 
-  #loadTogether(place: BlockPlace, asked: readonly (StoredColumn | null)[]): Promise<(CachedPiece | null)[]> {
-    // A query may read a field as two types.
-    const missing = [...new Set(asked)].filter(
-      (each): each is StoredColumn => each !== null && this.#cache.peek(keyOf(place, each)) === undefined,
-    )
-    const loaded = this.#loader.load(place, missing)
-    for (let i = 0; i < missing.length; i++) {
-      const piece = loaded.then((all) => all[i])
-      void this.#cache.load(keyOf(place, missing[i]), piece)
+  /** The series and times always go into the cache, and the fields of a block if it `isKept`. */
+  async blocks(places: readonly BlockColumns[], isKept: (place: BlockColumns) => boolean): Promise<Block[]> {
+    const reads: ColumnRead[] = []
+    for (const place of places) {
+      const areFieldsKept = isKept(place)
+      reads.push({ place, column: SERIES, isKept: true }, { place, column: TIME, isKept: true })
+      for (const column of place.columns) if (column !== null) reads.push({ place, column, isKept: areFieldsKept })
     }
-    return Promise.all(asked.map((each) => each && this.#cache.peek(keyOf(place, each))!))
+    const pieces = await this.loader.load(reads)
+    let next = 0
+    return places.map(({ columns }) => ({
+      series: pieces[next++] as SeriesRuns,
+      times: pieces[next++] as BlockTimes,
+      columns: columns.map((column) => column && (pieces[next++] as CompactColumn)),
+    }))
   }
 
-  /** As `block`, but fields that the cache lacks do not go into it. */
-  async blockOnce(place: BlockPlace, fields: readonly (FileColumn | null)[]): Promise<Block> {
-    this.use.note(place.file.table, fields)
-    const { series, times } = await this.block(place, [])
-    const stored = [...new Set(fields)].filter((field) => field !== null)
-    const byField = new Map(stored.map((field) => [field, this.#cache.get(keyOf(place, field))]))
-    const missing = stored.filter((field) => byField.get(field) === undefined)
-    for (const [i, piece] of (await this.#loader.load(place, missing)).entries()) byField.set(missing[i], piece)
-    return { series, times, columns: fields.map((field) => field && (byField.get(field) as CompactColumn)) }
+  /** Returns a block without fields. */
+  async keysOf({ file, layout, block }: BlockPlace): Promise<Block> {
+    const place = { file, layout, block, columns: [] }
+    this.use.note(file.table, [])
+    return this.cachedBlock(place) ?? (await this.blocks([place], () => true))[0]
   }
 
-  /** See `BlockLoader`. The cache keeps no sparse column, because an entry would take more memory than its few values. */
-  openSparse(place: BlockPlace, fields: readonly FileColumn[], heldBytesMax: number): Promise<ReadSparse> {
-    return this.#loader.openSparse(place, fields, heldBytesMax)
-  }
-
-  /** Returns where the series of a block begin. */
-  seriesOf(place: BlockPlace): Promise<SeriesRuns> {
-    return this.#cached(keyOf(place, SERIES), () => this.#pieceOf(place, SERIES)) as Promise<SeriesRuns>
-  }
-
-  #cached<T extends CachedPiece>(key: string, load: () => Promise<T>): Promise<T> {
-    return Promise.resolve(this.#cache.peek(key) ?? this.#cache.load(key, load())) as Promise<T>
+  /** Returns where the series of each block begin. */
+  seriesOf(places: readonly BlockPlace[]): Promise<SeriesRuns[]> {
+    return this.loader.load(places.map((place) => ({ place, column: SERIES, isKept: true }))) as Promise<SeriesRuns[]>
   }
 }
 
 function layoutKeyOf({ id }: FileEntry): string {
   return `${id}/layout`
-}
-
-function keyOf({ file, block }: BlockPlace, { column }: Pick<StoredColumn, 'column'>): string {
-  return `${file.id}/${block}/${column}`
-}
-
-function blockOf(pieces: readonly (CachedPiece | null)[]): Block {
-  return {
-    series: pieces[0] as SeriesRuns,
-    times: pieces[1] as BlockTimes,
-    columns: pieces.slice(2) as Block['columns'],
-  }
 }

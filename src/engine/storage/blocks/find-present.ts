@@ -79,8 +79,8 @@ async function findInFile(
     if (maxNs < range.startNs || minNs >= range.endNs) continue
     const place = { file, layout, block }
     const isWhole = hidden.length === 0 && isInside(range, minNs) && isInside(range, maxNs)
-    const { ids } = await reader.seriesOf(place)
-    const index = isWhole ? null : await reader.block(place, [])
+    const [{ ids }] = await reader.seriesOf([place])
+    const index = isWhole ? null : await reader.keysOf(place)
     const hasRow = index === null ? () => true : rowTest(index, range, hidden)
     markSeries(ids, hasRow, seriesTable, request)
     await pause()

@@ -1,7 +1,4 @@
-/**
- * Helps to find the first or last rows of a series ("the last point of every host") without reading all sources. Sources are
- * read in the order of their times, until enough rows are certain.
- */
+/** Orders sources and cuts rows for a read that wants only the first rows of its answer, such as "the last point of every host". */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
@@ -32,40 +29,13 @@ export function sortByNearEnd({ sources }: SourceSet, { isDescending }: ScanRequ
   return near.sort((a, b) => (a.nearNs === b.nearNs ? 0 : a.nearNs < b.nearNs === isDescending ? 1 : -1))
 }
 
-/**
- * Removes the rows that may be incomplete, because a source that was cut or not read may have more values at their times.
- * `unreadNs` is the `nearNs` of the next source that was not read; null when all were read.
- */
-export function dropUncertain(
-  merged: SeriesSegment,
-  reads: readonly SeriesRead[],
-  unreadNs: bigint | null,
-  isDescending: boolean,
-): SeriesSegment {
-  const { times } = merged
-  const timeOf = (row: number): bigint => times[row]
-  let from = 0
-  let to = times.length
-  for (const { segment, isCut } of reads) {
-    if (!isCut) continue
-    if (isDescending) from = Math.max(from, firstNotBelow(timeOf, 0, times.length, segment.times[0]))
-    else to = Math.min(to, firstNotBelow(timeOf, 0, times.length, segment.times.at(-1)! + 1n))
-  }
-  if (unreadNs !== null && isDescending) from = Math.max(from, firstNotBelow(timeOf, 0, times.length, unreadNs + 1n))
-  else if (unreadNs !== null) to = Math.min(to, firstNotBelow(timeOf, 0, times.length, unreadNs))
-  return from === 0 && to === times.length ? merged : sliceSegment(merged, from, Math.max(from, to))
-}
-
-/** Whether a read was cut before this time, in the order of the answer. Then it has to go on before rows from that time can be certain. */
-export function endsBefore({ segment: { times } }: SeriesRead, timeNs: bigint, isDescending: boolean): boolean {
-  return isDescending ? times[0] > timeNs : times[times.length - 1] < timeNs
-}
-
-function sliceSegment({ times, columns }: SeriesSegment, from: number, to: number): SeriesSegment {
-  return {
-    times: times.slice(from, to),
-    columns: columns.map((column) => expandColumn(column, from, to)),
-  }
+/** Keeps the rows up to a time, in the order of the answer. */
+export function keepUpTo(segment: SeriesSegment, timeNs: bigint, isDescending: boolean): SeriesSegment {
+  const { times } = segment
+  const cut = firstNotBelow((row) => times[row], 0, times.length, isDescending ? timeNs : timeNs + 1n)
+  const [from, to] = isDescending ? [cut, times.length] : [0, cut]
+  if (to - from === times.length) return segment
+  return { times: times.slice(from, to), columns: segment.columns.map((column) => expandColumn(column, from, to)) }
 }
 
 /** Counts the rows that have a value in an output field. Without such fields, all rows count. Stops at `enough`. */

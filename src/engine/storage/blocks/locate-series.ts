@@ -81,7 +81,7 @@ export async function locateSeries(
     const times = layout.column(TIME_COLUMN).bounds
     for (let block = 0; block < layout.groupStarts.length - 1; block++) {
       if (times !== null && (times.max[block] < range.startNs || times.min[block] >= range.endNs)) continue
-      const index = await reader.block({ file: source.file, layout, block }, [])
+      const index = await reader.keysOf({ file: source.file, layout, block })
       locateInBlock(index, { age, block }, seriesTable, range, places)
       await pause()
     }

@@ -27,25 +27,31 @@ export function scanPeaks(
 /** Returns one row of each group, without columns. Of series with the same peak at the same time, it is the first in the order of the scan. */
 async function* findPeaks(
   reader: SeriesReader,
-  { groups, fields, isDescending }: ScanRequest,
+  { fields, isDescending }: ScanRequest,
   peak: Peak,
   { pause }: BlockContext,
 ): AsyncGenerator<GroupRows> {
   const isBetter = IS_BETTER[peak]
-  for (let group = 0; group < groups.length; group++) {
-    let best: SeriesPeak | null = null
-    for (const series of groups[group].parts.flatMap((part) => [...reader.among(part.series)])) {
-      for (const slice of await reader.read(series)) {
+  let best = null as SeriesPeak | null
+  for await (const batch of reader.readGroups()) {
+    for (const { group, series, slices, isLast } of batch) {
+      for (const slice of slices) {
         const found = peakOf(slice, fields[0], peak)
         await pause()
         if (found === null) continue
         const isChosen: boolean = best === null || (isDescending ? !isBetter(best, found) : isBetter(found, best))
         if (isChosen) best = { ...found, series }
       }
+      if (!isLast || best === null) continue
+      yield {
+        group,
+        rowCount: 1,
+        timestamps: BigInt64Array.of(best.timeNs),
+        series: Uint32Array.of(best.series),
+        columns: [],
+      }
+      best = null
     }
-    if (best === null) continue
-    const [timestamps, series] = [BigInt64Array.of(best.timeNs), Uint32Array.of(best.series)]
-    yield { group, rowCount: 1, timestamps, series, columns: [] }
   }
 }
 

@@ -32,24 +32,15 @@ export function cutHidden(rows: RowRun, timeOf: TimeOf, hidden: readonly TimeRan
   return runs
 }
 
-/**
- * Returns at most the first `rowCountMax` rows of the runs, or the last ones with `isFromEnd`. `isCut` tells whether
- * there were more.
- */
-export function cutRuns(
-  runs: readonly RowRun[],
-  rowCountMax: number,
-  isFromEnd: boolean,
-): { runs: readonly RowRun[]; isCut: boolean } {
-  const rowCount = runs.reduce((sum, { from, to }) => sum + to - from, 0)
-  if (rowCount <= rowCountMax) return { runs, isCut: false }
+/** Returns at most the first `rowCountMax` rows of the runs, or the last ones with `isFromEnd`. */
+export function cutRuns(runs: readonly RowRun[], rowCountMax: number, isFromEnd: boolean): RowRun[] {
   const kept: RowRun[] = []
   let room = rowCountMax
-  for (const { from, to } of isFromEnd ? [...runs].reverse() : runs) {
+  for (const { from, to } of isFromEnd ? runs.toReversed() : runs) {
     if (room === 0) break
     const count = Math.min(room, to - from)
     kept.push(isFromEnd ? { from: to - count, to } : { from, to: from + count })
     room -= count
   }
-  return { runs: isFromEnd ? kept.reverse() : kept, isCut: true }
+  return isFromEnd ? kept.reverse() : kept
 }

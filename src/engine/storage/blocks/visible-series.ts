@@ -7,9 +7,9 @@ import { ALL_TIME, isInside } from '../../domain/time-range.js'
 import { coversSpan, hiddenRanges, hidesSeries, touchesSpan } from '../../domain/tombstone.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { type FileSource, spanOf } from '../source-set.js'
-import type { BlockPlace } from './block-loader.js'
 import { firstRowFrom, timeReader } from './block-times.js'
 import { blocksOf, type FileReader } from './file-reader.js'
+import type { BlockPlace } from './read-parts.js'
 import { findSeries, searchIds } from './series-runs.js'
 
 /** A search in the list takes as long as about this many steps through it. */
@@ -32,7 +32,7 @@ export async function findVisibleSeries(
   const isVisible = visibilityIn(access, source)
   for (const block of chooseBlocks(layout, candidates.size, () => [...candidates])) {
     const place = { file, layout, block }
-    for (const id of membersAmong((await access.fileReader.seriesOf(place)).ids, candidates)) {
+    for (const id of membersAmong((await access.fileReader.seriesOf([place]))[0].ids, candidates)) {
       if (!found.has(id) && (source.hidden.length === 0 || (await isVisible(place, id)))) found.add(id)
     }
     if (found.size === candidates.size) return
@@ -53,7 +53,7 @@ export async function hasVisibleRows(
   const isVisible = visibilityIn(access, source)
   for (const block of allBlocks(layout)) {
     const place = { file, layout, block }
-    for (const id of (await access.fileReader.seriesOf(place)).ids)
+    for (const id of (await access.fileReader.seriesOf([place]))[0].ids)
       if (isOwn(id) && (await isVisible(place, id))) return true
     await access.pause()
   }
@@ -71,7 +71,7 @@ function visibilityIn({ fileReader, pause }: Access, source: FileSource) {
     const ranges = hiddenRanges(hidden, id)
     if (ranges.length === 0) return true
     await pause()
-    const { series, times } = await fileReader.block(place, [])
+    const { series, times } = await fileReader.keysOf(place)
     const timeOf = timeReader(times)
     let { from, to } = findSeries(series, id)!
     for (const { startNs, endNs } of ranges) {

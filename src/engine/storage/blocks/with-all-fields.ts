@@ -22,11 +22,13 @@ export async function* withAllFields(
   const outputs = request.fields.slice(0, request.outputFieldCount)
   for await (const rows of found) {
     const points: SeriesSegment[] = []
-    for (let row = 0; row < rows.rowCount; row++) {
-      const startNs = rows.timestamps[row]
-      const [slice] = await reader.read(rows.series[row], { startNs, endNs: startNs + 1n })
-      points.push(segmentOf(slice, request.fields))
-    }
+    const wanted = Array.from(rows.timestamps.subarray(0, rows.rowCount), (startNs, row) => ({
+      series: rows.series[row],
+      range: { startNs, endNs: startNs + 1n },
+      slices: [],
+    }))
+    for await (const batch of reader.read(wanted))
+      for (const { slices } of batch) points.push(segmentOf(slices[0], request.fields))
     const columns = outputs.map(({ type }, c) => gather(type, rows.rowCount, (row) => [points[row].columns[c], 0]))
     yield { ...rows, columns }
   }

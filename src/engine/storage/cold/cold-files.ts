@@ -91,7 +91,9 @@ export class ColdFiles implements FileBytes {
     return work((start, byteCount) => this.#read(file, { start, end: start + byteCount }))
   }
 
-  readAtOnce(): undefined {}
+  readAtOnce(): null {
+    return null
+  }
 
   stream(file: FileEntry): AsyncIterable<Uint8Array> {
     return this.objects.stream(file)

@@ -54,7 +54,7 @@ interface FileCheck {
   readonly stat: FileStat | null
   checkedAtMs: number
   /** Rejects when the file does not have the bytes that were written. Null: it has not been hashed. */
-  readonly result: Promise<void> | null
+  result: Promise<void> | null
 }
 
 const INTACT = Promise.resolve()
@@ -122,13 +122,11 @@ export class DiskFiles implements FileBytes {
     )
   }
 
-  readAtOnce<T>(file: FileEntry, offset: number, byteCount: number, decode: (bytes: Uint8Array) => T): T | undefined {
+  readAtOnce(file: FileEntry, offset: number, byteCount: number): Uint8Array | null {
     const path = this.pathOf(file)
     const handle = this.openFiles.opened(path)
-    if (handle === null) return undefined
     try {
-      const bytes = this.#reads.part(handle, offset, byteCount)
-      return bytes === null ? undefined : decode(bytes)
+      return handle && this.#reads.part(handle, offset, byteCount)
     } catch (error) {
       // The next reader looks at the disk again.
       this.openFiles.forget(path)
@@ -211,6 +209,13 @@ export class DiskFiles implements FileBytes {
     }
   }
 
+  /** Whether `watch` has nothing to do now. */
+  isWatched({ id }: FileEntry): boolean {
+    const known = this.#checks.get(id)
+    if (known === undefined || (known.result ?? INTACT) !== INTACT) return false
+    return known.checkedAtMs > this.#options.monotonicMs() - STAT_AGE_MS_MAX
+  }
+
   /** As `verify`, for a reader of checksums: hashes the file only if its size is wrong, or it has changed since the last check. */
   async watch(file: FileEntry, statAgeMsMax = STAT_AGE_MS_MAX): Promise<void> {
     const known = this.#checks.get(file.id)
@@ -249,8 +254,8 @@ export class DiskFiles implements FileBytes {
     }
     if (isChanged) this.#options.onChange(file)
     // The check must not keep the bytes.
-    const result = this.#read(file, stat).then(() => {})
-    const check = this.#remember(file, stat, result)
+    const result = this.#read(file, stat).then(() => (check.result = INTACT))
+    const check: FileCheck = this.#remember(file, stat, result)
     result.catch((error) => {
       // The next try may succeed.
       if (!isVerdict(error) && this.#checks.get(file.id) === check) this.#checks.delete(file.id)

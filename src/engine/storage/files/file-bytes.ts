@@ -14,8 +14,8 @@ export interface FileBytes {
   /** Verifies the footer. Unless the layout has checksums or the file is cold, it verifies the whole file. */
   readLayout(file: FileEntry): Promise<FileLayout>
   withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T>
-  /** Returns undefined when the read would have to wait. The bytes are valid only inside `decode`. */
-  readAtOnce<T>(file: FileEntry, offset: number, byteCount: number, decode: (bytes: Uint8Array) => T): T | undefined
+  /** Returns null when the read would have to wait. The bytes are valid until the next read of any file. */
+  readAtOnce(file: FileEntry, offset: number, byteCount: number): Uint8Array | null
   /** Calls `work` with a path at which DuckDB finds the footer and these ranges. */
   withRanges<T>(file: FileEntry, ranges: () => readonly ByteRange[], work: (path: string) => Promise<T>): Promise<T>
   /** All bytes as they are. The reader checks the hash. */

@@ -15,7 +15,7 @@ interface OpenFile {
 }
 
 export class OpenFiles {
-  useCount = 0
+  #useCount = 0
   /** By path. */
   readonly #files = new Map<string, OpenFile>()
 
@@ -28,7 +28,7 @@ export class OpenFiles {
     }
     this.#files.set(path, file)
     file.userCount++
-    this.useCount++
+    this.#useCount++
     try {
       file.opened = await file.handle
       return await read(file.opened)
@@ -41,7 +41,7 @@ export class OpenFiles {
       closeUnused(file)
       // A query over more files than these visits them in a cycle. Evicting the oldest would then close each just before its next use.
       if (this.#files.size > OPEN_FILES_MAX)
-        this.forget([...this.#files.keys()][(this.useCount * EVICTION_STRIDE) % OPEN_FILES_MAX])
+        this.forget([...this.#files.keys()][(this.#useCount * EVICTION_STRIDE) % OPEN_FILES_MAX])
     }
   }
 

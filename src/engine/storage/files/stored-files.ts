@@ -103,6 +103,11 @@ export class StoredFiles {
     return isCold(file) || this.#options.faults.isFaulty(file) ? this.verify([file]) : this.disk.watch(file)
   }
 
+  /** Whether `watch` has nothing to do now. */
+  isWatched(file: FileEntry): boolean {
+    return !this.#options.faults.isFaulty(file) && this.disk.isWatched(file)
+  }
+
   /** Makes pinned files readable for DuckDB: verifies the local ones, and fetches the cold ones. */
   async open(files: readonly FileEntry[], needs: FileNeeds): Promise<OpenedFiles> {
     if (needs.isRechecked) for (const file of this.#local(files)) await this.disk.rehash(file)

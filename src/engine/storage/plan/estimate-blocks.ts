@@ -2,15 +2,16 @@
 
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
-import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
+import { SERIES_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { choosePages, countSeries } from '../blocks/choose-pages.js'
 import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
-import { AHEAD_READS_MAX, blocksOf, type FileReader } from '../blocks/file-reader.js'
+import { blocksOf, coveredRows, type FileReader } from '../blocks/file-reader.js'
+import { columnFinder } from '../blocks/find-fields.js'
 import type { SeriesPlaces } from '../blocks/locate-series.js'
 import type { BlockContext } from '../blocks/series-reader.js'
-import { coveredShare, type FileSource, type SourceSet } from '../source-set.js'
+import { type FileSource, filesOf, type SourceSet } from '../source-set.js'
 
 export interface BlockEstimate {
   /** The rows of blocks that have only one series, in the requested range. The footer does not count rows by series. */
@@ -41,48 +42,42 @@ export async function estimateBlocks(
   const groupBytes = new Array<number>(groups.length).fill(0)
   let blockStringBytesMax = 0
   let lookupCount = 0
-  const demand = { seriesCount: countSeries(groups), tableSeriesCount, pagedShareMax, range }
-  let stored: { readonly all: FileSource['file']['columns']; readonly lists: FileColumn[][] } | undefined
+  const seriesCount = countSeries(groups)
+  const findColumns = columnFinder(fields)
+  const layouts = (await reader.layouts(filesOf({ sources }), pause)).values()
   /** By the position of the file among the sources. */
   const visitors: ((block: number, group: number) => void)[] = []
   for (const [age, source] of sources.entries()) {
     if (source.kind !== 'file') continue
-    const { waitCount } = reader
-    const layout = await reader.layout(source.file)
-    if (reader.waitCount > waitCount) await openAhead(reader, sources.slice(age + 1, age + AHEAD_READS_MAX))
-    await pause()
-    const { groupStarts } = layout
-    if (stored?.all !== source.file.columns) {
-      const lists = [columnsOf(source, fields), columnsOf(source, fields.slice(0, 1)), stringsOf(source, fields)]
-      stored = { all: source.file.columns, lists }
-    }
-    const [columns, firstColumns, strings] = stored.lists
-    const pageRows = places === null ? choosePages(source, layout, { columns, ...demand }) : null
-    const rowBytes = TIME_BYTES + weigh(layout, columns)
-    const firstFieldBytes = TIME_BYTES + weigh(layout, firstColumns)
-    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, strings) * groupStarts[1])
+    const layout = layouts.next().value!
+    const columns = findColumns(source.file) ?? columnsOf(source, fields)
+    const pageRows =
+      places === null
+        ? choosePages(source, layout, { columns, seriesCount, tableSeriesCount, pagedShareMax, range })
+        : null
+    const rowBytes = weighRow(layout, columns)
+    const firstFieldBytes = columns.length > 1 ? weighRow(layout, [columns[0]]) : rowBytes
+    const strings = columns.filter((column) => column?.type === 'string')
+    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, strings) * layout.rowCountOf(0))
     const ids = layout.column(SERIES_COLUMN).bounds
-    const times = layout.column(TIME_COLUMN).bounds
-    const lastGroupOf = new Map<number, number>()
+    const lastGroupOf: number[] = []
     const visit = (block: number, group: number, seriesBlockCount = 1): void => {
-      const groupRows = groupStarts[block + 1] - groupStarts[block]
+      const groupRows = layout.rowCountOf(block)
       const isShared = ids !== null && ids.min[block] !== ids.max[block]
-      const ownRows = isShared
-        ? 0
-        : groupRows * (times ? coveredShare({ minNs: times.min[block], maxNs: times.max[block] }, range) : 1)
+      const ownRows = isShared ? 0 : coveredRows({ layout, block }, range)
       // Each series has pages of its own. It shares at most its first and its last row group.
       const rowCount =
         pageRows === null
           ? groupRows
           : Math.min(groupRows, isShared ? pageRows / Math.min(2, seriesBlockCount) : ownRows + PAGE_ROWS_MIN)
-      if (!lastGroupOf.has(block)) {
+      if (lastGroupOf[block] === undefined) {
         all.blockCount++
         all.decodedRowCount += rowCount
         all.byteCount += rowCount * rowBytes
         all.firstFieldBytes += rowCount * firstFieldBytes
       }
-      if (lastGroupOf.get(block) !== group) groupBytes[group] += rowCount * rowBytes
-      if (pageRows === null) lastGroupOf.set(block, group)
+      if (lastGroupOf[block] !== group) groupBytes[group] += rowCount * rowBytes
+      if (pageRows === null) lastGroupOf[block] = group
       all.visitCount++
       all.rowCount += ownRows
     }
@@ -104,11 +99,6 @@ export async function estimateBlocks(
     if (group % LOOKUPS_PER_PAUSE === 0) await pause()
   }
   return { blockStringBytesMax, groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0), ...all }
-}
-
-/** A fault counts only when the estimate reaches its file. */
-function openAhead(reader: FileReader, sources: SourceSet['sources']): Promise<unknown> {
-  return Promise.allSettled(sources.map((source) => source.kind === 'file' && reader.layout(source.file)))
 }
 
 function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {
@@ -142,14 +132,21 @@ function stringsOf(source: FileSource, fields: readonly ScanField[]): FileColumn
   return strings.length === 0 ? [] : columnsOf(source, strings).filter(({ type }) => type === 'string')
 }
 
-/** Returns the decoded bytes of one row. The first block decides the width of integers. */
-function weigh(layout: FileLayout, stored: readonly FileColumn[]): number {
+/** Returns the decoded bytes of one row, with its time. */
+export function weighRow(layout: FileLayout, columns: readonly (FileColumn | null)[]): number {
+  return TIME_BYTES + weigh(layout, columns)
+}
+
+/** The first block decides the width of integers. */
+function weigh(layout: FileLayout, columns: readonly (FileColumn | null)[]): number {
   let byteCount = 0
-  for (const { column, type } of stored) {
+  for (const stored of columns) {
+    if (stored === null) continue
+    const { column, type } = stored
     const { bounds, unpackedByteCount } = layout.column(column)
     if (type === 'string') byteCount += STRING_BYTES + unpackedByteCount / layout.groupStarts.at(-1)!
     else if (type === 'integer' && bounds !== null)
-      byteCount += (narrowTypeOf(bounds.min[0], bounds.max[0])?.bits ?? 64) / 8
+      byteCount += narrowTypeOf(bounds.min[0], bounds.max[0])?.BYTES_PER_ELEMENT ?? 8
     else byteCount += 8
   }
   return byteCount

@@ -14,9 +14,8 @@ import {
 import { decodeTexts } from '../../../../src/engine/parquet/decode-texts.js'
 import { FileLayout } from '../../../../src/engine/parquet/file-layout.js'
 import { CODEC } from '../../../../src/engine/parquet/format.js'
-import { type Codecs, openCodecs } from '../../../../src/engine/parquet/open-codecs.js'
+import { openCodecs } from '../../../../src/engine/parquet/open-codecs.js'
 import { blockTimesIn, blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
-import { decodeChunks } from '../../../../src/engine/storage/blocks/decode-chunks.js'
 import { seriesRunsIn, seriesRunsOf } from '../../../../src/engine/storage/blocks/series-runs.js'
 import { readByPool } from '../../../../src/engine/storage/files/read-bytes.js'
 
@@ -124,52 +123,36 @@ test('a layout has the bounds of each row group', () => {
   expect(layout.column('none').bounds).toBeNull()
 })
 
+async function decode<T>(name: string, group: number, column: NumberColumn, readPage?: (page: Page) => T | null) {
+  const { offsets, byteCounts } = layout.column(name)
+  const chunk = await readByPool(handle, offsets[group], byteCounts[group])
+  return decodeChunk(chunk, (await openCodecs()).unpack[CODEC.zstd], column, readPage)
+}
+
 test.each([0, 1, 2, 3])('the numbers of row group %i are what DuckDB reads', async (group) => {
   const [from, to] = [layout.groupStarts[group], layout.groupStarts[group + 1]]
   const wanted = Object.entries(COLUMNS).flatMap(([name, { arrays }]) =>
     arrays.map((make) => ({ name, values: make(to - from) })),
   )
-  const chunks = wanted.map(({ name, values }) => {
-    const { offsets, byteCounts } = layout.column(name)
-    const decode = (bytes: Uint8Array, { unpack }: Codecs): NumberColumn => {
-      const column = { values, validity: null }
-      decodeChunk(bytes, unpack[CODEC.zstd], column)
-      return column
-    }
-    return { offset: offsets[group], byteCount: byteCounts[group], decode }
-  })
-  const columns = await decodeChunks(
-    (offset, byteCount) => readByPool(handle, offset, byteCount),
-    chunks,
-    async () => {},
-  )
-  for (const [i, { values, validity }] of columns.entries()) {
+  for (const { name, values } of wanted) {
+    const column: NumberColumn = { values, validity: null }
+    await decode(name, group, column)
+    const { validity } = column
     const found = Array.from(values as ArrayLike<number | bigint>, (value, row) =>
       isValid(validity, row) ? value : null,
     )
-    const right = expected.get(wanted[i].name)!.slice(from, to)
+    const right = expected.get(name)!.slice(from, to)
     const isBigint = values instanceof BigInt64Array || values instanceof BigUint64Array
     const comparable = isBigint ? right : right.map((value) => (value === null ? null : Number(value)))
-    expect(found, `${wanted[i].name} in ${values.constructor.name}`).toEqual(comparable)
+    expect(found, `${name} in ${values.constructor.name}`).toEqual(comparable)
   }
 })
 
 test.each([0, 1, 2, 3])('the runs in the pages of row group %i are those of its values', async (group) => {
   const valuesOf = (name: string) =>
     expected.get(name)!.slice(layout.groupStarts[group], layout.groupStarts[group + 1]) as bigint[]
-  const runsOf = async <T>(name: string, readPage: (page: Page) => T | null): Promise<T | null> => {
-    const { offsets, byteCounts } = layout.column(name)
-    const column = { values: new BigInt64Array(valuesOf(name).length), validity: null }
-    const decode = (bytes: Uint8Array, { unpack }: Codecs) => decodeChunk(bytes, unpack[CODEC.zstd], column, readPage)
-    const chunk = { offset: offsets[group], byteCount: byteCounts[group], decode }
-    return (
-      await decodeChunks(
-        (offset, byteCount) => readByPool(handle, offset, byteCount),
-        [chunk],
-        async () => {},
-      )
-    )[0]
-  }
+  const runsOf = <T>(name: string, readPage: (page: Page) => T | null) =>
+    decode(name, group, { values: new BigInt64Array(valuesOf(name).length), validity: null }, readPage)
   for (const name of ['time', 'paces']) {
     expect(await runsOf(name, blockTimesIn), name).toEqual(blockTimesOf(BigInt64Array.from(valuesOf(name))))
   }

@@ -32,13 +32,7 @@ test('a limit counts visible rows, from either end', () => {
     { from: 0, to: 2 },
     { from: 4, to: 6 },
   ]
-  expect(cutRuns(runs, 4, false)).toEqual({ runs, isCut: false })
-  expect(cutRuns(runs, 3, false)).toEqual({
-    runs: [
-      { from: 0, to: 2 },
-      { from: 4, to: 5 },
-    ],
-    isCut: true,
-  })
-  expect(cutRuns(runs, 1, true)).toEqual({ runs: [{ from: 5, to: 6 }], isCut: true })
+  expect(cutRuns(runs, 4, false)).toEqual(runs)
+  expect(cutRuns(runs, 3, false)).toEqual([runs[0], { from: 4, to: 5 }])
+  expect(cutRuns(runs, 1, true)).toEqual([{ from: 5, to: 6 }])
 })

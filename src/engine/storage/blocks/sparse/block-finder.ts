@@ -92,14 +92,14 @@ export class BlockFinder {
           const place = { file, layout, block }
           let readSparse: ReadSparse | undefined
           const read = async (field: string) => {
-            readSparse ??= await reader.openSparse(
+            readSparse ??= await reader.loader.openSparse(
               place,
               columns,
               Math.min(HELD_BYTES_MAX, heldBytes / 2) / this.blocks.length,
             )
             return indexOf(field) < 0 ? null : await readSparse(columns[indexOf(field)])
           }
-          open = { block, keys: await reader.block(place, []), found: { runs: [], read } }
+          open = { block, keys: await reader.keysOf(place), found: { runs: [], read } }
         }
         const { times } = open.keys
         const rows = findSeries(open.keys.series, series.id)
