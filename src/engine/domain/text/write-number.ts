@@ -13,6 +13,13 @@ const MINUS = 45
 const DOT = 46
 
 const TWO_TO_32 = 4294967296
+const POWERS_OF_TEN = Float64Array.from({ length: 18 }, (_, exponent) => Number(`1e${exponent}`))
+/** Splits a double into two halves of 26 bits. */
+const SPLITTER = 2 ** 27 + 1
+/** The last digits are computed with errors below 10^-13. */
+const DOUBT = 1e-9
+const FLOAT = new Float64Array(1)
+const FLOAT_HALVES = new Int32Array(FLOAT.buffer)
 
 /** Two ASCII digits for each of 0..99. */
 const DIGIT_PAIRS = new Uint8Array(200)
@@ -92,36 +99,69 @@ export function writeFloat(bytes: Buffer, at: number, value: number): number {
       if (value === 0 && 1 / value < 0) bytes[at++] = MINUS
       return writeDigits(bytes, at, value)
     }
-    // m / 10^k with m < 10^15 and both exact is the double nearest to that decimal; when it gives `value` back, the
-    // decimal (15 digits or fewer, hence the only such one) is the shortest text for it.
-    if (value < 1e9 && value >= 1e-3) {
-      let scaled = Math.round(value * 1e3)
-      if (scaled / 1e3 === value) return writeFixed(bytes, at, scaled, 3)
-      scaled = Math.round(value * 1e6)
-      if (scaled / 1e6 === value) return writeFixed(bytes, at, scaled, 6)
+    if (value >= 1e-3) {
+      const point = writeDigits(bytes, at, whole)
+      bytes[point] = DOT
+      const wholeDigits = whole > 0 ? point - at : value >= 0.1 ? 0 : value >= 0.01 ? -1 : -2
+      const end = writeFraction(bytes, point + 1, value, 15 - wholeDigits)
+      if (end >= 0) return end
     }
   }
   return writeText(bytes, at, String(value))
 }
 
-/** `scaled / 10^decimals`, without trailing zeros. `scaled` is no multiple of 10^decimals. */
-function writeFixed(bytes: Uint8Array, at: number, scaled: number, decimals: 3 | 6): number {
-  const unit = decimals === 3 ? 1e3 : 1e6
-  const whole = Math.floor(scaled / unit)
-  at = writeDigits(bytes, at, whole)
-  bytes[at++] = DOT
-  let fraction = scaled - whole * unit
-  let width: number = decimals
-  while (fraction % 10 === 0) {
-    fraction /= 10
-    width--
-  }
-  for (let back = at + width - 1; back >= at; back--) {
-    const rest = (fraction / 10) | 0
-    bytes[back] = ZERO + (fraction - rest * 10)
-    fraction = rest
+/**
+ * Writes the shortest fraction that reads back as `value`, whose 15th digit is at so many decimals. Returns -1 when two choices are
+ * too close to tell apart. `String` takes several times as long, and its result goes to the old generation.
+ */
+function writeFraction(bytes: Uint8Array, at: number, value: number, decimals: number): number {
+  const whole = Math.floor(value)
+  // With m < 10^15, m / 10^k is the double nearest to that decimal. If it is `value`, no other text of up to 15 digits gives it.
+  const thousandths = Math.round(value * 1e3)
+  if (decimals >= 3 && thousandths / 1e3 === value)
+    return trimZeros(bytes, writePadded(bytes, at, thousandths - whole * 1e3, 3))
+  const unit = POWERS_OF_TEN[decimals]
+  const nearest = Math.round(value * unit)
+  if (nearest / unit === value) return trimZeros(bytes, writePadded(bytes, at, nearest - whole * unit, decimals))
+  const excess = value * unit - nearest + productError(value, unit)
+  const borrow = excess < 0 ? 1 : 0
+  const end = writePadded(bytes, at, nearest - borrow - whole * unit, decimals)
+  // A 16th digit is enough if it comes closer than half the distance to the next double. The 17th always does.
+  const tenths = 10 * (excess + borrow)
+  const margin = 10 * unit * halfUlp(value) - Math.abs(tenths - Math.round(tenths))
+  const rest = margin > 0 ? tenths : 10 * tenths
+  if (Math.abs(margin) < DOUBT || Math.abs(rest - Math.round(rest)) > 0.5 - DOUBT) return -1
+  return writePadded(bytes, end, Math.round(rest), margin > 0 ? 1 : 2)
+}
+
+/** Dekker's algorithm: returns exactly what the rounded `a * b` lacks. */
+function productError(a: number, b: number): number {
+  const aHigh = a * SPLITTER - (a * SPLITTER - a)
+  const bHigh = b * SPLITTER - (b * SPLITTER - b)
+  return aHigh * bHigh - a * b + aHigh * (b - bHigh) + (a - aHigh) * bHigh + (a - aHigh) * (b - bHigh)
+}
+
+function halfUlp(value: number): number {
+  FLOAT[0] = value
+  FLOAT_HALVES[0] = 0
+  FLOAT_HALVES[1] &= 0x7ff0_0000
+  return FLOAT[0] * 2 ** -53
+}
+
+/** Writes exactly `width` digits of an integer below 10^15. */
+function writePadded(bytes: Uint8Array, at: number, value: number, width: number): number {
+  const high = Math.floor(value / 1e8)
+  for (let i = 1, digits = (value - high * 1e8) | 0; i <= width; i++) {
+    const rest = (digits / 10) | 0
+    bytes[at + width - i] = ZERO + digits - rest * 10
+    digits = i === 8 ? high | 0 : rest
   }
   return at + width
+}
+
+function trimZeros(bytes: Uint8Array, end: number): number {
+  while (bytes[end - 1] === ZERO) end--
+  return end
 }
 
 function writeText(bytes: Uint8Array, at: number, text: string): number {

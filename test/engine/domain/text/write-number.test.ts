@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { writeFloat, writeInt64, writeUint64 } from '../../../../src/engine/domain/text/write-number.js'
+import { SeededRandom } from '../../../bench/seeded-random.js'
 import { fc } from '../../../support/fixed-random.js'
+import { repetitions } from '../../../support/repetitions.js'
 
 const bytes = Buffer.alloc(64)
 
@@ -27,6 +29,31 @@ test('decimals with few digits take the short way to the same text', () => {
       numRuns: 2000,
     },
   )
+})
+
+test('floats of up to 17 digits, powers, ties and their neighbours have the text of JavaScript', () => {
+  const random = new SeededRandom(1)
+  const float = new Float64Array(1)
+  const bits = new BigInt64Array(float.buffer)
+  const wrong: number[] = []
+  for (let i = 0; i < repetitions({ short: 3000, long: 1_000_000 }); i++) {
+    const value = 10 ** (19 * random.float() - 3.5)
+    const powers = [2 ** ((i % 64) - 12), Number(`1e${(i % 20) - 4}`)]
+    for (const middle of [
+      -value,
+      Math.fround(value),
+      Number(value.toPrecision(1 + (i % 17))),
+      Math.ceil(value) / 2 ** (i % 30),
+      ...powers,
+    ]) {
+      for (const step of [-1n, 0n, 1n]) {
+        float[0] = middle
+        bits[0] += step
+        if (floatText(float[0]) !== String(float[0])) wrong.push(float[0])
+      }
+    }
+  }
+  expect(wrong).toEqual([])
 })
 
 test.each([
