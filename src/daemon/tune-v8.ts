@@ -20,7 +20,7 @@ const YOUNG_SHARE_OF_MEMORY = 1 / 32
 /** The young generation grows when its collections have exceeded this share of the time by so much. */
 const SCAVENGE_SHARE_MAX = 0.05
 const EXCESS_MS_MAX = 50
-/** The last major version of V8 that is known to have `--semi-space-growth-factor`. */
+/** The last major version of V8 that is known to have the flags of `limitYoungGeneration`. */
 const V8_VERSION_MAX = 14
 
 /**
@@ -42,6 +42,8 @@ export function paceGarbage(memoryBytes: number): void {
 export function limitYoungGeneration(memoryBytes: number): void {
   const bytesMax = Math.max(YOUNG_BYTES_MIN, memoryBytes * YOUNG_SHARE_OF_MEMORY)
   if (Number.parseInt(process.versions.v8, 10) > V8_VERSION_MAX) return
+  // A batch of rows often outlives one collection. V8 would then put all later objects from the same code into the old generation.
+  setFlagsFromString('--no-allocation-site-pretenuring')
   let wasGrowing = true
   let excessMs = 0
   let lastMs = performance.now()
