@@ -60,8 +60,8 @@ class SharedWords {
   #used = 0
 
   constructor(valueCount: number) {
-    this.#values = new BigInt64Array(new ArrayBuffer(valueCount * 8))
-    this.words = new Int32Array(this.#values.buffer)
+    this.#values = pooledIntegers(valueCount)
+    this.words = wordsOf(this.#values)
   }
 
   /** Returns the place of the first word. */
@@ -103,6 +103,12 @@ function viewOf(
   return { code, floats, words, first, strings, booleans, validity, fill: null }
 }
 
+/** The caller writes each value before it reads it. Node aligns the parts of its pool to 8 bytes. */
+function pooledIntegers(count: number): BigInt64Array {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(8 * count)
+  return new BigInt64Array(buffer, byteOffset, count)
+}
+
 function wordsOf(values: BigInt64Array | BigUint64Array): Int32Array {
   return new Int32Array(values.buffer, values.byteOffset, values.length * 2)
 }
@@ -110,7 +116,7 @@ function wordsOf(values: BigInt64Array | BigUint64Array): Int32Array {
 /** Divides a few thousand rows at a time: dividing a million at once would block other requests. */
 function viewEpoch(times: BigInt64Array, validity: Uint32Array | null, rowCount: number, divisor: bigint): ColumnView {
   if (divisor === 1n) return viewOf(INTEGER, validity, NO_FLOATS, wordsOf(times), 0, NO_STRINGS, NO_BOOLEANS)
-  const divided = new BigInt64Array(rowCount)
+  const divided = pooledIntegers(rowCount)
   const fill = (from: number, to: number) => {
     for (let row = from; row < to; row++) divided[row] = times[row] / divisor
   }

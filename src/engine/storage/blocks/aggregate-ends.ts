@@ -8,20 +8,37 @@ import type { AggregateCall, AggregateRequest, GroupAggregates, GroupRows, ScanF
 import { weighStrings } from '../plan/estimate-blocks.js'
 import { rowCountOf, type SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
+import { countSeries } from './choose-pages.js'
 import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
 import { EndReader } from './end-reader.js'
 import type { RowSlice } from './row-slice.js'
-import { type BlockContext, SeriesReader } from './series-reader.js'
+import { type BlockContext, type GroupMember, listMembers, SeriesReader } from './series-reader.js'
+
+interface CallSearch {
+  readonly call: AggregateCall
+  /** By group. */
+  readonly chosen: (Candidate | undefined)[]
+}
+
+/** Calls are searched together up to these bounds, because a search keeps a row of each series. */
+const JOINT_CALLS_MAX = 8
+const JOINT_VALUES_MAX = 16_384
 
 export async function* aggregateEnds(
   context: BlockContext,
   set: SourceSet,
   request: AggregateRequest,
 ): AsyncGenerator<GroupAggregates> {
-  const chosen: (Candidate | undefined)[][] = []
-  for (const call of request.calls) chosen.push(await chooseByGroup(context, set, request, call))
+  const { calls, groups } = request
+  const searches = calls.map((call) => ({ call, chosen: new Array<Candidate | undefined>(groups.length) }))
+  const count = Math.min(JOINT_CALLS_MAX, Math.ceil(JOINT_VALUES_MAX / Math.max(1, countSeries(groups))))
+  for (const name of ['first', 'last']) {
+    const all = searches.filter(({ call }) => call.function === name)
+    for (let from = 0; from < all.length; from += count)
+      await search(context, set, request, all.slice(from, from + count))
+  }
   for (let group = 0; group < request.groups.length; group++) {
-    const found = chosen.map((byGroup) => byGroup[group])
+    const found = searches.map(({ chosen }) => chosen[group])
     if (found.some((each) => each !== undefined)) yield oneRow(request, group, found)
   }
 }
@@ -47,33 +64,38 @@ export async function* endsOfRows(
   for (const [group, ends] of chosen) yield oneRow(request, group, ends)
 }
 
-/** Of series whose ends have the same time, the values decide. */
-async function chooseByGroup(
+/**
+ * The calls have the same function. One row of a series mostly answers all of them. A field that this row lacks is searched again by
+ * itself, in the `lacking` series. Of series whose ends have the same time, the values decide.
+ */
+async function search(
   context: BlockContext,
   set: SourceSet,
-  { table, groups, fields, range }: AggregateRequest,
-  call: AggregateCall,
-): Promise<(Candidate | undefined)[]> {
-  const name = call.function as 'first' | 'last'
-  const ofField = { fields: [fields[call.field]], outputFieldCount: 1, isDescending: name === 'last' }
-  const isByPlaces = context.places !== null && (await canHoldStrings(context, set, ofField.fields))
-  const reader = new (isByPlaces ? SeriesReader : EndReader)(context, set, {
-    table,
-    groups,
-    range,
-    rowLimitPerGroup: 1,
-    ...ofField,
-  })
-  const field = fields[call.field]
-  const isBetter = betterOf(name, field)
-  const chosen = new Array<Candidate | undefined>(groups.length)
-  for await (const batch of reader.readGroups()) {
-    for (const { group, slices } of batch) {
-      const [found, best] = [endOf(slices, field, name === 'last'), chosen[group]]
-      if (found !== null && (best === undefined || isBetter(found, best))) chosen[group] = found
+  request: AggregateRequest,
+  searches: readonly CallSearch[],
+  lacking?: readonly GroupMember[],
+): Promise<void> {
+  const { table, groups, range } = request
+  const name = searches[0].call.function as 'first' | 'last'
+  const fields = searches.map(({ call }) => request.fields[call.field])
+  const isDescending = name === 'last'
+  const scan = { table, groups, range, fields, outputFieldCount: fields.length, isDescending, rowLimitPerGroup: 1 }
+  const isByPlaces = context.places !== null && (await canHoldStrings(context, set, fields))
+  const reader = new (isByPlaces ? SeriesReader : EndReader)(context, set, scan)
+  const left = searches.map((): GroupMember[] => [])
+  for await (const batch of reader.read(lacking ?? listMembers(scan, [range], context.places))) {
+    for (const [i, { chosen }] of searches.entries()) {
+      const isBetter = betterOf(name, fields[i])
+      for (const member of batch) {
+        const [found, best] = [endOf(member.slices, i, fields[i], isDescending), chosen[member.group]]
+        if (found !== null && (best === undefined || isBetter(found, best))) chosen[member.group] = found
+        if (found === null && member.slices.length > 0 && !isByPlaces && searches.length > 1)
+          left[i].push({ ...member, slices: [] })
+      }
     }
   }
-  return chosen
+  for (const [i, members] of left.entries())
+    if (members.length > 0) await search(context, set, request, [searches[i]], members)
 }
 
 /** Places are read in the order of the groups. So a block that the read cannot hold would be decoded for each series. */
@@ -87,10 +109,10 @@ async function canHoldStrings(
 }
 
 /** Returns the first or last value. */
-function endOf(slices: readonly RowSlice[], field: ScanField, isLast: boolean): Candidate | null {
+function endOf(slices: readonly RowSlice[], index: number, field: ScanField, isLast: boolean): Candidate | null {
   for (let k = 0; k < slices.length; k++) {
     const { times, columns, from, to } = slices[isLast ? slices.length - 1 - k : k]
-    const [column] = columns
+    const column = columns[index]
     if (column === null) continue
     for (let i = 0; i < to - from; i++) {
       const row = isLast ? to - 1 - i : from + i

@@ -83,7 +83,7 @@ function addRows(slice: RowSlice, { calls, fields }: AggregateRequest, buckets: 
   }
 }
 
-/** All columns share one buffer, because making a buffer takes longer than filling a short one. */
+/** All columns share one buffer, and short ones Node's pool, because making a buffer takes longer than filling a short one. */
 function takeResults(group: number, { calls, fields }: AggregateRequest, buckets: Buckets, numbersAt: number) {
   const { count } = buckets
   const startsAt = placeAfter(numbersAt, count * 4)
@@ -99,11 +99,21 @@ function takeResults(group: number, { calls, fields }: AggregateRequest, buckets
     const found = kernel.finishTotals(kind, hasFloats, totalsOf(i, buckets), numbersAt, rowCount, target, presenceAt)
     return found === rowCount ? null : new Uint32Array(memory, presenceAt, validityWordCount(rowCount)).slice()
   })
-  const results = memory.slice(startsAt, startsAt + (calls.length + 1) * columnBytes)
+  const { buffer, byteOffset } = Buffer.from(new Uint8Array(memory, startsAt, (calls.length + 1) * columnBytes))
   const values = calls.map(({ field, function: name }, i) => {
     const type = reducedType(name, fields[field].type)
     const Values = type === 'float' ? Float64Array : BigInt64Array
-    return { type, values: new Values(results, (i + 1) * columnBytes, rowCount), validity: validities[i] } as Column
+    return {
+      type,
+      values: new Values(buffer, byteOffset + (i + 1) * columnBytes, rowCount),
+      validity: validities[i],
+    } as Column
   })
-  return { group, rowCount, buckets: new BigInt64Array(results, 0, rowCount), values, times: calls.map(() => null) }
+  return {
+    group,
+    rowCount,
+    buckets: new BigInt64Array(buffer, byteOffset, rowCount),
+    values,
+    times: calls.map(() => null),
+  }
 }

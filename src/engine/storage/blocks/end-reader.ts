@@ -17,7 +17,7 @@ import type { Lookup } from './lookup.js'
 import { LookupBatch, type OpenFile } from './lookup-batch.js'
 import { readMemtableSeries } from './read-memtable-series.js'
 import { segmentOf, sliceOf } from './row-slice.js'
-import { BATCH_SERIES_MAX, type BlockContext, type GroupMember, listMembers } from './series-reader.js'
+import { BATCH_SERIES_MAX, type BlockContext, type GroupMember } from './series-reader.js'
 import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
 
 interface Search {
@@ -59,10 +59,10 @@ export class EndReader {
     this.#lookups = new LookupBatch(context, request, request.fields)
   }
 
-  /** As `SeriesReader.readGroups`. */
-  async *readGroups(): AsyncGenerator<GroupMember[]> {
-    const { seriesTable, places, pause } = this.#context
-    const members = [...listMembers(this.#request, [this.#request.range], places)]
+  /** As `SeriesReader.read`, in the range of the request. */
+  async *read(wanted: Iterable<GroupMember>): AsyncGenerator<GroupMember[]> {
+    const { seriesTable, pause } = this.#context
+    const members = [...wanted]
     const all = members.map((member) => ({ member, id: seriesTable.idOf(member.series) }))
     const sorted = await finishWith(
       sortListInSteps(all, (a, b) => (a.id < b.id ? -1 : 1)),

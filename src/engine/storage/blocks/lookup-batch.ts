@@ -8,7 +8,6 @@ import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
-import { weighRow } from '../plan/estimate-blocks.js'
 import type { FileSource } from '../source-set.js'
 import { choosePages, countSeries } from './choose-pages.js'
 import { type Block, coveredRows } from './file-reader.js'
@@ -18,6 +17,7 @@ import type { BlockLookups, Unneeded } from './page-reader.js'
 import type { BlockContext } from './series-reader.js'
 import { findSeries } from './series-runs.js'
 import type { RowRun } from './visible-runs.js'
+import { weighRow } from './weigh-row.js'
 
 export interface OpenFile {
   readonly source: FileSource
@@ -38,6 +38,8 @@ interface OpenBlock extends BlockLookups {
 const BATCH_BYTES_MAX = 4 * 2 ** 20
 /** A lookup counts as so many bytes besides its rows. A batch thus has at most 256, and their objects die young. */
 const LOOKUP_BYTES = 16 * 1024
+/** Their files stay open from one stage of a read to the next. */
+const BLOCKS_AT_ONCE = 64
 
 export class LookupBatch {
   readonly #context: BlockContext
@@ -119,7 +121,9 @@ export class LookupBatch {
     this.#asked = []
     this.#askedBytes = 0
     const lacking = asked.filter(({ rows }) => rows === undefined)
-    if (lacking.length > 0) await this.#read(lacking)
+    for (let from = 0; from < lacking.length; await this.#context.pause()) {
+      await this.#read(lacking.slice(from, (from += BLOCKS_AT_ONCE)))
+    }
     for (const block of asked) {
       if (block.rows === undefined) block.owner.blocks[block.block] = undefined
       else this.#answer(block, block.rows)

@@ -122,23 +122,25 @@ export class PageReader {
       }
       this.#cache.put(indexKeyOf(place), groups[i])
     })
-    for (const [i, group] of groups.entries()) {
-      if (group.series === undefined && group.readPageCount * PAGES_PER_READ >= group.index.pageCount)
-        await this.#addKeys(blocks[i], group)
-    }
+    await this.#addKeys(blocks, groups)
     return groups
   }
 
-  /** Adds the series if they are long, and their times if those have a fixed interval. */
-  async #addKeys(place: BlockPlace, group: PagedGroup): Promise<void> {
-    group.series = null
-    const isRegular =
-      place.layout.column(TIME_COLUMN).byteCounts[place.block] <= REGULAR_PAGE_BYTES_MAX * group.index.pageCount
-    const columns = isRegular ? [SERIES, TIME] : [SERIES]
-    const [series, times] = await this.#loader.load(columns.map((column) => ({ place, column, isKept: false })))
-    if (series.byteCount <= KEYS_BYTES_MAX) group.series = series as SeriesRuns
-    if (isRegular && series.byteCount + times.byteCount <= KEYS_BYTES_MAX) group.times = times as BlockTimes
-    await this.#access.pause()
+  /** A group that is read often gets its series if they are long, and their times if those have a fixed interval. */
+  async #addKeys(places: readonly BlockPlace[], groups: readonly PagedGroup[]): Promise<void> {
+    const reads = groups.flatMap((group, i) => {
+      const [place, { pageCount }] = [places[i], group.index]
+      if (group.series !== undefined || group.readPageCount * PAGES_PER_READ < pageCount) return []
+      group.series = null
+      const isRegular = place.layout.column(TIME_COLUMN).byteCounts[place.block] <= REGULAR_PAGE_BYTES_MAX * pageCount
+      return (isRegular ? [SERIES, TIME] : [SERIES]).map((column) => ({ place, column, isKept: false, group }))
+    })
+    for (const [i, piece] of (await this.#loader.load(reads)).entries()) {
+      const { column, group } = reads[i]
+      if (piece.byteCount + (group.series?.byteCount ?? 0) > KEYS_BYTES_MAX) continue
+      if (column === SERIES) group.series = piece as SeriesRuns
+      else group.times = piece as BlockTimes
+    }
   }
 
   /** The pages of one column chunk must be neighbours in the list. */

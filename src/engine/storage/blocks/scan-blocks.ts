@@ -13,7 +13,7 @@ import { isAnyValid } from './first-rows.js'
 import { SHORT_ROWS_MAX } from './join-slices.js'
 import { mergeSeries } from './merge-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
-import { type BlockContext, type GroupMember, SeriesReader } from './series-reader.js'
+import { type BlockContext, type GroupMember, listMembers, SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 /** With this many series for each row of the result, most series need not decode their fields. */
@@ -56,7 +56,8 @@ export async function* scanFirstRows(
     const found = await findByTimes(context, set, request)
     if (found !== null) return yield* found
   }
-  yield* scanGroups(new EndReader(context, set, request).readGroups(), request, context, false)
+  const members = listMembers(request, [request.range], context.places)
+  yield* scanGroups(new EndReader(context, set, request).read(members), request, context, false)
 }
 
 /** Late materialisation: chooses the rows by their times alone, and then reads their fields. Returns null if one of them has no value. */

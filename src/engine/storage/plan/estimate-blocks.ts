@@ -1,16 +1,15 @@
 /** Estimates from the footers of files which blocks a request needs, and how much memory they take when decoded. */
 
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
-import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/file-entry.js'
 import { choosePages, countSeries } from '../blocks/choose-pages.js'
-import { narrowTypeOf, STRING_BYTES } from '../blocks/compact-column.js'
 import { blocksOf, coveredRows, type FileReader } from '../blocks/file-reader.js'
 import { columnFinder } from '../blocks/find-fields.js'
 import type { SeriesPlaces } from '../blocks/locate-series.js'
 import type { BlockContext } from '../blocks/series-reader.js'
+import { weighFields, weighRow } from '../blocks/weigh-row.js'
 import { type FileSource, filesOf, type SourceSet } from '../source-set.js'
 
 export interface BlockEstimate {
@@ -25,12 +24,12 @@ export interface BlockEstimate {
   readonly byteCount: number
   readonly firstFieldBytes: number
   readonly groupBytesMax: number
+  /** The part of `byteCount` that is read by pages, and so stays out of the cache. */
+  readonly pagedBytes: number
   /** The strings of the largest block. */
   readonly blockStringBytesMax: number
 }
 
-/** Times at a fixed interval take hardly any memory, and others 8 bytes. */
-const TIME_BYTES = 4
 const LOOKUPS_PER_PAUSE = 2048
 
 export async function estimateBlocks(
@@ -41,6 +40,7 @@ export async function estimateBlocks(
   const all = { rowCount: 0, blockCount: 0, decodedRowCount: 0, visitCount: 0, byteCount: 0, firstFieldBytes: 0 }
   const groupBytes = new Array<number>(groups.length).fill(0)
   let blockStringBytesMax = 0
+  let pagedBytes = 0
   let lookupCount = 0
   const seriesCount = countSeries(groups)
   const findColumns = columnFinder(fields)
@@ -58,7 +58,7 @@ export async function estimateBlocks(
     const rowBytes = weighRow(layout, columns)
     const firstFieldBytes = columns.length > 1 ? weighRow(layout, [columns[0]]) : rowBytes
     const strings = columns.filter((column) => column?.type === 'string')
-    blockStringBytesMax = Math.max(blockStringBytesMax, weigh(layout, strings) * layout.rowCountOf(0))
+    blockStringBytesMax = Math.max(blockStringBytesMax, weighFields(layout, strings) * layout.rowCountOf(0))
     const ids = layout.column(SERIES_COLUMN).bounds
     const lastGroupOf: number[] = []
     const visit = (block: number, group: number, seriesBlockCount = 1): void => {
@@ -78,6 +78,7 @@ export async function estimateBlocks(
       }
       if (lastGroupOf[block] !== group) groupBytes[group] += rowCount * rowBytes
       if (pageRows === null) lastGroupOf[block] = group
+      else pagedBytes += rowCount * rowBytes
       all.visitCount++
       all.rowCount += ownRows
     }
@@ -98,7 +99,12 @@ export async function estimateBlocks(
       visitPlaces(places, series, (age, block) => visitors[age]?.(block, group))
     if (group % LOOKUPS_PER_PAUSE === 0) await pause()
   }
-  return { blockStringBytesMax, groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0), ...all }
+  return {
+    pagedBytes,
+    blockStringBytesMax,
+    groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0),
+    ...all,
+  }
 }
 
 function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {
@@ -116,7 +122,7 @@ export async function weighStrings(
   for (const source of sources) {
     if (source.kind !== 'file') continue
     const strings = stringsOf(source, fields)
-    if (strings.length > 0) byteCount += weigh(await reader.layout(source.file), strings) * source.file.rowCount
+    if (strings.length > 0) byteCount += weighFields(await reader.layout(source.file), strings) * source.file.rowCount
     rowCount += source.file.rowCount
   }
   return byteCount / Math.max(1, rowCount)
@@ -130,24 +136,4 @@ function columnsOf({ file }: FileSource, fields: readonly ScanField[]): FileColu
 function stringsOf(source: FileSource, fields: readonly ScanField[]): FileColumn[] {
   const strings = fields.filter(({ type }) => type === 'string')
   return strings.length === 0 ? [] : columnsOf(source, strings).filter(({ type }) => type === 'string')
-}
-
-/** Returns the decoded bytes of one row, with its time. */
-export function weighRow(layout: FileLayout, columns: readonly (FileColumn | null)[]): number {
-  return TIME_BYTES + weigh(layout, columns)
-}
-
-/** The first block decides the width of integers. */
-function weigh(layout: FileLayout, columns: readonly (FileColumn | null)[]): number {
-  let byteCount = 0
-  for (const stored of columns) {
-    if (stored === null) continue
-    const { column, type } = stored
-    const { bounds, unpackedByteCount } = layout.column(column)
-    if (type === 'string') byteCount += STRING_BYTES + unpackedByteCount / layout.groupStarts.at(-1)!
-    else if (type === 'integer' && bounds !== null)
-      byteCount += narrowTypeOf(bounds.min[0], bounds.max[0])?.BYTES_PER_ELEMENT ?? 8
-    else byteCount += 8
-  }
-  return byteCount
 }

@@ -292,7 +292,8 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (blocks === null) return null
   if (blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
   if (blocks.decodedRowCount * (request.fields.length + 1) > limits.kernelValuesMax) return 'there are many values'
-  return blocks.byteCount > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
+  const keptBytes = Math.max(blocks.byteCount - blocks.pagedBytes, blocks.groupBytesMax)
+  return keptBytes > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
 }
 
 function bucketsOf(

@@ -51,7 +51,15 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
       blocks:
         blocks === null
           ? null
-          : { rowCount: 0, blockCount: 160, decodedRowCount: 2e6, visitCount: 1160, ...bytes, ...blocks },
+          : {
+              rowCount: 0,
+              blockCount: 160,
+              decodedRowCount: 2e6,
+              visitCount: 1160,
+              pagedBytes: 0,
+              ...bytes,
+              ...blocks,
+            },
     },
   ]
 }
@@ -135,6 +143,12 @@ test.each<[string, Changes, string]>([
   ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
   ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
   ['blocks beyond the cache', { blocks: { byteCount: 65 * MIB } }, 'sql-aggregate'],
+  ['pages beyond the cache', { blocks: { byteCount: 65 * MIB, pagedBytes: 60 * MIB } }, 'kernel'],
+  [
+    'such pages in one group',
+    { blocks: { byteCount: 65 * MIB, pagedBytes: 65 * MIB, groupBytesMax: 65 * MIB } },
+    'sql-aggregate',
+  ],
   ['short-lived series', SHORT_LIVED, 'kernel'],
   ['many series in large files', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'sql-aggregate'],
 ])('an aggregate with %s', (_, changes, kind) => {
