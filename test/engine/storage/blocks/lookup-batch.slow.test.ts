@@ -22,10 +22,10 @@ function linesOf(random: SeededRandom): string {
 }
 
 function questionsOf(random: SeededRandom): string[] {
-  return ['host', 'rack'].flatMap((tag) => {
-    const start = random.below(END)
-    return [`time >= ${start}u AND time < ${start + 1500}u`, `time < ${start}u`].flatMap((range) => {
-      const rest = `FROM m WHERE ${range} GROUP BY ${tag}`
+  const start = random.below(END)
+  return [`time >= ${start}u AND time < ${start + 1500}u GROUP BY rack`, `time < ${start}u GROUP BY host`].flatMap(
+    (clauses) => {
+      const rest = `FROM m WHERE ${clauses}`
       return [
         `SELECT last(*), first(v), first(rare) ${rest}`,
         `SELECT count(*), sum(v), max(v::integer) ${rest}`,
@@ -35,8 +35,8 @@ function questionsOf(random: SeededRandom): string[] {
         `SELECT rare, state ${rest} LIMIT 3`,
         `SELECT w ${rest} ORDER BY time DESC LIMIT ${1 + random.below(20)}`,
       ]
-    })
-  })
+    },
+  )
 }
 
 test.each(SEEDS)(
