@@ -1,5 +1,5 @@
 /**
- * Reads the first rows of each series in the order of the answer: at least as many with a value as the request's limit, if there are that
+ * Reads the first rows of each series in the order of the answer: as many with a value as the request's limit, if there are that
  * many. It takes the sources from the near end, each for all series that still lack rows. The series go in the order of the files, so that
  * a block is decoded once. Rows without a value, and points that several sources have, take up some of what was read. A series that then
  * has too few is searched again with four times as many rows.
@@ -12,18 +12,18 @@ import { isCold } from '../../registry/file-entry.js'
 import { type FileSource, filesOf, type SourceSet } from '../source-set.js'
 import { blocksOf } from './file-reader.js'
 import { columnFinder } from './find-fields.js'
-import { countPresent, keepUpTo, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
+import { keepFirst, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
 import type { Lookup } from './lookup.js'
 import { LookupBatch, type OpenFile } from './lookup-batch.js'
 import { readMemtableSeries } from './read-memtable-series.js'
 import { segmentOf, sliceOf } from './row-slice.js'
-import { BATCH_SERIES_MAX, type BlockContext, type GroupMember } from './series-reader.js'
+import type { BlockContext, GroupMember } from './series-reader.js'
 import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
 
 interface Search {
   readonly member: GroupMember
   readonly id: bigint
-  /** The rows of each source that had a value, and all of them merged. */
+  /** The first rows with a value: of each source that had some, and of all of them. */
   readonly valued: { readonly segment: SeriesSegment; readonly age: number }[]
   merged: SeriesSegment | null
   /** The nearest time beyond which a source that was read may have more rows. */
@@ -31,13 +31,14 @@ interface Search {
   state: 'open' | 'done' | 'too-short'
 }
 
+const BATCH_SERIES_MAX = 256
 /** The series of a batch ask a source for about so many values. */
 const BATCH_VALUES_MAX = 16_384
 /** A search that has passed n files opens the next cold ones together: this many times n. */
 const COLD_AHEAD_FACTOR = 15
 const COLD_AHEAD_MAX = 128
 
-/** The sources must not be ranked, and none may have a requested field in two types. */
+/** The request must have no filter. The sources must not be ranked, and none may have a requested field in two types. */
 export class EndReader {
   readonly #context: BlockContext
   readonly #request: ScanRequest
@@ -147,7 +148,7 @@ export class EndReader {
     ofFile: readonly (SeriesRead | null)[],
     rowCountMax: number,
   ): Steps<void> {
-    const { fields, outputFieldCount, isDescending } = this.#request
+    const { isDescending } = this.#request
     const { source, age } = this.#nearestFirst[index]
     const next = this.#nearestFirst.at(index + 1)
     for (let i = 0; i < searches.length; i++) {
@@ -156,27 +157,34 @@ export class EndReader {
         source.kind === 'file'
           ? ofFile[i]
           : yield* readMemtableSeries(source, search.member.series, search.id, this.#request, rowCountMax)
-      if (read?.isCut) search.cutNs = this.#nearer(search.cutNs, read.segment.times.at(isDescending ? 0 : -1)!)
-      if (read !== null && (outputFieldCount === 0 || countPresent(read.segment, fields.length, 1) > 0)) {
-        const isOneRow = search.valued.push({ segment: read.segment, age }) === 1 && read.segment.times.length === 1
-        search.merged = isOneRow
-          ? read.segment
-          : yield* mergeSegments(search.valued.sort((a, b) => a.age - b.age).map(({ segment }) => segment))
-      }
+      if (read !== null) yield* this.#addRows(search, read, age)
       search.state = this.#judge(search, next ? next.nearNs + (isDescending ? 1n : -1n) : null)
       if (source.kind === 'memtable') yield null
     }
   }
 
+  *#addRows(search: Search, { segment: all, isCut }: SeriesRead, age: number): Steps<void> {
+    const request = this.#request
+    if (isCut) search.cutNs = this.#nearer(search.cutNs, this.#farEndOf(all))
+    // A memtable may have a point twice.
+    const segment = keepFirst(all.times.length === 1 ? all : yield* mergeSegments([all]), request)
+    if (segment.times.length === 0) return
+    search.valued.push({ segment, age })
+    const segments = search.valued.sort((a, b) => a.age - b.age).map((each) => each.segment)
+    search.merged = segments.length === 1 ? segment : keepFirst(yield* mergeSegments(segments), request)
+  }
+
   /** The sources that were not read have rows only beyond `readNs`. It is null when all were read. */
   #judge({ member, merged, cutNs }: Search, readNs: bigint | null): Search['state'] {
-    const { rowLimitPerGroup: limit, outputFieldCount, isDescending } = this.#request
     const certainNs = this.#nearer(cutNs, readNs)
-    const certain = merged === null || certainNs === null ? merged : keepUpTo(merged, certainNs, isDescending)
-    const isEnough = certain !== null && countPresent(certain, outputFieldCount, limit) >= limit
-    if (!isEnough && certainNs !== null) return certainNs === cutNs ? 'too-short' : 'open'
-    if (certain !== null) member.slices = [sliceOf(certain)]
+    const neededNs = merged?.times.length === this.#request.rowLimitPerGroup ? this.#farEndOf(merged) : null
+    if (this.#nearer(neededNs, certainNs) !== neededNs) return certainNs === cutNs ? 'too-short' : 'open'
+    if (merged !== null) member.slices = [sliceOf(merged)]
     return 'done'
+  }
+
+  #farEndOf({ times }: SeriesSegment): bigint {
+    return times[this.#request.isDescending ? 0 : times.length - 1]
   }
 
   /** Returns the time that comes first in the answer. Null comes last. */

@@ -36,8 +36,8 @@ interface OpenBlock extends BlockLookups {
 }
 
 const BATCH_BYTES_MAX = 4 * 2 ** 20
-/** A lookup counts as so many bytes besides its rows. A batch thus has at most 256, and their objects die young. */
-const LOOKUP_BYTES = 16 * 1024
+/** A lookup counts as so many bytes besides its rows. A batch thus has at most 512, and their objects die young. */
+const LOOKUP_BYTES = 8 * 1024
 /** Their files stay open from one stage of a read to the next. */
 const BLOCKS_AT_ONCE = 64
 
@@ -64,7 +64,7 @@ export class LookupBatch {
   }
 
   get isFull(): boolean {
-    return this.#askedBytes >= Math.min(BATCH_BYTES_MAX, this.#context.heldBytes / 4)
+    return this.#askedBytes > Math.min(BATCH_BYTES_MAX, this.#context.heldBytes / 4)
   }
 
   open(source: FileSource, layout: FileLayout): OpenFile {
@@ -73,7 +73,7 @@ export class LookupBatch {
     return { source, layout, columns, blocks: [] }
   }
 
-  /** Counts a lookup that needs no file, and copies so many bytes. */
+  /** Counts bytes that the caller will copy for this batch. */
   addCopy(byteCount: number): void {
     this.#askedBytes += LOOKUP_BYTES + byteCount
   }

@@ -11,6 +11,8 @@ import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import {
   areSequential,
+  estimateDirtyRows,
+  estimateRows,
   type FileSource,
   filesOf,
   inTimeOrder,
@@ -65,7 +67,6 @@ export interface GroupMember extends SeriesRows {
 type Part = Lookup | Steps<RowSlice | null>
 
 const ALL_ROWS = Number.POSITIVE_INFINITY
-export const BATCH_SERIES_MAX = 256
 
 /** No source may have a requested field in two types. */
 export class SeriesReader {
@@ -79,6 +80,8 @@ export class SeriesReader {
   readonly #hasRepeats: boolean
   /** Whether each source begins after the one before has ended. */
   readonly #isSequential: boolean
+  /** Of an average series, the rows that are in memory or may have to be merged. */
+  readonly #copiedBytes: number
   readonly #lookups: LookupBatch
   /** By age, the files that a range has reached. */
   readonly #files: OpenFile[] = []
@@ -94,6 +97,9 @@ export class SeriesReader {
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#isSequential = areSequential(set.sources)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
+    const memtables = set.sources.filter(({ kind }) => kind === 'memtable')
+    const copiedRowCount = estimateRows(memtables, request.range) + estimateDirtyRows(set)
+    this.#copiedBytes = (8 * (this.#fields.length + 1) * copiedRowCount) / Math.max(1, context.tableSeriesCount)
     // Ordering and merging need whole rows.
     const isInOrder = this.#isSequential && !this.#hasRepeats
     this.#lookups = new LookupBatch(context, request, this.#fields, isInOrder ? unneeded : undefined)
@@ -110,7 +116,7 @@ export class SeriesReader {
     let parts: Part[][] = []
     let reached: { readonly range: TimeRange; readonly ages: number[] } | undefined
     for (const each of wanted) {
-      if (this.#lookups.isFull || batch.length === BATCH_SERIES_MAX) {
+      if (this.#lookups.isFull) {
         yield await this.#answer(batch, parts)
         batch = []
         parts = []
@@ -138,14 +144,13 @@ export class SeriesReader {
 
   /** The parts begin with the oldest source. */
   #plan({ series, range }: SeriesRows, ages: readonly number[]): Part[] {
-    const { places, seriesTable, tableSeriesCount } = this.#context
+    const { places, seriesTable } = this.#context
     const id = seriesTable.idOf(series)
-    const rowBytes = 8 * (this.#fields.length + 1)
+    this.#lookups.addCopy(this.#copiedBytes)
     if (places !== null && range === this.#request.range) {
       return places.of(series).map((place) => {
         const file = this.#files[place.age]
         if (file !== undefined) return this.#lookups.add(file, place.block, id, range, ALL_ROWS, place)
-        this.#lookups.addCopy(rowBytes * (place.to - place.from))
         return this.#copyPlace(place, places)
       })
     }
@@ -153,7 +158,6 @@ export class SeriesReader {
     for (const age of ages) {
       const [source, file] = [this.#set.sources[age], this.#files[age]]
       if (source.kind === 'memtable') {
-        this.#lookups.addCopy((rowBytes * source.rowCount) / Math.max(1, tableSeriesCount))
         parts.push(this.#copySeries(source, series, id, range))
       } else
         for (const block of blocksOf(file.layout, id, range))

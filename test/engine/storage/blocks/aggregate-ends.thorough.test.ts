@@ -49,6 +49,21 @@ test.each([{}, BY_SQL])('a first or last with other columns reads only the ends 
   }
 })
 
+test('the last values of several fields come from one row, from far back, or from an overwritten point', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 3000 }, (_, i) => `m,host=a v=${i}${i < 700 ? `,w=${i}` : ''} ${i}`).join('\n'))
+  await db.write('m,host=b v=1,w=2 5\nm,host=c v=1,w=2 5\nm,host=d v=1 5')
+  await db.engine.flush()
+  await db.write('m,host=c w=3 5\nm,host=c w=4 5\nm,host=c other=1 6')
+  expect(await db.ask('SELECT last(v) AS v, last(w) AS w FROM m GROUP BY host')).toEqual([
+    'm host=a | time=0 v=2999 w=699',
+    'm host=b | time=0 v=1 w=2',
+    'm host=c | time=0 v=1 w=4',
+    'm host=d | time=0 v=1 w=null',
+  ])
+})
+
 test('only the ends of series count towards max-select-point', async () => {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())
