@@ -30,8 +30,8 @@ export class ShapeList implements NumberedShapes {
   #textBytes = 0
   readonly #known = new Map<string, number>()
   readonly #byName = new Map<string, number>()
-  /** The fields whose name came with another type first. */
-  #retyped: Map<string, number> | null = null
+  /** The fields whose name came with another type first, by name and type. */
+  #retyped: Map<string, Map<string, number>> | null = null
 
   get byteCount(): number {
     return this.numbers.byteLength + this.#textBytes + FIELD_BYTES * this.fields.length
@@ -45,6 +45,13 @@ export class ShapeList implements NumberedShapes {
   /** Returns the first field with this name, or -1. */
   indexOf(name: string): number {
     return this.#byName.get(name) ?? -1
+  }
+
+  /** Returns the fields with this name, one for each of its types. */
+  indexesOf(name: string): number[] {
+    const first = this.indexOf(name)
+    const retyped = this.#retyped?.get(name)
+    return retyped ? [first, ...retyped.values()] : first < 0 ? [] : [first]
   }
 
   #addNew({ fields, text }: Shape): number {
@@ -64,8 +71,10 @@ export class ShapeList implements NumberedShapes {
     const first = this.#byName.get(field.name)
     if (first === undefined) return this.#addField(this.#byName, field.name, field)
     if (this.fields[first].type === field.type) return first
-    const key = `${field.type} ${field.name}`
-    return this.#retyped?.get(key) ?? this.#addField((this.#retyped ??= new Map()), key, field)
+    this.#retyped ??= new Map()
+    const byType = this.#retyped.get(field.name) ?? new Map<string, number>()
+    this.#retyped.set(field.name, byType)
+    return byType.get(field.type) ?? this.#addField(byType, field.type, field)
   }
 
   #addField(indexes: Map<string, number>, key: string, { name, type }: Field): number {

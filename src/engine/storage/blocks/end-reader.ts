@@ -38,7 +38,7 @@ const BATCH_VALUES_MAX = 16_384
 const COLD_AHEAD_FACTOR = 15
 const COLD_AHEAD_MAX = 128
 
-/** The request must have no filter. The sources must not be ranked, and none may have a requested field in two types. */
+/** The request must have no filter. The sources must not be ranked, and no file may have a requested field in two types. */
 export class EndReader {
   readonly #context: BlockContext
   readonly #request: ScanRequest

@@ -5,6 +5,7 @@
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { orderByTime } from '../../domain/columns/order-by-time.js'
@@ -16,7 +17,7 @@ import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource } from '../source-set.js'
 import type { SeriesRead } from './first-rows.js'
-import type { SeriesSegment } from './series-segment.js'
+import { gather, type SeriesSegment } from './series-segment.js'
 import { holds, SKIPPED_ROWS, skipListOf } from './skip-list.js'
 
 /** The numbers of rows, in the order of time. `isCut`: the range may have further rows beyond the far end of these. */
@@ -30,8 +31,8 @@ const BOUNDS = new BigInt64Array(2)
 const BOUND_HALVES = halvesOf(BOUNDS)
 
 /**
- * Returns at least the first `countMax` rows of the range, in the order of the request. Rows with the same time stay together. Each field is
- * in at most one column. Returns null when there are no rows.
+ * Returns at least the first `countMax` rows of the range, in the order of the request. Rows with the same time stay together.
+ * Returns null when there are no rows.
  */
 export function* readMemtableSeries(
   source: MemtableSource,
@@ -109,11 +110,20 @@ export function* copyMemtableRows(
   const list = new RowList(rows.shapes)
   const times = listRows(rows, found, list)
   const columns = yield* mapColumnsInSteps(fields, found.length, ({ name, type }) => {
-    const index = rows.shapes.indexOf(name)
-    const column = index < 0 ? null : list.read(index)
-    return column === null ? missingColumn(type, found.length) : castColumn(column, type)
+    let joined: Column | null = null
+    // A memtable spans shard groups, in which a field may have different types.
+    for (const index of rows.shapes.indexesOf(name)) {
+      const stored = list.read(index)
+      if (stored !== null) joined = coalesce(joined, castColumn(stored, type))
+    }
+    return joined ?? missingColumn(type, found.length)
   })
   return { times, columns }
+}
+
+function coalesce(first: Column | null, second: Column): Column {
+  if (first === null) return second
+  return gather(first.type, first.values.length, (row) => [isValid(first.validity, row) ? first : second, row])
 }
 
 /** Adds the rows to the list, and returns their times. */

@@ -68,7 +68,7 @@ type Part = Lookup | Steps<RowSlice | null>
 
 const ALL_ROWS = Number.POSITIVE_INFINITY
 
-/** No source may have a requested field in two types. */
+/** No file may have a requested field in two types. */
 export class SeriesReader {
   readonly #context: BlockContext
   /** Oldest first, or in the order of time if no sources overlap. */

@@ -73,7 +73,7 @@ export interface SearchPlan {
 /** Why a way does not fit; null when it does. */
 type Objection = string | null
 
-const MIXED_TYPES = 'a file or memtable has a field in two types'
+const MIXED_TYPES = 'a file has a field in two types'
 const LARGE_FETCH = 'the blocks of cold files would take more than half of their cache'
 const LARGE_GROUP = 'the largest group does not fit into memory'
 const MANY_LOOKUPS = 'there are many series with few rows each'
@@ -253,7 +253,7 @@ function fitsSparse(request: AggregateRequest, buckets: Buckets, facts: ReadFact
   const { calls, needsTimes, window } = request
   const { density, groups, memory } = facts
   if (density === undefined || density > limits.sparseDensityMax || groups.filter !== null || needsTimes) return false
-  if (window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return false
+  if (facts.sources.hasMixedMemtables || (window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN)) return false
   const totalsBytes = CELL_BYTES * buckets.count * request.groups.length * calls.length
   if (totalsBytes + groups.seriesCount * limits.lookupBytes > memory.freeBytes) return false
   return calls.every((call) => FOLDED_FUNCTIONS.includes(call.function) && !addsBackwards(request, call))

@@ -26,8 +26,9 @@ export interface SourceFacts {
   readonly copiedRowCount: number
   /** The part of the requested range that has rows. */
   readonly storedRange: TimeRange
-  /** Whether a source has a requested field in two types. */
+  /** Whether a file has a requested field in two types, and whether a memtable has. */
   readonly hasMixedTypes: boolean
+  readonly hasMixedMemtables: boolean
   readonly hasColdFiles: boolean
   readonly isRanked: boolean
 }
@@ -75,9 +76,8 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
     storedRange: clipToSources(sources, range) ?? range,
-    hasMixedTypes: sources.some(
-      (source) => (source.kind === 'file' ? findColumns(source.file) : findFields(source.fields, fields)) === null,
-    ),
+    hasMixedTypes: files.some(({ file }) => findColumns(file) === null),
+    hasMixedMemtables: memtables.some((source) => findFields(source.fields, fields) === null),
     hasColdFiles: files.some(({ file }) => isCold(file)),
     isRanked: isRanked(set),
   }
