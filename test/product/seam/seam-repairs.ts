@@ -21,6 +21,8 @@ export class SeamRepairs {
   readonly #ledger: Ledger
   /** Only the last one is undone. */
   #stack: Undoable[] = []
+  /** By id, the repairs that are neither undone nor dropped. */
+  readonly #standing = new Map<bigint, Edit>()
 
   constructor(run: Run, ledger: Ledger) {
     this.#run = run
@@ -66,6 +68,7 @@ export class SeamRepairs {
       return isOpen && edit.onConflict !== 'ADD' && (await this.repair({ ...wish, onConflict: 'ADD' }, patience))
     if (isOpen || isBadShift(ledger, edit)) throw new Error(`${printEdit(edit)}\nshould be refused`)
     const differences = ledger.record(() => applyEdit(ledger, edit))
+    this.#standing.set(id, edit)
     this.#stack.push({ id, edit, differences, isWrittenSince: false, mayBeRefused: false })
     return true
   }
@@ -87,7 +90,7 @@ export class SeamRepairs {
     const refusals = last.mayBeRefused ? ['write the copy back', 'has changed since the repair'] : []
     const id = await this.#unlessRefused(this.#send(`UNDO REPAIR ${last.id}`, patience), refusals)
     if (id === null) this.forget()
-    else this.#ledger.undo(last.differences)
+    else this.#takeBack(last)
     return id !== null
   }
 
@@ -98,8 +101,13 @@ export class SeamRepairs {
       return false
     await this.#run.say(`SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."${last.id}"./.*/ GROUP BY *`)
     await this.#run.say(`DROP REPAIR ${last.id}`)
-    this.#ledger.undo(this.#stack.pop()!.differences)
+    this.#takeBack(this.#stack.pop()!)
     return true
+  }
+
+  #takeBack({ id, differences }: Undoable): void {
+    this.#ledger.undo(differences)
+    this.#standing.delete(id)
   }
 
   async #send(text: string, patience: number | undefined): Promise<bigint> {
@@ -122,6 +130,9 @@ export class SeamRepairs {
     const { raw, seam } = this.#ledger
     const { action, measurement, start = seam - 1n, hasRollups } = edit
     const refusals = ['rename', 'move', 'shift'].includes(action.kind) ? ['field type conflict'] : []
+    const isSame = (earlier: Edit): boolean => printEdit({ ...earlier, hasRollups }) === printEdit(edit)
+    if (['scale', 'shift'].includes(action.kind) && [...this.#standing.values()].some(isSame))
+      refusals.push('has done this')
     if (hasOpenConflict(this.#ledger, edit))
       refusals.push(edit.onConflict === 'ADD' ? 'ADD is only for' : 'expired buckets overlap')
     if (action.kind === 'shift')
