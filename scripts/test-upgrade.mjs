@@ -7,7 +7,7 @@ import { buildRelease } from './build-release.mjs'
 import { prepare, ROOT } from './prepare.mjs'
 
 /** Oldest first. All but the first have materialized views. From the third on, they have rollups and repairs. */
-const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582', 'e2bd38fc', '448b7a16']
+const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582', 'e2bd38fc', '448b7a16', 'a8dc28fc']
 
 const bins = RELEASES.map((commit) => path.join(buildRelease(commit), 'bin', 'run.js'))
 prepare()

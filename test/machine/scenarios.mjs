@@ -2,7 +2,7 @@
 import { buildRelease } from '../../scripts/build-release.mjs'
 import { make } from './artifacts.mjs'
 
-const LAST_RELEASE = '448b7a16'
+const LAST_RELEASE = 'a8dc28fc'
 const POWER_CUTS = 5
 
 export const SCENARIOS = {
