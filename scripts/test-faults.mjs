@@ -3,7 +3,6 @@ import { prepare } from './prepare.mjs'
 import { report, runVitest } from './run-vitest.mjs'
 
 prepare()
-process.env.HYPERBYTE_FAULTS = 'long'
 const names = process.argv.length > 2 ? process.argv.slice(2) : ['']
 const files = names.map((name) => `test/faults/${name}`)
-report([await runVitest(['--reporter=verbose', '--reporter=json', ...files], { mode: 'all' })])
+report([await runVitest(['--reporter=verbose', '--reporter=json', ...files], { mode: 'long' })])

@@ -1,6 +1,7 @@
 /** Some families of TSBS, each in InfluxQL and as the SQL that somebody who knows the table would write. The ids are looked up before. */
+
+import { Random } from '../support/random.js'
 import { FIELD_NAMES, LOAD_START_S, type LoadShape } from './devops-load.js'
-import { SeededRandom } from './seeded-random.js'
 
 export type HandQuery = { influxql: string; sql: string }
 
@@ -29,7 +30,7 @@ export async function handQueries(
   const [series, fields] = [await ids('type = 0'), await ids('type > 0')]
   const policy = String(await askClickHouse(url, `SELECT any(policy) FROM ${database}.names`)).trim()
   const fieldId = (name: string) => fields.find(([, each]) => each === name)![0]
-  const random = new SeededRandom(shape.seed)
+  const random = new Random(shape.seed)
   /** `hostCount` 0 = all. */
   const choose = (fieldCount: number, hostCount: number, hours: number) => {
     const names = FIELD_NAMES.slice(0, fieldCount)

@@ -3,7 +3,7 @@
  * ten integer fields that walk randomly between 0 and 100, one row per host every ten seconds; for each timestamp all
  * hosts. The same shape and seed give the same bytes.
  */
-import { SeededRandom } from './seeded-random.js'
+import { Random } from '../support/random.js'
 
 export const FIELD_NAMES = [
   'usage_user',
@@ -42,10 +42,10 @@ const DATACENTERS: Record<string, string> = {
 
 /** Lines without their line feed, in the order they are sent. */
 export function* generateLines(shape: LoadShape): Generator<string> {
-  const random = new SeededRandom(shape.seed)
+  const random = new Random(shape.seed)
   const keys = Array.from({ length: shape.hostCount }, (_, host) => seriesKeyOf(host, random))
   const fieldCount = FIELD_NAMES.length
-  const states = Float64Array.from({ length: shape.hostCount * fieldCount }, () => random.float() * 100)
+  const states = Float64Array.from({ length: shape.hostCount * fieldCount }, () => random.fraction() * 100)
   const steps = Float64Array.from({ length: 65_536 }, () => random.normal())
   const timestampCount = Math.floor((shape.hours * 3600) / ROW_INTERVAL_S)
   for (let tick = 0; tick < timestampCount; tick++) {
@@ -62,19 +62,19 @@ export function* generateLines(shape: LoadShape): Generator<string> {
   }
 }
 
-function seriesKeyOf(host: number, random: SeededRandom): string {
-  const region = random.choice(Object.keys(DATACENTERS))
+function seriesKeyOf(host: number, random: Random): string {
+  const region = random.pick(Object.keys(DATACENTERS))
   const tags = {
     hostname: `host_${host}`,
     region,
-    datacenter: region + random.choice([...DATACENTERS[region]!]),
+    datacenter: region + random.pick([...DATACENTERS[region]!]),
     rack: random.below(100),
-    os: random.choice(['Ubuntu16.10', 'Ubuntu16.04LTS', 'Ubuntu15.10']),
-    arch: random.choice(['x64', 'x86']),
-    team: random.choice(['SF', 'NYC', 'LON', 'CHI']),
+    os: random.pick(['Ubuntu16.10', 'Ubuntu16.04LTS', 'Ubuntu15.10']),
+    arch: random.pick(['x64', 'x86']),
+    team: random.pick(['SF', 'NYC', 'LON', 'CHI']),
     service: random.below(20),
     service_version: random.below(2),
-    service_environment: random.choice(['production', 'staging', 'test']),
+    service_environment: random.pick(['production', 'staging', 'test']),
   }
   return (
     'cpu,' +

@@ -4,7 +4,7 @@ import { isAskable } from '../conformance/generate/generate-question.js'
 import { generateSelect } from '../conformance/generate/generate-select.js'
 import { generateShow } from '../conformance/generate/generate-show.js'
 import { printPhrase } from '../conformance/generate/phrase.js'
-import { Random } from '../conformance/harness/random.js'
+import { Random } from '../support/random.js'
 import type { BenchServer } from './bench-server.js'
 import { type LoadScale, startOf } from './loads/load.js'
 

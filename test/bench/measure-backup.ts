@@ -8,11 +8,11 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { diskUsageOf } from './disk-usage.js'
 import { HttpConnection, postHead } from './http-connection.js'
 import { ownChild } from './own-children.js'
-import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { DATABASE } from './server-kinds.js'
 
@@ -125,7 +125,7 @@ export async function measureBackup(
 export class RandomWriter {
   static #nextNs = START_NS
   readonly #port: number
-  readonly #random = new SeededRandom(7)
+  readonly #random = new Random(7)
   readonly #digits = Buffer.from(Array.from({ length: DIGIT_COUNT }, () => 0x30 + this.#random.below(10)))
   readonly #batches = Array.from({ length: 4 }, makeBatch)
 

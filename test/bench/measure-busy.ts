@@ -4,12 +4,12 @@
  */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Random } from '../support/random.js'
 import type { BenchServer } from './bench-server.js'
 import { getHead, HttpConnection, queryPath } from './http-connection.js'
 import { type LoadFile, writeRequests } from './load-file.js'
 import type { Load, Panel } from './loads/load.js'
 import { sendLoad } from './measure-ingest.js'
-import { SeededRandom } from './seeded-random.js'
 import { DATABASE } from './server-kinds.js'
 import { type Spread, spreadOf } from './statistics.js'
 
@@ -48,7 +48,7 @@ async function refreshBesideWrites(
   connectionCount: number,
   { seed, rowsPerSecond }: BusyJob,
 ): Promise<BusyResult> {
-  const random = new SeededRandom(seed)
+  const random = new Random(seed)
   const connections = await Promise.all(Array.from({ length: PANEL_COUNT }, () => HttpConnection.open(server.port)))
   const refreshMs: number[] = []
   let isWriting = true

@@ -1,6 +1,7 @@
 /** Queries of rows in ClickHouse: the panels of `fleet` and `home` beside SQL written by hand, and large queries on 1, 2 and 4 shards. */
 import { join } from 'node:path'
 import { LocalClickHouse } from '../clickhouse/local-clickhouse.js'
+import { Random } from '../support/random.js'
 import type { BenchServer } from './bench-server.js'
 import { handPanels } from './clickhouse-panels.js'
 import { askClickHouse } from './clickhouse-queries.js'
@@ -10,7 +11,6 @@ import { REAL_LOADS } from './loads/real-loads.js'
 import { Bench, type Options, timeMs } from './measure-clickhouse.js'
 import { scaleOf } from './measure-load.js'
 import { readProcessUsage } from './process-files.js'
-import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -39,7 +39,7 @@ const SHARD_QUERIES = {
 
 export async function measurePanels(ours: ServerKind, options: Options): Promise<PanelCost[]> {
   const costs: PanelCost[] = []
-  const random = new SeededRandom(options.seed)
+  const random = new Random(options.seed)
   for (const loadName of ['fleet', 'home'] as const) {
     const { requests, panels } = REAL_LOADS[loadName].create(scaleOf(loadName, options))
     const load = writeRequests(join(options.workDir, `${loadName}.txt`), requests())

@@ -1,8 +1,9 @@
 /** Times a whole dashboard: all panels of a load at once, each on its own connection, until the last answer. */
+
+import { Random } from '../support/random.js'
 import type { BenchServer } from './bench-server.js'
 import { getHead, HttpConnection } from './http-connection.js'
 import type { Panel } from './loads/load.js'
-import { SeededRandom } from './seeded-random.js'
 import { median } from './statistics.js'
 
 const REFRESH_COUNT = 5
@@ -24,7 +25,7 @@ export async function timeDashboard(
   panels: readonly Panel[],
   seed: number,
 ): Promise<number> {
-  const random = new SeededRandom(seed)
+  const random = new Random(seed)
   const heads = panels.map(({ query }) => getHead(kind.pathOf({ text: query(random) })!))
   const connections = await Promise.all(heads.map(() => HttpConnection.open(port)))
   const startMs = performance.now()

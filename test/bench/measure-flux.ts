@@ -1,6 +1,7 @@
 /** Asks one server for each panel of `fleet` and `home`, in InfluxQL and in Flux. The languages take turns in going first. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { getHead, HttpConnection, postHead, queryPath } from './http-connection.js'
 import { writeRequests } from './load-file.js'
@@ -9,7 +10,6 @@ import type { Panel } from './loads/load.js'
 import { REAL_LOADS } from './loads/real-loads.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { type LoadOptions, scaleOf } from './measure-load.js'
-import { SeededRandom } from './seeded-random.js'
 import { DATABASE, type ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -26,7 +26,7 @@ export async function measureFlux(
   options: Pick<LoadOptions, 'workDir' | 'seed' | 'scale'>,
 ): Promise<FluxResult[]> {
   const results: FluxResult[] = []
-  const random = new SeededRandom(options.seed)
+  const random = new Random(options.seed)
   for (const name of ['fleet', 'home'] as const) {
     const load = REAL_LOADS[name].create(scaleOf(name, options))
     const file = writeRequests(join(options.workDir, `flux-${name}.txt`), load.requests())
@@ -45,7 +45,7 @@ export async function measureFlux(
   return results
 }
 
-async function timePanel(connection: HttpConnection, panel: Panel, random: SeededRandom, count: number) {
+async function timePanel(connection: HttpConnection, panel: Panel, random: Random, count: number) {
   const samples: [number[], number[]] = [[], []]
   for (let round = 0; round < count; round++) {
     const influxql = panel.query(random)

@@ -1,12 +1,12 @@
 /** Loads one year of Home Assistant, and then ten. A start and a panel over the last day should not depend on the years before. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { writeRequests } from './load-file.js'
 import { home, LAST_DAY_PANEL } from './loads/home.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
-import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -33,7 +33,7 @@ async function measureDays(kind: ServerKind, options: HistoryOptions): Promise<H
   rmSync(file.path)
 
   const panel = load.panels.find(({ name }) => name === LAST_DAY_PANEL)!
-  const random = new SeededRandom(options.seed)
+  const random = new Random(options.seed)
   const startMs: number[] = []
   const panelMs: number[] = []
   for (let start = 0; start < START_COUNT; start++) {

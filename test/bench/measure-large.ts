@@ -7,6 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { diskUsageOf, waitUntilStable } from './disk-usage.js'
 import { generateShortStatements, readMeasurements } from './generate-statements.js'
@@ -19,7 +20,6 @@ import { type FamilyResult, measurePanels, warmUp } from './measure-queries.js'
 import { type TimedStatement, timeStatements, withTimeout } from './measure-statements.js'
 import type { BenchOptions } from './options.js'
 import { profileDuring } from './profile-by-kind.js'
-import { SeededRandom } from './seeded-random.js'
 import { type ServerKind, withEnvironment } from './server-kinds.js'
 
 const LARGE_LOADS = { fleet: { create: largeFleet, days: 4 }, items: { create: items, days: 5 * 364 } }
@@ -72,7 +72,7 @@ export async function measureLarge(
 
   dropFromPageCache(folder)
   let servers = await start({ ...SMALL, ...QUIET })
-  const random = new SeededRandom(seed)
+  const random = new Random(seed)
   const first: FirstPanel[] = []
   for (const panel of load.panels) first.push({ name: panel.name, ...(await askFirst(servers, panel.query(random))) })
   for (const server of servers) await server.stop()

@@ -8,6 +8,7 @@
  * Answers are compared outside of the timed part.
  */
 import { join } from 'node:path'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { findDifference } from './compare-answers.js'
 import type { LoadShape } from './devops-load.js'
@@ -15,7 +16,6 @@ import type { LoadFile } from './load-file.js'
 import type { Panel } from './loads/load.js'
 import { loadedFolder, sendLoad, startEmpty } from './measure-ingest.js'
 import { makeQueryFamilies, type QueryFamily } from './query-families.js'
-import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { type Spread, spreadOf } from './statistics.js'
 
@@ -105,7 +105,7 @@ export async function measurePanels(
   panels: readonly Panel[],
   options: Pick<QueryOptions, 'familyBudgetMs' | 'familyNames'> & { seed: number },
 ): Promise<FamilyResult[]> {
-  const random = new SeededRandom(options.seed)
+  const random = new Random(options.seed)
   const results: FamilyResult[] = []
   for (const { name, query } of panels) {
     const questions = Array.from({ length: PANEL_RUNS }, () => ({ text: query(random) }))
@@ -120,7 +120,7 @@ export async function measurePanels(
 export async function warmUp(servers: readonly BenchServer[], panels: readonly Panel[], seed: number): Promise<void> {
   const endMs = performance.now() + WARM_MS_MAX
   const warm = async (server: BenchServer): Promise<void> => {
-    const random = new SeededRandom(seed)
+    const random = new Random(seed)
     for (let i = 0; i < WARM_QUERY_COUNT && (server === servers.at(-1) || performance.now() < endMs); i++) {
       await server.ask({ text: panels[i % panels.length]!.query(random) }, { isBodyKept: false })
     }

@@ -2,6 +2,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { writeRequests } from './load-file.js'
 import { fleet } from './loads/fleet.js'
@@ -9,7 +10,6 @@ import { DAY_S, inRequestsOf, timestampOf } from './loads/load.js'
 import { startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
 import { onCopyOf, rateOf, secondsOf, statusOf, type ViewsOptions } from './measure-views.js'
-import { SeededRandom } from './seeded-random.js'
 import { DATABASE, type ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -74,7 +74,7 @@ async function measureQueries(kind: ServerKind, options: ViewsOptions) {
 
 /** Hosts report each minute. Sensors change about every three hours, but each tenth one only a year ago and an hour ago. */
 function* yearLines({ seed, scale }: ViewsOptions): Generator<string> {
-  const random = new SeededRandom(seed)
+  const random = new Random(seed)
   const endS = 60 * Math.floor(Date.now() / 60_000)
   const startS = endS - 365 * DAY_S
   for (let timeS = startS; timeS < endS; timeS += 60) {

@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { Random } from '../support/random.js'
 import type { BenchServer } from './bench-server.js'
 import { compare, explainDifferences, isEqualWithoutCause, type Retime, retimeRequests } from './explain-differences.js'
 import { generateStatements, kindOf, readMeasurements, type Server } from './generate-statements.js'
@@ -13,7 +14,6 @@ import type { Load, LoadScale } from './loads/load.js'
 import { REAL_LOADS } from './loads/real-loads.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
-import { SeededRandom } from './seeded-random.js'
 import type { ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -130,7 +130,7 @@ async function startWarm(
 ): Promise<BenchServer[]> {
   const load = REAL_LOADS[name].create(scale)
   const servers = await startLoaded(kinds, load, workDir)
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   const { panels } = load
   for (let i = 0; i < WARM_UP_COUNT; i++) await servers.at(-1)!.query(panels[i % panels.length]!.query(random))
   return servers

@@ -3,6 +3,7 @@ import { cpSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { BUCKET, type LocalMinio, startMinio } from '../support/local-minio.js'
+import { Random } from '../support/random.js'
 import { S3Proxy } from '../support/s3-proxy.js'
 import { BenchServer } from './bench-server.js'
 import { getHead, postHead } from './http-connection.js'
@@ -11,7 +12,6 @@ import { home, YEAR_PANEL } from './loads/home.js'
 import { DAY_S, inRequestsOf, timestampOf } from './loads/load.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
 import { scaleOf } from './measure-load.js'
-import { SeededRandom } from './seeded-random.js'
 import { DATABASE, type ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
@@ -160,11 +160,11 @@ async function measureHome(place: Place): Promise<ColdQuery> {
   const lines: string[] = []
   for (const { body } of load.requests()) lines.push(...body.split('\n').filter((line) => line.startsWith('kWh,')))
   const panel = load.panels.find(({ name }) => name === YEAR_PANEL)!
-  return await measureCold(place, await fill(place, 'home', lines, '7d'), panel.query(new SeededRandom(place.seed)))
+  return await measureCold(place, await fill(place, 'home', lines, '7d'), panel.query(new Random(place.seed)))
 }
 
 function* hostLines(measurement: string, startS: number, dayCount: number, rowsPerDay: number): Generator<string> {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const value = () => `${random.below(1_000_000)}i`
   for (let tick = 0; tick < dayCount * rowsPerDay; tick++) {
     const time = timestampOf(startS + Math.floor((tick * DAY_S) / rowsPerDay))

@@ -2,15 +2,16 @@
  * The fifteen devops query families of the Time Series Benchmark Suite, as InfluxQL, and three of our own.
  * Hosts and windows are drawn from a seeded generator, so every server and every run is asked the same questions.
  */
+
+import { Random } from '../support/random.js'
 import { FIELD_NAMES, LOAD_START_S, type LoadShape } from './devops-load.js'
-import { SeededRandom } from './seeded-random.js'
 
 export type QueryFamily = { name: string; isSuiteFamily: boolean; questions: Question[] }
 /** `range` asks the same as a range query of PromQL, where a family can be asked that way. */
 export type Question = { text: string; range?: RangeQuestion }
 export type RangeQuestion = { query: string; startS: number; endS: number; stepS: number }
 
-type Draw = { random: SeededRandom; shape: LoadShape }
+type Draw = { random: Random; shape: LoadShape }
 type MakeQuestion = (draw: Draw) => Question
 type Window = { startS: number; endS: number }
 
@@ -47,7 +48,7 @@ const OWN_FAMILIES: Record<string, MakeQuestion> = {
 
 /** `draft` 1, 2, … has other hosts and windows than the one before. */
 export function makeQueryFamilies(shape: LoadShape, questionCount: number, draft = 0): QueryFamily[] {
-  const draw = { random: new SeededRandom(shape.seed + 1 + 1000 * draft), shape }
+  const draw = { random: new Random(shape.seed + 1 + 1000 * draft), shape }
   return [
     ...Object.entries(FAMILIES).map(([name, make]) => ({ name, isSuiteFamily: true, make })),
     ...Object.entries(OWN_FAMILIES).map(([name, make]) => ({ name, isSuiteFamily: false, make })),

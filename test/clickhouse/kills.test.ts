@@ -6,9 +6,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { seededRandom } from '../bench/seeded-random.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { pollUntil } from '../support/poll-until.js'
+import { seededRandom } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'

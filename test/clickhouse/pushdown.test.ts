@@ -1,13 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { HttpPost } from '../../src/engine/index.js'
-import { Random } from '../conformance/harness/random.js'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
+import { Random } from '../support/random.js'
+import { repetitions } from '../support/repetitions.js'
 import { TestDatabase } from './test-database.js'
 
 /** A Monday, six days before Europe's clocks change. */
 const START_S = 1_698_019_200
 const HOUR_S = 3600
-const STATEMENT_COUNT = process.env['HYPERBYTE_TEST'] === 'long' ? 600 : 80
+const STATEMENT_COUNT = repetitions({ short: 80, long: 600 })
 
 /** `traffic` counts the statements that read or delete values. ClickHouse gets no memory for those that match `starved`. */
 async function openCounted(shards: 'one' | 'all') {

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { Random } from '../conformance/harness/random.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { testRowStore } from '../engine/row-store-contract.js'
+import { Random } from '../support/random.js'
 import { TestDatabase } from './test-database.js'
 
 describe.each(['one', 'all'] as const)('rows in ClickHouse, on %s of its shards', (shards) => {

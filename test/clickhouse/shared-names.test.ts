@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../bench/seeded-random.js'
+import { seededRandom } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { TestNodes } from './test-nodes.js'
 

@@ -2,16 +2,16 @@ import { expect, test } from 'vitest'
 import type { NodeRequests } from '../../src/cluster/transport/requests.js'
 import { DataJudge } from '../simulator/data-judge.js'
 import { DataNode } from '../simulator/data-node.js'
-import { Dice } from '../simulator/dice.js'
 import { NodeNetwork } from '../simulator/node-network.js'
 import { play, SimulatedProcess } from '../simulator/processes.js'
 import { NO_CLUSTER } from '../simulator/raft-disk.js'
 import { VirtualTime } from '../simulator/virtual-time.js'
 import { drawWeather } from '../simulator/weather.js'
+import { Random } from '../support/random.js'
 
 test('a node that has joined tells all others where it is: another one may lead by then', async () => {
   const time = new VirtualTime()
-  const dice = new Dice(1)
+  const dice = Random.scattered(1)
   const heard: string[] = []
   const answers: Partial<NodeRequests> = {
     greet: (sender, to) => heard.push(`node ${to} hears of ${sender.address}`),

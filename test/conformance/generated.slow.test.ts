@@ -14,6 +14,7 @@
 import { appendFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { needs } from '../support/needs.js'
+import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { type GeneratedData, generateData, printPoint } from './generate/generate-data.js'
 import {
@@ -28,7 +29,6 @@ import { Servers, type Verdict } from './generate/servers.js'
 import { type ShrinkCase, shrinkCase } from './generate/shrink.js'
 import { Tally } from './generate/tally.js'
 import type { Difference } from './harness/compare-answers.js'
-import { Random } from './harness/random.js'
 
 const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
 const SEEDS = Number(process.env['HYPERBYTE_SEEDS'] ?? repetitions({ short: 1, long: 3 }))

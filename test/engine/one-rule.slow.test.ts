@@ -5,7 +5,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { EngineState } from '../../src/engine/state/engine-state.js'
-import { Random } from '../conformance/harness/random.js'
+import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { BY_SQL, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import type { Engine, EngineOptions } from '../../src/engine/index.js'
-import { seededRandom } from '../bench/seeded-random.js'
+import { seededRandom } from '../support/random.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { ask, encodeEvents, requestOf } from './query/ask.js'
 import { MemoryDatabase } from './query/memory-database.js'

@@ -10,9 +10,9 @@ import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writ
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { statusOf } from '../../src/cli/debug/server-status.js'
-import { Random } from '../conformance/harness/random.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
+import { Random } from '../support/random.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 

@@ -7,7 +7,7 @@
 
 import { afterAll, expect, test } from 'vitest'
 import { exchange } from '../conformance/harness/exchange.js'
-import { Random } from '../conformance/harness/random.js'
+import { Random } from '../support/random.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { openPlace } from './harness/place.js'

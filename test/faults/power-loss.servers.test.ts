@@ -7,8 +7,8 @@
  */
 
 import { afterAll, expect, test } from 'vitest'
-import { Random } from '../conformance/harness/random.js'
 import { needs } from '../support/needs.js'
+import { Random } from '../support/random.js'
 import { auditAll, Client, workUntil } from './harness/client.js'
 import { countOf, repeatWith, SEED } from './harness/counts.js'
 import { Disk } from './harness/disk.js'

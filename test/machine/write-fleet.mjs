@@ -1,7 +1,7 @@
 // Writes the benchmark's load `fleet` and its panels into the working directory, as request bodies and configurations of curl.
 import { writeFileSync } from 'node:fs'
 import { REAL_LOADS } from '../../bench-results/.compiled/bench/loads/real-loads.js'
-import { SeededRandom } from '../../bench-results/.compiled/bench/seeded-random.js'
+import { Random } from '../support/random.js'
 
 /** Telegraf's default batch has 1,000 rows. */
 const REQUEST_ROWS = 1000
@@ -24,7 +24,7 @@ for (const { body } of load.requests()) if (lines.push(...body.trimEnd().split('
 if (lines.length > 0) writeBody()
 writeFileSync('facts', `LAST_FILE=${fileCount - 1} CPU_ROWS=${cpuRowCount}\n`)
 
-const random = new SeededRandom(1)
+const random = new Random(1)
 const queries = Array.from({ length: PANEL_ROUNDS }, () => load.panels.map((panel) => panel.query(random))).flat()
 // The files may be used days later.
 const urls = queries.map(

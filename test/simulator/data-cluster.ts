@@ -3,10 +3,10 @@
 import type { StoredNode } from '../../src/cluster/raft/raft-store.js'
 import { printJson } from '../../src/engine/registry/json-with-bigint.js'
 import { LATE_WRITES_CUT } from '../../src/engine/replica/late-writes.js'
+import type { Random } from '../support/random.js'
 import { DataJudge } from './data-judge.js'
 import { DataNode, type NodeSettings } from './data-node.js'
 import type { DataPlant } from './data-plants.js'
-import type { Dice } from './dice.js'
 import { NodeNetwork } from './node-network.js'
 import { foundingState, NO_CLUSTER } from './raft-disk.js'
 import { VirtualTime } from './virtual-time.js'
@@ -17,7 +17,7 @@ export const AUTOGEN = { name: 'autogen', durationNs: 0n, shardGroupDurationNs: 
 export const CREATE = { kind: 'create-database', name: 'db', policy: AUTOGEN } as const
 
 export interface DataClusterOptions {
-  readonly dice: Dice
+  readonly dice: Random
   readonly weather: Weather
   readonly voterCount: number
   readonly plants: ReadonlySet<DataPlant>

@@ -4,9 +4,9 @@
  */
 
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import type { Random } from '../support/random.js'
 import type { DataCluster } from './data-cluster.js'
 import type { DataNode } from './data-node.js'
-import type { Dice } from './dice.js'
 
 const CLOCK_MS_MAX = 2000
 /** Nodes that are more than an hour apart do not talk. */
@@ -31,7 +31,7 @@ const WEIGHTS = {
 
 type FaultKind = keyof typeof WEIGHTS
 
-export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice) => void> {
+export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Random) => void> {
   readonly #cluster: DataCluster
   /** Each kind as often as its weight says. */
   readonly #kinds: readonly FaultKind[]
@@ -43,7 +43,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   #isOneIsolated = false
 
   /** Call it before the nodes start. `weights` replace those that the seed picks. */
-  constructor(cluster: DataCluster, dice: Dice, weights: Partial<Record<FaultKind, number>> = {}) {
+  constructor(cluster: DataCluster, dice: Random, weights: Partial<Record<FaultKind, number>> = {}) {
     this.#cluster = cluster
     this.#victimCountMax = Math.floor((cluster.nodes.length - 1) / 2)
     const kinds = Object.keys(WEIGHTS) as FaultKind[]
@@ -60,11 +60,11 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** Without `node`, it hits any. */
-  cause(dice: Dice, node?: DataNode): void {
+  cause(dice: Random, node?: DataNode): void {
     this[dice.pick(this.#kinds)](node ?? dice.pick(this.#cluster.alive), dice)
   }
 
-  crash(node: DataNode, dice: Dice): void {
+  crash(node: DataNode, dice: Random): void {
     this.#cluster.tell(`${node.address} crashes`)
     node.crash()
     const clockAheadMs = dice.chance(0.1) ? -CLOCK_BACK_MS : dice.between(-CLOCK_MS_MAX, CLOCK_MS_MAX)
@@ -74,13 +74,13 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     })
   }
 
-  pause(node: DataNode, dice: Dice): void {
+  pause(node: DataNode, dice: Random): void {
     this.#cluster.tell(`${node.address} stands still`)
     node.pause()
     this.#later(node, dice.between(100, 8000), () => node.resume())
   }
 
-  cut(node: DataNode, dice: Dice): void {
+  cut(node: DataNode, dice: Random): void {
     const { alive, network, time } = this.#cluster
     const others = alive.filter((other) => other !== node)
     const wanted = others.length === 0 || dice.chance(0.5) ? others : [dice.pick(others)]
@@ -94,7 +94,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** For longer than a DELETE waits for the node. One node at a time, so that the others can go on. */
-  isolate(node: DataNode, dice: Dice): void {
+  isolate(node: DataNode, dice: Random): void {
     const { alive, network, time } = this.#cluster
     if (this.#isOneIsolated) return
     this.#isOneIsolated = true
@@ -108,7 +108,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** A firewall closes the node's port, or keeps it from calling out. */
-  close(node: DataNode, dice: Dice): void {
+  close(node: DataNode, dice: Random): void {
     const { alive, network, time } = this.#cluster
     const isInbound = dice.chance(0.7)
     const others = alive.filter((other) => other !== node).map(({ address }) => address)
@@ -120,7 +120,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     })
   }
 
-  delay(node: DataNode, dice: Dice): void {
+  delay(node: DataNode, dice: Random): void {
     const { alive, network, time } = this.#cluster
     const delayMs = dice.between(100, 1500)
     const links = alive.map(({ address }) => `${address} ${node.address}`)
@@ -132,7 +132,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** The disk takes a few more writes, so that it often fills in the middle of a change. */
-  fill(node: DataNode, dice: Dice): void {
+  fill(node: DataNode, dice: Random): void {
     if (node.running === null) return
     this.#cluster.tell(`the disk of ${node.address} fills`)
     node.disk.fillAfter(dice.below(20))
@@ -140,7 +140,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** The node stops in order. An operator may go back to the old version until the last node has got the new one. */
-  upgrade(node: DataNode, dice: Dice): void {
+  upgrade(node: DataNode, dice: Random): void {
     const { judge } = this.#cluster
     this.#cluster.tell(`${node.address} stops`)
     node.stop(() =>
@@ -154,7 +154,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
     )
   }
 
-  damage(drawn: DataNode, dice: Dice): void {
+  damage(drawn: DataNode, dice: Random): void {
     const node = this.#damaged ?? drawn
     if (node.files.length === 0 || !this.#takeVictim(node)) return
     this.#damaged = node
@@ -164,19 +164,19 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** The machine burns down. */
-  lose(node: DataNode, dice: Dice): void {
+  lose(node: DataNode, dice: Random): void {
     if (this.#takeVictim(node)) this.#giveUp(node, dice)
   }
 
   /** The node starts again at its address, with an empty disk. */
-  empty(node: DataNode, dice: Dice): void {
+  empty(node: DataNode, dice: Random): void {
     if (!this.#takeVictim(node)) return
     this.#giveUp(node, dice)
     this.#cluster.join(node.address)
   }
 
   /** The node starts from an older image of its disk. The others can tell that only by a record that they have and the image lacks. */
-  setBack(node: DataNode, dice: Dice): void {
+  setBack(node: DataNode, dice: Random): void {
     const { judge } = this.#cluster
     const image = node.takeImage()
     const lastSequence = judge.sequencesOf(node.id).at(-1) ?? 0n
@@ -196,7 +196,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** An operator takes the node out in order, and by force when that fails. */
-  leave(node: DataNode, dice: Dice): void {
+  leave(node: DataNode, dice: Random): void {
     const { running } = node
     if (running === null || !this.#takeVictim(node)) return
     this.#cluster.tell(`${node.address} leaves`)
@@ -212,7 +212,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Dice
   }
 
   /** An operator begins to remove the node after `waitMs`. */
-  #giveUp(node: DataNode, dice: Dice, waitMs = 0): void {
+  #giveUp(node: DataNode, dice: Random, waitMs = 0): void {
     const { time, network, lost, judge } = this.#cluster
     this.#cluster.tell(`${node.address} is lost`)
     lost.add(node)

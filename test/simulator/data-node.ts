@@ -47,9 +47,9 @@ import { writeInCluster } from '../../src/engine/write/write-in-cluster.js'
 import { writePoints } from '../../src/engine/write/write-points.js'
 import type { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { testEngineOptions } from '../engine/open-test-engine.js'
+import type { Random } from '../support/random.js'
 import type { DataJudge } from './data-judge.js'
 import { type DataPlant, mergeOf, NO_LATE_WRITES, plantInMember, proofsOf } from './data-plants.js'
-import type { Dice } from './dice.js'
 import { ModelDisk } from './model-disk.js'
 import { ModelRegistry } from './model-registry.js'
 import { type ModelFile, ModelStorage } from './model-storage.js'
@@ -105,7 +105,7 @@ export interface DataNodeOptions extends NodeSettings {
   /** Where others reach it. */
   readonly address: string
   readonly time: VirtualTime
-  readonly dice: Dice
+  readonly dice: Random
   readonly network: NodeNetwork
   /** Without an identity, it joins the cluster of `others`. */
   readonly raft: StoredNode
@@ -308,7 +308,7 @@ export class DataNode {
       server: () => null,
       log,
       nowMs,
-      random: () => dice.next(),
+      random: () => dice.fraction(),
     })
     if (plants.has('silent-nodes-not-awaited')) {
       const isThere = ({ id, state }: ClusterNodeDocument): boolean => id !== this.id && state !== 'away'

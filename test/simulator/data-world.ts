@@ -5,11 +5,11 @@
 
 import { ALL_TIME } from '../../src/engine/domain/time-range.js'
 import type { Consistency, MetaCommand } from '../../src/engine/index.js'
+import { Random } from '../support/random.js'
 import { CREATE, DataCluster, HOUR_NS } from './data-cluster.js'
 import { DataFaults } from './data-faults.js'
 import type { DataNode } from './data-node.js'
 import type { DataPlant } from './data-plants.js'
-import { Dice } from './dice.js'
 import { play } from './processes.js'
 import { settleCluster } from './settle-cluster.js'
 import type { Faults } from './shrink.js'
@@ -44,7 +44,7 @@ class DataWorld {
   readonly #faults: DataFaults
   readonly #seed: number
   readonly #skipped: ReadonlySet<number>
-  readonly #dice: Dice
+  readonly #dice: Random
   readonly #weather: Weather
   /** Few points are written again and again; of many, what a fault has done to them is still there in the end. */
   readonly #timeCount: number
@@ -57,7 +57,7 @@ class DataWorld {
   #isQuiet = false
 
   constructor({ seed, plants = new Set(), skipped = new Set(), tell }: DataRun) {
-    const dice = new Dice(seed)
+    const dice = Random.scattered(seed)
     const weather = drawWeather(dice)
     this.#seed = seed
     this.#skipped = skipped
@@ -99,7 +99,7 @@ class DataWorld {
     const filesMs = this.#dice.pick([200, 2000])
     this.#plan(filesMs, () => this.#upkeep('a flush', (node) => node.flush()))
     this.#plan(filesMs, () => this.#upkeep('a merge', (node) => node.merge()))
-    this.#plan(2 * this.#weather.faultEveryMs, () => this.#causeFault(), new Dice(-this.#seed))
+    this.#plan(2 * this.#weather.faultEveryMs, () => this.#causeFault(), Random.scattered(-this.#seed))
     await play(this.#time, BEGIN_MS + STORM_MS)
     this.#isQuiet = true
     const values = await settleCluster(this.#cluster)
@@ -108,7 +108,7 @@ class DataWorld {
 
   #causeFault(): void {
     const number = this.#faultCount++
-    if (!this.#skipped.has(number)) this.#faults.cause(new Dice(this.#seed * 10_000 + number))
+    if (!this.#skipped.has(number)) this.#faults.cause(Random.scattered(this.#seed * 10_000 + number))
   }
 
   #plan(everyMs: number, act: () => void, dice = this.#dice): void {

@@ -7,10 +7,10 @@
 import { expect, test } from 'vitest'
 import type { MetaCommand, Replica } from '../../src/engine/index.js'
 import { TestMembers } from '../engine/test-members.js'
+import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { AUTOGEN, HOUR_NS } from './data-cluster.js'
 import type { DataPlant } from './data-plants.js'
-import { Dice } from './dice.js'
 import { placeOf } from './newest-values.js'
 import { deleteBefore, ScriptedCluster } from './scripted-cluster.js'
 
@@ -97,7 +97,7 @@ async function factsOf(subject: Subject) {
 
 /** Returns how many values were compared. */
 async function compare(seed: number, plants: readonly DataPlant[] = []): Promise<number> {
-  const dice = new Dice(seed)
+  const dice = Random.scattered(seed)
   const members = await TestMembers.open(4)
   const real = [1, 2].map((node) => realNode(members, node))
   const model = [await modelNode(plants), await modelNode(plants)]

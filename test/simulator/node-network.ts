@@ -20,8 +20,8 @@ import type {
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { type BucketFiles, decodeBuckets } from '../../src/engine/index.js'
 import { parseJson, printJson } from '../../src/engine/registry/json-with-bigint.js'
+import type { Random } from '../support/random.js'
 import type { DataPlant } from './data-plants.js'
-import type { Dice } from './dice.js'
 import type { SimulatedProcess } from './processes.js'
 import type { VirtualTime } from './virtual-time.js'
 import type { Weather } from './weather.js'
@@ -47,12 +47,17 @@ export class NodeNetwork {
   readonly delaysMs = new Map<string, number>()
   isCalm = false
   readonly #time: VirtualTime
-  readonly #dice: Dice
+  readonly #dice: Random
   readonly #weather: Weather
   /** Undefined while nobody listens there. */
   readonly #listenerAt: (address: string) => Listener | undefined
 
-  constructor(time: VirtualTime, dice: Dice, weather: Weather, listenerAt: (address: string) => Listener | undefined) {
+  constructor(
+    time: VirtualTime,
+    dice: Random,
+    weather: Weather,
+    listenerAt: (address: string) => Listener | undefined,
+  ) {
     this.#time = time
     this.#dice = dice
     this.#weather = weather

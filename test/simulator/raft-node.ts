@@ -6,7 +6,7 @@
 import type { Entry, Message, NodeId, Snapshot, Vote } from '../../src/cluster/raft/messages.js'
 import { RaftCore, type RaftEffects, type RaftEvent } from '../../src/cluster/raft/raft-core.js'
 import { EMPTY_SNAPSHOT } from '../../src/cluster/raft/raft-log.js'
-import type { Dice } from './dice.js'
+import type { Random } from '../support/random.js'
 import type { RaftJudge } from './raft-judge.js'
 import type { RaftPlant } from './raft-plants.js'
 import type { VirtualTime } from './virtual-time.js'
@@ -36,7 +36,7 @@ export const NO_CHANGES: ReplicatedState = { changeCount: 0, sum: 0 }
 export interface RaftNodeOptions {
   readonly id: NodeId
   readonly time: VirtualTime
-  readonly dice: Dice
+  readonly dice: Random
   readonly judge: RaftJudge
   readonly plants: ReadonlySet<RaftPlant>
   /** The first node of a cluster knows its members; others hear of them. */
@@ -89,7 +89,7 @@ export class RaftNode {
     const { id, dice, messageBytesMax } = this.#options
     this.#core = new RaftCore({
       id,
-      random: () => dice.next(),
+      random: () => dice.fraction(),
       nowMs: this.#nowMs,
       vote,
       snapshot,

@@ -4,7 +4,7 @@
  */
 
 import type { Members, Message, NodeId, Snapshot } from '../../src/cluster/raft/messages.js'
-import { Dice } from './dice.js'
+import { Random } from '../support/random.js'
 import { BrokenRule, RaftJudge } from './raft-judge.js'
 import { NO_CHANGES, RaftNode } from './raft-node.js'
 import { type RaftPlant, weatherOf } from './raft-plants.js'
@@ -45,9 +45,9 @@ class RaftWorld {
   readonly #tell: (line: string) => void
   readonly #time = new VirtualTime()
   readonly #judge = new RaftJudge(this.#time)
-  readonly #dice: Dice
+  readonly #dice: Random
   /** Of the fault in progress. Each has its own, so that the others stay what they are when one is skipped. */
-  #faultDice: Dice
+  #faultDice: Random
   readonly #weather: Weather
   readonly #nodes = new Map<NodeId, RaftNode>()
   readonly #cutLinks = new Set<string>()
@@ -62,7 +62,7 @@ class RaftWorld {
     this.#plants = plants
     this.#skipped = skipped
     this.#tell = (line) => tell(`${(this.#time.nowMs / 1000).toFixed(3)} s  ${line}`)
-    this.#dice = new Dice(seed)
+    this.#dice = Random.scattered(seed)
     this.#faultDice = this.#dice
     this.#weather = { ...drawWeather(this.#dice), ...weatherOf(plants), ...weather }
     this.#lastNodeId = this.#dice.pick([1, 2, 3, 3, 3, 4, 5, 5])
@@ -73,7 +73,7 @@ class RaftWorld {
 
   run(): RaftOutcome {
     this.#plan(this.#weather.proposalEveryMs, () => this.#proposeChange())
-    this.#plan(this.#weather.faultEveryMs, () => this.#causeFault(), new Dice(-this.#seed))
+    this.#plan(this.#weather.faultEveryMs, () => this.#causeFault(), Random.scattered(-this.#seed))
     this.#time.advanceTo(STORM_MS)
     this.#calm()
     this.#time.advanceTo(STORM_MS + QUIET_MS)
@@ -146,9 +146,9 @@ class RaftWorld {
     if (this.#isQuiet) return
     const number = this.#faultCount++
     if (this.#skipped.has(number)) return
-    this.#faultDice = new Dice(this.#seed * 10_000 + number)
+    this.#faultDice = Random.scattered(this.#seed * 10_000 + number)
     const { crashShare, cutShare, memberShare } = this.#weather
-    const roll = this.#faultDice.next()
+    const roll = this.#faultDice.fraction()
     if (roll < memberShare) this.#changeMembers()
     else if (roll < memberShare + crashShare) this.#crash()
     else if (roll < memberShare + crashShare + cutShare) this.#cut()

@@ -5,11 +5,11 @@
 
 import { isRunning } from '../../src/engine/metadata/repair.js'
 import { repairsOf } from '../../src/engine/metadata/repair-changes.js'
+import { Random } from '../support/random.js'
 import { CREATE, DataCluster, HOUR_NS } from './data-cluster.js'
 import { DataFaults } from './data-faults.js'
 import type { DataNode } from './data-node.js'
 import type { DataRun } from './data-world.js'
-import { Dice } from './dice.js'
 import { play } from './processes.js'
 import { BrokenRule } from './raft-judge.js'
 import { type Place, REPAIRS, RepairJudge, type RepairKind } from './repair-judge.js'
@@ -45,7 +45,7 @@ class RepairWorld {
   readonly #faults: DataFaults
   readonly #judge: RepairJudge
   readonly #kind: RepairKind
-  readonly #dice: Dice
+  readonly #dice: Random
   readonly #run: DataRun
   readonly #faultEveryMs: number
   /** Places that no client has written yet. */
@@ -58,7 +58,7 @@ class RepairWorld {
 
   constructor(run: DataRun) {
     const { seed, plants = new Set(), tell } = run
-    const dice = new Dice(seed)
+    const dice = Random.scattered(seed)
     const weather = drawWeather(dice)
     const repairPieceSize = dice.pick([1, 210, 400])
     const areClocksRight = dice.chance(0.5)
@@ -97,7 +97,7 @@ class RepairWorld {
     // A client that repeats a rename would begin a second repair.
     if (this.#kind === 'double') this.#plan(5000, () => this.#repair())
     cluster.network.isCalm = false
-    this.#plan(this.#faultEveryMs, () => this.#causeFault(), new Dice(-this.#run.seed))
+    this.#plan(this.#faultEveryMs, () => this.#causeFault(), Random.scattered(-this.#run.seed))
     if (this.#dice.chance(0.5)) this.#plan(1000, () => this.#restart())
     const endMs = cluster.time.nowMs + STORM_MS
     await this.#waitFor(
@@ -178,7 +178,7 @@ class RepairWorld {
   #causeFault(): void {
     const number = this.#faultCount++
     if (this.#cluster.network.isCalm || this.#run.skipped?.has(number)) return
-    const dice = new Dice(this.#run.seed * 10_000 + number)
+    const dice = Random.scattered(this.#run.seed * 10_000 + number)
     const leader = this.#cluster.nodes.find(({ running }) => running?.member.isLeader)
     this.#faults.cause(dice, dice.chance(0.5) ? leader : undefined)
   }

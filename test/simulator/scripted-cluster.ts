@@ -1,10 +1,10 @@
 /** Three simulated nodes with the database `db`, on a network without faults. A test says step by step what happens to them. */
 
 import type { Consistency, MetaCommand } from '../../src/engine/index.js'
+import { Random } from '../support/random.js'
 import { CREATE, DataCluster } from './data-cluster.js'
 import type { DataNode, NodeSettings } from './data-node.js'
 import type { DataPlant } from './data-plants.js'
-import { Dice } from './dice.js'
 import { play } from './processes.js'
 import { settleCluster } from './settle-cluster.js'
 import { drawWeather } from './weather.js'
@@ -29,7 +29,7 @@ export function deleteBefore(endNs: bigint, condition: string | null = null): Me
 
 export class ScriptedCluster extends DataCluster {
   static async open({ plants = [], voterCount = 3, ...more }: Script = {}): Promise<ScriptedCluster> {
-    const dice = new Dice(1)
+    const dice = Random.scattered(1)
     const settings = (): NodeSettings => ({ ...SETTINGS, ...more })
     const cluster = new ScriptedCluster({
       dice,

@@ -1,6 +1,6 @@
 /** How often things fail, drawn anew for each seed: some runs hardly lose a message, others lose every third. */
 
-import type { Dice } from './dice.js'
+import type { Random } from '../support/random.js'
 
 export interface Weather {
   readonly lossShare: number
@@ -18,7 +18,7 @@ export interface Weather {
   readonly messageBytesMax: number
 }
 
-export function drawWeather(dice: Dice): Weather {
+export function drawWeather(dice: Random): Weather {
   const syncMs = dice.pick([0.5, 5, 50])
   return {
     lossShare: dice.pick([0, 0.01, 0.1, 0.3]),

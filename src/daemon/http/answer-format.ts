@@ -66,7 +66,7 @@ function errorJson(text: string, isPretty: boolean, details: ErrorDetails): Uint
   writer.ascii(isPretty ? '{\n    "error": ' : '{"error":')
   writeJsonString(writer, text)
   for (const [key, value] of Object.entries(details)) {
-    writer.ascii(isPretty ? `,\n    "${key}": ${JSON.stringify(value)}` : `,"${key}":${JSON.stringify(value)}`)
+    writer.utf8(isPretty ? `,\n    "${key}": ${JSON.stringify(value)}` : `,"${key}":${JSON.stringify(value)}`)
   }
   writer.ascii(isPretty ? '\n}\n' : '}\n')
   return writer.take()

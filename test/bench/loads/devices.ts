@@ -2,7 +2,7 @@
  * 2000 devices, each with a connection of its own. A device reports every ten minutes, with one or two points in a request.
  * A tenth of the requests arrive one to six hours late. A day is 288,000 requests.
  */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import {
   HOUR_S,
   hexOf,
@@ -29,17 +29,17 @@ export function devices(scale: LoadScale): Load {
 }
 
 /** In the order in which they report. No two report in the same millisecond. */
-function devicesOf(random: SeededRandom): Device[] {
+function devicesOf(random: Random): Device[] {
   const offsets = random.sample(DEVICE_COUNT, 1000 * INTERVAL_S).sort((a, b) => a - b)
   return offsets.map((offsetMs) => {
     const id = hexOf(random, 16)
-    const tags = `device=${id},model=${random.choice(['th-100', 'th-200', 'aq-5'])},site=site-${random.below(SITE_COUNT)}`
-    return { id, tags, offsetMs, temperature: 20 + 4 * random.normal(), battery: 3 + 1.2 * random.float() }
+    const tags = `device=${id},model=${random.pick(['th-100', 'th-200', 'aq-5'])},site=site-${random.below(SITE_COUNT)}`
+    return { id, tags, offsetMs, temperature: 20 + 4 * random.normal(), battery: 3 + 1.2 * random.fraction() }
   })
 }
 
 function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   const all = devicesOf(random)
   const roundCount = Math.floor((scale.endS - startOf(scale)) / INTERVAL_S)
   // By round and by the device after whose request they arrive.
@@ -48,8 +48,8 @@ function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
     for (const [index, device] of all.entries()) {
       const turn = round * DEVICE_COUNT + index
       const request = reportOf(device, scale.endS - (roundCount - round) * INTERVAL_S, random)
-      if (random.float() < LATE_SHARE) {
-        const arrival = turn + Math.floor(((1 + 5 * random.float()) * HOUR_S * DEVICE_COUNT) / INTERVAL_S)
+      if (random.fraction() < LATE_SHARE) {
+        const arrival = turn + Math.floor(((1 + 5 * random.fraction()) * HOUR_S * DEVICE_COUNT) / INTERVAL_S)
         late.set(arrival, [...(late.get(arrival) ?? []), request])
       } else yield request
       yield* late.get(turn) ?? []
@@ -59,29 +59,29 @@ function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
   for (const turn of [...late.keys()].sort((a, b) => a - b)) yield* late.get(turn)!
 }
 
-function reportOf(device: Device, roundS: number, random: SeededRandom): WriteRequest {
+function reportOf(device: Device, roundS: number, random: Random): WriteRequest {
   const time = timestampOf(roundS + Math.floor(device.offsetMs / 1000), 1e6 * (device.offsetMs % 1000))
   device.temperature += 0.2 * random.normal()
-  device.battery -= 0.0005 * random.float()
-  const humidity = (40 + 20 * random.float()).toFixed(1)
-  const pressure = (1005 + 10 * random.float()).toFixed(2)
+  device.battery -= 0.0005 * random.fraction()
+  const humidity = (40 + 20 * random.fraction()).toFixed(1)
+  const pressure = (1005 + 10 * random.fraction()).toFixed(2)
   const lines = [
     `environment,${device.tags} temperature=${device.temperature.toFixed(2)},humidity=${humidity},pressure=${pressure} ${time}`,
   ]
-  if (random.float() < 0.5) {
-    const state = random.float() < 0.02 ? 'degraded' : 'ok'
+  if (random.fraction() < 0.5) {
+    const state = random.fraction() < 0.02 ? 'degraded' : 'ok'
     lines.push(
-      `status,${device.tags} battery=${device.battery.toFixed(3)},rssi=${-50 - random.below(60)}i,charging=${random.float() < 0.1},state="${state}" ${time}`,
+      `status,${device.tags} battery=${device.battery.toFixed(3)},rssi=${-50 - random.below(60)}i,charging=${random.fraction() < 0.1},state="${state}" ${time}`,
     )
   }
   return requestOf(lines)
 }
 
 function panelsOf(scale: LoadScale): Panel[] {
-  const ids = devicesOf(new SeededRandom(scale.seed)).map(({ id }) => id)
-  const device = (random: SeededRandom) => `"device" =~ /^${random.choice(ids)}$/`
-  const site = (random: SeededRandom) => `"site" =~ /^site-${random.below(SITE_COUNT)}$/`
-  const hours = (random: SeededRandom, count: number) => timeFilter(scale, random, count * HOUR_S)
+  const ids = devicesOf(new Random(scale.seed)).map(({ id }) => id)
+  const device = (random: Random) => `"device" =~ /^${random.pick(ids)}$/`
+  const site = (random: Random) => `"site" =~ /^site-${random.below(SITE_COUNT)}$/`
+  const hours = (random: Random, count: number) => timeFilter(scale, random, count * HOUR_S)
   const queries: Record<string, Panel['query']> = {
     'readings of a device': (r) =>
       `SELECT "temperature", "humidity" FROM "environment" WHERE (${device(r)}) AND ${hours(r, 6)}`,

@@ -1,5 +1,5 @@
 /** Loads that grow in one dimension, while the others stay small. */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import { DAY_S, timestampOf } from './load.js'
 
 export type Dimension = {
@@ -64,7 +64,7 @@ function* metrics(measurementCount: number, hostCount: number, roundCount: numbe
 
 /** Each row has a random choice of the fields, as from an MQTT bridge. */
 function* sparse(fieldCount: number, rowCount: number, valueCount: number): Generator<string> {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   for (let row = 0; row < rowCount; row++) {
     const values = random.sample(valueCount, fieldCount).map((field) => `signal_${field}=${(row + field) % 100}`)
     yield `plc,host=h${row % 20} ${values.join()} ${timestampOf(START_S + Math.floor(row / 20))}`

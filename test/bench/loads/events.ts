@@ -2,7 +2,7 @@
  * Load tests of k6, and the access logs of pods. Test runs and pods live for minutes, and their ids are tags, so a day has about 100,000
  * series. A log message has 50 bytes to 8 kB. Each of the two sources sends requests of 1000 lines. A day is about 720,000 rows.
  */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import {
   HOUR_S,
   hexOf,
@@ -35,11 +35,11 @@ export function events(scale: LoadScale): Load {
 }
 
 function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   const k6: string[] = []
   const logs: string[] = []
   for (let timeS = startOf(scale); timeS < scale.endS; timeS++) {
-    if (random.float() < 0.6) k6.push(...k6Lines(scale, timeS, random))
+    if (random.fraction() < 0.6) k6.push(...k6Lines(scale, timeS, random))
     for (let quarter = 0; quarter < 4; quarter++) {
       logs.push(logLine(scale, timeS, timestampOf(timeS, quarter * 25e7 + random.below(25e7)), random))
     }
@@ -52,16 +52,16 @@ function* generateRequests(scale: LoadScale): Generator<WriteRequest> {
 
 /** The same for all times of one life. */
 function idAt(scale: LoadScale, timeS: number, lifeS: number, salt: number): string {
-  return hexOf(new SeededRandom(Math.floor(timeS / lifeS) * 1009 + salt + 7919 * scale.seed), 10)
+  return hexOf(new Random(Math.floor(timeS / lifeS) * 1009 + salt + 7919 * scale.seed), 10)
 }
 
-function statusOf(random: SeededRandom): number {
-  return random.float() < 0.92 ? 200 : random.choice([304, 404, 500])
+function statusOf(random: Random): number {
+  return random.fraction() < 0.92 ? 200 : random.pick([304, 404, 500])
 }
 
 /** k6 writes one line per metric for each HTTP request that it makes. */
-function k6Lines(scale: LoadScale, timeS: number, random: SeededRandom): string[] {
-  const route = random.choice(ROUTES)
+function k6Lines(scale: LoadScale, timeS: number, random: Random): string[] {
+  const route = random.pick(ROUTES)
   const status = statusOf(random)
   const tags =
     `expected_response=${status < 400},method=${methodOf(route)},name=/api/${route},proto=HTTP/1.1,scenario=default,` +
@@ -82,38 +82,38 @@ function methodOf(route: string): string {
   return ['login', 'cart', 'orders'].includes(route) ? 'POST' : 'GET'
 }
 
-function logLine(scale: LoadScale, timeS: number, time: string, random: SeededRandom): string {
+function logLine(scale: LoadScale, timeS: number, time: string, random: Random): string {
   const serviceIndex = random.below(SERVICES.length)
   const service = SERVICES[serviceIndex]!
   const pod = `${service}-${idAt(scale, timeS + 50 * serviceIndex, POD_S, 1 + serviceIndex)}`
-  const route = random.choice(ROUTES)
+  const route = random.pick(ROUTES)
   const status = statusOf(random)
   const client = `10.${random.below(256)}.${random.below(256)}.${random.below(256)}`
   return (
     `access_log,method=${methodOf(route)},pod=${pod},route=/api/${route},service=${service},status=${status} ` +
-    `agent="${random.choice(AGENTS)}",bytes=${random.below(60_000)}i,client_ip="${client}",` +
+    `agent="${random.pick(AGENTS)}",bytes=${random.below(60_000)}i,client_ip="${client}",` +
     `duration_ms=${Math.exp(3 + random.normal()).toFixed(3)},message="${messageOf(status, random)}" ${time}`
   )
 }
 
 /** Most messages are short. A failure brings a stack trace. */
-function messageOf(status: number, random: SeededRandom): string {
-  const length = status === 500 ? 1000 + random.below(7000) : 50 * 20 ** (random.float() ** 2)
+function messageOf(status: number, random: Random): string {
+  const length = status === 500 ? 1000 + random.below(7000) : 50 * 20 ** (random.fraction() ** 2)
   let message = `request_id=${hexOf(random, 32)} msg=\\"${status === 500 ? 'unhandled error' : 'done'}\\"`
   while (message.length < length) {
-    const word = random.choice(WORDS)
+    const word = random.pick(WORDS)
     message +=
       status === 500
-        ? ` at ${word}.${random.choice(WORDS)} (/app/src/${word}.js:${random.below(900)}:${random.below(80)})`
+        ? ` at ${word}.${random.pick(WORDS)} (/app/src/${word}.js:${random.below(900)}:${random.below(80)})`
         : ` ${word}=${random.below(5000)}`
   }
   return message
 }
 
 function panelsOf(scale: LoadScale): Panel[] {
-  const service = (random: SeededRandom) => `"service" =~ /^${random.choice(SERVICES)}$/`
-  const hours = (random: SeededRandom, count: number) => timeFilter(scale, random, count * HOUR_S)
-  const run = (random: SeededRandom) => {
+  const service = (random: Random) => `"service" =~ /^${random.pick(SERVICES)}$/`
+  const hours = (random: Random, count: number) => timeFilter(scale, random, count * HOUR_S)
+  const run = (random: Random) => {
     const timeS = startOf(scale) + random.below(scale.endS - startOf(scale))
     const firstS = timeS - (timeS % RUN_S)
     return `("testid" =~ /^${idAt(scale, timeS, RUN_S, 0)}$/) AND time >= ${firstS}000ms and time <= ${firstS + RUN_S}000ms`
@@ -136,7 +136,7 @@ function panelsOf(scale: LoadScale): Panel[] {
     'stack traces': (r) =>
       `SELECT "message" FROM "access_log" WHERE ("status" = '500') AND ${hours(r, 1)} ORDER BY time DESC LIMIT 50`,
     'search in messages': (r) =>
-      `SELECT count("message") FROM "access_log" WHERE ("message" =~ /${r.choice(WORDS)}=${r.below(50)}/) AND ${hours(r, 1)} GROUP BY time(5m) fill(0)`,
+      `SELECT count("message") FROM "access_log" WHERE ("message" =~ /${r.pick(WORDS)}=${r.below(50)}/) AND ${hours(r, 1)} GROUP BY time(5m) fill(0)`,
     'distinct clients': (r) =>
       `SELECT count(distinct("client_ip")) FROM "access_log" WHERE (${service(r)}) AND ${hours(r, 3)}`,
     'variable: pods of a service': (r) => `SHOW TAG VALUES FROM "access_log" WITH KEY = "pod" WHERE ${service(r)}`,

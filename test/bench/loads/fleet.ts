@@ -3,7 +3,7 @@
  * request. Percentages have up to 17 digits, counters are large, and `system` comes as three lines with different fields.
  * Two days are 3.7 million rows.
  */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import {
   DAY_S,
   HOUR_S,
@@ -83,7 +83,7 @@ export function largeFleet(scale: LoadScale): Load {
 }
 
 function* generateRequests(scale: LoadScale, hostCount: number, apartNs: number): Generator<WriteRequest> {
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   const hosts = Array.from({ length: hostCount }, (_, index) => new Host(hostName(index), random))
   const requestS = ROUNDS_PER_REQUEST * INTERVAL_S
   for (let firstS = startOf(scale); firstS < scale.endS; firstS += requestS) {
@@ -107,17 +107,17 @@ function hostName(index: number): string {
 
 class Host {
   readonly #name: string
-  readonly #random: SeededRandom
+  readonly #random: Random
   readonly #counters = new Map<string, number[]>()
   #uptimeS: number
   /** From 0 to 1. */
   #busy: number
 
-  constructor(name: string, random: SeededRandom) {
+  constructor(name: string, random: Random) {
     this.#name = name
     this.#random = random
     this.#uptimeS = 2 * DAY_S + random.below(200 * DAY_S)
-    this.#busy = 0.05 + 0.5 * random.float()
+    this.#busy = 0.05 + 0.5 * random.fraction()
   }
 
   gather(): string[] {
@@ -141,9 +141,9 @@ class Host {
 
   /** Telegraf divides differences of large floats, which leaves noise in all digits. */
   #cpu(): string {
-    const share = (usual: number) => 100 * this.#busy * usual * (0.8 + 0.4 * this.#random.float())
+    const share = (usual: number) => 100 * this.#busy * usual * (0.8 + 0.4 * this.#random.fraction())
     const [user, system, iowait, softirq] = [share(0.7), share(0.2), share(0.05), share(0.01)]
-    const steal = this.#random.float() < 0.3 ? share(0.005) : 0
+    const steal = this.#random.fraction() < 0.3 ? share(0.005) : 0
     const idle = 100 - user - system - iowait - softirq - steal
     return (
       `usage_guest=0,usage_guest_nice=0,usage_idle=${idle},usage_iowait=${iowait},usage_irq=0,usage_nice=0,` +
@@ -152,7 +152,8 @@ class Host {
   }
 
   #memory(): string {
-    const part = (share: number) => 4096 * Math.floor((MEMORY_BYTES * share * (1 + 0.01 * this.#random.float())) / 4096)
+    const part = (share: number) =>
+      4096 * Math.floor((MEMORY_BYTES * share * (1 + 0.01 * this.#random.fraction())) / 4096)
     const [used, cached, buffered] = [part(0.15 + 0.5 * this.#busy), part(0.3), part(0.02)]
     const available = MEMORY_BYTES - used
     return (
@@ -183,14 +184,14 @@ class Host {
     this.#counters.set(device, values)
     return entries
       .map(([name, growth], i) => {
-        values[i]! += Math.floor(6 * growth * this.#busy * this.#random.float())
+        values[i]! += Math.floor(6 * growth * this.#busy * this.#random.fraction())
         return `${name}=${values[i]}i`
       })
       .join(',')
   }
 
   #load(): string {
-    const load = (noise: number) => Number((4 * this.#busy * (1 + noise * this.#random.float())).toFixed(2))
+    const load = (noise: number) => Number((4 * this.#busy * (1 + noise * this.#random.fraction())).toFixed(2))
     return `load1=${load(0.5)},load15=${load(0.05)},load5=${load(0.2)},n_cpus=4i,n_users=${this.#random.below(2)}i`
   }
 }
@@ -202,9 +203,9 @@ function uptimeText(seconds: number): string {
 }
 
 function panelsOf(scale: LoadScale, hostCount: number): Panel[] {
-  const host = (random: SeededRandom) => `"host" =~ /^${hostName(random.below(hostCount))}$/`
-  const hosts = (random: SeededRandom) => `"host" =~ /^(${random.sample(8, hostCount).map(hostName).join('|')})$/`
-  const hours = (random: SeededRandom, count: number) => timeFilter(scale, random, count * HOUR_S)
+  const host = (random: Random) => `"host" =~ /^${hostName(random.below(hostCount))}$/`
+  const hosts = (random: Random) => `"host" =~ /^(${random.sample(8, hostCount).map(hostName).join('|')})$/`
+  const hours = (random: Random, count: number) => timeFilter(scale, random, count * HOUR_S)
   const queries: Record<string, Panel['query']> = {
     'cpu of a host': (r) =>
       `SELECT mean("usage_user") AS "user", mean("usage_system") AS "system", mean("usage_iowait") AS "iowait", mean("usage_softirq") AS "softirq", mean("usage_steal") AS "steal" FROM "cpu" WHERE (${host(r)} AND "cpu" = 'cpu-total') AND ${hours(r, 6)} GROUP BY time(1m), * fill(null)`,

@@ -4,7 +4,7 @@
  * Entities report at irregular times, some far more often than others. A year is 2.7 million rows.
  * The history comes in requests of 5000 lines, as `influx -import` sends it.
  */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import {
   DAY_S,
   inRequestsOf,
@@ -40,7 +40,7 @@ const UNITS: Unit[] = [
 ]
 
 /** Each of these domains has one entity per room, and each entity is a measurement. */
-type Domain = { domain: string; suffix: string; states: string[]; attributes?(random: SeededRandom): string }
+type Domain = { domain: string; suffix: string; states: string[]; attributes?(random: Random): string }
 const ON_OFF = ['on', 'off']
 const DOMAINS: Domain[] = [
   { domain: 'binary_sensor', suffix: 'motion', states: ON_OFF, attributes: () => 'device_class_str="motion"' },
@@ -65,13 +65,13 @@ const DOMAINS: Domain[] = [
     suffix: 'thermostat',
     states: ['heat', 'auto'],
     attributes: (r) =>
-      `current_temperature=${(18 + 5 * r.float()).toFixed(1)},hvac_action_str="${r.choice(['heating', 'idle'])}",hvac_modes_str="['off', 'heat', 'auto']",temperature=21.0`,
+      `current_temperature=${(18 + 5 * r.fraction()).toFixed(1)},hvac_action_str="${r.pick(['heating', 'idle'])}",hvac_modes_str="['off', 'heat', 'auto']",temperature=21.0`,
   },
   {
     domain: 'media_player',
     suffix: 'speaker',
     states: ['playing', 'paused', 'idle'],
-    attributes: (r) => `media_title_str="Episode ${r.below(2000)}",volume_level=${r.float().toFixed(2)}`,
+    attributes: (r) => `media_title_str="Episode ${r.below(2000)}",volume_level=${r.fraction().toFixed(2)}`,
   },
   { domain: 'sensor', suffix: 'air_quality', states: ['good', 'fair', 'poor'] },
 ]
@@ -89,19 +89,19 @@ export function home(scale: LoadScale): Load {
 
 /** Lines in the order of their times, which have microseconds. */
 export function* homeLines(scale: LoadScale, rowsPerDay: number): Generator<string> {
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   const entities = [
     ...UNITS.flatMap((unit) => Array.from({ length: unit.count }, (_, index) => sensorOf(unit, index, random))),
     ...DOMAINS.flatMap((domain) => ROOMS.map((room) => unitlessOf(domain, room, random))),
   ]
   const lots = entities.flatMap((entity) =>
-    Array<Entity>(Math.ceil(10 * entity.weight * (0.3 + 1.4 * random.float()))).fill(entity),
+    Array<Entity>(Math.ceil(10 * entity.weight * (0.3 + 1.4 * random.fraction()))).fill(entity),
   )
   const meanGapUs = (1e6 * DAY_S) / rowsPerDay
   for (let timeUs = 1e6 * startOf(scale); timeUs < 1e6 * scale.endS; ) {
-    const entity = random.choice(lots)
+    const entity = random.pick(lots)
     yield `${entity.key} ${entity.nextFields()} ${timestampOf(Math.floor(timeUs / 1e6), 1000 * (timeUs % 1e6))}`
-    timeUs += 1 + Math.floor(-meanGapUs * Math.log(1 - random.float()))
+    timeUs += 1 + Math.floor(-meanGapUs * Math.log(1 - random.fraction()))
   }
 }
 
@@ -109,7 +109,7 @@ function sensorId({ deviceClass }: Unit, index: number): string {
   return `${ROOMS[index % ROOMS.length]}_${deviceClass}_${1 + Math.floor(index / ROOMS.length)}`
 }
 
-function sensorOf(unit: Unit, index: number, random: SeededRandom): Entity {
+function sensorOf(unit: Unit, index: number, random: Random): Entity {
   const id = sensorId(unit, index)
   const stateClass = unit.isMeter ? 'total_increasing' : 'measurement'
   const strings = `device_class_str="${unit.deviceClass}",friendly_name_str="${friendlyName(id)}",state_class_str="${stateClass}"`
@@ -118,19 +118,21 @@ function sensorOf(unit: Unit, index: number, random: SeededRandom): Entity {
     key: `${unit.unit},domain=sensor,entity_id=${id}`,
     weight: unit.weight,
     nextFields() {
-      value += unit.isMeter ? 0.2 * random.float() : 0.05 * (unit.usual - value) + 0.03 * unit.usual * random.normal()
+      value += unit.isMeter
+        ? 0.2 * random.fraction()
+        : 0.05 * (unit.usual - value) + 0.03 * unit.usual * random.normal()
       return `${strings},value=${Number(value.toFixed(2))}`
     },
   }
 }
 
-function unitlessOf({ domain, suffix, states, attributes }: Domain, room: string, random: SeededRandom): Entity {
+function unitlessOf({ domain, suffix, states, attributes }: Domain, room: string, random: Random): Entity {
   const id = `${room}_${suffix}`
   return {
     key: `${domain}.${id},domain=${domain},entity_id=${id}`,
     weight: 1,
     nextFields() {
-      const state = random.choice(states)
+      const state = random.pick(states)
       const fields = [`friendly_name_str="${friendlyName(id)}"`, `state="${state}"`]
       // A light that is off has no brightness and no color.
       if (attributes !== undefined && !(domain === 'light' && state === 'off')) fields.unshift(attributes(random))
@@ -145,18 +147,18 @@ function friendlyName(id: string): string {
 }
 
 function panelsOf(scale: LoadScale): Panel[] {
-  const sensor = (random: SeededRandom, name: string) => {
+  const sensor = (random: Random, name: string) => {
     const unit = UNITS.find(({ unit }) => unit === name)!
     return `"${name}" WHERE ("entity_id" =~ /^${sensorId(unit, random.below(unit.count))}$/)`
   }
-  const days = (random: SeededRandom, count: number) => timeFilter(scale, random, count * DAY_S)
+  const days = (random: Random, count: number) => timeFilter(scale, random, count * DAY_S)
   const queries: Record<string, Panel['query']> = {
-    'last value of a sensor': (r) => `SELECT last("value") FROM ${sensor(r, r.choice(UNITS).unit)}`,
-    [LAST_DAY_PANEL]: (r) => `SELECT "value" FROM ${sensor(r, r.choice(UNITS).unit)} AND ${untilNow(scale, r, DAY_S)}`,
+    'last value of a sensor': (r) => `SELECT last("value") FROM ${sensor(r, r.pick(UNITS).unit)}`,
+    [LAST_DAY_PANEL]: (r) => `SELECT "value" FROM ${sensor(r, r.pick(UNITS).unit)} AND ${untilNow(scale, r, DAY_S)}`,
     'a week of all temperatures': (r) =>
       `SELECT mean("value") AS "temperature" FROM "°C" WHERE ${days(r, 7)} GROUP BY time(1h), "entity_id" fill(previous)`,
     "a month's mean": (r) =>
-      `SELECT mean("value") FROM ${sensor(r, r.choice(['°C', '%']))} AND ${days(r, 30)} GROUP BY time(1h) fill(null)`,
+      `SELECT mean("value") FROM ${sensor(r, r.pick(['°C', '%']))} AND ${days(r, 30)} GROUP BY time(1h) fill(null)`,
     "a month's integral": (r) =>
       `SELECT integral("value", 1h) / 1000 AS "kWh" FROM ${sensor(r, 'W')} AND ${days(r, 30)} GROUP BY time(1d)`,
     [YEAR_PANEL]: (r) =>
@@ -167,13 +169,13 @@ function panelsOf(scale: LoadScale): Panel[] {
       return `SELECT sum("power") FROM (SELECT mean("value") AS "power" FROM "W" WHERE ${time} GROUP BY time(1h), "entity_id" fill(none)) WHERE ${time} GROUP BY time(1h) fill(none)`
     },
     'a week of strings from ten measurements': (r) => {
-      const { domain, suffix } = r.choice(DOMAINS)
+      const { domain, suffix } = r.pick(DOMAINS)
       return `SELECT "state" FROM /^${domain}\\..*_${suffix}$/ WHERE ${days(r, 7)}`
     },
     'last of all measurements': (r) =>
       `SELECT last("value") FROM /.*/ WHERE ${untilNow(scale, r, 7 * DAY_S)} GROUP BY "entity_id"`,
     'count of all measurements': (r) => `SELECT count("value") FROM /.*/ WHERE ${days(r, 30)}`,
-    'variable: entities of a unit': (r) => `SHOW TAG VALUES FROM "${r.choice(UNITS).unit}" WITH KEY = "entity_id"`,
+    'variable: entities of a unit': (r) => `SHOW TAG VALUES FROM "${r.pick(UNITS).unit}" WITH KEY = "entity_id"`,
   }
   return Object.entries(queries).map(([name, query]) => ({ name, query }))
 }

@@ -1,13 +1,13 @@
 /** openHAB's persistence: a measurement for each of 200 items, with 120 values a week at irregular times. */
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import { DAY_S, inRequestsOf, type Load, type LoadScale, type Panel, startOf, timeFilter, timestampOf } from './load.js'
 
 const ITEM_COUNT = 200
 const STEP_S = (7 * DAY_S) / 120
 
 export function items(scale: LoadScale): Load {
-  const item = (random: SeededRandom) => `item${random.below(ITEM_COUNT)}`
-  const days = (random: SeededRandom, count: number) => timeFilter(scale, random, count * DAY_S)
+  const item = (random: Random) => `item${random.below(ITEM_COUNT)}`
+  const days = (random: Random, count: number) => timeFilter(scale, random, count * DAY_S)
   const queries: Record<string, Panel['query']> = {
     'a month of an item': (r) => `SELECT mean(value) FROM ${item(r)} WHERE ${days(r, 30)} GROUP BY time(6h)`,
     'a day of raw values': (r) => `SELECT value FROM ${item(r)} WHERE ${days(r, 1)}`,
@@ -21,7 +21,7 @@ export function items(scale: LoadScale): Load {
 }
 
 function* generateLines(scale: LoadScale): Generator<string> {
-  const random = new SeededRandom(scale.seed)
+  const random = new Random(scale.seed)
   for (let stepS = startOf(scale); stepS < scale.endS; stepS += STEP_S) {
     for (let i = 0; i < ITEM_COUNT; i++)
       yield `item${i},item=item${i} value=${random.below(3000) / 10} ${timestampOf(stepS + random.below(STEP_S))}`

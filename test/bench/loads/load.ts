@@ -2,7 +2,7 @@
  * What the benchmark knows about a load: the write requests of its clients, and the panels of its dashboards.
  * The same scale gives the same bytes.
  */
-import type { SeededRandom } from '../seeded-random.js'
+import type { Random } from '../../support/random.js'
 
 export type LoadScale = {
   seed: number
@@ -16,7 +16,7 @@ export type LoadScale = {
 export type WriteRequest = { body: string; rowCount: number }
 
 /** Each call of `query` draws new hosts, entities and times. */
-export type Panel = { name: string; query(random: SeededRandom): string }
+export type Panel = { name: string; query(random: Random): string }
 
 export type Load = {
   connectionCount: number
@@ -33,7 +33,7 @@ export function startOf({ days, endS }: LoadScale): number {
 }
 
 /** Grafana's `$timeFilter` for a random window inside the load. A shorter load is covered almost whole. */
-export function timeFilter(scale: LoadScale, random: SeededRandom, seconds: number): string {
+export function timeFilter(scale: LoadScale, random: Random, seconds: number): string {
   const loadMs = 1000 * (scale.endS - startOf(scale))
   const windowMs = Math.min(1000 * seconds, Math.floor(0.95 * loadMs))
   const endMs = 1000 * scale.endS - random.below(loadMs - windowMs)
@@ -41,7 +41,7 @@ export function timeFilter(scale: LoadScale, random: SeededRandom, seconds: numb
 }
 
 /** The same for a window that starts about `seconds` before the end of the load, and has no end but `now()`. */
-export function untilNow(scale: LoadScale, random: SeededRandom, seconds: number): string {
+export function untilNow(scale: LoadScale, random: Random, seconds: number): string {
   return `time >= ${1000 * (scale.endS - seconds) - random.below(100 * seconds)}ms and time <= now()`
 }
 
@@ -64,7 +64,7 @@ export function timestampOf(seconds: number, nanoseconds = 0): string {
   return `${seconds}${String(nanoseconds).padStart(9, '0')}`
 }
 
-export function hexOf(random: SeededRandom, length: number): string {
+export function hexOf(random: Random, length: number): string {
   let text = ''
   while (text.length < length) text += (0x1000000 + random.below(0x1000000)).toString(16).slice(1)
   return text.slice(0, length)

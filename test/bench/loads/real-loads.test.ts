@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
-import { SeededRandom } from '../seeded-random.js'
+import { Random } from '../../support/random.js'
 import { REAL_LOADS } from './real-loads.js'
 
 const SMALL = { fleet: 0.005, home: 2, devices: 0.015, events: 0.005 }
@@ -17,7 +17,7 @@ test.each(Object.entries(SMALL))('%s is valid line protocol, and its seed decide
   expect(parsed.batch.rowCount).toBe([...create(1).requests()].reduce((sum, { rowCount }) => sum + rowCount, 0))
   expect(parsed.batch.measurements).toHaveLength({ fleet: 6, home: 110, devices: 2, events: 8 }[name]!)
 
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   for (const { name, query } of create(1).panels) {
     expect(new Set(Array.from({ length: 10 }, () => query(random))).size, name).toBeGreaterThan(1)
   }

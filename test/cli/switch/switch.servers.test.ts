@@ -24,10 +24,10 @@ import { fingerprintOf, OldServer } from '../../operations/backfill/old-server.j
 import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
 import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { isLongTest } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 
-const IS_LONG = process.env['HYPERBYTE_TEST'] === 'long'
 const PAGE = readFileSync(new URL('../../../docs/start/way-back.md', import.meta.url), 'utf8')
 const PAUSE = fileURLToPath(new URL('pause-at.cjs', import.meta.url))
 const PARTS = ['meta', 'data', 'wal']
@@ -94,7 +94,7 @@ function recipe(title: string, urls: Record<string, string>): string[][] {
 }
 
 async function writeAndDelete(server: Server, firstRound: number): Promise<void> {
-  for (let round = firstRound; round < firstRound + (IS_LONG ? 50 : 2); round++) {
+  for (let round = firstRound; round < firstRound + (isLongTest ? 50 : 2); round++) {
     const line = (_: unknown, i: number) =>
       `m${i % 3},host=h${i % 7}${i % 2 ? ',dc=x' : ''} v=${round}.5,n=${i}i,s="ä" ${round * 500 + i}`
     await write(server, Array.from({ length: 1000 }, line).join('\n'), round % 2 ? 'long' : '')
@@ -153,22 +153,22 @@ needs('influxd').describe('serve --from-influxdb', () => {
     const { old, serve, pauseAt } = openVolume()
     await old.start()
     await fillSource(old.process)
-    if (IS_LONG) for (const name of ['a', 'b', 'c', 'd']) await fillMuch(old.process, name)
+    if (isLongTest) for (const name of ['a', 'b', 'c', 'd']) await fillMuch(old.process, name)
     await old.stop()
     const fingerprints = () => PARTS.map((part) => fingerprintOf(join(old.folder, part)))
     const before = fingerprints()
-    const moments = IS_LONG
+    const moments = isLongTest
       ? ['the copy of', 'copying a', 'copying b', 'copying d', 'verifying a']
       : ['copying telegraf', 'verifying']
     for (const moment of moments) {
-      for (const delayMs of IS_LONG ? [0, 70, 250, 600] : [0]) {
+      for (const delayMs of isLongTest ? [0, 70, 250, 600] : [0]) {
         const { child, ended } = await pauseAt(moment)
         if (delayMs > 0) child.stdin!.end()
         await sleep(delayMs)
         child.kill('SIGKILL')
         const { signal, stderr } = await ended
         expect(signal, stderr).toBe('SIGKILL')
-        if (IS_LONG) expect(stderr).not.toContain('the copy is finished')
+        if (isLongTest) expect(stderr).not.toContain('the copy is finished')
       }
     }
     const { url } = await serve({ INFLUXDB_HTTP_AUTH_ENABLED: 'true' })

@@ -1,6 +1,6 @@
 /** Texts that are nearly statements: a token dropped, doubled, swapped, replaced by another or cut short. */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import { clause, type Phrase } from './phrase.js'
 
 /** A token with the white space behind it. */

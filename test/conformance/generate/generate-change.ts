@@ -3,7 +3,7 @@
  * of scratch names: they are dropped before each run, so that a question can be asked again.
  */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import { tagCondition } from './generate-condition.js'
 import type { DataShape } from './generate-data.js'
 import { generateSelect, measurementSources } from './generate-select.js'

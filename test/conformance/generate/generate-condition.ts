@@ -1,6 +1,6 @@
 /** WHERE: comparisons of tags, fields and time, joined by AND and OR, with brackets. */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import type { FieldType, MeasurementShape } from './generate-data.js'
 import { identifier, regexLiteral, textLiteral } from './names.js'
 import { group, type Phrase } from './phrase.js'

@@ -1,6 +1,6 @@
 /** Columns: arithmetic over fields, functions over fields, functions over functions, wildcards, regexes, casts, aliases. */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import type { Vocabulary } from './generate-condition.js'
 import type { FieldType } from './generate-data.js'
 import { identifier, regexLiteral } from './names.js'

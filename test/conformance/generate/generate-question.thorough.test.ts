@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Random } from '../harness/random.js'
+import { Random } from '../../support/random.js'
 import { generateData, printPoint, TRAITS } from './generate-data.js'
 import { generateQuestion, type Question } from './generate-question.js'
 import { printPhrase } from './phrase.js'

@@ -1,6 +1,6 @@
 /** What a data set is asked, by kind. Each question comes from a seed of its own and can be asked alone. */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import { breakStatement } from './break-statement.js'
 import { generateChange, generateMetadata, looksAtData, looksAtMetadata } from './generate-change.js'
 import type { DataShape } from './generate-data.js'

@@ -3,7 +3,7 @@
  * servers' limit of buckets guards what mutations and shrinking make of it.
  */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import { generateCondition, type Vocabulary } from './generate-condition.js'
 import type { DataShape, FieldType, MeasurementShape } from './generate-data.js'
 import { aggregateColumns, rawColumn } from './generate-expression.js'

@@ -1,6 +1,6 @@
 /** SHOW statements about what is in a database, with all their clauses. */
 
-import type { Random } from '../harness/random.js'
+import type { Random } from '../../support/random.js'
 import { generateCondition, tagCondition } from './generate-condition.js'
 import type { DataShape, MeasurementShape } from './generate-data.js'
 import { isOneShard, measurementSources } from './generate-select.js'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Random } from '../harness/random.js'
+import { Random } from '../../support/random.js'
 import { generateData, type Point, printPoint } from './generate-data.js'
 import { generateQuestion } from './generate-question.js'
 import { clause, group, optional, type Phrase, printPhrase, simplerPhrases } from './phrase.js'

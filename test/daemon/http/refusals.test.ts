@@ -136,3 +136,16 @@ test('faults of the server and of the protocol are recorded, and health checks a
     'unavailable: busy',
   ])
 })
+
+test.each([
+  ['/api/v2/write?bucket=db', '°C value=', 400, '°C'],
+  ['/api/v2/write?bucket=db&pretty=true', '€Ģ😀 value=', 400, '€Ģ😀'],
+  ['/api/v2/query?org=home', 'from(bucket: "Küche") |> range(start: -1h)', 404, 'Küche'],
+  ['/write?db=db', '°C value=', 400, '°C'],
+])('the error of %s is JSON in UTF-8 when it quotes %s', async (path, body, status, name) => {
+  const headers = { 'Content-Type': 'application/vnd.flux' }
+  const response = await fetch(`${target.server.url}${path}&${ADMIN}`, { method: 'POST', headers, body })
+  const text = new TextDecoder('utf-8', { fatal: true }).decode(await response.arrayBuffer())
+  const { error, message = error } = JSON.parse(text)
+  expect([response.status, error, message]).toEqual([status, expect.stringContaining(name), error])
+})

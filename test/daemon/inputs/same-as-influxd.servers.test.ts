@@ -13,12 +13,12 @@ import {
   promWriteRequest,
   signPacket,
 } from '../../bench/input-encoders.js'
-import { Random } from '../../conformance/harness/random.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
+import { Random } from '../../support/random.js'
 import * as generate from './generate-messages.js'
 import {
   freeInputPort,

@@ -72,7 +72,7 @@ const range = fc.tuple(fc.integer({ min: -9000, max: 200_000 }), fc.integer({ mi
 
 test.each([
   ['memory', {}],
-  ['DuckDB', BY_SQL],
+  ['DuckDB', { readLimits: BY_SQL }],
 ])('in %s', async (place, options) => {
   const db = await openTestEngine(options)
   onTestFinished(() => db.remove())

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Random } from '../../conformance/harness/random.js'
+import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { EXAMPLES } from './examples/read-examples.js'
 import { run, series, testContext } from './run-flux.js'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 function parse(texts: readonly string[]) {
   const body = Buffer.from(texts.map((text) => `m v=${text}\n`).join(''))
@@ -14,27 +14,27 @@ function wrongOnes(texts: readonly string[]): string[] {
   return texts.filter((text, i) => !Object.is(floats[i], Number(text)))
 }
 
-function digitsOf(random: SeededRandom, count: number): string {
+function digitsOf(random: Random, count: number): string {
   return Array.from({ length: count }, () => random.below(10)).join('')
 }
 
 test('any digits give the bits that Number gives', () => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const texts = Array.from({ length: 40_000 }, () => {
     const fraction = '0'.repeat(random.below(3) * random.below(5)) + digitsOf(random, random.below(22))
-    return `${random.choice(['', '-'])}${digitsOf(random, 1 + random.below(2) * random.below(32))}.${fraction}`
+    return `${random.pick(['', '-'])}${digitsOf(random, 1 + random.below(2) * random.below(32))}.${fraction}`
   })
   expect(wrongOnes(texts)).toEqual([])
 })
 
 test('a printed double is read back', () => {
-  const random = new SeededRandom(2)
+  const random = new Random(2)
   const texts = Array.from({ length: 40_000 }, () => `${random.normal() * 10 ** (random.below(40) - 15)}`)
   expect(wrongOnes(texts)).toEqual([])
 })
 
 test('a number at or next to the middle between two doubles is rounded as Number rounds it', () => {
-  const random = new SeededRandom(3)
+  const random = new Random(3)
   const texts = Array.from({ length: 10_000 }).flatMap(() => {
     // An odd number of 54 bits, times a power of two, is such a middle.
     const odd = (1n << 53n) + (BigInt(random.below(2 ** 26)) << 27n) + BigInt(2 * random.below(2 ** 26) + 1)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import { LineProtocolParser, parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 /** A table whose shapes come from an earlier request. */
 function after(earlier: string) {
@@ -62,7 +62,7 @@ test('strings of a known field keep their escapes, newlines and characters', () 
 })
 
 test('fields in random order, as Telegraf writes them, share a few shapes and keep their values', () => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const lines = Array.from({ length: 500 }, (_, row) => {
     const order = random.sample(12, 12)
     return `m ${order.map((i) => (i % 3 === 0 ? `r${i}="${row}/${i}"` : `r${i}=${row * 100 + i}i`)).join(',')} ${row}\n`

@@ -4,7 +4,7 @@ import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protoc
 import { Memtable } from '../../../src/engine/memtable/memtable.js'
 import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 function write(memtable: Memtable, count: number, lineOf: (i: number) => string, newest = new NewestTimes(-1n)): void {
   const body = Buffer.from(Array.from({ length: count }, (_, i) => lineOf(i)).join('\n'))
@@ -49,7 +49,7 @@ test.each([
   [30, 40],
   [10, 2000],
 ])('a value costs a few bytes in rows with %i of %i fields', (count, fieldCount) => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const memtable = new Memtable(0, 0)
   write(memtable, 3000, (i) => `m ${random.sample(count, fieldCount).map((field) => `f${field}=1`)} ${i}`)
   expect(memtable.memoryByteCount / 3000 / count).toBeLessThan(32)

@@ -55,7 +55,7 @@ test('runs keep the types of each shard group through any changes, in memory and
         const loaded = new FieldTypes()
         loaded.load(Array.from(stored.values(), (run) => ({ table: GROUP, run })))
         expect(listOf(loaded)).toEqual(listOf(types))
-        expect(types.totals).toEqual(loaded.totals)
+        expect(loaded.dormantCount).toBe(types.dormantCount)
       }
       const expected = Array.from(model, ([at, { fields, isDormant }]) => `${at} ${[...fields].sort()} ${isDormant}`)
       expect(listOf(types)).toEqual(expected.sort())

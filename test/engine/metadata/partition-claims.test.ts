@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { claimOf, type PartitionClaim, withClaims } from '../../../src/engine/metadata/partition-claims.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 test('the first claim of each partition stays, whatever runs follow', () => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const wanted = new Map<string, number>()
   let claims: PartitionClaim[] = []
   for (let step = 0; step < 40; step++) {

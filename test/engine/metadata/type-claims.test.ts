@@ -11,7 +11,7 @@ import { joinScopes, scopesOf, toNewFields } from '../../../src/engine/metadata/
 import { allRowsOf } from '../../../src/engine/metadata/row-removals.js'
 import { claimsIn, fulfilledIds, rememberClaims } from '../../../src/engine/metadata/type-claims.js'
 import { WriteProofs } from '../../../src/engine/write/write-proofs.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 const EMPTY = {
   ...EMPTY_META_STATE,
@@ -73,7 +73,7 @@ test('single claims keep the form and the ids that older nodes give them', () =>
 })
 
 test('joined claims decide as single ones do, through competing claims, releases and drops', () => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const pick = <T>(items: readonly T[]): T => items[random.sample(1, items.length)[0]]
   const some = () => random.sample(pick([2, 9, 12]), PLACES.length).map((i) => PLACES[i])
   let states = [EMPTY, EMPTY]

@@ -8,7 +8,7 @@ import { withWholeDocuments } from '../../../src/engine/registry/documents/join-
 import { printJson } from '../../../src/engine/registry/json-with-bigint.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import type { RegistryEntry } from '../../../src/engine/registry/registry-entry.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 
 const userOf = (name: string) => ({
   name,
@@ -50,7 +50,7 @@ async function openRegistry() {
 
 test('random changes come back with their order, also after failed writes and restarts', async () => {
   const store = await openRegistry()
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const below = (count: number): number => random.sample(1, count)[0]
   const plain = new Map(USERS)
   let [users, tokens] = [USERS, [] as { name: string }[]]

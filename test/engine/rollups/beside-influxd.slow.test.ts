@@ -1,10 +1,10 @@
 /** Random queries across the seam, beside an influxd that has all raw points. The test rounds and widens by the manual's table itself. */
 
 import { expect, onTestFinished } from 'vitest'
-import { Random } from '../../conformance/harness/random.js'
 import { startInfluxd } from '../../conformance/influxd.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { needs } from '../../support/needs.js'
+import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { day } from '../views/open-view.js'
 import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Random } from '../../conformance/harness/random.js'
+import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { BY_SQL } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'

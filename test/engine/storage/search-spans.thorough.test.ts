@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { SeriesReader } from '../../../src/engine/storage/blocks/series-reader.js'
-import { Random } from '../../conformance/harness/random.js'
+import { Random } from '../../support/random.js'
 import { BY_SQL, IN_SPANS, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { askAllRows } from './ask-all-rows.js'
 

@@ -3,16 +3,17 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Storage } from '../../../src/engine/storage/storage.js'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
+import { repetitions } from '../../support/repetitions.js'
 import { BY_SQL, openTestEngine } from '../open-test-engine.js'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 const DAY_NS = 86_400_000_000_000
 const QUERIES = ['SELECT * FROM /./ GROUP BY *', 'SELECT count(*) FROM /./', 'SHOW SERIES', 'SHOW FIELD KEYS']
-const SEEDS = Array.from({ length: process.env['HYPERBYTE_TEST'] === 'long' ? 24 : 2 }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: repetitions({ short: 2, long: 24 }) }, (_, i) => i + 1)
 
 test.each(SEEDS)('shared files change no answer, with seed %i', async (seed) => {
-  const random = new SeededRandom(seed)
+  const random = new Random(seed)
   const sharingLimits = { tableRowsMax: 40, fileRowsMax: 80, columnsMax: 5 }
   const memory = await openTestEngine({ hasHousekeeping: false })
   let db = await openTestEngine({ hasHousekeeping: false, sharingLimits, readLimits: seed % 2 === 0 ? BY_SQL : {} })
@@ -40,15 +41,15 @@ test.each(SEEDS)('shared files change no answer, with seed %i', async (seed) => 
   for (const text of QUERIES) expect(await db.ask(text), text).toEqual(await memory.ask(text))
 })
 
-function linesOf(random: SeededRandom, table: number, step: number): string[] {
-  return Array.from({ length: random.choice([1, 1, 2, 3, 5, 90]) }, () => {
-    const field = `${random.choice(['v', `w${table % 3}`])}=${table < 5 ? step : `"${step}"`}`
+function linesOf(random: Random, table: number, step: number): string[] {
+  return Array.from({ length: random.pick([1, 1, 2, 3, 5, 90]) }, () => {
+    const field = `${random.pick(['v', `w${table % 3}`])}=${table < 5 ? step : `"${step}"`}`
     return `${NAMES[table]},k=${random.below(3)} ${field} ${random.below(8) * DAY_NS}`
   })
 }
 
-function statementOf(random: SeededRandom): string {
-  const [name, tag, day] = [random.choice(NAMES), random.below(3), random.below(8)]
+function statementOf(random: Random): string {
+  const [name, tag, day] = [random.pick(NAMES), random.below(3), random.below(8)]
   const changes = [
     `DROP MEASUREMENT ${name}`,
     `DROP SERIES FROM ${name} WHERE k = '${tag}'`,

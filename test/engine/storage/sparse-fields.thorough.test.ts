@@ -1,7 +1,7 @@
 /** Compares the answers for rows with few of many fields with a map of the written values: in memory, after a replay, and in files. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 import { BY_SQL, openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
@@ -32,11 +32,11 @@ const FUNCTIONS: Record<string, (all: Written[]) => Value> = {
 
 class Model {
   readonly #values = new Map<string, Written>()
-  readonly #random: SeededRandom
+  readonly #random: Random
   readonly #timeCount: number
 
   constructor(seed: number, timeCount: number) {
-    this.#random = new SeededRandom(seed)
+    this.#random = new Random(seed)
     this.#timeCount = timeCount
   }
 
@@ -44,9 +44,9 @@ class Model {
   lines(count: number): string {
     const random = this.#random
     return Array.from({ length: count }, () => {
-      const [host, time] = [random.choice(HOSTS), random.below(this.#timeCount)]
+      const [host, time] = [random.pick(HOSTS), random.below(this.#timeCount)]
       const fields = Array.from({ length: 1 + random.below(6) }, () => {
-        const [field, n] = [Math.min(random.choice(FIELDS), random.choice(FIELDS)), random.below(1000)]
+        const [field, n] = [Math.min(random.pick(FIELDS), random.pick(FIELDS)), random.below(1000)]
         const value = [n / 4, n - 500, n, 'é'.repeat(n % 5), n % 2 === 0][field % 5]
         this.#values.set(`${host} ${time} ${field}`, { host, time, field, value })
         return `${nameOf(field)}=${JSON.stringify(value)}${['', 'i', 'u'][field % 5] ?? ''}`
@@ -56,7 +56,7 @@ class Model {
   }
 
   deletion(): string {
-    const [host, start] = [this.#random.choice(HOSTS), this.#random.below(40)]
+    const [host, start] = [this.#random.pick(HOSTS), this.#random.below(40)]
     for (const [key, each] of this.#values) {
       if (each.host === host && each.time >= start && each.time < start + 9) this.#values.delete(key)
     }

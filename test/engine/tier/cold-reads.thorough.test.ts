@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Engine } from '../../../src/engine/index.js'
-import { seededRandom } from '../../bench/seeded-random.js'
+import { seededRandom } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { BY_SQL, TEST_NOW_NS } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'

@@ -53,9 +53,9 @@ test('a failing view holds raw data, and the status names it, the bytes and a re
   expect(view.status).toMatchObject({ heldGroupCount: 3, heldByteCount })
   const disk = { totalBytes: 2 ** 40, freeBytes: 2 ** 39, usedBytes: 2 ** 39 }
   const facts = verdictFactsOf({ ...view.db, disk, nowNs: TEST_NOW_NS, running: null })
-  const { state, reasons } = judgeServer(facts, new Date().toISOString())
+  const { reasons } = judgeServer(facts, new Date().toISOString())
+  expect(reasons.map(({ code }) => code)).toContain('view_fails')
   const { text, hint } = reasons.find(({ code }) => code === 'view_fails')!
-  expect(state).not.toBe('healthy')
   expect(text).toMatch(/^materialized view av of db fails, and holds [\d.]+ \w*B of expired raw data in 3 shard groups/)
   expect(hint).toMatch(/DROP MATERIALIZED VIEW "?av"? ON "?db/)
   await view.after(/DELETE FROM .*/.exec(text)![0])

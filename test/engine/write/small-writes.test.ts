@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import type { WriteRequest } from '../../../src/engine/index.js'
-import { Random } from '../../conformance/harness/random.js'
+import { Random } from '../../support/random.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 
 const MINUTE_NS = 60_000_000_000n

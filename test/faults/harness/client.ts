@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { Random } from '../../conformance/harness/random.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
+import { Random } from '../../support/random.js'
 import { type Change, Ledger, type Outcome, type Promised } from './ledger.js'
 import { ask, post, rowsOf } from './server.js'
 

@@ -1,14 +1,15 @@
 /**
- * How much a run does. The short form is part of `npm run test:all`; `npm run test:faults` runs the long one. Every choice in a test comes
+ * How much a run does. The short form is part of `npm run test:all`; `npm run test:long` runs the long one. Every choice in a test comes
  * from the seed, so the same seed makes the same choices.
  */
 
-export const isLong = process.env['HYPERBYTE_FAULTS'] === 'long'
+import { repetitions } from '../../support/repetitions.js'
+
 export const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
 
 /** HYPERBYTE_NAME=N wins over both forms. */
-export function countOf(name: string, { short, long }: { readonly short: number; readonly long: number }): number {
-  return Number(process.env[`HYPERBYTE_${name}`] ?? (isLong ? long : short))
+export function countOf(name: string, counts: { readonly short: number; readonly long: number }): number {
+  return Number(process.env[`HYPERBYTE_${name}`] ?? repetitions(counts))
 }
 
 /** For the message of a check that fails. */

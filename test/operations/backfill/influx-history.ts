@@ -1,8 +1,8 @@
 /** The seeded life of one database in a real influxd: writes that overwrite each other, deletes and drops. */
 
 import { quoteName } from '../../../src/engine/client.js'
-import { Random } from '../../conformance/harness/random.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
+import { Random } from '../../support/random.js'
 import { query, write } from './from-influxd.js'
 
 const DAY_NS = 86_400_000_000_000n

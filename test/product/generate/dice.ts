@@ -1,6 +1,6 @@
 /** Random choices within the setting of one history. */
 
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 import { GROUP_COUNT, type Setting } from '../history.js'
 import type { Condition } from '../model/question.js'
 import { DAY, HOUR, type Interval, MINUTE, type Range, SECOND, shardGroupStart } from '../model/times.js'
@@ -17,7 +17,7 @@ const CHANGES = [
 const WEEK = 7n * DAY
 const TICKS_PER_GROUP = 24
 
-export class Dice extends SeededRandom {
+export class Dice extends Random {
   readonly setting: Setting
   /** Most times are multiples of this. So points overwrite each other, and bounds hit points and the ends of shard groups. */
   readonly tick: bigint
@@ -30,17 +30,13 @@ export class Dice extends SeededRandom {
     this.setting = {
       start: shardGroupStart(BigInt(Date.parse(change)) * 1_000_000n, length) - 2n * length,
       zone,
-      groupLengths: { autogen: length, side: this.choice([length, WEEK]), years: this.choice([length, WEEK]) },
+      groupLengths: { autogen: length, side: this.pick([length, WEEK]), years: this.pick([length, WEEK]) },
       tuning: seed,
     }
   }
 
   get end(): bigint {
     return this.setting.start + BigInt(GROUP_COUNT) * this.setting.groupLengths.autogen
-  }
-
-  chance(share: number): boolean {
-    return this.float() < share
   }
 
   /** Returns undefined in the other cases. */
@@ -64,13 +60,13 @@ export class Dice extends SeededRandom {
     const [a, b] = [this.time(), this.time()]
     const [start, end] = this.chance(0.3) ? [this.setting.start, this.end] : a < b ? [a, b] : [b, a + this.tick]
     const extras = [0n, 0n, 1n, SECOND / 2n]
-    return { start: start + this.choice(extras), end: end + this.choice(extras) }
+    return { start: start + this.pick(extras), end: end + this.pick(extras) }
   }
 
   /** Either bound may be absent. */
   openRange(): Range {
     const { start, end } = this.range()
-    return this.choice([{}, { start }, { end }, { start, end }, { start, end }])
+    return this.pick([{}, { start }, { end }, { start, end }, { start, end }])
   }
 
   /** Some buckets cross the bounds of shard groups. */
@@ -79,37 +75,37 @@ export class Dice extends SeededRandom {
     const length = groupLengths.autogen
     if (this.chance(0.4)) {
       const lengths = length === HOUR ? [30n * MINUTE, 2n * HOUR] : [2n * HOUR, 6n * HOUR, DAY, DAY, 'month' as const]
-      const local = this.choice(length === WEEK ? lengths.slice(2) : lengths)
+      const local = this.pick(length === WEEK ? lengths.slice(2) : lengths)
       return {
         length: local,
         zone,
-        offset: local === DAY ? this.maybe(0.4, () => this.choice([6n, 21n]) * HOUR) : undefined,
+        offset: local === DAY ? this.maybe(0.4, () => this.pick([6n, 21n]) * HOUR) : undefined,
       }
     }
-    return { length: this.tick * this.choice([2n, 5n, 24n, 36n]), offset: this.maybe(0.3, () => this.tick) }
+    return { length: this.tick * this.pick([2n, 5n, 24n, 36n]), offset: this.maybe(0.3, () => this.tick) }
   }
 
   tagCondition(): Condition {
-    return this.choice<() => Condition>([
-      () => ({ tag: 'host', op: this.choice(['=', '=', '!=']), text: hostName(this.below(4)) }),
-      () => ({ tag: 'host', op: this.choice(['=~', '!~']), text: `^h[${this.below(3)}${this.below(10)}]` }),
-      () => ({ tag: 'dc', op: this.choice(['=', '!=']), text: this.choice(['d0', 'd1', '']) }),
-      () => ({ tag: 'rack', op: '=', text: this.choice(['r1', '']) }),
+    return this.pick<() => Condition>([
+      () => ({ tag: 'host', op: this.pick(['=', '=', '!=']), text: hostName(this.below(4)) }),
+      () => ({ tag: 'host', op: this.pick(['=~', '!~']), text: `^h[${this.below(3)}${this.below(10)}]` }),
+      () => ({ tag: 'dc', op: this.pick(['=', '!=']), text: this.pick(['d0', 'd1', '']) }),
+      () => ({ tag: 'rack', op: '=', text: this.pick(['r1', '']) }),
     ])()
   }
 
   fieldCondition(): Condition {
-    const op = this.choice(['=', '!=', '<', '<=', '>', '>='] as const)
-    return this.choice<Condition>([
-      { field: this.choice(['f', 'i', 'v']), op, value: this.choice([0, 3, 5, 4.5]) },
-      { field: this.choice(['f', 'i', 'v']), op, value: this.choice([1, 7, -2.5]) },
-      { field: 's', op: this.choice(['=', '!=']), value: this.choice(WORDS) },
+    const op = this.pick(['=', '!=', '<', '<=', '>', '>='] as const)
+    return this.pick<Condition>([
+      { field: this.pick(['f', 'i', 'v']), op, value: this.pick([0, 3, 5, 4.5]) },
+      { field: this.pick(['f', 'i', 'v']), op, value: this.pick([1, 7, -2.5]) },
+      { field: 's', op: this.pick(['=', '!=']), value: this.pick(WORDS) },
       { field: 'b', op: '=', value: this.chance(0.5) },
     ])
   }
 
   /** One condition, or two. */
   joined(first: () => Condition, second: () => Condition): Condition {
-    return this.chance(0.6) ? first() : { op: this.choice(['AND', 'OR']), parts: [first(), second()] }
+    return this.chance(0.6) ? first() : { op: this.pick(['AND', 'OR']), parts: [first(), second()] }
   }
 }

@@ -34,7 +34,7 @@ const EVENTS: readonly Event[] = RESTORES.flatMap((how, i): Event[] => [
     (dice: Dice): Step[] => [{ kind: 'lose', choice: dice.below(1000) }],
     (dice: Dice): Step[] => [{ kind: 'backfill', isOffline: dice.chance(0.5) }],
     createAgain,
-    (dice: Dice): Step[] => [{ kind: 'export', format: dice.choice(['csv', 'jsonl', 'parquet']), isByDay: false }],
+    (dice: Dice): Step[] => [{ kind: 'export', format: dice.pick(['csv', 'jsonl', 'parquet']), isByDay: false }],
     (dice: Dice): Step[] => [{ kind: 'tier' }, { kind: 'lose', choice: dice.below(1000) }],
     drop,
     (dice: Dice, views: readonly View[]): Step[] => [...expire(dice), write1(dice), ...createAgain(dice, views)],
@@ -72,7 +72,7 @@ export function generateHistory(seed: number, roundCount: number): History {
     if (round === 0 && dice.chance(0.4)) steps.push(...expire(dice))
     steps.push(...EVENTS[(seed * roundCount + round) % EVENTS.length](dice, views))
     if (dice.chance(0.4)) steps.push(...changes(dice))
-    if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.choice(REPAIRS)))
+    if (repairDice.chance(0.5)) steps.push(...repairs(repairDice, repairDice.pick(REPAIRS)))
     if ((seed + round) % 2 === 0) steps.push({ kind: 'flux-to', question: generateCopy(fluxDice) })
     if ((seed + round) % 3 === 1) steps.push({ kind: 'restore-at', writes: [write(new Dice(seed + round))] })
     const isArchived = steps.slice(roundStart).some(({ kind }) => kind === 'restore-at')
@@ -89,7 +89,7 @@ export function generateHistory(seed: number, roundCount: number): History {
 
 function changes(dice: Dice): Step[] {
   return times(2 + dice.below(4), () => [
-    dice.choice([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
+    dice.pick([write1, write1, write1, write1, write1, remove, remove, rare])(dice),
     ...(dice.chance(0.6) ? [upkeep(dice)] : []),
   ]).flat()
 }
@@ -98,9 +98,9 @@ function changes(dice: Dice): Step[] {
 function rollUp(dice: Dice, round: number): Step[] {
   const { start, groupLengths } = dice.setting
   const length = groupLengths.autogen
-  const every = dice.choice<Every>(length === HOUR ? ['5m', '15m'] : length === DAY ? ['15m', '3h'] : ['3h', '1d'])
+  const every = dice.pick<Every>(length === HOUR ? ['5m', '15m'] : length === DAY ? ['15m', '3h'] : ['3h', '1d'])
   const time = start + BigInt(Math.min(round + dice.below(2), 3)) * length
-  const from = start + BigInt(dice.below(24)) * dice.tick + dice.choice([0n, 1n])
+  const from = start + BigInt(dice.below(24)) * dice.tick + dice.pick([0n, 1n])
   const adoption: Step = { kind: 'adopt-rollup', missed: write(dice) }
   return [
     { kind: 'create-rollup', every },
@@ -111,7 +111,7 @@ function rollUp(dice: Dice, round: number): Step[] {
       database: 'db',
       where: dice.tagCondition(),
       start: from,
-      end: from + dice.tick * dice.choice([2n, 30n]),
+      end: from + dice.tick * dice.pick([2n, 30n]),
     },
     write1(dice),
   ]
@@ -122,8 +122,8 @@ function jumpClock(dice: Dice): Step {
 }
 
 export function wrongClock(dice: Dice): WrongClock {
-  const [there, back] = times(2, () => dice.choice(['running', 'running', 'restart', 'kill'] as const))
-  const days = dice.choice([-100_000, -200, -0.125, 0.125, 400, 1826])
+  const [there, back] = times(2, () => dice.pick(['running', 'running', 'restart', 'kill'] as const))
+  const days = dice.pick([-100_000, -200, -0.125, 0.125, 400, 1826])
   return { days, there, back, isEverywhere: dice.chance(0.5) }
 }
 
@@ -132,7 +132,7 @@ function repairs(dice: Dice, action: Action['kind']): Step[] {
     (repair): Step => ({ kind: `repair-${action}`, repair, isInterrupted: dice.chance(0.15) }),
   )
   const endings: Step[][] = [[], [{ kind: 'undo-repair' }], [{ kind: 'drop-repair' }]]
-  return [...some, ...(dice.chance(0.4) ? [upkeep(dice)] : []), ...dice.choice(endings)]
+  return [...some, ...(dice.chance(0.4) ? [upkeep(dice)] : []), ...dice.pick(endings)]
 }
 
 /** Small changes to the points of one write, each of which a view must follow by itself. A delete meets the merge of their files. */
@@ -148,8 +148,8 @@ function overwrites(dice: Dice): Step[] {
   const { start, step, count, measurement } = first
   const timeOf = (number: number): bigint => start + BigInt(number) * step
   const again = (): Write => {
-    const from = dice.choice([0, dice.below(count), count - 1])
-    const place = dice.choice([
+    const from = dice.pick([0, dice.below(count), count - 1])
+    const place = dice.pick([
       { start: timeOf(from), count: 1 + dice.below(count - from) },
       { start: dice.time() - dice.tick, step: dice.tick, count: 2 },
       { start: dice.time(), step: SECOND / 10n, count: 10 },
@@ -160,7 +160,7 @@ function overwrites(dice: Dice): Step[] {
   const flush: Step = { kind: 'flush', isAwaited: true }
   const small = times(3, (): Step[] => [{ kind: 'read-views' }, { kind: 'write', write: again() }, flush])
   const from = dice.below(count)
-  const hole = { start: timeOf(from), end: timeOf(dice.choice([from + 1, count - 1, count])) }
+  const hole = { start: timeOf(from), end: timeOf(dice.pick([from + 1, count - 1, count])) }
   const deletion: Step = { kind: 'delete', database: 'db', measurement, ...hole }
   const merge: Step[] = dice.chance(0.5) ? [{ kind: 'merge', isAwaited: false }] : []
   return [{ kind: 'write', write: first }, flush, ...small.flat(), { kind: 'read-views' }, ...merge, deletion]
@@ -196,11 +196,11 @@ function closeUp(dice: Dice): Step[] {
 
 export function upkeep(dice: Dice): Step {
   const [isAwaited, tuning] = [dice.chance(0.6), dice.below(1000)]
-  return dice.choice<Step>([
+  return dice.pick<Step>([
     ...times(3, () => ({ kind: 'flush' as const, isAwaited })),
     { kind: 'merge', isAwaited },
     { kind: 'run-views' },
-    dice.choice<Step>([{ kind: 'tier' }, { kind: 'flush', isAwaited }]),
+    dice.pick<Step>([{ kind: 'tier' }, { kind: 'flush', isAwaited }]),
     { kind: 'restart', tuning },
     { kind: 'kill', tuning },
   ])
@@ -211,7 +211,7 @@ function write1(dice: Dice): Step {
 }
 
 function write(dice: Dice): Write {
-  const [hostCount, count] = dice.choice([
+  const [hostCount, count] = dice.pick([
     [1, 1],
     [2, 5],
     [3, 40],
@@ -221,25 +221,25 @@ function write(dice: Dice): Write {
   ])
   const start = dice.chance(0.4) ? dice.setting.start : dice.time()
   const widest = (dice.end - start) / BigInt(count)
-  const step = dice.choice([dice.tick, dice.tick, dice.tick * 3n, dice.tick / 10n, widest, 1n])
+  const step = dice.pick([dice.tick, dice.tick, dice.tick * 3n, dice.tick / 10n, widest, 1n])
   const names = Object.keys(FIELDS).filter((name) => dice.chance(name === 'v' ? 0.9 : 0.6))
   return {
     database: dice.chance(0.93) ? 'db' : 'other',
     policy: dice.chance(0.85) ? 'autogen' : 'side',
-    measurement: dice.choice(MEASUREMENTS),
+    measurement: dice.pick(MEASUREMENTS),
     firstHost: dice.below(3),
     hostCount,
     hasRack: dice.chance(0.15),
     start,
     step: step < widest ? step : widest,
     count,
-    order: dice.choice(['by-time', 'by-time', 'by-series', 'shuffled']),
+    order: dice.pick(['by-time', 'by-time', 'by-series', 'shuffled']),
     hasJitter: dice.chance(0.2),
     fields: names.map((name) => ({
       name,
-      type: dice.choice(FIELDS[name]),
-      density: dice.choice([1, 1, 1, 0.5, 0.05]),
-      bits: dice.choice(BITS),
+      type: dice.pick(FIELDS[name]),
+      density: dice.pick([1, 1, 1, 0.5, 0.05]),
+      bits: dice.pick(BITS),
     })),
     hasConflict: dice.chance(0.1),
     seed: dice.below(2 ** 31),
@@ -274,7 +274,7 @@ function smallTables(dice: Dice): Step[] {
     const { fields, ...rest } = write(dice)
     return { kind: 'write', write: { ...rest, ...place, measurement, fields: fields.slice(0, 2) } }
   })
-  return [...writes, upkeep(dice), { kind: 'drop-measurement', measurement: dice.choice(SMALL_MEASUREMENTS) }]
+  return [...writes, upkeep(dice), { kind: 'drop-measurement', measurement: dice.pick(SMALL_MEASUREMENTS) }]
 }
 
 /** Most of its points have a field set of their own. */
@@ -289,24 +289,24 @@ function remove(dice: Dice): Step {
     () => dice.tagCondition(),
   )
   const database = dice.chance(0.9) ? 'db' : 'other'
-  const measurement = dice.maybe(0.8, () => dice.choice(MEASUREMENTS))
+  const measurement = dice.maybe(0.8, () => dice.pick(MEASUREMENTS))
   if (dice.chance(0.15)) return { kind: 'drop-series', database, measurement, where }
-  const start = dice.time() + dice.choice([0n, 1n])
-  const end = start + dice.choice([1n, dice.tick, dice.tick * 5n, dice.tick * 24n])
+  const start = dice.time() + dice.pick([0n, 1n])
+  const end = start + dice.pick([1n, dice.tick, dice.tick * 5n, dice.tick * 24n])
   return {
     kind: 'delete',
     database,
     measurement,
-    policy: measurement && dice.maybe(0.25, () => dice.choice(['autogen', 'side', VIEW_POLICY])),
+    policy: measurement && dice.maybe(0.25, () => dice.pick(['autogen', 'side', VIEW_POLICY])),
     ...(dice.chance(0.6) ? { where, ...dice.openRange() } : { start, end }),
   }
 }
 
 function rare(dice: Dice): Step {
-  return dice.choice<Step>([
+  return dice.pick<Step>([
     { kind: 'select-into', question: generateCopy(dice) },
-    { kind: 'drop-measurement', measurement: dice.choice(MEASUREMENTS) },
-    { kind: 'drop-shard', policy: dice.choice(['autogen', 'autogen', 'side']), time: dice.time() },
+    { kind: 'drop-measurement', measurement: dice.pick(MEASUREMENTS) },
+    { kind: 'drop-shard', policy: dice.pick(['autogen', 'autogen', 'side']), time: dice.time() },
   ])
 }
 
@@ -316,7 +316,7 @@ function expire(dice: Dice): Step[] {
 }
 
 function createAgain(dice: Dice, views: readonly View[]): Step[] {
-  const view = dice.choice(views)
+  const view = dice.pick(views)
   return [{ kind: 'drop-view', name: view.name }, ...changes(dice), { kind: 'create-view', view }]
 }
 
@@ -324,7 +324,7 @@ function drop(dice: Dice, views: readonly View[]): Step[] {
   return [
     { kind: 'drop-policy' },
     ...changes(dice),
-    { kind: 'drop-database', database: dice.choice(['db', 'other']) },
+    { kind: 'drop-database', database: dice.pick(['db', 'other']) },
     write1(dice),
     ...views.map((view) => ({ kind: 'create-view' as const, view })),
   ]

@@ -18,13 +18,13 @@ const raw: Shape = (dice) => ({
 })
 
 const totals: Shape = (dice) => {
-  const names = dice.choice([SIMPLE, SIMPLE, ['first', 'last'], [...SIMPLE, ...OTHERS], OTHERS])
+  const names = dice.pick([SIMPLE, SIMPLE, ['first', 'last'], [...SIMPLE, ...OTHERS], OTHERS])
   return { calls: several(dice, 4, () => call(dice, names)) }
 }
 
 const buckets: Shape = (dice) => {
   const interval = dice.interval()
-  const fill = dice.choice([undefined, 'none', 'none', 'previous', 'linear', 7] as const)
+  const fill = dice.pick([undefined, 'none', 'none', 'previous', 'linear', 7] as const)
   // Only buckets of one length lie on a line.
   const isLinear = fill === 'linear' && interval.zone === undefined
   return {
@@ -44,7 +44,7 @@ const manyBuckets: Shape = (dice) => ({
   start: dice.setting.start,
   end: dice.end,
   interval: { length: dice.tick / 75n },
-  fill: dice.choice(['previous', 'previous', 'linear', 7] as const),
+  fill: dice.pick(['previous', 'previous', 'linear', 7] as const),
   isDescending: dice.chance(0.3),
 })
 
@@ -68,11 +68,11 @@ const rawTransformation: Shape = (dice) => ({ calls: [call(dice, TRANSFORMATIONS
 
 const bucketTransformation: Shape = (dice) => ({
   calls: [
-    { ...call(dice, ['max', 'min', 'count']), outer: dice.choice(TRANSFORMATIONS.slice(0, 5)) },
+    { ...call(dice, ['max', 'min', 'count']), outer: dice.pick(TRANSFORMATIONS.slice(0, 5)) },
     ...several(dice, 2, () => call(dice, SIMPLE)).slice(dice.below(2)),
   ],
   ...dice.range(),
-  interval: { length: dice.tick * dice.choice([1n, 5n, 24n]) },
+  interval: { length: dice.tick * dice.pick([1n, 5n, 24n]) },
   fill: 'none',
 })
 
@@ -85,8 +85,8 @@ const subquery: Shape = (dice) => ({
 })
 
 const someSeries: Shape = (dice) => ({
-  ...dice.choice([raw, totals])(dice),
-  measurements: [dice.choice(MEASUREMENTS)],
+  ...dice.pick([raw, totals])(dice),
+  measurements: [dice.pick(MEASUREMENTS)],
   where: dice.maybe(0.3, () => dice.tagCondition()),
   groupBy: ['host'],
   seriesLimit: 1 + dice.below(3),
@@ -97,7 +97,7 @@ const SHAPES = [raw, raw, raw, totals, totals, totals, buckets, buckets, buckets
 const RARE_SHAPES = [listing, rawTransformation, rawTransformation, bucketTransformation, subquery, someSeries]
 
 export function generateQuestions(dice: Dice, count: number): Question[] {
-  const shapes = Array.from({ length: count }, () => dice.choice([...SHAPES, ...RARE_SHAPES]))
+  const shapes = Array.from({ length: count }, () => dice.pick([...SHAPES, ...RARE_SHAPES]))
   return [...shapes, ...(dice.chance(0.4) ? [manyBuckets] : [])].map((shape) => generateQuestion(dice, shape))
 }
 
@@ -109,11 +109,11 @@ function generateQuestion(dice: Dice, shape: Shape): Question {
   const [tag, field] = [() => dice.tagCondition(), () => dice.fieldCondition()]
   return {
     policy: dice.chance(0.85) ? 'autogen' : 'side',
-    measurements: dice.choice([null, null, ['cpu'], ['cpu', 'mem'], [dice.choice(MEASUREMENTS)]]),
+    measurements: dice.pick([null, null, ['cpu'], ['cpu', 'mem'], [dice.pick(MEASUREMENTS)]]),
     calls: [],
     columns: [],
-    where: dice.maybe(0.45, () => dice.joined(dice.choice([tag, field]), dice.choice([tag, field]))),
-    groupBy: dice.choice([[], [], ['host'], ['dc'], ['rack', 'dc'], '*']),
+    where: dice.maybe(0.45, () => dice.joined(dice.pick([tag, field]), dice.pick([tag, field]))),
+    groupBy: dice.pick([[], [], ['host'], ['dc'], ['rack', 'dc'], '*']),
     ...dice.openRange(),
     ...shape(dice),
   }
@@ -131,7 +131,7 @@ export function generateCloseQuestions(dice: Dice, range: Range): Question[] {
     isDescending,
     limit: 2 + dice.below(5),
   }))
-  const calls = [{ name: dice.choice(['count', 'max']), field: 'f' }]
+  const calls = [{ name: dice.pick(['count', 'max']), field: 'f' }]
   const interval = { length: SECOND }
   return [...rows, { ...source, start: range.start! - 5n * SECOND, calls, interval, isDescending: true }]
 }
@@ -176,7 +176,7 @@ export function generateViews(dice: Dice): View[] {
   const total = [{ name: 'sum', field: 'n', alias: 'n' }]
   return [
     { name: 'view_means', question: over('autogen', null, means, { groupBy: '*' }) },
-    { name: 'view_sums', question: over('autogen', ['cpu'], sums, { groupBy: [dice.choice(['host', 'dc'])], where }) },
+    { name: 'view_sums', question: over('autogen', ['cpu'], sums, { groupBy: [dice.pick(['host', 'dc'])], where }) },
     { name: 'view_totals', question: over(VIEW_POLICY, ['view_sums'], total, {}) },
   ]
 }
@@ -186,26 +186,26 @@ function several<T>(dice: Dice, countMax: number, make: (dice: Dice) => T): T[] 
 }
 
 function page(dice: Dice, share: number): Partial<Question> {
-  const limit = dice.maybe(share, () => dice.choice([1, 1, 2, 5, 40]))
+  const limit = dice.maybe(share, () => dice.pick([1, 1, 2, 5, 40]))
   return { isDescending: dice.chance(share), limit, offset: limit && dice.maybe(0.3, () => 1 + dice.below(3)) }
 }
 
 function reference(dice: Dice): Reference {
-  const field = dice.choice(['f', 'i', 'v', 'v', 'v', 'x', 'x', 'u', 's', 'b'])
+  const field = dice.pick(['f', 'i', 'v', 'v', 'v', 'x', 'x', 'u', 's', 'b'])
   const casts = field === 'x' ? FIELDS['x'] : 'fiv'.includes(field) ? FIELDS['v'] : []
-  return { field, cast: dice.maybe(0.2, () => dice.choice(casts)) }
+  return { field, cast: dice.maybe(0.2, () => dice.pick(casts)) }
 }
 
 function column(dice: Dice): RawColumn {
-  return dice.choice<RawColumn>([
+  return dice.pick<RawColumn>([
     reference(dice),
-    { tag: dice.choice(['host', 'dc']) },
-    { op: dice.choice(['+', '-', '*', '/']), left: reference(dice), right: reference(dice) },
+    { tag: dice.pick(['host', 'dc']) },
+    { op: dice.pick(['+', '-', '*', '/']), left: reference(dice), right: reference(dice) },
   ])
 }
 
 function call(dice: Dice, names: readonly string[]): Call {
-  const name = dice.choice(names)
+  const name = dice.pick(names)
   const choices = { percentile: [50, 75, 90, 100], top: [1, 3], bottom: [1, 3], moving_average: [2, 5] }[name]
-  return { name, ...reference(dice), argument: choices && dice.choice(choices) }
+  return { name, ...reference(dice), argument: choices && dice.pick(choices) }
 }

@@ -23,26 +23,26 @@ const ACTIONS = {
     return dice.chance(0.2) ? [action, action] : [action]
   },
   rename: (dice) => {
-    const [from, to] = dice.choice<[Name, Name]>([
-      [{ field: dice.choice(['i', 'f']) }, { field: 'v' }],
-      [{ field: dice.choice(['v', 's', 'b']) }, { field: 'x' }],
-      [{ field: dice.choice(['b', 's']) }, { tag: dice.choice(['rack', 'zone']) }],
-      [{ tag: 'dc' }, { tag: dice.choice(['rack', 'zone']) }],
-      [{ tag: dice.choice(['dc', 'rack']) }, { field: dice.choice(['s', 'x']) }],
+    const [from, to] = dice.pick<[Name, Name]>([
+      [{ field: dice.pick(['i', 'f']) }, { field: 'v' }],
+      [{ field: dice.pick(['v', 's', 'b']) }, { field: 'x' }],
+      [{ field: dice.pick(['b', 's']) }, { tag: dice.pick(['rack', 'zone']) }],
+      [{ tag: 'dc' }, { tag: dice.pick(['rack', 'zone']) }],
+      [{ tag: dice.pick(['dc', 'rack']) }, { field: dice.pick(['s', 'x']) }],
     ])
     // Otherwise most of them meet another type.
     const makeRoom: Action[] = 'field' in to && dice.chance(0.5) ? [{ kind: 'drop', names: [to] }] : []
     return [...makeRoom, { kind: 'rename', from, to }]
   },
   cast: (dice) => {
-    const field = dice.choice(['v', 'v', 'u', 'x', 'x'])
+    const field = dice.pick(['v', 'v', 'u', 'x', 'x'])
     const first: Action[] = field === 'x' && dice.chance(0.5) ? [{ kind: 'cast', field, type: 'string' }] : []
-    return [...first, { kind: 'cast', field, type: dice.choice(FIELDS[field]) }]
+    return [...first, { kind: 'cast', field, type: dice.pick(FIELDS[field]) }]
   },
   move: (dice) => [
     {
       kind: 'move',
-      ...dice.choice([{ policy: 'side' }, { policy: dice.choice(['autogen', 'autogen', 'side']), measurement: 'mem' }]),
+      ...dice.pick([{ policy: 'side' }, { policy: dice.pick(['autogen', 'autogen', 'side']), measurement: 'mem' }]),
     },
   ],
 } satisfies Record<Action['kind'], (dice: Dice) => Action[]>
@@ -51,12 +51,12 @@ export function generateRepairs(dice: Dice, kind: Action['kind']): Repair[] {
   const [tag, field] = [() => dice.tagCondition(), () => dice.fieldCondition()]
   const source = {
     policy: dice.chance(0.9) ? 'autogen' : 'side',
-    measurements: dice.choice([null, ['cpu'], ['cpu'], ['cpu', 'disk io'], [dice.choice(MEASUREMENTS)]]),
-    onConflict: dice.choice([undefined, 'KEEP', 'REPLACE'] as const),
+    measurements: dice.pick([null, ['cpu'], ['cpu'], ['cpu', 'disk io'], [dice.pick(MEASUREMENTS)]]),
+    onConflict: dice.pick([undefined, 'KEEP', 'REPLACE'] as const),
   }
   const filter = {
     where: dice.maybe(kind === 'delete' ? 0.9 : 0.5, () =>
-      dice.joined(dice.choice([tag, field]), dice.choice([tag, field])),
+      dice.joined(dice.pick([tag, field]), dice.pick([tag, field])),
     ),
     ...(dice.chance(0.5) && dice.openRange()),
   }
@@ -68,17 +68,17 @@ function droppable(): Name[] {
 }
 
 function assignments(dice: Dice): Assignment[] {
-  const own = dice.choice(['v', 'v', 'i', 'f'])
+  const own = dice.pick(['v', 'v', 'i', 'f'])
   return [
     { target: { field: own }, value: { field: own, operations: DOUBLE } },
-    { target: { field: 'v' }, value: { field: dice.choice(['v', 'i']), operations: dice.choice([[], [['/', 4n]]]) } },
-    { target: { field: dice.choice(['v', 'x']) }, value: { literal: dice.choice([7n, 7n, 2.5]) } },
-    { target: { field: 'x' }, value: { field: dice.choice(['v', 's', 'b']), operations: [] } },
+    { target: { field: 'v' }, value: { field: dice.pick(['v', 'i']), operations: dice.pick([[], [['/', 4n]]]) } },
+    { target: { field: dice.pick(['v', 'x']) }, value: { literal: dice.pick([7n, 7n, 2.5]) } },
+    { target: { field: 'x' }, value: { field: dice.pick(['v', 's', 'b']), operations: [] } },
     { target: { field: 's' }, value: { literal: 'off' } },
     { target: { tag: 'host' }, value: { literal: hostName(dice.below(4)) } },
     {
-      target: { tag: dice.choice(['dc', 'rack']) },
-      value: dice.choice([{ literal: 'd1' }, { field: 's', operations: [] }]),
+      target: { tag: dice.pick(['dc', 'rack']) },
+      value: dice.pick([{ literal: 'd1' }, { field: 's', operations: [] }]),
     },
   ]
 }

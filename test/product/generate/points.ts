@@ -1,6 +1,6 @@
 /** Turns a write of a history into points, and stores them in the model. */
 
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 import type { Write } from '../history.js'
 import type { Table, TypedPoint } from '../model/table.js'
 import type { FieldType, Value } from '../model/values.js'
@@ -11,13 +11,13 @@ const ODD_FLOATS = [0, 1e-9, -0.1, 2 ** 53, -1e15, 1e18, 0.30000000000000004]
 
 /** `isTame`: the values that InfluxDB 1.6.7 stores and adds without an overflow. */
 export function writePoints(write: Write, table: Table, isTame: boolean): TypedPoint[] {
-  const random = new SeededRandom(write.seed)
+  const random = new Random(write.seed)
   const { hostCount, count, order } = write
   const places = Array.from({ length: hostCount * count }, (_, i) =>
     order === 'by-series' ? [Math.floor(i / count), i % count] : [i % hostCount, Math.floor(i / hostCount)],
   )
   // Drawing with repeats also overwrites points within the request.
-  const ordered = order === 'shuffled' ? places.map(() => random.choice(places)) : places
+  const ordered = order === 'shuffled' ? places.map(() => random.pick(places)) : places
   const tags = Array.from({ length: hostCount }, (_, host) => tagsOf(write.firstHost + host, write.hasRack))
   const hidden = table.hiddenFields()
   return ordered.flatMap(([host, number]) => {
@@ -27,7 +27,7 @@ export function writePoints(write: Write, table: Table, isTame: boolean): TypedP
     const types: Record<string, FieldType> = {}
     const fields: Record<string, Value> = {}
     for (const wish of write.fields) {
-      if (random.float() >= wish.density) continue
+      if (random.fraction() >= wish.density) continue
       const type = known[wish.name] ?? (isTame && wish.type === 'unsigned' ? 'integer' : wish.type)
       types[wish.name] = type
       fields[wish.name] = randomValue(random, type, isTame ? Math.min(wish.bits, 33) : wish.bits)
@@ -46,7 +46,7 @@ export function writePoints(write: Write, table: Table, isTame: boolean): TypedP
 
 function inAnyOrder(fields: Record<string, Value>, time: bigint): Record<string, Value> {
   const entries = Object.entries(fields)
-  const random = new SeededRandom(Number(BigInt.asUintN(64, time) % 999_983n))
+  const random = new Random(Number(BigInt.asUintN(64, time) % 999_983n))
   return Object.fromEntries(random.sample(entries.length, entries.length).map((i) => entries[i]))
 }
 
@@ -59,24 +59,24 @@ export function conflictingPoint(table: Table): TypedPoint | undefined {
   return { tags: stored.tags, time: stored.time, fields: { [name]: 7n }, types: { [name]: type } }
 }
 
-function randomValue(random: SeededRandom, type: FieldType, bits: number): Value {
+function randomValue(random: Random, type: FieldType, bits: number): Value {
   const small = random.below(10)
   if (type === 'boolean') return small < 5
   if (type === 'string') {
     if (bits <= 9) return WORDS[small % 3]
     return bits <= 32
-      ? random.choice([...ODD_STRINGS, ...WORDS])
+      ? random.pick([...ODD_STRINGS, ...WORDS])
       : random
-          .float()
+          .fraction()
           .toString(36)
           .repeat(1 + small)
   }
   if (type === 'float') {
     if (bits <= 16) return bits <= 8 ? small : random.below(800) / 8 - 20
-    return small === 0 ? random.choice(ODD_FLOATS) : (random.float() - 0.3) * 10 ** (bits % 7)
+    return small === 0 ? random.pick(ODD_FLOATS) : (random.fraction() - 0.3) * 10 ** (bits % 7)
   }
   const limit = 2n ** BigInt(bits - 1)
   const any = BigInt.asIntN(bits, BigInt(random.below(2 ** 32)) * 2n ** 32n + BigInt(random.below(2 ** 32)))
-  const value = random.choice([limit - 1n, -limit, any, any, BigInt(small), BigInt(small)])
+  const value = random.pick([limit - 1n, -limit, any, any, BigInt(small), BigInt(small)])
   return type === 'unsigned' ? BigInt.asUintN(bits, value) : value
 }

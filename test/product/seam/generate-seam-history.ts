@@ -20,10 +20,10 @@ export function generateSeamHistory(seed: number, roundCount: number): History {
   const { start, groupLengths } = dice.setting
   const length = groupLengths.autogen
   // A bucket of three hours spans several raw shard groups.
-  const [fine, coarse]: Every[] = length === HOUR ? ['15m', dice.choice(['1h', '3h'])] : ['3h', '1d']
+  const [fine, coarse]: Every[] = length === HOUR ? ['15m', dice.pick(['1h', '3h'])] : ['3h', '1d']
   const steps: Step[] = dice.shuffled<Step>([
-    { kind: 'seam-rollup', every: fine, groupLength: dice.choice([length, length, 7n * DAY]), isFinite: true },
-    { kind: 'seam-rollup', every: coarse, groupLength: dice.choice([DAY, 7n * DAY]), isFinite: false },
+    { kind: 'seam-rollup', every: fine, groupLength: dice.pick([length, length, 7n * DAY]), isFinite: true },
+    { kind: 'seam-rollup', every: coarse, groupLength: dice.pick([DAY, 7n * DAY]), isFinite: false },
     { kind: 'seam-write', batch: { ...batch(dice), measurement: 'meter', start, step: dice.tick, count: 60 } },
     ...times(2, () => write(dice)),
   ])
@@ -46,7 +46,7 @@ export function generateSeamHistory(seed: number, roundCount: number): History {
 
 function change(dice: Dice, interval: bigint, time: bigint): Step[] {
   const repair = (): Step[] => [{ kind: 'seam-repair', edit: edit(dice, interval), patience: patience(dice) }]
-  const steps = dice.choice<() => Step[]>([
+  const steps = dice.pick<() => Step[]>([
     ...times(5, () => repair),
     () => [...repair(), ...undo(dice)],
     () => [...repair(), write(dice)],
@@ -74,28 +74,25 @@ function write(dice: Dice): Step {
 }
 
 function late(dice: Dice): Step {
-  const start = dice.setting.start + BigInt(dice.below(48)) * dice.tick + dice.choice([0n, SECOND, -SECOND])
+  const start = dice.setting.start + BigInt(dice.below(48)) * dice.tick + dice.pick([0n, SECOND, -SECOND])
   return {
     kind: 'seam-late',
-    batch: { ...batch(dice), start, count: dice.choice([0, 1, 3, 20]) },
+    batch: { ...batch(dice), start, count: dice.pick([0, 1, 3, 20]) },
     corrected: dice.maybe(0.5, () => selection(dice)),
-    choice: dice.choice(['ADD', 'KEEP', 'REPLACE']),
+    choice: dice.pick(['ADD', 'KEEP', 'REPLACE']),
     isKilled: dice.chance(0.15),
   }
 }
 
 function batch(dice: Dice): Batch {
-  const [start, step] = [
-    dice.time() + dice.choice([0n, 0n, 1n, 7n * SECOND]),
-    dice.tick * dice.choice([1n, 1n, 2n, 5n]),
-  ]
+  const [start, step] = [dice.time() + dice.pick([0n, 0n, 1n, 7n * SECOND]), dice.tick * dice.pick([1n, 1n, 2n, 5n])]
   return {
     measurement: measurement(dice),
     hosts: dice.shuffled(HOSTS).slice(dice.below(2)),
     fields: ['v', ...['f', 'f', 'w', 's'].filter(() => dice.chance(0.4))],
     start,
     step,
-    count: Math.min(dice.choice([2, 20, 60]), Number((dice.end - start) / step)),
+    count: Math.min(dice.pick([2, 20, 60]), Number((dice.end - start) / step)),
     isInteger: dice.chance(0.6),
     isHigh: dice.chance(0.4),
     seed: dice.below(2 ** 31),
@@ -107,12 +104,12 @@ function measurement(dice: Dice): string {
 }
 
 function selection(dice: Dice): Selection {
-  return { measurement: measurement(dice), host: dice.maybe(0.6, () => dice.choice(HOSTS)), ...dice.openRange() }
+  return { measurement: measurement(dice), host: dice.maybe(0.6, () => dice.pick(HOSTS)), ...dice.openRange() }
 }
 
 function edit(dice: Dice, interval: bigint): Edit {
-  const rules = { onConflict: dice.choice(['KEEP', 'REPLACE'] as const), hasRollups: dice.chance(0.85) }
-  const [points, field, kind] = [selection(dice), dice.choice(FIELDS), dice.choice(ACTIONS)]
+  const rules = { onConflict: dice.pick(['KEEP', 'REPLACE'] as const), hasRollups: dice.chance(0.85) }
+  const [points, field, kind] = [selection(dice), dice.pick(FIELDS), dice.pick(ACTIONS)]
   const of = (action: EditAction, more: Partial<Selection> = {}): Edit => ({ ...rules, ...points, ...more, action })
   const values = { field, above: dice.maybe(0.3, () => LIMIT) }
   switch (kind) {
@@ -122,7 +119,7 @@ function edit(dice: Dice, interval: bigint): Edit {
       return of({ kind }, values)
     case 'scale':
       return of(
-        { kind, slope: dice.choice([WHOLE_FIELDS.includes(field) ? 2 : 0.25, -1]), intercept: dice.below(1000) },
+        { kind, slope: dice.pick([WHOLE_FIELDS.includes(field) ? 2 : 0.25, -1]), intercept: dice.below(1000) },
         values,
       )
     case 'rename':
@@ -138,11 +135,11 @@ function edit(dice: Dice, interval: bigint): Edit {
         ...rules,
         measurement: points.measurement,
         field: 'v',
-        action: { kind, to: dice.choice(['float', 'integer']) },
+        action: { kind, to: dice.pick(['float', 'integer']) },
       }
     case 'shift': {
       const start = dice.chance(0.4) ? dice.setting.start : dice.time()
-      const by = dice.choice([interval, interval, dice.tick]) * dice.choice([1n, -1n])
+      const by = dice.pick([interval, interval, dice.tick]) * dice.pick([1n, -1n])
       return of({ kind, by }, dice.chance(0.7) ? { start, end: start + 24n * dice.tick } : {})
     }
   }
@@ -150,7 +147,7 @@ function edit(dice: Dice, interval: bigint): Edit {
 
 function read(dice: Dice): Step {
   const probe = (): Probe => {
-    const [field, isIntegral] = [dice.choice(FIELDS), dice.chance(0.3)]
+    const [field, isIntegral] = [dice.pick(FIELDS), dice.chance(0.3)]
     const groups = isIntegral
       ? { isByHost: true, bucketCount: 0 }
       : { isByHost: dice.chance(0.5), bucketCount: dice.below(3) }

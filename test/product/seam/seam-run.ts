@@ -1,6 +1,6 @@
 /** Runs the steps of a seam history on the product and on the ledger. Each returns whether it did anything. */
 
-import { SeededRandom } from '../../bench/seeded-random.js'
+import { Random } from '../../support/random.js'
 import { type Selection, selected } from '../model/edit-ledger.js'
 import { Ledger, lastWins, type Reading, RollupLayer, within, without } from '../model/ledger.js'
 import { NEVER } from '../model/rollup.js'
@@ -178,12 +178,12 @@ export class SeamRun {
 /** Gives new values to the points of the batch, and to `others`. Values hardly ever repeat, so an undo can tell who wrote them. */
 function readingsOf(batch: Batch, others: readonly Reading[] = []): Reading[] {
   const { measurement, hosts, fields, start, step, count } = batch
-  const random = new SeededRandom(batch.seed)
+  const random = new Random(batch.seed)
   const times = Array.from({ length: count }, (_, i) => start + BigInt(i) * step)
   const places = times.flatMap((time) =>
     hosts.flatMap((host) => fields.map((field) => ({ measurement, host, field, time }))),
   )
-  const readings = [...places.filter(() => random.float() < 0.9), ...others].map((place): Reading => {
+  const readings = [...places.filter(() => random.fraction() < 0.9), ...others].map((place): Reading => {
     const whole = (batch.isHigh ? 5 * LIMIT : 0) + LIMIT / 10 + random.below(LIMIT / 10)
     const value = place.field === 's' ? `s${whole}` : whole + (WHOLE_FIELDS.includes(place.field) ? 0 : 0.3)
     return { ...place, value, isOverlapping: false }

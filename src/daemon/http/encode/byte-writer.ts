@@ -38,6 +38,7 @@ export class ByteWriter {
     this.bytes = grown
   }
 
+  /** For text that the program itself makes, such as punctuation and numbers. It keeps only the low byte of a character. */
   ascii(text: string): void {
     this.reserve(text.length)
     if (text.length > LOOP_LENGTH_MAX) this.length += this.bytes.write(text, this.length, 'latin1')

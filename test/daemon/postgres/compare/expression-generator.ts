@@ -4,7 +4,7 @@
  * A parameter appears as `«value»` until its statement is complete.
  */
 
-import type { Random } from '../../../conformance/harness/random.js'
+import type { Random } from '../../../support/random.js'
 import type { Entry } from './entry.js'
 import { CHOICES, COLUMNS_BY_TYPE, VALUES_BY_TYPE } from './leaves.js'
 import { quote } from './rows.js'

@@ -3,7 +3,7 @@
  * Each statement has a total order, and never sorts, groups or filters by an inexact value.
  */
 
-import { Random } from '../../../conformance/harness/random.js'
+import { Random } from '../../../support/random.js'
 import { ENTRIES } from './entries.js'
 import type { Entry, EntryKind } from './entry.js'
 import { ExpressionGenerator } from './expression-generator.js'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { writeFloat, writeInt64, writeUint64 } from '../../../../src/engine/domain/text/write-number.js'
-import { SeededRandom } from '../../../bench/seeded-random.js'
 import { fc } from '../../../support/fixed-random.js'
+import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
 
 const bytes = Buffer.alloc(64)
@@ -32,12 +32,12 @@ test('decimals with few digits take the short way to the same text', () => {
 })
 
 test('floats of up to 17 digits, powers, ties and their neighbours have the text of JavaScript', () => {
-  const random = new SeededRandom(1)
+  const random = new Random(1)
   const float = new Float64Array(1)
   const bits = new BigInt64Array(float.buffer)
   const wrong: number[] = []
   for (let i = 0; i < repetitions({ short: 3000, long: 1_000_000 }); i++) {
-    const value = 10 ** (19 * random.float() - 3.5)
+    const value = 10 ** (19 * random.fraction() - 3.5)
     const powers = [2 ** ((i % 64) - 12), Number(`1e${(i % 20) - 4}`)]
     for (const middle of [
       -value,

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { QuickReads } from '../../../../src/engine/storage/files/read-bytes.js'
-import { SeededRandom } from '../../../bench/seeded-random.js'
+import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
 import { BY_PAGES, BY_SQL, openTestEngine } from '../../open-test-engine.js'
 
@@ -8,7 +8,7 @@ const SEEDS = Array.from({ length: repetitions({ short: 1, long: 6 }) }, (_, i) 
 const END = 30_000
 
 /** Most of the 600 series are short, and one fills several row groups. No two share a time. */
-function linesOf(random: SeededRandom): string {
+function linesOf(random: Random): string {
   return Array.from({ length: 600 }, (_, host) => {
     const length = host === 0 ? 15_000 : random.below(host % 50 === 0 ? 2500 : 30)
     const start = random.below(END - length)
@@ -21,7 +21,7 @@ function linesOf(random: SeededRandom): string {
     .join('\n')
 }
 
-function questionsOf(random: SeededRandom): string[] {
+function questionsOf(random: Random): string[] {
   const start = random.below(END)
   return [`time >= ${start}u AND time < ${start + 1500}u GROUP BY rack`, `time < ${start}u GROUP BY host`].flatMap(
     (clauses) => {
@@ -42,7 +42,7 @@ function questionsOf(random: SeededRandom): string[] {
 test.each(SEEDS)(
   'many batches give the answers of DuckDB to queries at once, while the disk is slow at times (seed %i)',
   async (seed) => {
-    const random = new SeededRandom(seed)
+    const random = new Random(seed)
     let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', readLimits: BY_SQL })
     onTestFinished(() => db.remove())
     for (let file = 0; file < 3; file++) {

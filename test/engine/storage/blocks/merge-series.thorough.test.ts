@@ -5,7 +5,7 @@ import type { ScanRequest } from '../../../../src/engine/query/scan.js'
 import { cutSpans, type SeriesSlices } from '../../../../src/engine/storage/blocks/cut-spans.js'
 import { mergeSeries } from '../../../../src/engine/storage/blocks/merge-series.js'
 import { sliceOf } from '../../../../src/engine/storage/blocks/row-slice.js'
-import { Random } from '../../../conformance/harness/random.js'
+import { Random } from '../../../support/random.js'
 
 const request = {
   fields: [

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { Random } from '../../../conformance/harness/random.js'
+import { Random } from '../../../support/random.js'
 import { openTestEngine } from '../../open-test-engine.js'
 
 test.each([

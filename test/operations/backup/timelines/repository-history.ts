@@ -7,7 +7,7 @@
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { SeededRandom } from '../../../bench/seeded-random.js'
+import { Random } from '../../../support/random.js'
 import type { Lab } from './open-lab.js'
 
 const STEP_COUNT = 18
@@ -39,7 +39,7 @@ interface Saved {
 
 export class RepositoryHistory {
   readonly #lab: Lab
-  readonly #random: SeededRandom
+  readonly #random: Random
   /** The release that writes the repository. It loses track of some timelines. */
   readonly #release: string | undefined
   readonly #lines: ModelLine[] = []
@@ -54,7 +54,7 @@ export class RepositoryHistory {
 
   constructor(lab: Lab, seed: number, release?: string) {
     this.#lab = lab
-    this.#random = new SeededRandom(seed)
+    this.#random = new Random(seed)
     this.#release = release
   }
 
@@ -64,7 +64,7 @@ export class RepositoryHistory {
     await this.#save('a', ' --log')
     const steps = this.#chooseSteps()
     for (let step = 0; step < STEP_COUNT; step++) {
-      const [kind, name] = [this.#random.choice(steps), this.#anyServer()]
+      const [kind, name] = [this.#random.pick(steps), this.#anyServer()]
       this.#lab.transcript.push(`${step}: ${kind} ${name}`)
       await this.#steps[kind](name)
       for (const line of this.#running.values()) line.states.set(step, line.points)
@@ -119,7 +119,7 @@ export class RepositoryHistory {
     },
     outage: async (name) => {
       this.#hasOutage = true
-      await this.#lab.servers.get(name)!.toggleOutage!(this.#random.choice([1, 1, 2]))
+      await this.#lab.servers.get(name)!.toggleOutage!(this.#random.pick([1, 1, 2]))
     },
     snapshot: async (name) => {
       rmSync(this.#lab.pathOf('snapshot'), { recursive: true, force: true })
@@ -140,7 +140,7 @@ export class RepositoryHistory {
       await this.#begin(target, this.#snapshot)
     },
     rollBack: async () => {
-      const [id, source] = this.#random.choice([...this.#sets])
+      const [id, source] = this.#random.pick([...this.#sets])
       const target = await this.#freeDirectory()
       const command = `restore --set ${id} --into ${target} --if-exists replace --no-verify`
       const { exit } = await this.#lab.run(command, this.#release)
@@ -155,7 +155,7 @@ export class RepositoryHistory {
 
   /** In the directory `b`, the new timeline runs beside the old one. */
   async #freeDirectory(): Promise<string> {
-    const name = this.#random.choice(['a', 'a', 'b'])
+    const name = this.#random.pick(['a', 'a', 'b'])
     if (this.#running.has(name)) await this.#stop(name)
     return name
   }
@@ -239,7 +239,7 @@ export class RepositoryHistory {
   }
 
   #anyServer(): string {
-    return this.#random.choice([...this.#running.keys()])
+    return this.#random.pick([...this.#running.keys()])
   }
 }
 

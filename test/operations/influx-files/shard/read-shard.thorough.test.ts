@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ALL_TIME, type FieldType } from '../../../../src/engine/index.js'
 import { readShard } from '../../../../src/operations/influx-files/shard/read-shard.js'
 import { SAMPLE_STEP } from '../../../../src/operations/influx-files/shard.js'
-import { Random } from '../../../conformance/harness/random.js'
+import { Random } from '../../../support/random.js'
 import { type Contents, read, withFiles } from './read-files.js'
 import {
   type Delete,

@@ -3,7 +3,7 @@ import { finish } from '../../../../../src/engine/domain/work/steps.js'
 import { singleBucket } from '../../../../../src/engine/query/operators/bucket-rows.js'
 import { GroupReducer } from '../../../../../src/engine/query/operators/reduce.js'
 import { type Rows, rowPieces } from '../../../../../src/engine/query/operators/rows.js'
-import { Random } from '../../../../conformance/harness/random.js'
+import { Random } from '../../../../support/random.js'
 
 test('top and bottom choose what a sort of all points chooses', () => {
   const random = new Random(5)
