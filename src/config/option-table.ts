@@ -24,6 +24,7 @@ import {
   text,
   tlsVersion,
 } from './option-parsers.js'
+import { originList } from './origin-list.js'
 import { proxyList } from './proxy-list.js'
 import { fileMode, groupName } from './socket-parsers.js'
 import { type Age, type AgeByPolicy, age, ageByPolicy, bucketUrl } from './tier-parsers.js'
@@ -192,6 +193,12 @@ export const OPTIONS = {
     default: '',
     scope: 'start',
     text: "Group of the Unix socket. Empty: the server's group.",
+  }),
+  'http.allowed-origins': option<readonly string[]>({
+    parser: originList,
+    default: [],
+    scope: 'start',
+    text: 'Origins of the web pages that may use the whole API. Pages of other machines then get status 403. Empty: on loopback without authentication, they may only query and write points.',
   }),
   'http.flux-enabled': option<boolean>({
     parser: boolean,

@@ -35,6 +35,7 @@ export function toHttpSettings(
       points: values['rate-limit.points-per-second'],
       queries: values['rate-limit.queries-per-second'],
     },
+    allowedOrigins: values['http.allowed-origins'],
     trustedProxies: values['rate-limit.trusted-proxies'],
     limits: {
       ...toSelectLimits(values),

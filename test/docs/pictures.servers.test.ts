@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import xterm from '@xterm/headless'
 import { afterEach, beforeEach, expect } from 'vitest'
 import { screenToSvg } from '../../scripts/screen-to-svg.mjs'
+import { chromiumFlags } from '../support/chromium-flags.js'
 import { needs } from '../support/needs.js'
 
 const IMAGES = fileURLToPath(new URL('../../docs/images', import.meta.url))
@@ -44,9 +45,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }))
 async function wordsOf(svg: string): Promise<Word[]> {
   const page = path.join(folder, 'page.html')
   await writeFile(page, `<!doctype html><meta charset="utf-8"><body>${svg}<script>${MEASURE}</script>`)
-  const flags = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking']
-  flags.push('--disable-component-update', '--disable-sync', `--user-data-dir=${path.join(folder, 'profile')}`)
-  if (process.getuid?.() === 0) flags.push('--no-sandbox')
+  const flags = chromiumFlags(path.join(folder, 'profile'))
   const html = execFileSync('chromium', [...flags, '--dump-dom', `file://${page}`], {
     stdio: ['ignore', 'pipe', 'ignore'],
   })

@@ -28,10 +28,14 @@ export const SERVER_ACTIONS = {
 
 export type ServerAction = keyof typeof SERVER_ACTIONS
 
+/** A foreign web page may query and write points. */
+const PAGE_ACTIONS: readonly (ServerAction | DatabaseAction)[] = ['ping', 'collect', 'query', 'append', 'read', 'see']
+
 export function may(identity: Identity, action: ServerAction): boolean
 export function may(identity: Identity, action: DatabaseAction, database: string, meta: MetaState): boolean
 export function may(identity: Identity, action: ServerAction | DatabaseAction, database = '', meta?: MetaState) {
   if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return true
+  if (identity.kind === 'page') return PAGE_ACTIONS.includes(action)
   if (identity.kind === 'token' && identity.token.scopes.includes('admin')) return true
   if (isOfServer(action)) {
     const { users, scopes }: Rule = SERVER_ACTIONS[action]

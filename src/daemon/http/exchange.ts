@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { PageAccess } from '../auth/foreign-pages.js'
 import type { Refusal } from '../clients/refusal.js'
 import { answerFormatOf, type ErrorDetails, encodeError } from './answer-format.js'
 import { breakOff } from './connection/break-off.js'
@@ -37,6 +38,8 @@ export class Exchange {
   /** The user or token that the client is, or claims to be; '' = none. */
   user = ''
   isToken = false
+  /** What the web page may do that has sent the request. With `none`, the browser hides the response from it. */
+  pageAccess: PageAccess = 'all'
   /** The database that the request names; '' = none. */
   database: string
   storedPointCount = 0
@@ -90,7 +93,7 @@ export class Exchange {
     if (this.staleSeconds > 0) headers.push('X-Hyperbyte-Stale-Seconds', String(this.staleSeconds))
     if (this.silentNodes !== '') headers.push('X-Hyperbyte-Silent-Nodes', this.silentNodes)
     const origin = this.req.headers.origin
-    if (origin !== undefined && origin !== '') addCors(headers, origin)
+    if (origin && this.pageAccess !== 'none') addCors(headers, origin)
     if (this.isLastOnConnection || this.isBodyUnread) headers.push('Connection', 'close')
     return headers
   }

@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { findToken, HyperbyteError, hasToken } from '../../engine/index.js'
 import { type Authentication, UNPARSED } from '../auth/authenticator.js'
+import { describePageRefusal, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../auth/identity.js'
 import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { readCredentials } from '../auth/read-credentials.js'
@@ -33,6 +34,7 @@ export function handleRequest(
   const { path, params } = parseTarget(req.url ?? '/')
   const exchange = new Exchange(req, res, path, params)
   exchange.isLastOnConnection = isClosing
+  exchange.pageAccess = pageAccessOf(req.headers, context.settings)
   const route = findRoute(path)
   const method = req.method ?? ''
   context.settings.accessLog?.watch(exchange, routeUse(route), (text) => isStoredToken(context, text))
@@ -133,8 +135,16 @@ async function isDropped(faults: FaultBoard, use: Use): Promise<boolean> {
 }
 
 function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> | void {
+  const { pageAccess } = exchange
+  if (pageAccess === 'points' && isOpenToPages(exchange, route)) return serveKnown(context, exchange, route, PAGE)
+  if (pageAccess !== 'all') return refuseUnread(exchange, 403, describePageRefusal(pageAccess))
   if (isIdentityNeeded(context, route)) return serveAuthenticated(context, exchange, route)
   return serveKnown(context, exchange, route, UNRESTRICTED)
+}
+
+/** Writes, queries and pings. Every other route is closed to a foreign page, whatever it checks itself. */
+function isOpenToPages({ req: { method } }: Exchange, route: Route): boolean {
+  return routeUse(route) !== 'other' || (route.action === 'ping' && (method === 'GET' || method === 'HEAD'))
 }
 
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
@@ -199,6 +209,7 @@ function isStoredToken({ engine }: ServerContext, text: string): boolean {
 }
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }
+const PAGE: Identity = { kind: 'page' }
 
 function countProfile({ clientProfiles }: ServerContext, { req, user }: Exchange, route: Route): void {
   if (!clientProfiles.isAnyOpen || routeUse(route) === 'other') return

@@ -75,6 +75,8 @@ export interface HttpSettings extends ServiceSettings {
   readonly unixSocket: UnixSocketSettings | null
   /** See owner-socket.ts. */
   readonly hasOwnerSocket: boolean
+  /** See foreign-pages.ts. */
+  readonly allowedOrigins: readonly string[]
   /** Behind these, rate limits apply to the address in `X-Forwarded-For`. */
   readonly trustedProxies: readonly string[]
   /** Null unless it is enabled. */
@@ -117,6 +119,7 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   certificate: null,
   unixSocket: null,
   hasOwnerSocket: false,
+  allowedOrigins: [],
   trustedProxies: [],
   rates: { writes: 0, points: 0, queries: 0 },
   accessLog: null,
