@@ -15,6 +15,8 @@ import { zeroCounts } from './metrics/zero-counts.js'
 
 export interface ServiceSettings {
   readonly isAuthEnabled: boolean
+  /** The operator has not set `http.auth-enabled`, so version 2 turns it on. Ask the authenticator for the present state. */
+  readonly isAuthByVersion?: boolean
   /** Key of JWT signatures; '' turns bearer tokens off. */
   readonly sharedSecret: string
   /** Request bodies held in memory over all requests; above it writes get 503. */
@@ -52,6 +54,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
     ...parts,
     authenticator: new Authenticator({
       isEnabled: settings.isAuthEnabled,
+      isEnabledByVersion: settings.isAuthByVersion,
       sharedSecret: settings.sharedSecret,
       meta: () => parts.engine.catalog.meta,
       verify: verifyPassword,

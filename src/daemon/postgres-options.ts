@@ -15,7 +15,6 @@ export function toPostgresSettings(values: ConfigValues, http: HttpSettings): Po
     sessionCountMax: values['postgres.max-connections'],
     dialect: values['postgres.dialect'],
     certificate: readPostgresCertificate(values),
-    isAuthEnabled: http.isAuthEnabled,
     limits: http.limits,
     loginTimeoutMs: http.headersTimeoutMs,
     closeTimeoutMs: http.closeTimeoutMs,

@@ -279,7 +279,7 @@ async function serveClients(
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })
     notifyStarted(`listening on ${url}`, log)
-    const { 'http.auth-enabled': isAuthEnabled, 'data.dir': dataDir } = values
+    const [isAuthEnabled, dataDir] = [services.authenticator.isEnabled, values['data.dir']]
     const { users, tokens = [] } = services.engine.catalog.meta
     if (!isAuthEnabled && users.size + tokens.length > 0)
       log.warn('this server has users or tokens, but checks none of them until you set http.auth-enabled')

@@ -98,21 +98,41 @@ export { decodeBytes } from './line-protocol/decode-bytes.js'
 export { unescapeName } from './line-protocol/parse-fields.js'
 export { openColumnCollector, openEngine } from './load-engine.js'
 export type { BackupNote } from './metadata/backup-note.js'
+export { bucketIdsIn, bucketOfScope } from './metadata/buckets/bucket-scopes.js'
+export {
+  type BucketAlias,
+  type ChangeBucket,
+  isVersion2,
+  ORGANIZATION_ID,
+  organizationOf,
+  type Place as BucketPlace,
+  type StoredMapping,
+} from './metadata/buckets/bucket-state.js'
 export {
   aliasesOf,
   type Bucket as NamedBucket,
   bucketIdOf,
+  bucketsIn,
   findBucket,
   findBucketById,
   findRenamed,
   idOfBucketName,
   isAlias,
+  isBucket,
   listBuckets,
-  ORGANIZATION_ID,
-  placeOfBucket,
-} from './metadata/buckets.js'
+  placeOf,
+  withMainName,
+} from './metadata/buckets/find-bucket.js'
+export {
+  implicitNameOf,
+  isStoredName,
+  listMappings,
+  type Mapping,
+  mappingsIn,
+  resolvePlace,
+} from './metadata/buckets/mappings.js'
+export { freeDatabaseName, placeOfBucket } from './metadata/buckets/place-bucket.js'
 export type {
-  BucketAlias,
   Database,
   MetaCommand,
   MetaState,
@@ -143,7 +163,7 @@ export {
 export { decodeSeriesKey } from './metadata/series/series-key.js'
 export { isSetupAllowed, requireSetupAllowed } from './metadata/setup.js'
 export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.js'
-export { findToken, hasToken } from './metadata/tokens.js'
+export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
 export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'
@@ -164,7 +184,7 @@ export type { Catalog, QueryAuthorizer, QueryLimits, QueryObserver, QueryRequest
 export { NO_LIMITS } from './query/catalog.js'
 export { selectOver } from './query/continuous/due-statement.js'
 export { type PastQuery, readPastQuery } from './query/continuous/past-query.js'
-export { planBucket } from './query/ddl/plan-database-change.js'
+export { checkBucketName, planBucket } from './query/ddl/plan-bucket.js'
 export { groupWindow } from './query/plan/group-window.js'
 export type { QueryEvent, ResultColumn, ResultMessage, SeriesFrame } from './query/result.js'
 export { RestoredBuckets } from './query/rollups/restored-buckets.js'

@@ -22,7 +22,22 @@ const HTTP = `
   401 401 401 200 404 200  POST /api/v2/query {"query":"from(bucket:\\"db\\")|>range(start:0)"}
   401 401 401 200 200 200  GET /api/v2/dbrps
   401 401 401 404 404 404  POST /api/v2/dbrps
+  401 401 401 404 404 404  GET /api/v2/dbrps/0
+  401 401 401 404 404 404  PATCH /api/v2/dbrps/0
+  401 401 401 400 400 400  DELETE /api/v2/dbrps/0
+  401 401 401 405 405 405  POST /api/v2/dbrps/0
+  401 401 401 405 405 405  PUT /api/v2/dbrps/0
   401 401 401 200 200 200  GET /api/v2/orgs
+  401 401 401 405 405 405  POST /api/v2/orgs
+  401 401 401 200 200 200  GET /api/v2/orgs/0000000000000001
+  401 401 401 403 403 405  PATCH /api/v2/orgs/0000000000000001
+  401 401 401 405 405 405  DELETE /api/v2/orgs/0000000000000001
+  401 401 401 405 405 405  POST /api/v2/orgs/0000000000000001/members
+  401 401 401 405 405 405  PUT /api/v2/orgs/0000000000000001
+  401 401 401 405 405 405  POST /api/v2/buckets/db%2Fautogen/labels
+  401 401 401 405 405 405  PUT /api/v2/buckets/db%2Fautogen
+  401 401 401 403 403 200  GET /api/v1/influxdb-version
+  401 401 401 403 403 400  POST /api/v1/influxdb-version
   200 200 200 200 200 200  GET /api/v2/setup
   422 422 422 422 422 422  POST /api/v2/setup
   401 401 401 204 204 204  POST /api/v2/signin

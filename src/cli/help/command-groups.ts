@@ -7,7 +7,7 @@ export const FIRST_STEPS = [
 ] as const
 
 export const COMMAND_GROUPS = {
-  'RUN A SERVER': ['serve', 'config', 'doctor', 'cluster', 'operator'],
+  'RUN A SERVER': ['serve', 'config', 'doctor', 'influxdb-version', 'cluster', 'operator'],
   'WRITE AND QUERY': ['write', 'query', 'shell', 'flux'],
   'MANAGE DATA AND USERS': ['db', 'user', 'token', 'cq', 'task', 'tier'],
   'MOVE AND BACK UP DATA': ['backfill', 'import', 'export', 'changes', 'backup', 'restore'],

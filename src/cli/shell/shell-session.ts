@@ -250,7 +250,7 @@ export class ShellSession {
   /** Null when this user may not see the list. */
   async #isListed(statement: string, name: string): Promise<boolean | null> {
     try {
-      return columnOf(await runStatement(this.#target, statement), 'name').includes(name)
+      return columnOf(await runStatement(this.#target, statement, { readsRollups: true }), 'name').includes(name)
     } catch (error) {
       if (error instanceof ClientError && error.kind === 'denied') return null
       throw error

@@ -21,6 +21,7 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
   const order = {
     username: read('USERNAME'),
     password: read('PASSWORD'),
+    org: read('ORG'),
     bucket: read('BUCKET'),
     token: read('ADMIN_TOKEN'),
     retentionNs: typeof retention === 'bigint' ? retention : 0n,

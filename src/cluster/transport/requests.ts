@@ -15,7 +15,7 @@ import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
 /** Versions the meaning of requests and Raft entries; see cluster-level.ts. */
-export const PROTOCOL_VERSION = 9
+export const PROTOCOL_VERSION = 10
 /** The protocol of the first release with clusters. Every later release supports it too. */
 export const OLDEST_VERSION = 4
 

@@ -12,7 +12,8 @@ import {
   DECOY_HASH,
   decoyOf,
   findToken,
-  hasAdmin,
+  hasAdminLogin,
+  isVersion2,
   type MetaState,
   Semaphore,
   type Token,
@@ -35,6 +36,8 @@ export type Authentication =
 
 export interface AuthenticatorOptions {
   readonly isEnabled: boolean
+  /** Authentication is also on while the server stands in for version 2. */
+  readonly isEnabledByVersion?: boolean
   readonly sharedSecret: string
   readonly meta: () => MetaState
   /** Whether the password matches a stored hash. Slow on purpose. */
@@ -79,14 +82,20 @@ export class Authenticator {
   }
 
   get isEnabled(): boolean {
-    return this.#options.isEnabled
+    const { isEnabled, isEnabledByVersion, meta } = this.#options
+    return isEnabled || (isEnabledByVersion === true && isVersion2(meta()))
+  }
+
+  /** Authentication is off, and version 2 would turn it on. */
+  get awaitsVersion2(): boolean {
+    return this.#options.isEnabledByVersion === true && !this.isEnabled
   }
 
   /** Answers without a promise when no password has to be hashed. */
   authenticate(request: AuthenticationRequest): Authentication | Promise<Authentication> {
-    if (!this.#options.isEnabled) return UNRESTRICTED
+    if (!this.isEnabled) return UNRESTRICTED
     const meta = this.#options.meta()
-    if (!hasAdmin(meta)) return { kind: 'anonymous' }
+    if (!hasAdminLogin(meta)) return { kind: 'anonymous' }
     const credentials = readCredentials(request.authorization, request.params)
     switch (credentials.kind) {
       case 'none':

@@ -13,9 +13,10 @@ interface Place {
 export function checkWrite(identity: Identity, place: Place, meta: MetaState): string | null {
   const { database } = place
   const current = currentIdentity(identity, meta)
-  if (current !== null && may(current, 'append', database, meta)) {
+  const policy = place.retentionPolicy || meta.databases.get(database)?.defaultRetentionPolicy
+  if (current !== null && may(current, 'append', database, meta, policy)) {
     const owner = current.kind === 'token' ? findOwner(place, meta) : null
-    if (owner === null || may(current, 'write', database, meta)) return null
+    if (owner === null || may(current, 'write', database, meta, policy)) return null
     return `${quoted(nameOf(identity))} token is not authorized to write to the retention policy of ${owner}; that needs the scope write:${database}`
   }
   if (identity.kind === 'anonymous') return `user is required to write to database ${quoted(database)}`

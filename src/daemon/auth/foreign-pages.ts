@@ -24,13 +24,12 @@ export type PageAccess = 'all' | 'points' | 'none'
 export interface PageSettings {
   readonly allowedOrigins: readonly string[]
   readonly bindHost: string
-  readonly isAuthEnabled: boolean
 }
 
 /** Returns `all` for a request that comes from no browser. */
-export function pageAccessOf(headers: IncomingHttpHeaders, settings: PageSettings): PageAccess {
+export function pageAccessOf(headers: IncomingHttpHeaders, settings: PageSettings, isAuthEnabled: boolean): PageAccess {
   if (!isForeign(headers)) return 'all'
-  const { allowedOrigins, isAuthEnabled, bindHost } = settings
+  const { allowedOrigins, bindHost } = settings
   if (allowedOrigins.length === 0) return isAuthEnabled || !isLoopback(bindHost) ? 'all' : 'points'
   const origins = possibleOrigins(headers)
   if (origins.some((origin) => allowedOrigins.includes(origin))) return 'all'

@@ -1,6 +1,6 @@
 /** The one function that decides all access. Routes, statements and listeners ask it, and only word the refusal themselves. */
 
-import { hasCopies, type MetaState, type Token, type User } from '../../engine/index.js'
+import { bucketIdsIn, type Database, hasCopies, type MetaState, type Token, type User } from '../../engine/index.js'
 import type { Identity } from './identity.js'
 
 /** `append` writes points, and `write` also removes them. `see` learns the name and the size of the database. */
@@ -23,6 +23,8 @@ export const SERVER_ACTIONS = {
   backup: { users: 'admins', scopes: ['backup'] },
   /** `backup --from-node` needs it too. */
   'list-nodes': { users: 'admins', scopes: ['monitor', 'backup'] },
+  /** Creates and renames buckets on version 2. */
+  'manage-buckets': { users: 'admins', scopes: ['write-all'] },
   admin: { users: 'admins', scopes: [] },
 } as const satisfies Record<string, Rule>
 
@@ -32,8 +34,21 @@ export type ServerAction = keyof typeof SERVER_ACTIONS
 const PAGE_ACTIONS: readonly (ServerAction | DatabaseAction)[] = ['ping', 'collect', 'query', 'append', 'read', 'see']
 
 export function may(identity: Identity, action: ServerAction): boolean
-export function may(identity: Identity, action: DatabaseAction, database: string, meta: MetaState): boolean
-export function may(identity: Identity, action: ServerAction | DatabaseAction, database = '', meta?: MetaState) {
+/** Without `policy`, the action concerns the whole database. Only the scopes for buckets tell policies apart. */
+export function may(
+  identity: Identity,
+  action: DatabaseAction,
+  database: string,
+  meta: MetaState,
+  policy?: string,
+): boolean
+export function may(
+  identity: Identity,
+  action: ServerAction | DatabaseAction,
+  database = '',
+  meta?: MetaState,
+  policy = '',
+) {
   if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return true
   if (identity.kind === 'page') return PAGE_ACTIONS.includes(action)
   if (identity.kind === 'token' && identity.token.scopes.includes('admin')) return true
@@ -45,9 +60,11 @@ export function may(identity: Identity, action: ServerAction | DatabaseAction, d
   if (action === 'see' && may(identity, 'monitor')) return true
   // The copies of repairs have points of all databases, so no grant or scope opens them.
   if (identity.kind === 'anonymous' || hasCopies(meta!, database)) return false
-  return identity.kind === 'user'
-    ? isGranted(identity.user, action, database)
-    : isInScope(identity.token, action, database)
+  if (identity.kind === 'user') return isGranted(identity.user, action, database)
+  return (
+    isInScope(identity.token, action, database) ||
+    coversBuckets(identity.token, action, meta!.databases.get(database), policy)
+  )
 }
 
 function isOfServer(action: string): action is ServerAction {
@@ -70,4 +87,17 @@ function isInScope({ scopes }: Token, action: DatabaseAction, database: string):
   return DATABASE_ACTIONS[action].scopes.some(
     (kind) => scopes.includes(`${kind}:${database}`) || (kind !== 'append' && scopes.includes(`${kind}-all`)),
   )
+}
+
+/** A database is seen with any of its buckets, and read or written only with all of them. */
+function coversBuckets(
+  { scopes }: Token,
+  action: DatabaseAction,
+  database: Database | undefined,
+  policy: string,
+): boolean {
+  const ids = database === undefined ? [] : bucketIdsIn(database, policy)
+  const isCovered = (id: string | undefined) =>
+    DATABASE_ACTIONS[action].scopes.some((kind) => kind !== 'append' && scopes.includes(`${kind}-bucket:${id}`))
+  return action === 'see' ? ids.some(isCovered) : ids.length > 0 && ids.every(isCovered)
 }

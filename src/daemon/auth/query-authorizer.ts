@@ -4,11 +4,13 @@
  */
 
 import {
+  type BucketPlace,
   type FluxAuthorizer,
   HyperbyteError,
-  hasAdmin,
+  hasAdminLogin,
   hasCopies,
   type MetaState,
+  mappingsIn,
   printStatement,
   type QueryAuthorizer,
   requiredPrivileges,
@@ -48,8 +50,8 @@ export function databaseAuthorizerOf(identity: Identity, users: { readonly meta:
   }
   return {
     checkLogin: current,
-    mayRead: (database) => may(current(), 'read', database, users.meta),
-    mayWrite: (database) => may(current(), 'write', database, users.meta),
+    mayRead: (database, policy) => may(current(), 'read', database, users.meta, policy),
+    mayWrite: (database, policy) => may(current(), 'write', database, users.meta, policy),
   }
 }
 
@@ -66,11 +68,12 @@ function requireCurrent(login: Identity, meta: MetaState): Identity {
 function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthorizer {
   return {
     checkStatements: ([first]) => {
-      if (hasAdmin(users.meta)) throw forbidden('another client has created the first admin: log in')
+      if (hasAdminLogin(users.meta)) throw forbidden('another client has created the first admin: log in')
       if (first === undefined || (first.kind === 'create-user' && first.isAdmin)) return
       throw forbidden(NO_ADMIN)
     },
     isDatabaseVisible: () => true,
+    mayRead: () => true,
     isBootstrap: true,
   }
 }
@@ -78,11 +81,11 @@ function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthoriz
 function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): QueryAuthorizer {
   let identity = login
   return {
-    checkStatements: (statements, database) => {
+    checkStatements: (statements, database, retentionPolicy = '') => {
       identity = requireCurrent(login, users.meta)
       if (may(identity, 'admin')) return
       for (const statement of statements) {
-        const missing = missingPrivilege(identity, statement, database, users.meta)
+        const missing = missingPrivilege(identity, statement, { database, retentionPolicy }, users.meta)
         if (missing === null) continue
         throw forbidden(
           `${nameOf(identity)} not authorized to execute statement '${printStatement(statement)}', requires ${missing}`,
@@ -90,22 +93,40 @@ function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): 
       }
     },
     isDatabaseVisible: (database) => may(identity, 'see', database, users.meta),
+    mayRead: (database, policy) => may(identity, 'read', database, users.meta, policy),
   }
 }
 
 function missingPrivilege(
   identity: Identity,
   statement: Statement,
-  defaultDatabase: string,
+  defaults: BucketPlace,
   meta: MetaState,
 ): string | null {
   for (const needed of requiredPrivileges(statement)) {
     if (needed.kind === 'admin') return 'admin privilege'
-    const database = needed.database || defaultDatabase || (needed.fallback ?? '')
-    if (may(identity, needed.privilege === 'READ' ? 'read' : 'write', database, meta)) continue
+    const database = needed.database || defaults.database || (needed.fallback ?? '')
+    const { retentionPolicy } = needed
+    const policy =
+      retentionPolicy === ''
+        ? defaults.retentionPolicy || meta.databases.get(database)?.defaultRetentionPolicy
+        : retentionPolicy
+    if (may(identity, needed.privilege === 'READ' ? 'read' : 'write', database, meta, policy)) continue
+    if (listsMappings(statement) && mayReadMapped(identity, database, meta)) continue
     return hasCopies(meta, database) ? 'admin privilege' : `${needed.privilege} on ${database}`
   }
   return may(identity, statement.kind === 'show-databases' ? 'collect' : 'query') ? null : 'READ or WRITE'
+}
+
+function listsMappings(statement: Statement): boolean {
+  if (statement.kind === 'show-measurements') return statement.everywhereIn === 'database'
+  return statement.kind === 'show-retention-policies'
+}
+
+function mayReadMapped(identity: Identity, database: string, meta: MetaState): boolean {
+  return mappingsIn(meta, database).some(({ bucket }) =>
+    may(identity, 'read', bucket.database.name, meta, bucket.policy.name),
+  )
 }
 
 function forbidden(reason: string): HyperbyteError {

@@ -1,22 +1,24 @@
-/** The setup of InfluxDB 2.x: the first admin, a bucket and a token with the scope `admin`, in one change of the metadata. */
+/** The setup of InfluxDB 2.x: the first admin, a bucket and a token with the scope `admin`, in one change of the metadata. It makes the server one of version 2. */
 
 import { randomBytes } from 'node:crypto'
 import {
+  EMPTY_META_STATE,
   type Engine,
   HyperbyteError,
   hashPassword,
-  idOfBucketName,
   JWT_TOLERANCE_MS,
   planBucket,
   requireSetupAllowed,
   SALT_BYTES,
 } from '../../engine/index.js'
-import { hashTokenValue, isShortToken, makeTokenValue } from './token-value.js'
+import { hashTokenValue, isShortToken, makeTokenValue, randomId } from './token-value.js'
 
 export interface SetupOrder {
   readonly username: string
   /** '' gives the admin a random one, so that only the token works. */
   readonly password: string
+  /** '' or absent: the organization has no name. */
+  readonly org?: string
   readonly bucket: string
   /** 0 = forever. */
   readonly retentionNs: bigint
@@ -41,23 +43,29 @@ export function checkSetup({ username, bucket, retentionNs, token }: SetupOrder)
     )
   }
   if (retentionNs >= 2n ** 63n) throw new HyperbyteError('invalid', 'the retention is too long; 0 keeps points forever')
-  planBucket(bucket, retentionNs)
+  planBucket({ name: bucket, id: randomId(), createdMs: 0, durationNs: retentionNs }, EMPTY_META_STATE)
 }
 
 /** Throws `conflict` unless `isSetupAllowed`. Of several concurrent setups, one succeeds. */
 export async function setUp(engine: Engine, order: SetupOrder): Promise<SetupResult> {
   requireSetupAllowed(engine.catalog.meta)
   checkSetup(order)
-  const { username, password, bucket, retentionNs } = order
+  const { username, password, org = '', bucket, retentionNs } = order
   const token = order.token || makeTokenValue()
   // Users and tokens share one namespace.
   const tokenName = username === 'setup' ? 'setup-token' : 'setup'
   const passwordHash = await hashPassword(password || makeTokenValue(), randomBytes(SALT_BYTES))
   const createdMs = Date.now()
+  const {
+    name,
+    policy: { alias, ...policy },
+  } = planBucket({ name: bucket, id: randomId(), createdMs, durationNs: retentionNs }, EMPTY_META_STATE)
   await engine.applyMeta({
     kind: 'set-up',
-    ...planBucket(bucket, retentionNs),
-    alias: { name: bucket, id: idOfBucketName(bucket) },
+    name,
+    policy,
+    alias: alias!,
+    organization: org,
     admin: { name: username, passwordHash, jwtsAfterMs: createdMs - JWT_TOLERANCE_MS },
     token: { name: tokenName, sha256: hashTokenValue(token), scopes: ['admin'], createdMs },
   })

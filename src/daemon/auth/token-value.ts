@@ -6,6 +6,11 @@ export function makeTokenValue(): string {
   return `hb_${randomBytes(32).toString('base64url')}`
 }
 
+/** An ID of InfluxDB 2.x: 16 hexadecimal digits. */
+export function randomId(): string {
+  return randomBytes(8).toString('hex')
+}
+
 /** A value must fit into a header. With a colon, `Token VALUE` would mean a user and a password. */
 export function isTokenValue(text: string): boolean {
   return /^[!-9;-~]{32,1024}$/.test(text)

@@ -11,8 +11,8 @@ import { breakOff } from './connection/break-off.js'
 import type { Params } from './parse-target.js'
 import { requestIdOf } from './request-id.js'
 import { causeOfStatus } from './status-of-error.js'
-import { encodeV2Error, V2_PATH } from './v2-error.js'
-import { INFLUXDB_BUILD, INFLUXDB_VERSION, PROGRAM_VERSION } from './versions.js'
+import { errorCodeOf, isV2Path, V2_PATH } from './v2-error.js'
+import { INFLUXDB_2_VERSION, INFLUXDB_BUILD, INFLUXDB_VERSION, PROGRAM_VERSION } from './versions.js'
 
 /** InfluxDB cuts the copy of an error text in the header at this length. */
 const ERROR_HEADER_CHARACTERS_MAX = 1024
@@ -31,6 +31,8 @@ export class Exchange {
   /** Path of the URL as the client sent it. */
   readonly path: string
   readonly params: Params
+  /** The server stands in for InfluxDB 2.x. */
+  isVersion2 = false
   /** True while the server is closing: the connection closes after the answer. */
   isLastOnConnection = false
   /** True when the rest of a refused body is still arriving. It is discarded, and the connection closes. */
@@ -75,6 +77,10 @@ export class Exchange {
     return this.#requestId
   }
 
+  get influxdbVersion(): string {
+    return this.isVersion2 ? INFLUXDB_2_VERSION : INFLUXDB_VERSION
+  }
+
   /** Header names and values in turn, to which an answer adds its own. */
   headers(): string[] {
     const id = this.requestId
@@ -84,7 +90,7 @@ export class Exchange {
       'X-Influxdb-Build',
       INFLUXDB_BUILD,
       'X-Influxdb-Version',
-      INFLUXDB_VERSION,
+      this.influxdbVersion,
       'X-Request-Id',
       id,
       'X-Hyperbyte-Version',
@@ -123,11 +129,15 @@ export class Exchange {
     if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
     const isPretty = this.params.get('pretty') === 'true'
     // Clients of Flux accept CSV, but read an error as JSON.
-    const isV2 = this.path.startsWith(V2_PATH) && (format === 'application/json' || this.path === `${V2_PATH}query`)
+    const isV2 =
+      isV2Path(this.path) && (format === 'application/json' || this.isVersion2 || this.path === `${V2_PATH}query`)
+    const code = errorCodeOf(this.path, status)
     const { contentType, body } = isV2
-      ? encodeV2Error(this.path, status, text, isPretty)
+      ? encodeError('application/json', text, isPretty, { code, message: text })
       : encodeError(format, text, isPretty, this.errorDetails)
-    this.body(status, contentType, body, ...extraHeaders)
+    const isPlatformError = isV2 && this.isVersion2
+    if (isPlatformError) extraHeaders.push('X-Platform-Error-Code', code)
+    this.body(isPlatformError && status === 409 ? 422 : status, contentType, body, ...extraHeaders)
   }
 
   body(status: number, contentType: string, body: string | Uint8Array, ...extraHeaders: string[]): void {

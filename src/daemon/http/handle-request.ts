@@ -3,7 +3,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { findToken, HyperbyteError, hasToken } from '../../engine/index.js'
+import { findToken, HyperbyteError, hasToken, isVersion2 } from '../../engine/index.js'
 import { type Authentication, UNPARSED } from '../auth/authenticator.js'
 import { describePageRefusal, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../auth/identity.js'
@@ -21,7 +21,7 @@ import { refuseMisdirected } from './refuse-misdirected.js'
 import { refuseUnread } from './refuse-unread.js'
 import { findRoute, type Route } from './route-table.js'
 import { serveFrontPage, wantsFrontPage } from './routes/front-page.js'
-import type { ServerContext } from './server-context.js'
+import { isAuthenticating, type ServerContext } from './server-context.js'
 import { STATUS_OF_ERROR } from './status-of-error.js'
 import { describeMissingRoute, V2_PATH } from './v2-error.js'
 
@@ -34,7 +34,8 @@ export function handleRequest(
   const { path, params } = parseTarget(req.url ?? '/')
   const exchange = new Exchange(req, res, path, params)
   exchange.isLastOnConnection = isClosing
-  exchange.pageAccess = pageAccessOf(req.headers, context.settings)
+  exchange.pageAccess = pageAccessOf(req.headers, context.settings, isAuthenticating(context))
+  exchange.isVersion2 = isVersion2(context.engine.catalog.meta)
   const route = findRoute(path)
   const method = req.method ?? ''
   context.settings.accessLog?.watch(exchange, routeUse(route), (text) => isStoredToken(context, text))
@@ -216,8 +217,9 @@ function countProfile({ clientProfiles }: ServerContext, { req, user }: Exchange
   clientProfiles.count({ user, address: req.socket.remoteAddress ?? '' }, route.kind === 'query' ? 'queries' : 'writes')
 }
 
-function isIdentityNeeded({ settings }: ServerContext, { access }: Route): boolean {
-  if (!settings.isAuthEnabled || access === 'public') return false
+function isIdentityNeeded(context: ServerContext, { access }: Route): boolean {
+  const { settings } = context
+  if (!isAuthenticating(context) || access === 'public') return false
   if (access === 'ping') return settings.isPingAuthenticated
   return access === 'credentials' || settings.isMonitoringAuthenticated
 }

@@ -7,28 +7,25 @@ import { ALIASES_PATH } from '../../client/documents/alias-documents.js'
 import { HASHES_PATH } from '../../client/documents/hash-documents.js'
 import { TASKS_PATH } from '../../client/documents/task-documents.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
+import { VERSION_PATH } from '../../client/documents/version-documents.js'
 import type { Identity } from '../auth/identity.js'
 import type { ServerAction } from '../auth/may.js'
 import type { Exchange } from './exchange.js'
 import type { HttpSettings } from './http-settings.js'
 import { serveAliases } from './routes/aliases.js'
 import { serveBackups } from './routes/backups.js'
-import { BUCKETS_PATH, serveBucket, serveBuckets } from './routes/buckets.js'
 import { serveChanges } from './routes/changes.js'
 import { CHECKPOINTS_PATH, serveCheckpoints } from './routes/checkpoints.js'
 import { serveClickHouseBackup } from './routes/clickhouse-backup.js'
 import { serveAddShards } from './routes/clickhouse-shards.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
-import { serveMappings } from './routes/dbrps.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
-import { serveDelete } from './routes/delete.js'
 import { serveFaults } from './routes/faults.js'
 import { serveHashes } from './routes/hashes.js'
 import { serveHealth, serveReady } from './routes/health.js'
 import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
-import { serveOrganizations, serveSetup, serveSignIn, serveSignOut } from './routes/onboarding.js'
 import { servePing } from './routes/ping.js'
 import { servePromRead, servePromWrite } from './routes/prometheus.js'
 import { serveQuery } from './routes/query.js'
@@ -49,6 +46,8 @@ import { serveTokens } from './routes/tokens.js'
 import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
 import type { ServerContext } from './server-context.js'
 import { logChangeByRoute } from './statement-log.js'
+import { serveDelete } from './v2/delete.js'
+import { serveSetup, serveSignIn, serveSignOut } from './v2/onboarding.js'
 
 export interface Route {
   readonly methods: readonly string[]
@@ -131,6 +130,20 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
 
 const serveTasks: Route['serve'] = async (...args) => await (await import('./routes/tasks.js')).serveTasks(...args)
 
+/** Collections of InfluxDB 2.x, whose items are below their paths. Each loads with its first request. */
+const RESOURCES: Readonly<Record<string, () => Promise<Route['serve']>>> = {
+  '/api/v2/buckets': async () => (await import('./v2/buckets.js')).serveBuckets,
+  '/api/v2/dbrps': async () => (await import('./v2/mappings.js')).serveMappings,
+  '/api/v2/orgs': async () => (await import('./v2/organizations.js')).serveOrganizations,
+}
+
+function resources(suffix: string, methods: readonly string[]): [string, Route][] {
+  return Object.entries(RESOURCES).map(([path, load]) => [
+    path + suffix,
+    statement(methods, async (...args) => await (await load())(...args)),
+  ])
+}
+
 /** undefined = 404. */
 export function findRoute(path: string): Route | undefined {
   const route = ROUTES.get(path)
@@ -144,7 +157,7 @@ export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
   [`${TASKS_PATH}/`, statement(['GET', 'POST', 'PATCH', 'DELETE'], serveTasks)],
   [DEBUG_PATH, DEBUG],
   [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
-  [`${BUCKETS_PATH}/`, statement(['GET', 'PATCH', 'DELETE'], serveBucket)],
+  ...resources('/', ['GET', 'POST', 'PUT', 'PATCH', 'DELETE']),
 ])
 
 export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
@@ -177,7 +190,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
     { methods: ['POST'], access: 'credentials', action: 'query', kind: 'query', serve: servePromRead },
   ],
   ['/api/v2/delete', statement(['POST'], serveDelete)],
-  [BUCKETS_PATH, statement(['GET', 'POST'], serveBuckets)],
+  ...resources('', ['GET', 'POST']),
   [
     '/query',
     { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', action: 'collect', kind: 'query', serve: serveQuery },
@@ -201,8 +214,6 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
-  ['/api/v2/dbrps', statement(['GET', 'POST'], serveMappings)],
-  ['/api/v2/orgs', statement(['GET'], serveOrganizations)],
   ['/api/v2/setup', { methods: ['GET', 'POST'], access: 'public', action: 'ping', kind: 'other', serve: serveSetup }],
   ['/api/v2/signin', statement(['POST'], serveSignIn)],
   ['/api/v2/signout', statement(['POST'], serveSignOut)],
@@ -224,6 +235,14 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
   [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
   [ALIASES_PATH, api(({ req }) => (req.method === 'GET' ? 'query' : 'admin'), ['GET', 'POST'], serveAliases)],
+  [
+    VERSION_PATH,
+    control(
+      ['GET', 'POST'],
+      async (context, exchange) =>
+        await (await import('./routes/influxdb-version.js')).serveInfluxdbVersion(context, exchange),
+    ),
+  ],
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],
   ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],

@@ -31,3 +31,8 @@ export interface ServerContext extends ListenerServices {
   /** Running queries; a closing server may abort them. */
   readonly runningQueries: Set<Ending>
 }
+
+/** Whether this listener asks for logins. The owner's socket never does. */
+export function isAuthenticating({ settings, authenticator }: ServerContext): boolean {
+  return settings.isAuthEnabled || (settings.isAuthByVersion === true && authenticator.isEnabled)
+}

@@ -1,6 +1,4 @@
-/** The errors of `/api/v2`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. */
-
-import { encodeError } from './answer-format.js'
+/** The errors of `/api/v2`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. On version 2, a conflict has the status 422. */
 
 export const V2_PATH = '/api/v2/'
 
@@ -16,15 +14,13 @@ const CODES: Readonly<Record<number, string>> = {
   503: 'unavailable',
 }
 
-export function encodeV2Error(
-  path: string,
-  status: number,
-  message: string,
-  isPretty: boolean,
-): ReturnType<typeof encodeError> {
+export function isV2Path(path: string): boolean {
+  return path.startsWith(V2_PATH) || path.startsWith('/private/')
+}
+
+export function errorCodeOf(path: string, status: number): string {
   const isRepeatedSetup = status === 422 && path === `${V2_PATH}setup`
-  const code = isRepeatedSetup ? 'conflict' : (CODES[status] ?? (status < 500 ? 'invalid' : 'internal error'))
-  return encodeError('application/json', message, isPretty, { code, message })
+  return isRepeatedSetup ? 'conflict' : (CODES[status] ?? (status < 500 ? 'invalid' : 'internal error'))
 }
 
 /** By the first part of the path. */

@@ -1,9 +1,10 @@
-/** Versions that the server reports. Clients make decisions by the first two; the third is our own. */
+/** Versions that the server reports. Clients make decisions by those of InfluxDB; the last is our own. */
 
 import { readFileSync } from 'node:fs'
 
 /** Chronograf takes a version with `-c` for InfluxDB Enterprise, and one with `relay` for a relay. */
 export const INFLUXDB_VERSION = '1.8.10'
+export const INFLUXDB_2_VERSION = 'v2.9.1'
 export const INFLUXDB_BUILD = 'OSS'
 
 export const PROGRAM_VERSION = readOwnVersion()

@@ -85,7 +85,7 @@ function parseOptions(options: string): [string, string][] {
 
 /** Null when the client has left. Throws `FatalError`. */
 export async function logIn(wire: Wire, startup: Startup, context: PostgresContext): Promise<Identity | null> {
-  const { engine, secureContext, settings } = context
+  const { engine, secureContext } = context
   if (secureContext !== null && !wire.isSecure && !isLoopback(startup.address)) {
     throw new FatalError(
       'invalidAuthorization',
@@ -93,7 +93,7 @@ export async function logIn(wire: Wire, startup: Startup, context: PostgresConte
       'tls',
     )
   }
-  const identity: Identity | null = settings.isAuthEnabled
+  const identity: Identity | null = context.authenticator.isEnabled
     ? await checkPassword(wire, startup, context)
     : { kind: 'unrestricted' }
   if (identity === null) return null
@@ -102,7 +102,7 @@ export async function logIn(wire: Wire, startup: Startup, context: PostgresConte
   const exists = engine.catalog.database(database) !== undefined
   const isReadable = exists && (databaseAuthorizerOf(identity, engine.catalog)?.mayRead(database) ?? true)
   if (isReadable || database === MAINTENANCE_DATABASE) return identity
-  const text = `database "${database}" does not exist${settings.isAuthEnabled ? ', or the user may not read it' : ''}`
+  const text = `database "${database}" does not exist${context.authenticator.isEnabled ? ', or the user may not read it' : ''}`
   throw new FatalError(
     'unknownDatabase',
     text,

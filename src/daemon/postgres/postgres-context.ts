@@ -15,7 +15,6 @@ export interface PostgresSettings {
   readonly dialect?: Dialect
   /** Null: no TLS. */
   readonly certificate: ServerCertificate | null
-  readonly isAuthEnabled: boolean
   readonly limits: QueryLimits
   /** From the connection to the end of the login. */
   readonly loginTimeoutMs: number

@@ -40,6 +40,7 @@ const STALE_MS = 2000
 
 const USER_COMMANDS: readonly MetaCommand['kind'][] = [
   'set-up',
+  'become-version-2',
   'create-user',
   'drop-user',
   'set-password',

@@ -25,6 +25,8 @@ export interface FluxStorage {
   from(bucket: BucketRef): Source
   to(bucket: BucketRef): (rows: readonly SeriesRows[]) => Promise<void>
   buckets(): readonly BucketInfo[]
+  /** The buckets under the databases and policies by which InfluxQL finds them. */
+  mappings(): readonly BucketInfo[]
 }
 
 /** Immutable, and can be read any number of times. */

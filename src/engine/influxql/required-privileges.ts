@@ -4,7 +4,7 @@
  * for the measurements that a continuous query reads and writes.
  */
 
-import type { SelectStatement, Source, Statement } from './ast.js'
+import type { MeasurementRef, SelectStatement, Source, Statement } from './ast.js'
 
 export type RequiredPrivilege =
   | { readonly kind: 'admin' }
@@ -14,6 +14,8 @@ export type RequiredPrivilege =
       readonly privilege: 'READ' | 'WRITE'
       readonly database: string
       readonly fallback?: string
+      /** Present if the statement touches only this policy; '' = the request's default. */
+      readonly retentionPolicy?: string
     }
 
 const ADMIN: readonly RequiredPrivilege[] = [{ kind: 'admin' }]
@@ -52,7 +54,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
       return [on('READ', '')]
     case 'delete':
     case 'drop-series':
-      return [on('WRITE', ''), ...ofNamedSources(statement.sources, 'WRITE')]
+      return [...ofDeletion(statement.sources), ...ofNamedSources(statement.sources, 'WRITE')]
     case 'drop-retention-policy':
     case 'drop-continuous-query':
     case 'drop-view':
@@ -92,10 +94,16 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
 
 function ofSelect(statement: SelectStatement): RequiredPrivilege[] {
   const privileges = statement.sources.flatMap((source) =>
-    source.kind === 'subquery' ? ofSelect(source.statement) : [on('READ', source.database)],
+    source.kind === 'subquery' ? ofSelect(source.statement) : [onPolicy('READ', source)],
   )
-  if (statement.target !== null) privileges.push(on('WRITE', statement.target.database))
+  if (statement.target !== null) privileges.push(onPolicy('WRITE', statement.target))
   return privileges
+}
+
+function ofDeletion(sources: readonly Source[]): RequiredPrivilege[] {
+  const named = sources.filter((source) => source.kind === 'measurement').filter((each) => each.retentionPolicy !== '')
+  if (named.length === 0 || named.length < sources.length) return [on('WRITE', '')]
+  return named.map(({ retentionPolicy }) => onPolicy('WRITE', { database: '', retentionPolicy }))
 }
 
 function ofNamedSources(sources: readonly Source[], privilege: 'READ' | 'WRITE'): RequiredPrivilege[] {
@@ -110,6 +118,13 @@ function withFallback(privileges: readonly RequiredPrivilege[], fallback: string
   return privileges.map((needed) =>
     needed.kind === 'database' && needed.database === '' ? { ...needed, fallback } : needed,
   )
+}
+
+function onPolicy(
+  privilege: 'READ' | 'WRITE',
+  { database, retentionPolicy }: Pick<MeasurementRef, 'database' | 'retentionPolicy'>,
+): RequiredPrivilege {
+  return { kind: 'database', privilege, database, retentionPolicy }
 }
 
 function on(privilege: 'READ' | 'WRITE', database: string): RequiredPrivilege {

@@ -4,7 +4,7 @@ import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Privilege } from '../influxql/ast.js'
 import { withNote } from './backup-note.js'
-import { refuseAliasName, withAlias } from './buckets.js'
+import { refuseTakenNames, withBucketCommand } from './buckets/bucket-changes.js'
 import { nextClickHouseState } from './clickhouse-state.js'
 import { withPolicyChange, withViewChange } from './materialized-view.js'
 import {
@@ -58,14 +58,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
   if (shardNumbers !== undefined && removed !== null) shardNumbers = forgetShardNumbers(shardNumbers, removed)
   switch (command.kind) {
     case 'create-database':
-      if (databases.has(command.name)) throw new HyperbyteError('conflict', `database already exists: ${command.name}`)
-      for (const name of [command.name, `${command.name}/${command.policy.name}`]) refuseAliasName(state, name)
-      databases = withEntry(databases, command.name, {
-        name: command.name,
-        retentionPolicies: [command.policy],
-        defaultRetentionPolicy: command.policy.name,
-      })
-      break
+      return withDatabase(state, command)
     case 'drop-database':
       databases = withoutEntry(databases, command.name)
       users = withoutGrantsOn(users, command.name)
@@ -107,8 +100,8 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'drop-retention-policy': {
       const before = requireDatabase(databases, command.database)
       if (command.kind === 'create-retention-policy') {
-        refuseAliasName(state, `${before.name}/${command.policy.name}`)
-        if (before.retentionPolicies.length === 0) refuseAliasName(state, before.name)
+        const place = { database: before.name, retentionPolicy: command.policy.name }
+        refuseTakenNames(state, place, before.retentionPolicies.length === 0)
       }
       databases = withEntry(databases, command.database, withPolicyChange(before, withChange(before, command)))
       break
@@ -134,7 +127,10 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       break
     }
     case 'set-alias':
-      return withAlias(state, command)
+    case 'describe-bucket':
+    case 'change-bucket':
+    case 'become-version-2':
+      return withBucketCommand(state, command)
     case 'set-up':
       requireSetupAllowed(state)
       return stepsOfSetup(command).reduce(withCommand, state)
@@ -147,6 +143,19 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       users = withUserChange(state, command)
   }
   return { ...state, databases, users, ...(shardNumbers && { shardNumbers }) }
+}
+
+/** A policy with an alias makes the database a bucket in the same step. */
+function withDatabase(state: MetaState, command: Extract<MetaCommand, { kind: 'create-database' }>): MetaState {
+  const { name } = command
+  const { alias, description, ...policy } = command.policy
+  const place = { database: name, retentionPolicy: policy.name }
+  if (state.databases.has(name)) throw new HyperbyteError('conflict', `database already exists: ${name}`)
+  refuseTakenNames(state, place, true)
+  const database = { name, retentionPolicies: [policy], defaultRetentionPolicy: policy.name }
+  let next: MetaState = { ...state, databases: withEntry(state.databases, name, database) }
+  if (alias) next = withBucketCommand(next, { kind: 'set-alias', alias, ...place })
+  return description ? withBucketCommand(next, { kind: 'describe-bucket', description, ...place }) : next
 }
 
 /** Two clients may plan the same change at the same time. The second one gets `conflict`, and plans again. */
@@ -210,6 +219,7 @@ function withChange(database: Database, command: DatabaseCommand): Database {
                 ...command.policy,
                 ...(policy.id !== undefined && { id: policy.id }),
                 ...(policy.alias && { alias: policy.alias }),
+                ...(policy.description && { description: policy.description }),
               }
             : policy,
         ),

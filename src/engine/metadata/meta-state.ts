@@ -7,6 +7,7 @@
 import type { PastRestore } from '../domain/past-restore.js'
 import type { Privilege } from '../influxql/ast.js'
 import type { BackupNote } from './backup-note.js'
+import type { BucketAlias, BucketCommand, VersionState } from './buckets/bucket-state.js'
 import type { TypeClaim } from './claim-index.js'
 import type { ClickHouseCommand, ClickHouseState } from './clickhouse-state.js'
 import type { ContinuousRun } from './continuous-run.js'
@@ -30,15 +31,8 @@ export interface RetentionPolicy extends ShardDurations {
   readonly futureLimitNs?: bigint
   readonly pastLimitNs?: bigint
   readonly alias?: BucketAlias
-}
-
-/** The name and ID under which clients of InfluxDB 2.x know a policy. */
-export interface BucketAlias {
-  readonly name: string
-  /** 16 hexadecimal digits. */
-  readonly id: string
-  /** The bucket is no longer found under the names of its database and policy. */
-  readonly renamed?: true
+  /** Of its bucket. */
+  readonly description?: string
 }
 
 export interface Database {
@@ -94,6 +88,7 @@ export interface User {
 
 export type Scope =
   | `${'append' | 'read' | 'write'}:${string}`
+  | `${'read' | 'write'}-bucket:${string}`
   | 'read-all'
   | 'write-all'
   | 'admin'
@@ -113,7 +108,7 @@ export interface Token {
   readonly isWithoutTasks?: true
 }
 
-export interface MetaState {
+export interface MetaState extends VersionState {
   /** By name. */
   readonly databases: ReadonlyMap<string, Database>
   /** By name, in order of creation, as SHOW USERS lists them. */
@@ -196,6 +191,8 @@ export const TOKENS_LEVEL = 8
 export const METADATA_PARTS_LEVEL = 9
 /** From this level on, nodes know aliases, the setup, short tokens, and the scopes `read-all`, `write-all` and `admin`. */
 export const ALIASES_LEVEL = 9
+/** From this level on, nodes know version 2, mappings, descriptions, and the scopes for buckets. */
+export const VERSION_2_LEVEL = 10
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
@@ -205,7 +202,7 @@ export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Ma
 /** Each request asks, and the admin may be the last of many users. */
 const withAdmin = new WeakSet<MetaState['users']>()
 
-/** Whether an admin user exists. Until then, clients can only create the first admin. */
+/** Whether an admin user exists. */
 export function hasAdmin({ users }: MetaState): boolean {
   if (withAdmin.has(users)) return true
   for (const { isAdmin } of users.values()) {
@@ -269,17 +266,10 @@ type Change =
   | ViewCommand
   | TaskCommand
   | RepairCommand
-  | SetAlias
+  | BucketCommand
   | SetUp
   | TokenCommand
   | UserCommand
-
-export interface SetAlias {
-  readonly kind: 'set-alias'
-  readonly database: string
-  readonly retentionPolicy: string
-  readonly alias: BucketAlias
-}
 
 /** Creates the first admin, token and database at once. `name` is that of the database. */
 export interface SetUp {
@@ -287,6 +277,8 @@ export interface SetUp {
   readonly name: string
   readonly policy: RetentionPolicy
   readonly alias: BucketAlias
+  /** Makes it a server of version 2. Absent in the logs of 0.7.0. */
+  readonly organization?: string
   readonly admin: Pick<User, 'name' | 'passwordHash' | 'jwtsAfterMs'>
   readonly token: Token
 }

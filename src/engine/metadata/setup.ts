@@ -1,7 +1,17 @@
 /** The setup of InfluxDB 2.x, and the other metadata for its clients that earlier versions of this program cannot serve. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { MetaCommand, MetaState, Scope, SetUp, Token } from './meta-state.js'
+import { hasBucketScopes } from './buckets/bucket-scopes.js'
+import { isVersion2 } from './buckets/bucket-state.js'
+import {
+  ALIASES_LEVEL,
+  type MetaCommand,
+  type MetaState,
+  type Scope,
+  type SetUp,
+  type Token,
+  VERSION_2_LEVEL,
+} from './meta-state.js'
 
 const WIDE_SCOPES: readonly Scope[] = ['read-all', 'write-all', 'admin']
 
@@ -15,8 +25,9 @@ export function requireSetupAllowed(meta: MetaState): void {
   if (!isSetupAllowed(meta)) throw new HyperbyteError('conflict', 'onboarding has already been completed')
 }
 
-export function stepsOfSetup({ name, policy, alias, admin, token }: SetUp) {
+export function stepsOfSetup({ name, policy, alias, organization, admin, token }: SetUp) {
   return [
+    ...(organization === undefined ? [] : [{ kind: 'become-version-2', organization } as const]),
     { kind: 'create-user', isAdmin: true, ...admin },
     { kind: 'create-tokens', tokens: [token] },
     { kind: 'create-database', name, policy },
@@ -24,9 +35,29 @@ export function stepsOfSetup({ name, policy, alias, admin, token }: SetUp) {
   ] as const satisfies MetaCommand[]
 }
 
-export function needsAliasesLevel(command: MetaCommand): boolean {
-  if (command.kind === 'create-tokens') return command.tokens.some(isForVersion2)
-  return command.kind === 'set-alias' || command.kind === 'set-up'
+/** The level that a cluster needs for a command; 0 for one that has nothing to do with InfluxDB 2.x. */
+export function levelOf(command: MetaCommand): number {
+  switch (command.kind) {
+    case 'set-up':
+    case 'become-version-2':
+    case 'change-bucket':
+    case 'describe-bucket':
+      return VERSION_2_LEVEL
+    case 'create-database':
+      return command.policy.alias ? VERSION_2_LEVEL : 0
+    case 'set-alias':
+      return command.alias.mappings ? VERSION_2_LEVEL : ALIASES_LEVEL
+    case 'create-tokens':
+      if (hasBucketScopes(command)) return VERSION_2_LEVEL
+      return command.tokens.some(isForVersion2) ? ALIASES_LEVEL : 0
+    default:
+      return 0
+  }
+}
+
+/** Whether the directory needs the feature `version-2`. */
+export function needsVersion2Feature(meta: MetaState): boolean {
+  return isVersion2(meta) || hasBucketScopes(meta)
 }
 
 /** Whether the directory needs the feature `influxdb-2`. Short tokens only arrive together with aliases. */

@@ -5,7 +5,7 @@
 
 import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { MetaState, Token, TokenCommand } from './meta-state.js'
+import { hasAdmin, type MetaState, type Token, type TokenCommand } from './meta-state.js'
 
 /** Each node applies these limits to an agreed change, so other values need a new level. */
 const TOKEN_COUNT_MAX = 10_000
@@ -22,6 +22,8 @@ const NO_TOKENS: readonly Token[] = []
 /** A changed list derives its index from that of the list before. */
 const indexes = new WeakMap<readonly Token[], TokenIndex>()
 
+const withAdminToken = new WeakSet<readonly Token[]>()
+
 /** Throws `conflict` or `invalid`. */
 export function withTokenCommand({ tokens = NO_TOKENS, ...state }: MetaState, command: TokenCommand): MetaState {
   if (command.kind === 'create-tokens') return { ...state, tokens: withTokens(tokens, command.tokens, state.users) }
@@ -31,6 +33,15 @@ export function withTokenCommand({ tokens = NO_TOKENS, ...state }: MetaState, co
 
 export function hasToken({ tokens = NO_TOKENS }: MetaState, name: string): boolean {
   return indexOf(tokens).byName.has(name)
+}
+
+/** Whether a user or a token can act as an admin. Until then, any client may create the first admin. */
+export function hasAdminLogin(meta: MetaState): boolean {
+  const { tokens } = meta
+  if (hasAdmin(meta) || (tokens !== undefined && withAdminToken.has(tokens))) return true
+  if (!tokens?.some(({ scopes }) => scopes.includes('admin'))) return false
+  withAdminToken.add(tokens)
+  return true
 }
 
 export function findToken({ tokens = NO_TOKENS }: MetaState, sha256: string): Token | undefined {

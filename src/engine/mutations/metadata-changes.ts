@@ -16,7 +16,7 @@ import { ALIASES_LEVEL, type MetaCommand, type MetaState } from '../metadata/met
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
 import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
-import { needsAliasesLevel, servesVersion2 } from '../metadata/setup.js'
+import { levelOf, needsVersion2Feature, servesVersion2 } from '../metadata/setup.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -54,7 +54,8 @@ export class MetadataChanges {
   /** Completes a client's command and carries it out. In a cluster, the nodes agree on it in between. */
   async propose(command: MetaCommand): Promise<void> {
     const { agreement } = this.#state.options
-    if (needsAliasesLevel(command) && !this.#state.hasLevel(ALIASES_LEVEL)) {
+    const level = levelOf(command)
+    if (level > 0 && !this.#state.hasLevel(level)) {
       const subject = command.kind === 'create-tokens' ? 'these scopes' : 'buckets of InfluxDB 2.x'
       throw new HyperbyteError(
         'unsupported',
@@ -83,6 +84,7 @@ export class MetadataChanges {
     if (meta.tasks) await registry.setFeature('tasks', true)
     if (meta.tokens) await registry.setFeature('tokens', true)
     if (servesVersion2(meta)) await registry.setFeature('influxdb-2', true)
+    if (needsVersion2Feature(meta)) await registry.setFeature('version-2', true)
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
@@ -180,7 +182,7 @@ export class MetadataChanges {
     const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
     if (
       isAdoption ||
-      needsAliasesLevel(command) ||
+      levelOf(command) > 0 ||
       ['create-view', 'create-repair', 'create-task', 'create-tokens'].includes(command.kind)
     )
       await this.#addFeatures(state)
@@ -215,6 +217,7 @@ export class MetadataChanges {
     if (hasJournals(meta)) needed.push('journals')
     if (meta.tokens) needed.push('tokens')
     if (servesVersion2(meta)) needed.push('influxdb-2')
+    if (needsVersion2Feature(meta)) needed.push('version-2')
     if (needed.length === 0) return
     await commits.takeTurn(async () => {
       const stored = await registry.features()
@@ -229,6 +232,7 @@ export class MetadataChanges {
     if (meta.tasks === undefined) await registry.setFeature('tasks', false)
     if (meta.tokens === undefined) await registry.setFeature('tokens', false)
     if (!servesVersion2(meta)) await registry.setFeature('influxdb-2', false)
+    if (!needsVersion2Feature(meta)) await registry.setFeature('version-2', false)
     if (!isReadOnly) await registry.joinDocuments()
   }
 

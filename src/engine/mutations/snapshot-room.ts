@@ -25,7 +25,7 @@ export class SnapshotRoom {
 
   /** Calls `propose` if the command fits. Throws `invalid` otherwise. */
   async admit(meta: MetaState, command: MetaCommand, propose: () => Promise<void>): Promise<void> {
-    if (!command.kind.startsWith('create-') && command.kind !== 'grant') return await propose()
+    if (!isAddition(command)) return await propose()
     const commandBytes = sentBytes(command)
     if (commandBytes > CHANGE_BYTES_MAX) {
       throw new HyperbyteError('invalid', 'a change of metadata can have at most 3 MiB in a cluster: make it shorter')
@@ -59,6 +59,11 @@ export class SnapshotRoom {
       this.#estimatedBytes += Math.abs(grownBytes)
     }
   }
+}
+
+function isAddition(command: MetaCommand): boolean {
+  if (command.kind === 'change-bucket') return command.change.kind === 'map'
+  return command.kind.startsWith('create-') || command.kind === 'grant' || command.kind === 'describe-bucket'
 }
 
 /** For a single server, which has no limit, before it becomes a member. Throws `conflict`. */

@@ -163,11 +163,13 @@ export const NO_LIMITS: QueryLimits = {
 export interface QueryAuthorizer {
   /**
    * Called after parsing and before the first statement runs; in a cluster again after the node has caught up. Throws `forbidden` when the user may not run one of
-   * the statements; then none runs. `database` is the request's default.
+   * the statements; then none runs. `database` and `retentionPolicy` are their defaults.
    */
-  checkStatements(statements: readonly Statement[], database: string): void
+  checkStatements(statements: readonly Statement[], database: string, retentionPolicy?: string): void
   /** Whether SHOW DATABASES lists the database. */
   isDatabaseVisible(database: string): boolean
+  /** For lists that cover several buckets. */
+  mayRead(database: string, retentionPolicy: string): boolean
   /** The client has no login, and may run the request because it creates the first admin. */
   readonly isBootstrap?: true
 }
@@ -197,7 +199,7 @@ export interface QueryRequest {
   readonly onSql?: (sql: string) => (rowCount: number) => void
   /** A SELECT reads a field that has several types as if it lacked these, unless it has no other. */
   readonly passedTypes?: readonly FieldType[]
-  /** `rollups=off`: statements take a rollup for an ordinary view. */
+  /** `rollups=off`: statements take a rollup for an ordinary view, and lists leave out mapped names. */
   readonly isStoredOnly?: boolean
   /** Called with the plan of each read of storage. */
   readonly onPlan?: OnPlan

@@ -1,4 +1,4 @@
-/** Runs DELETE, DROP SERIES and DROP MEASUREMENT. They spare the rows of views, and go on into the rollups of each policy that they reach. */
+/** Runs DELETE, DROP SERIES and DROP MEASUREMENT. They spare the rows of views and of other buckets, and go on into the rollups of each policy that they reach. */
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
@@ -33,7 +33,7 @@ async function deleteOnce(
   const { catalog, database, writer } = context
   await context.pace.run(prepareDeletion(statement, context))
   const { deletions, fault } = planDeletion(statement, context, writer.deleteExpired !== undefined)
-  const parts = reachOf(statement, catalog.database(database)).map((reach) => {
+  const parts = reachOf(statement, catalog.database(database), context.retentionPolicy).map((reach) => {
     const removal = removalIn(reach, planRemoval(statement, context))
     return {
       removal,
@@ -73,7 +73,7 @@ export async function dropMeasurement(
   if (catalog.database(database) === undefined) {
     throw new HyperbyteError('database-not-found', `database not found: ${database}`)
   }
-  for (const { retentionPolicy } of reachOf(statement, catalog.database(database))) {
+  for (const { retentionPolicy } of reachOf(statement, catalog.database(database), context.retentionPolicy)) {
     const rollups = catalog.rollupsOf(database, retentionPolicy)
     const rows = { database, retentionPolicy, measurement: statement.name, range: ALL_TIME }
     const loss = describeLoss(rollups, [rows], context)

@@ -141,7 +141,7 @@ export async function* runMetaStatement(
     case 'drop-subscription':
       return await applyPlan((meta) => planDropSubscription(statement, meta), context)
     case 'create-database':
-      return await applyPlan((meta) => planCreateDatabase(statement, meta), context)
+      return await applyPlan((meta) => planCreateDatabase(statement, meta, context.isStoredOnly), context)
     case 'drop-database':
       return await applyPlan((meta) => planDropDatabase(statement, meta), context)
     case 'create-retention-policy':

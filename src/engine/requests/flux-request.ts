@@ -28,6 +28,7 @@ export interface FluxRequest
 /** Each method throws `forbidden` when the login is no longer valid. */
 export interface FluxAuthorizer {
   checkLogin(): void
-  mayRead(database: string): boolean
-  mayWrite(database: string): boolean
+  /** Without a policy, these ask for the whole database. */
+  mayRead(database: string, retentionPolicy?: string): boolean
+  mayWrite(database: string, retentionPolicy?: string): boolean
 }

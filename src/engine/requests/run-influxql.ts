@@ -16,6 +16,7 @@ import { explainAnalyze, explainSelect } from '../query/explain/explain-select.j
 import type { QueryProgress } from '../query/pace.js'
 import { explainEnd, Pace, reasonOfEnd, throwIfEnded } from '../query/pace.js'
 import { qualifyStatement } from '../query/plan/qualify-select.js'
+import { type ResolvedStatement, resolveNames } from '../query/resolve-names.js'
 import type { FrameDelivery, QueryEvent, ResultMessage, SeriesFrame } from '../query/result.js'
 import { planCreateRollup } from '../query/rollups/plan-rollup.js'
 import { withRollups } from '../query/rollups/rollup-catalog.js'
@@ -25,6 +26,7 @@ import { isWritingStatement, type MetaStatementContext, runMetaStatement } from 
 import { runSelect } from '../query/run-select.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { SelectContext } from '../query/select-context.js'
+import { sparedBucketWarnings } from '../query/spare-buckets.js'
 import { missingSourceWarnings } from '../query/views/missing-sources.js'
 import { sparedViewWarnings } from '../query/views/spare-views.js'
 import { withoutTypes } from '../query/without-types.js'
@@ -64,9 +66,15 @@ export interface QueryStage extends AdmissionParts {
 export async function* runQuery(request: QueryRequest, stage: QueryStage): AsyncGenerator<QueryEvent> {
   const statements = parse(request, stage.shapes)
   const { limits } = request
+  let resolved: readonly ResolvedStatement[] = []
+  // A node of a cluster checks again after it has caught up, and may know other mappings by then.
+  const checkPrivileges = (): void => {
+    resolved = statements.map((statement) => resolveNames(statement, request, stage.catalog.meta))
+    checkResolved(resolved, statements, request)
+  }
   let query: AdmittedQuery
   try {
-    query = await admitQuery(demandsOf(statements, request), request, stage)
+    query = await admitQuery(demandsOf(statements, checkPrivileges), request, stage)
   } catch (error) {
     // As influxd does, reports too many queries in the result of the first statement.
     if (!(error instanceof HyperbyteError) || error.code !== 'limit-exceeded') throw error
@@ -77,7 +85,8 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
   try {
     if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
     for (let statementId = 0; statementId < statements.length; statementId++) {
-      const statement = statements[statementId]
+      const { statement, database, retentionPolicy } = resolved[statementId]
+      const placed = { ...request, signal, database, retentionPolicy }
       const record = query.measure(() => printStatement(statement))
       const isExempt =
         limits.isIntoExempt === true &&
@@ -87,14 +96,14 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       const error =
         doubt !== null && isChange(statement)
           ? doubt
-          : yield* runStatement(statement, statementId, { ...request, signal }, stage, query, ownWarnings)
+          : yield* runStatement(statement, statementId, placed, stage, query, ownWarnings)
       if (isExempt) query.limit(limits.timeoutMs)
       record(error !== null)
       if (error === null) {
-        const own = messagesFor(statement, request, stage.catalog)
+        const own = messagesFor(statement, placed, stage.catalog)
         const messages = own.concat(
           ownWarnings.map(toWarning),
-          statement.kind === 'select' ? warnings : warningsFor(statement, request, stage),
+          statement.kind === 'select' ? warnings : warningsFor(statement, placed, stage),
         )
         yield { kind: 'statement-end', statementId, messages, error }
         // A text of a megabyte can have 90,000 statements that never wait, and would block the event loop.
@@ -115,10 +124,22 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
 
 const DROPS: ReadonlySet<Statement['kind']> = new Set(['drop-database', 'drop-retention-policy', 'drop-measurement'])
 
-function demandsOf(statements: readonly Statement[], { authorizer, database }: QueryRequest): QueryDemands {
+function checkResolved(
+  resolved: readonly ResolvedStatement[],
+  statements: readonly Statement[],
+  { authorizer, database, retentionPolicy }: QueryRequest,
+): void {
+  if (authorizer === null) return
+  const isUnchanged = (each: ResolvedStatement, i: number) =>
+    each.statement === statements[i] && each.database === database && each.retentionPolicy === retentionPolicy
+  if (resolved.every(isUnchanged)) authorizer.checkStatements(statements, database, retentionPolicy)
+  else for (const each of resolved) authorizer.checkStatements([each.statement], each.database, each.retentionPolicy)
+}
+
+function demandsOf(statements: readonly Statement[], checkPrivileges: () => void): QueryDemands {
   return {
     printText: () => statements.map(printStatement).join(';\n'),
-    checkPrivileges: () => authorizer?.checkStatements(statements, database),
+    checkPrivileges,
     hasRead: !statements.every(isChange),
     readsRows: statements.some(({ kind }) => kind === 'select'),
     hasChange: statements.some(isChange),
@@ -266,7 +287,7 @@ function framesOf(
       return explainAnalyze(statement.statement, context, { nowMs: () => stage.queries.nowMs(), progress })
     }
     default: {
-      const { database, retentionPolicy, nowNs, authorizer } = request
+      const { database, retentionPolicy, nowNs, authorizer, isStoredOnly } = request
       const { catalog, pace } = selectContext(request, stage, progress, warnings)
       const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
       const warn = (text: string): void => {
@@ -278,6 +299,7 @@ function framesOf(
         retentionPolicy,
         nowNs,
         authorizer,
+        isStoredOnly,
         pace,
         isFirstAdmin,
         beforeChange,
@@ -348,11 +370,12 @@ function messagesFor(statement: Statement, request: QueryRequest, { meta }: Cata
 
 function warningsFor(
   statement: Statement,
-  { database, isStoredOnly = false }: QueryRequest,
+  { database, retentionPolicy, isStoredOnly = false }: QueryRequest,
   { catalog }: QueryStage,
 ): ResultMessage[] {
   const texts = [
     ...sparedViewWarnings(statement, catalog.database(database), isStoredOnly),
+    ...sparedBucketWarnings(statement, catalog.database(database), retentionPolicy),
     ...missingSourceWarnings(statement, catalog),
   ]
   return texts.map(toWarning)

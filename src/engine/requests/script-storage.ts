@@ -6,14 +6,9 @@ import type { BucketInfo, BucketRef, FluxStorage, Source } from '../flux/storage
 import { mayMatch } from '../flux-storage/conditions.js'
 import type { Selection } from '../flux-storage/selection.js'
 import { type SourceContext, StoredSource } from '../flux-storage/stored-source.js'
-import {
-  type Bucket,
-  bucketIdOf,
-  findBucket,
-  findBucketById,
-  listBuckets,
-  ORGANIZATION_ID,
-} from '../metadata/buckets.js'
+import { isVersion2, ORGANIZATION_ID } from '../metadata/buckets/bucket-state.js'
+import { type Bucket, bucketIdOf, findBucket, findBucketById, listBuckets } from '../metadata/buckets/find-bucket.js'
+import { listMappings } from '../metadata/buckets/mappings.js'
 import type { SeriesRows } from '../query/catalog.js'
 import { type Pace, throwIfEnded } from '../query/pace.js'
 import { withRollups } from '../query/rollups/rollup-catalog.js'
@@ -63,7 +58,7 @@ export class ScriptStorage implements FluxStorage {
     const target = { database: bucket.database.name, retentionPolicy: bucket.policy.name }
     const { authorizer, nowNs } = this.#request
     const checkPrivilege = (): void => {
-      if (authorizer?.mayWrite(target.database) ?? true) return
+      if (authorizer?.mayWrite(target.database, target.retentionPolicy) ?? true) return
       if (!this.#mayRead(bucket)) throw notFound(ref, `requires WRITE on ${target.database}`)
       throw new HyperbyteError(
         'forbidden',
@@ -84,14 +79,19 @@ export class ScriptStorage implements FluxStorage {
   buckets(): BucketInfo[] {
     return listBuckets(this.#stage.catalog.meta)
       .filter((bucket) => this.#mayRead(bucket))
-      .map((bucket) => ({
-        name: bucket.name,
-        id: bucketIdOf(bucket),
-        organizationId: ORGANIZATION_ID,
-        database: bucket.database.name,
-        retentionPolicy: bucket.policy.name,
-        isDefault: bucket.policy.name === bucket.database.defaultRetentionPolicy,
-        durationNs: bucket.policy.durationNs,
+      .map(describeBucket)
+  }
+
+  mappings(): BucketInfo[] {
+    const { meta } = this.#stage.catalog
+    if (!isVersion2(meta)) return this.buckets()
+    return listMappings(meta)
+      .filter(({ bucket }) => this.#mayRead(bucket))
+      .map(({ bucket, database, retentionPolicy, isDefault }) => ({
+        ...describeBucket(bucket),
+        database,
+        retentionPolicy,
+        isDefault,
       }))
   }
 
@@ -105,8 +105,8 @@ export class ScriptStorage implements FluxStorage {
     return 'name' in ref ? findBucket(meta, ref.name) : findBucketById(meta, ref.id)
   }
 
-  #mayRead({ database }: Bucket): boolean {
-    return this.#request.authorizer?.mayRead(database.name) ?? true
+  #mayRead({ database, policy }: Bucket): boolean {
+    return this.#request.authorizer?.mayRead(database.name, policy.name) ?? true
   }
 
   /** A region of another policy may be that of a rollup, whose buckets reach beyond the range. */
@@ -122,6 +122,19 @@ export class ScriptStorage implements FluxStorage {
     if (locks !== undefined) this.#holds.push({ touches, leave: await locks.enter(isNew, this.#context.pace.signal) })
     if (catalog.database(database) === undefined) throw notFound({ name: database })
     this.#request.checkRead?.({ database, retentionPolicy, range })
+  }
+}
+
+function describeBucket(bucket: Bucket): BucketInfo {
+  const { name, database, policy } = bucket
+  return {
+    name,
+    id: bucketIdOf(bucket),
+    organizationId: ORGANIZATION_ID,
+    database: database.name,
+    retentionPolicy: policy.name,
+    isDefault: policy.name === database.defaultRetentionPolicy,
+    durationNs: policy.durationNs,
   }
 }
 

@@ -43,7 +43,7 @@ export function touchesOfStatement(statement: Statement, defaults: Defaults, cat
     case 'drop-shard':
       return () => true
     case 'show-measurements':
-      return (region) => statement.everywhereIn === 'server' || isIn(statement.database, region)
+      return (region) => statement.everywhereIn !== null || isIn(statement.database, region)
     default: {
       if (!('sources' in statement)) return null
       const database = 'database' in statement ? statement.database : ''

@@ -74,6 +74,7 @@ export interface PlannedPolicy {
   readonly pastLimit?: string
   readonly isDefault: boolean
   readonly alias?: BucketAlias
+  readonly description?: string
   /** Times of the shard groups: half-open, ascending. */
   readonly ranges: readonly PlannedRange[]
 }

@@ -10,7 +10,7 @@ import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
-import { readAliases } from '../metadata/carry-aliases.js'
+import { readAliases, readDescriptions } from '../metadata/carry-aliases.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
 import { clipRanges } from '../rows/time-ranges.js'
 import {
@@ -122,13 +122,16 @@ async function discoverPolicies(source: Target, options: DiscoverOptions): Promi
   if (areNamesChecked) refuseUnknown('retention policy', retentionPolicies, names)
   const groups = await listShardGroups(source)
   const aliases = source instanceof HttpClient ? await readAliases(source, database) : null
+  const descriptions = source instanceof HttpClient ? await readDescriptions(source, database) : null
   return policies
     .filter(({ name }) => retentionPolicies.length === 0 || retentionPolicies.includes(name))
     .map(({ futureLimit, pastLimit, isDefault, ...policy }) => {
       const times = clipRanges(shardRanges(groups, { database, retentionPolicy: policy.name }), window)
       const ranges = times.map(({ startNs, endNs }) => ({ startNs: `${startNs}`, endNs: `${endNs}` }))
       const alias = aliases?.get(policy.name)
-      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ...(alias && { alias }), ranges }
+      const description = descriptions?.get(policy.name)
+      const ofBucket = { ...(alias && { alias }), ...(description && { description }) }
+      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ...ofBucket, ranges }
     })
 }
 

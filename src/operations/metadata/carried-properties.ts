@@ -29,6 +29,7 @@ export const POLICY_CARRIERS = {
   pastLimitNs: BOTH,
   /** Not into a renamed copy. */
   alias: BOTH,
+  description: BOTH,
   /** It has no effect, and a backfill sets it to 1. */
   replication: ['restore'],
   /** These two describe where the source has stored its rows. */

@@ -1,54 +1,99 @@
-/** Reads and sets the aliases of policies, for which InfluxQL has no statement. */
+/** Reads and sets the aliases, mappings and descriptions of policies, for which InfluxQL has no statement. */
 
 import { ClientError } from '../../client/client-error.js'
-import { ALIASES_PATH, type AliasDocument } from '../../client/documents/alias-documents.js'
+import { ALIASES_PATH, type AliasList, detailsOf, toAlias } from '../../client/documents/alias-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
-import type { BucketAlias, Engine } from '../../engine/index.js'
+import type { BucketAlias, BucketPlace, Engine } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 import type { Refusal } from './carry-definitions.js'
 
 export interface AliasedPolicy {
   readonly name: string
   readonly alias?: BucketAlias
+  readonly description?: string
 }
+
+const NEEDS_VERSION_2 = 'the target needs HyperbyteDB 0.8.0 for it'
 
 /** By policy. InfluxDB and earlier versions have none. */
 export async function readAliases(source: HttpClient, database: string): Promise<Map<string, BucketAlias>> {
-  const document = await source.getJson(ALIASES_PATH).catch((error) => {
-    if (!isRefused(error)) throw error
-  })
-  const { aliases = [] } = Object(document) as { aliases?: AliasDocument[] }
-  const own = aliases.filter((each) => each.database === database)
+  const { aliases = [] } = await listAliases(source)
   return new Map(
-    own.map(({ name, id, renamed, retention_policy }) => [retention_policy, { name, id, ...(renamed && { renamed }) }]),
+    aliases.filter((each) => each.database === database).map((each) => [each.retention_policy, toAlias(each)]),
+  )
+}
+
+/** By policy. */
+export async function readDescriptions(source: HttpClient, database: string): Promise<Map<string, string>> {
+  const { descriptions = [] } = await listAliases(source)
+  return new Map(
+    descriptions.filter((each) => each.database === database).map((each) => [each.retention_policy, each.description]),
   )
 }
 
 /** Running it again changes nothing. `isConflict`: in the target, the name or the policy belongs to another bucket. */
 export async function carryAliases(target: Target, database: string, policies: readonly AliasedPolicy[]) {
   const refusals: (Refusal & { readonly isConflict: boolean })[] = []
-  for (const { name, alias } of policies) {
+  for (const { name: retentionPolicy, alias, description } of policies) {
+    const place = { database, retentionPolicy }
+    if (description) {
+      const failure = await failureOf(() => describe(target, place, description))
+      if (failure) refusals.push({ subject: `description of ${retentionPolicy}`, ...failure })
+    }
     if (alias === undefined) continue
-    try {
-      if (target instanceof HttpClient)
-        await target.postJson(ALIASES_PATH, {
-          search: { db: database, rp: name, name: alias.name, id: alias.id, ...(alias.renamed && { renamed: 'true' }) },
-        })
-      else
-        await (target as Target & { engine: Engine }).engine.applyMeta({
-          kind: 'set-alias',
-          database,
-          retentionPolicy: name,
-          alias,
-        })
-    } catch (error) {
-      if (!isRefused(error)) throw error
-      const status = error instanceof ClientError ? error.status : null
-      const reason = status === 404 ? 'the target needs HyperbyteDB 0.7.0 for it' : error.message
-      const isConflict = status === 409 || ('code' in error && error.code === 'conflict')
-      refusals.push({ subject: `bucket name ${alias.name}`, reason, isConflict })
+    const { mappings = [], ...bare } = alias
+    const failure = await failureOf(() => setAlias(target, place, bare))
+    if (failure) refusals.push({ subject: `bucket name ${alias.name}`, ...failure })
+    // One by one, so that a name that has passed to another bucket stops only its own mapping.
+    for (const mapping of failure ? [] : mappings) {
+      const refused = await failureOf(() => setAlias(target, place, { ...bare, mappings: [mapping] }))
+      const subject = `mapping ${mapping.database}.${mapping.retentionPolicy}`
+      if (refused) refusals.push({ subject, reason: refused.reason, isConflict: false })
     }
   }
   return refusals
+}
+
+async function listAliases(source: HttpClient): Promise<AliasList> {
+  const document = await source.getJson(ALIASES_PATH).catch((error) => {
+    if (!isRefused(error)) throw error
+  })
+  return Object(document)
+}
+
+/** Resolves with the reason if the target has stored a mapping, but does not serve it. */
+async function setAlias(target: Target, place: BucketPlace, alias: BucketAlias): Promise<string | undefined> {
+  let isServed: boolean | undefined
+  if (target instanceof HttpClient) {
+    const { name, id, renamed } = alias
+    const search = { db: place.database, rp: place.retentionPolicy, name, id, ...(renamed && { renamed: 'true' }) }
+    const answer = await target.postJson(ALIASES_PATH, { search, body: JSON.stringify(detailsOf(alias)) })
+    isServed = (answer as { readonly is_version_2?: boolean }).is_version_2
+  } else {
+    const { engine } = target as Target & { engine: Engine }
+    await engine.applyMeta({ kind: 'set-alias', alias, ...place })
+    isServed = engine.catalog.meta.version2 !== undefined
+  }
+  if (alias.mappings === undefined || isServed) return undefined
+  return isServed === false ? 'it works once you run hyperbyte influxdb-version 2' : NEEDS_VERSION_2
+}
+
+async function describe(target: Target, place: BucketPlace, description: string): Promise<undefined> {
+  if (target instanceof HttpClient)
+    await target.postJson(ALIASES_PATH, { search: { db: place.database, rp: place.retentionPolicy, description } })
+  else
+    await (target as Target & { engine: Engine }).engine.applyMeta({ kind: 'describe-bucket', description, ...place })
+}
+
+async function failureOf(change: () => Promise<string | undefined>) {
+  try {
+    const reason = await change()
+    return reason === undefined ? null : { reason, isConflict: false }
+  } catch (error) {
+    if (!isRefused(error)) throw error
+    const status = error instanceof ClientError ? error.status : null
+    const reason = status === 404 ? 'the target needs HyperbyteDB 0.7.0 for it' : error.message
+    return { reason, isConflict: status === 409 || ('code' in error && error.code === 'conflict') }
+  }
 }

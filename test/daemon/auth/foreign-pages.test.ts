@@ -44,9 +44,11 @@ test.each([
   ],
   ["the server's own page", { host: 'db.example', origin: 'https://db.example' }, 'points all all none all'],
 ])('the access of %s', (_name, headers, expected) => {
-  expect(SERVERS.map((settings) => pageAccessOf({ host: '127.0.0.1:8086', ...headers }, settings)).join(' ')).toBe(
-    expected,
-  )
+  expect(
+    SERVERS.map((settings) =>
+      pageAccessOf({ host: '127.0.0.1:8086', ...headers }, settings, settings.isAuthEnabled),
+    ).join(' '),
+  ).toBe(expected)
 })
 
 test('the setting spells origins as browsers do, and refuses what would never match', () => {

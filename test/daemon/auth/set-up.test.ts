@@ -24,8 +24,8 @@ async function open() {
     await engine.close()
     rmSync(folder, { recursive: true })
   })
-  const post = (path: string, authorization = 'Token short') =>
-    send('POST', path, { headers: { authorization }, body: 'm v=1' })
+  const post = (path: string, authorization = 'Token short', body = 'm v=1') =>
+    send('POST', path, { headers: { authorization }, body })
   const query = async (q: string) => (await post(`/query?${new URLSearchParams({ q })}`)).text
   return { engine, ask, post, query, logged }
 }
@@ -90,7 +90,8 @@ test('an alias leads to its policy, reserves its name, and ends with the policy'
   const { engine, post, query } = await open()
   await setUp(engine, ORDER)
   await query('CREATE RETENTION POLICY raw ON home DURATION INF REPLICATION 1; CREATE DATABASE work')
-  const alias = async (name: string) => (await post(`/api/v1/aliases?db=home&rp=raw&name=${name}&id=${ID}`)).status
+  const alias = async (name: string) =>
+    (await post(`/api/v1/aliases?db=home&rp=raw&name=${name}&id=${ID}`, undefined, '')).status
   for (const taken of ['home', 'work', 'work/autogen']) expect(await alias(taken)).toBe(409)
   expect([await alias('sensors'), await alias('sensors'), await alias('second')]).toEqual([200, 200, 409])
   await query('ALTER RETENTION POLICY raw ON home SHARD DURATION 1d')
@@ -102,7 +103,9 @@ test('an alias leads to its policy, reserves its name, and ends with the policy'
     listBuckets(engine.catalog.meta)
       .map(({ name }) => name)
       .join(),
-  ).toBe('home,sensors,home/autogen,home/raw,work,work/autogen')
-  expect(await query('CREATE DATABASE sensors')).toContain('the bucket sensors already exists, as home/raw')
+  ).toBe('home,sensors,work')
+  expect(await query('CREATE DATABASE sensors WITH DURATION 1d')).toContain(
+    'the bucket sensors already exists, as home/raw',
+  )
   expect(await query('DROP RETENTION POLICY raw ON home; CREATE DATABASE sensors')).not.toContain('error')
 })

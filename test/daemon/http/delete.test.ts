@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { deleteStatement } from '../../../src/daemon/http/delete-statement.js'
+import { deleteStatement } from '../../../src/daemon/http/v2/delete-statement.js'
 import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
 import { printStatement } from '../../../src/engine/influxql/print-statement.js'
 import { endOf, eventsOf } from './fake-engine.js'

@@ -94,6 +94,7 @@ describe('/api/v2/buckets', () => {
       rp: 'a week',
       schemaType: 'implicit',
       retentionRules,
+      links: expect.objectContaining({ self: place }),
     }
     expect(await call('POST', BUCKETS, { name, orgID: '-', ...rules(604_800) })).toEqual({ status: 201, ...bucket })
     expect(await call('GET', place)).toEqual({ status: 200, ...bucket })

@@ -113,14 +113,10 @@ describe('Scrutiny', () => {
     expect(await tasks.getTasksID({ taskID: task.id })).toEqual(task)
   })
 
-  test.each([
-    ['metrics', 422, 'unprocessable entity', 'failure writing points to database: '],
-    ['metrics/autogen', 400, 'invalid', ''],
-    ['metrics_weekly', 400, 'invalid', ''],
-  ])('an expired point for %s gets %i', async (bucket, statusCode, code, prefix) => {
-    const message = `${prefix}partial write: points beyond retention policy dropped=1`
+  test.each(['metrics', 'metrics/autogen', 'metrics_weekly'])('an expired point for %s gets 422', async (bucket) => {
+    const message = `failure writing points to database: partial write: points beyond retention policy dropped=1`
     const sent = client.transport.request(`/api/v2/write?bucket=${bucket}`, 'temp temp=1i 1', { method: 'POST' })
-    await expect(sent).rejects.toMatchObject({ statusCode, code, message })
+    await expect(sent).rejects.toMatchObject({ statusCode: 422, code: 'unprocessable entity', message })
   })
 
   test('the pages show raw and aggregated points, until the device is deleted', async () => {

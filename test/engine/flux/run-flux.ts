@@ -88,6 +88,9 @@ export function testContext({
   const storage = {
     from: ({ name, id }) => source(name ?? id, ['from']),
     to: () => async (rows) => void seen.written.push(...rows),
+    mappings() {
+      return this.buckets()
+    },
     buckets: () =>
       ['db', 'db/rp'].map((name) => ({
         name,

@@ -19,7 +19,10 @@ async function openSource() {
     CREATE ROLLUP ON db.raw EVERY 1d DURATION INF;
     CREATE CONTINUOUS QUERY weekly ON db BEGIN SELECT sum(v) INTO sums FROM m GROUP BY time(1w) END;
     CREATE SUBSCRIPTION echo ON db.raw DESTINATIONS ANY '${source.url}'`)
-  const alias = { name: 'sensors', id: '0123456789abcdef', renamed: true } as const
+  const mappings = [{ id: 'fedcba9876543210', database: 'plant', retentionPolicy: 'week', isDefault: true }] as const
+  const alias = { name: 'sensors', id: '0123456789abcdef', renamed: true, createdMs: 1, mappings } as const
+  await source.db.engine.applyMeta({ kind: 'become-version-2', organization: '' })
+  await source.db.engine.applyMeta({ kind: 'describe-bucket', database: 'db', retentionPolicy: 'autogen', description: '°C' })
   await source.db.engine.applyMeta({ kind: 'set-alias', database: 'db', retentionPolicy: 'autogen', alias })
   await source.save()
   return source

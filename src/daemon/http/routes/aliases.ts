@@ -1,34 +1,73 @@
-/** `/api/v1/aliases`, for a backfill or a restore: GET lists the aliases of the databases that the client may see, and POST sets one. */
+/**
+ * `/api/v1/aliases`, for a backfill or a restore. GET lists the aliases and descriptions of the policies that the client may see.
+ * POST sets an alias, or with the parameter `description` a description.
+ */
 
-import type { AliasDocument } from '../../../client/documents/alias-documents.js'
-import { aliasesOf, HyperbyteError } from '../../../engine/index.js'
+import { type AliasDetails, type AliasList, detailsOf, toAlias } from '../../../client/documents/alias-documents.js'
+import { HyperbyteError, isVersion2 } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { may } from '../../auth/may.js'
 import type { Exchange } from '../exchange.js'
+import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
 
 export async function serveAliases(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const doubt = await context.settings.cluster?.learnNames()
-  if (doubt) return exchange.error(503, doubt)
-  const document =
-    exchange.req.method === 'POST' ? await setAlias(context, exchange) : { aliases: listAliases(context, identity) }
+  const body = await readJsonBody(context, exchange)
+  if (body === null) return
+  const change = exchange.params.has('description') ? describe : setAlias
+  const document = exchange.req.method === 'POST' ? await change(context, exchange, body) : list(context, identity)
   exchange.body(200, 'application/json', `${JSON.stringify(document)}\n`)
 }
 
-function listAliases({ engine }: ServerContext, identity: Identity): AliasDocument[] {
+function list({ engine }: ServerContext, identity: Identity): AliasList {
   const { meta } = engine.catalog
-  return [...aliasesOf(meta).values()]
-    .filter(({ database }) => may(identity, 'see', database.name, meta))
-    .map(({ database, policy }) => ({ ...policy.alias!, database: database.name, retention_policy: policy.name }))
+  const policies = [...meta.databases.values()].flatMap(({ name: database, retentionPolicies }) =>
+    retentionPolicies
+      .filter(({ name, alias, description }) => (alias || description) && may(identity, 'see', database, meta, name))
+      .map(({ name, alias, description }) => ({ alias, description, place: { database, retention_policy: name } })),
+  )
+  const descriptions = policies.flatMap(({ description, place }) => (description ? { ...place, description } : []))
+  return {
+    aliases: policies.flatMap(({ alias, place }) =>
+      alias ? { name: alias.name, id: alias.id, renamed: alias.renamed, ...place, ...detailsOf(alias) } : [],
+    ),
+    ...(descriptions.length > 0 && { descriptions }),
+  }
 }
 
-async function setAlias(context: ServerContext, exchange: Exchange): Promise<AliasDocument> {
-  const values = ['db', 'rp', 'name', 'id'].map((key) => exchange.param(key))
-  if (values.includes('')) throw new HyperbyteError('invalid', 'the parameters db, rp, name and id are required')
-  const [database, retentionPolicy, name, id] = values
-  const alias = { name, id, ...(exchange.param('renamed') === 'true' && { renamed: true as const }) }
+async function setAlias(context: ServerContext, exchange: Exchange, body: AliasDetails): Promise<object> {
+  const [database, retentionPolicy, name, id] = requireParameters(exchange, ['db', 'rp', 'name', 'id'])
+  const { created_ms, mappings = [] } = body
+  const isMapping = (each: (typeof mappings)[number]) =>
+    [each?.id, each?.database, each?.retention_policy].every((text) => typeof text === 'string')
+  if (!Array.isArray(mappings) || !mappings.every(isMapping) || Number.isNaN(new Date(created_ms ?? 0).getTime()))
+    throw new HyperbyteError('invalid', 'the body must have the keys mappings and created_ms as GET returns them')
+  const named = { name, id, ...(exchange.param('renamed') === 'true' && { renamed: true as const }) }
+  const alias = toAlias({ ...named, created_ms, mappings })
   logChangeByRoute(context, exchange)
   await context.engine.applyMeta({ kind: 'set-alias', database, retentionPolicy, alias })
-  return { ...alias, database, retention_policy: retentionPolicy }
+  return {
+    ...named,
+    database,
+    retention_policy: retentionPolicy,
+    is_version_2: isVersion2(context.engine.catalog.meta),
+  }
+}
+
+async function describe(context: ServerContext, exchange: Exchange): Promise<object> {
+  const [database, retentionPolicy] = requireParameters(exchange, ['db', 'rp'])
+  const description = exchange.param('description')
+  logChangeByRoute(context, exchange)
+  await context.engine.applyMeta({ kind: 'describe-bucket', database, retentionPolicy, description })
+  return { database, retention_policy: retentionPolicy, description }
+}
+
+function requireParameters(exchange: Exchange, names: readonly string[]): string[] {
+  const values = names.map((name) => exchange.param(name))
+  if (!values.includes('')) return values
+  throw new HyperbyteError(
+    'invalid',
+    `the parameters ${names.slice(0, -1).join(', ')} and ${names.at(-1)} are required`,
+  )
 }

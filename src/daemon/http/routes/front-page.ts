@@ -1,6 +1,6 @@
 /**
  * The page that a browser gets at `/`. It is the same on every server, so it needs no login, and it loads nothing.
- * It has no row in the route table, because `/` does not exist for any other client, as in InfluxDB.
+ * It has no row in the route table, because on version 1, `/` does not exist for any other client, as in InfluxDB.
  */
 
 import type { Exchange } from '../exchange.js'
@@ -31,8 +31,9 @@ hyperbyte help               # list all commands</pre>
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 
 /** Java's HTTP client also accepts `text/html` by default, but does not call itself Mozilla. */
-export function wantsFrontPage({ path, req: { method, headers } }: Exchange): boolean {
+export function wantsFrontPage({ path, isVersion2, req: { method, headers } }: Exchange): boolean {
   if (path !== '/' || (method !== 'GET' && method !== 'HEAD')) return false
+  if (isVersion2) return true
   return /^text\/html\b/.test(headers.accept ?? '') && /^Mozilla\//.test(headers['user-agent'] ?? '')
 }
 

@@ -10,7 +10,7 @@ import type { Engine } from '../../../engine/index.js'
 import { countDamages } from '../../debug/make-damage.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
-import { INFLUXDB_VERSION } from '../versions.js'
+import { PROGRAM_VERSION } from '../versions.js'
 
 interface Check {
   readonly name: string
@@ -34,7 +34,8 @@ export function serveHealth({ engine, settings }: ServerContext, exchange: Excha
     message: checks.length === 0 ? 'ready for queries and writes' : checks.map(({ message }) => message).join('; '),
     name: 'influxdb',
     status: checks.length === 0 ? 'pass' : 'fail',
-    version: INFLUXDB_VERSION,
+    version: exchange.influxdbVersion,
+    ...(exchange.isVersion2 && { commit: `hyperbyte-${PROGRAM_VERSION}` }),
   }
   exchange.json(status, JSON.stringify(body))
 }
@@ -47,7 +48,7 @@ function outagesOf(engine: Engine): Check[] {
 }
 
 /** With `?queries`, a server is ready when it answers queries, even if it refuses writes. */
-export function serveReady({ engine, settings, unbound }: ServerContext, exchange: Exchange): void {
+export function serveReady({ engine, settings, unbound, startedAtMs }: ServerContext, exchange: Exchange): void {
   const use = exchange.params.has('queries') ? 'queries' : 'writes'
   const isRefused = use === 'writes' && engine.observe.stats().isReadOnly
   const text = `writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`
@@ -55,6 +56,11 @@ export function serveReady({ engine, settings, unbound }: ServerContext, exchang
   const outage = outagesOf(engine).at(0)?.message
   const reason = listener ?? settings.cluster?.refusalOf(use) ?? outage ?? (isRefused ? text : null)
   const isReady = reason === null
-  const body = { status: isReady ? 'ready' : 'not ready', ...(reason === null ? {} : { reason }) }
+  const since = { started: new Date(startedAtMs).toISOString(), up: `${(Date.now() - startedAtMs) / 1000}s` }
+  const body = {
+    status: isReady ? 'ready' : 'not ready',
+    ...(reason === null ? {} : { reason }),
+    ...(exchange.isVersion2 && since),
+  }
   exchange.json(isReady ? 200 : 503, `${JSON.stringify(body)}\n`)
 }

@@ -5,13 +5,13 @@ import type { Identity } from '../../auth/identity.js'
 import { refuseMissing, taskAdminOf } from '../../tasks/task-admin.js'
 import { taskContextOf } from '../../tasks/task-owner.js'
 import type { Exchange } from '../exchange.js'
+import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { readOrder } from './read-order.js'
 
 export async function serveTasks(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine, settings } = context
-  const order = await readOrder(context, exchange)
+  const order = await readJsonBody(context, exchange)
   if (order === null) return
   if (!settings.isFluxEnabled) return exchange.error(403, 'tasks need Flux, which http.flux-enabled has turned off')
   const client = new AbortController()

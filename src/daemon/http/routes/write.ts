@@ -5,14 +5,12 @@
 
 import {
   type AskedConsistency,
-  aliasesOf,
   type Engine,
-  findBucketById,
-  findRenamed,
   HyperbyteError,
-  isAlias,
+  isVersion2,
   type MetaState,
   type Precision,
+  resolvePlace,
   type WriteFormat,
 } from '../../../engine/index.js'
 import { checkWrite } from '../../auth/check-write.js'
@@ -26,17 +24,20 @@ import { plainAddress } from '../record-client.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
+import { type RefusedTarget, readBucket, refuse } from '../v2/bucket-parameter.js'
 
 export interface WriteTarget {
   readonly database: string
   readonly retentionPolicy: string
   readonly precision: Precision
-  readonly isAlias?: boolean
+  /** Refused points get the status of InfluxDB 2.x. */
+  readonly isOfVersion2?: boolean
 }
 
 export type TargetOutcome =
   | { readonly kind: 'target'; readonly target: WriteTarget }
-  | { readonly kind: 'refused'; readonly status: number; readonly text: string }
+  /** `missing`: a database that the client could write to, if it existed. */
+  | (RefusedTarget & { readonly missing?: string })
 
 const V1_PRECISIONS: ReadonlyMap<string, Precision> = new Map<string, Precision>([
   ['', 'n'],
@@ -66,7 +67,7 @@ const CONSISTENCY_LEVELS: ReadonlyMap<string, AskedConsistency | undefined> = ne
   ['all', 'all'],
 ])
 
-export function readV1Target(exchange: Exchange): TargetOutcome {
+export function readV1Target(exchange: Exchange, meta: MetaState): TargetOutcome {
   const precisionText = exchange.param('precision')
   const precision = V1_PRECISIONS.get(precisionText)
   if (precision === undefined) {
@@ -74,7 +75,8 @@ export function readV1Target(exchange: Exchange): TargetOutcome {
   }
   const database = exchange.param('db')
   if (database === '') return refuse(400, 'database is required')
-  return { kind: 'target', target: { database, retentionPolicy: exchange.param('rp'), precision } }
+  const place = resolvePlace(meta, { database, retentionPolicy: exchange.param('rp') })
+  return { kind: 'target', target: { precision, ...place } }
 }
 
 export function readV2Target(exchange: Exchange, meta: MetaState): TargetOutcome {
@@ -84,56 +86,9 @@ export function readV2Target(exchange: Exchange, meta: MetaState): TargetOutcome
     return refuse(400, `invalid precision ${JSON.stringify(precisionText)} (use ns, us, ms or s)`)
   }
   const bucket = readBucket(exchange, meta)
-  return bucket.kind === 'refused'
-    ? bucket
-    : {
-        kind: 'target',
-        target: {
-          database: bucket.database,
-          retentionPolicy: bucket.retentionPolicy,
-          precision,
-          isAlias: bucket.isAlias,
-        },
-      }
-}
-
-type Refused = Extract<TargetOutcome, { kind: 'refused' }>
-
-export interface Bucket {
-  readonly kind: 'bucket'
-  readonly database: string
-  /** '' = the bucket names none. */
-  readonly retentionPolicy: string
-  /** The request has the name or the ID of an alias, so it gets the behavior of 2.x where 1.x differs. */
-  readonly isAlias: boolean
-}
-
-/** The parameter is an alias, `db`, `db/rp` or an ID. */
-export function readBucket(exchange: Exchange, meta: MetaState): Bucket | Refused {
-  const bucket = exchange.param('bucket') || exchange.param('bucketID')
-  const known = aliasesOf(meta).get(bucket) ?? (meta.databases.has(bucket) ? undefined : findBucketById(meta, bucket))
-  if (known !== undefined)
-    return {
-      kind: 'bucket',
-      database: known.database.name,
-      retentionPolicy: known.policy.name,
-      isAlias: isAlias(known),
-    }
-  if (findRenamed(meta, bucket)) return refuse(404, `bucket not found: ${JSON.stringify(bucket)}`)
-  if (bucket === '') {
-    return refuse(404, 'bucket name "" is missing a slash; not in "database/retention-policy" format')
-  }
-  const slash = bucket.indexOf('/')
-  if (slash === 0) {
-    return refuse(404, `bucket name ${JSON.stringify(bucket)} is in db/rp form but has an empty database`)
-  }
-  const database = slash === -1 ? bucket : bucket.slice(0, slash)
-  const retentionPolicy = slash === -1 ? '' : bucket.slice(slash + 1)
-  return { kind: 'bucket', database, retentionPolicy, isAlias: false }
-}
-
-function refuse(status: number, text: string): Refused {
-  return { kind: 'refused', status, text }
+  if (bucket.kind === 'refused') return bucket
+  const { database, retentionPolicy, isOfVersion2 } = bucket
+  return { kind: 'target', target: { database, retentionPolicy, precision, isOfVersion2 } }
 }
 
 /** `write`: for a route whose body the engine cannot read as it is. */
@@ -145,23 +100,21 @@ export async function serveWrite(
   write: Engine['write'] = (request) => context.engine.write(request),
 ): Promise<void> {
   const { engine, settings } = context
-  const outcome = readTarget(exchange, engine.catalog.meta)
-  if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
-  let { target } = outcome
-  const isMissing = (): boolean => engine.catalog.database(target.database) === undefined
-  let refusal = checkWrite(identity, target, engine.catalog.meta)
-  if (settings.isDatabaseCreatedOnWrite && refusal === null && isMissing()) await createOnWrite(engine, target.database)
-  if (settings.cluster !== undefined && (refusal !== null || isMissing())) {
+  const { catalog } = engine
+  const read = () => admitTarget(readTarget(exchange, catalog.meta), identity, catalog.meta)
+  let outcome = read()
+  if (settings.isDatabaseCreatedOnWrite && outcome.kind === 'refused' && outcome.missing !== undefined) {
+    await createOnWrite(engine, outcome.missing)
+    outcome = read()
+  }
+  // This node may not yet know a new database, name or privilege.
+  if (settings.cluster !== undefined && !isKnown(outcome, catalog.meta)) {
     const doubt = await settings.cluster.learnNames()
     if (doubt !== null) return refuseUnread(exchange, 503, doubt)
-    // The node may have learned an alias.
-    const learned = readTarget(exchange, engine.catalog.meta)
-    if (learned.kind === 'refused') return refuseUnread(exchange, learned.status, learned.text)
-    target = learned.target
-    refusal = checkWrite(identity, target, engine.catalog.meta)
+    outcome = read()
   }
-  if (isMissing()) return refuseUnread(exchange, 404, databaseNotFound(target.database))
-  if (refusal !== null) return refuseUnread(exchange, 403, refusal)
+  if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
+  const { databases } = catalog.meta
 
   const {
     bodyBudget,
@@ -171,12 +124,33 @@ export async function serveWrite(
   const body = await readBody(exchange.req, { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers })
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
+    // While the body arrived, the name may have passed to a bucket that this client may not write.
+    if (isVersion2(catalog.meta) && catalog.meta.databases !== databases) outcome = read()
+    if (outcome.kind === 'refused') return exchange.error(outcome.status, outcome.text)
+    const { target } = outcome
     const isRestore = isRestoreByAdmin(exchange, identity)
     await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body, write)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
   }
+}
+
+function admitTarget(outcome: TargetOutcome, identity: Identity, meta: MetaState): TargetOutcome {
+  if (outcome.kind === 'refused') return outcome
+  const { database } = outcome.target
+  const refusal = checkWrite(identity, outcome.target, meta)
+  if (!meta.databases.has(database))
+    return { ...refuse(404, databaseNotFound(database)), ...(refusal === null && { missing: database }) }
+  return refusal === null ? outcome : refuse(403, refusal)
+}
+
+/** A malformed request is refused at once. The engine catches up by itself for a missing policy, but knows no mappings. */
+function isKnown(outcome: TargetOutcome, meta: MetaState): boolean {
+  if (outcome.kind === 'refused') return outcome.status === 400
+  const { database, retentionPolicy } = outcome.target
+  if (retentionPolicy === '' || !isVersion2(meta)) return true
+  return meta.databases.get(database)!.retentionPolicies.some(({ name }) => name === retentionPolicy)
 }
 
 /** No limit of series applies to a restore. For other users the parameter has no effect. */
@@ -193,7 +167,7 @@ function clientOf({ req, user }: Exchange): string {
 async function writeBody(
   context: ServerContext,
   exchange: Exchange,
-  { isAlias: isOfVersion2, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
+  { isOfVersion2, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
   body: Uint8Array,
   write: Engine['write'],
 ): Promise<void> {
@@ -213,13 +187,18 @@ async function writeBody(
     exchange.storedPointCount = outcome.writtenCount
     exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
-    else if (isOfVersion2 && exchange.refusal?.cause === 'retention')
+    else if (isOfVersion2 && isUnprocessable(exchange))
       exchange.error(422, `failure writing points to database: ${outcome.message}`)
     else exchange.error(400, outcome.message)
   } catch (error) {
     counts.failedWriteCount++
     answerWriteError(exchange, target, error)
   }
+}
+
+/** InfluxDB 2.x responds with 400 only to a line that it cannot parse. Version 1 follows it for points beyond the retention. */
+function isUnprocessable({ refusal, isVersion2 }: Exchange): boolean {
+  return isVersion2 ? refusal?.cause !== 'syntax' : refusal?.cause === 'retention'
 }
 
 /** Only our own content types select another format. With any other type the body is line protocol. */

@@ -27,7 +27,7 @@ export const onlyKeys = builtin(
     streamValue(run.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
 )
 
-export const buckets = listing('The buckets that the user may read.', ({ name }) => name, {
+export const buckets = listing('The buckets that the user may read.', 'buckets', ({ name }) => name, {
   name: 'name',
   id: 'id',
   organizationID: 'organizationId',
@@ -37,6 +37,7 @@ export const buckets = listing('The buckets that the user may read.', ({ name })
 
 export const databases = listing(
   'The databases and their retention policies.',
+  'mappings',
   ({ database, retentionPolicy }) => `${database}/${retentionPolicy}`,
   {
     organizationID: 'organizationId',
@@ -54,7 +55,12 @@ export function bucketOf({ bucket, bucketID }: { readonly bucket?: string; reado
 }
 
 /** Of several buckets with one key, it lists the last. */
-function listing(text: string, keyOf: (bucket: BucketInfo) => string, columns: Record<string, keyof BucketInfo>) {
+function listing(
+  text: string,
+  source: 'buckets' | 'mappings',
+  keyOf: (bucket: BucketInfo) => string,
+  columns: Record<string, keyof BucketInfo>,
+) {
   const types: Partial<Record<keyof BucketInfo, ColumnType>> = { durationNs: 'integer', isDefault: 'boolean' }
   function list(all: readonly BucketInfo[]): Output {
     if (all.length === 0) return []
@@ -74,6 +80,6 @@ function listing(text: string, keyOf: (bucket: BucketInfo) => string, columns: R
     ]
   }
   return builtin(text, SERVER, (_, evaluation) =>
-    streamValue(evaluation.addStep([], { start: generating(() => list(evaluation.run.context.storage.buckets())) })),
+    streamValue(evaluation.addStep([], { start: generating(() => list(evaluation.run.context.storage[source]())) })),
   )
 }

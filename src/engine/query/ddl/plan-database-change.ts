@@ -6,7 +6,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
-import { placeOfBucket } from '../../metadata/buckets.js'
+import { mappingsIn } from '../../metadata/buckets/mappings.js'
 import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
 import { checkName } from './check-name.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs, writeLimits } from './policy-durations.js'
@@ -17,14 +17,19 @@ type AskedPolicy = NonNullable<CreateDatabase['policy']>
 
 const DEFAULT_POLICY_NAME = 'autogen'
 
-export function planCreateDatabase(statement: CreateDatabase, state: MetaState): MetaCommand | null {
+/** Collectors repeat their CREATE. So unless `isStoredOnly`, a database that only mappings name exists too. */
+export function planCreateDatabase(
+  statement: CreateDatabase,
+  state: MetaState,
+  isStoredOnly = false,
+): MetaCommand | null {
   checkName(statement.name)
   const existing = state.databases.get(statement.name)
   const asked = statement.policy
   if (asked === null) {
-    return existing === undefined
-      ? { kind: 'create-database', name: statement.name, policy: newPolicy(ANY_POLICY) }
-      : null
+    const isMapped = !isStoredOnly && mappingsIn(state, statement.name).length > 0
+    if (existing !== undefined || isMapped) return null
+    return { kind: 'create-database', name: statement.name, policy: newPolicy(ANY_POLICY) }
   }
   if (asked.name !== '') checkName(asked.name)
   checkDuration(asked.durationNs)
@@ -37,14 +42,6 @@ export function planCreateDatabase(statement: CreateDatabase, state: MetaState):
   }
   checkSame(existing, asked)
   return null
-}
-
-/** The database and policy for a new bucket of InfluxDB 2.x. Throws `invalid`. */
-export function planBucket(bucket: string, durationNs: bigint): { name: string; policy: RetentionPolicy } {
-  const { database, retentionPolicy } = placeOfBucket(bucket)
-  for (const name of [database, retentionPolicy]) checkName(name)
-  checkDuration(durationNs)
-  return { name: database, policy: newPolicy({ ...ANY_POLICY, name: retentionPolicy, durationNs }) }
 }
 
 export function planDropDatabase(statement: DropDatabase, state: MetaState): MetaCommand | null {

@@ -11,4 +11,6 @@ export interface ShowContext {
   readonly nowNs: bigint
   readonly authorizer: QueryAuthorizer | null
   readonly pace: Pace
+  /** As in `QueryRequest`. */
+  readonly isStoredOnly?: boolean
 }

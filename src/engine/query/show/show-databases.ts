@@ -1,15 +1,21 @@
-/** SHOW DATABASES: the databases that the user may see, in order of creation. */
+/** SHOW DATABASES: the databases that the user may see, in order of creation. Those that only mappings name come last. */
 
-import type { Catalog, QueryAuthorizer } from '../catalog.js'
+import { listDatabaseNames, mappingsIn } from '../../metadata/buckets/mappings.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
+import type { ShowContext } from './show-context.js'
 
-export function* showDatabases(context: {
-  readonly catalog: Catalog
-  readonly authorizer: QueryAuthorizer | null
-}): Iterable<SeriesFrame> {
-  const { catalog, authorizer } = context
-  const names = [...catalog.meta.databases.keys()]
-  const visible = authorizer === null ? names : names.filter((name) => authorizer.isDatabaseVisible(name))
-  yield listFrame('databases', [textColumn('name', visible)])
+export function* showDatabases(
+  context: Pick<ShowContext, 'catalog' | 'authorizer' | 'isStoredOnly'>,
+): Iterable<SeriesFrame> {
+  const { catalog, authorizer, isStoredOnly } = context
+  const { meta } = catalog
+  const names = isStoredOnly ? [...meta.databases.keys()] : listDatabaseNames(meta)
+  const isVisible = (name: string): boolean => {
+    if (authorizer === null || (meta.databases.has(name) && authorizer.isDatabaseVisible(name))) return true
+    return (
+      !isStoredOnly && mappingsIn(meta, name).some(({ bucket }) => authorizer.isDatabaseVisible(bucket.database.name))
+    )
+  }
+  yield listFrame('databases', [textColumn('name', names.filter(isVisible))])
 }

@@ -8,11 +8,13 @@ import { pushAll } from '../../domain/collections/push-all.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
 import { hasTimeComparison } from '../../influxql/split-time.js'
+import { listDatabaseNames } from '../../metadata/buckets/mappings.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
 import { chooseMeasurements } from './choose-names.js'
 import { withSources } from './name-condition.js'
 import { pageOf } from './page-of.js'
+import { readableMappings } from './readable-mappings.js'
 import { requirePolicy } from './require-database.js'
 import type { ShowContext } from './show-context.js'
 
@@ -25,7 +27,7 @@ export async function* showMeasurements(statement: ShowMeasurements, context: Sh
   }
   if (database === '' && statement.everywhereIn !== 'server')
     throw new HyperbyteError('invalid', 'database name required')
-  const databases = statement.everywhereIn === 'server' ? [...context.catalog.meta.databases.keys()] : [database]
+  const databases = statement.everywhereIn === 'server' ? listDatabaseNames(context.catalog.meta) : [database]
   const shown: ShownName[] = []
   for (const name of databases) pushAll(shown, await measurementsOf(name, statement, context))
   const page = pageOf(shown, statement)
@@ -55,18 +57,28 @@ interface ShownName {
 async function measurementsOf(
   database: string,
   statement: ShowMeasurements,
-  { catalog, pace }: ShowContext,
+  context: ShowContext,
 ): Promise<readonly ShownName[]> {
-  const found = catalog.database(database)
-  if (found === undefined) return []
+  const { catalog, pace } = context
   const { retentionPolicy: asked, everywhereIn } = statement
   const condition = withSources(statement.with === null ? [] : [statement.with], statement.condition)
-  const chosen = await pace.run(chooseMeasurements(catalog.seriesIndex(database), condition))
-  if (asked === '' && everywhereIn === null) return chosen.map((name) => ({ name, database, retentionPolicy: '' }))
-  const policies =
-    everywhereIn !== null ? found.retentionPolicies.map(({ name }) => name) : [requirePolicy(found, asked)]
-  return policies.flatMap((retentionPolicy) => {
-    const there = new Set(catalog.measurementsOf(database, retentionPolicy))
-    return chosen.filter((name) => there.has(name)).map((name) => ({ name, database, retentionPolicy }))
-  })
+  const chosen = new Map<string, readonly string[]>()
+  const namesIn = async (stored: string, policy: string): Promise<readonly string[]> => {
+    const names = chosen.get(stored) ?? (await pace.run(chooseMeasurements(catalog.seriesIndex(stored), condition)))
+    chosen.set(stored, names)
+    if (policy === '') return names
+    const there = new Set(catalog.measurementsOf(stored, policy))
+    return names.filter((name) => there.has(name))
+  }
+  if (everywhereIn === null) {
+    const found = catalog.database(database)
+    const names = found === undefined ? [] : await namesIn(database, asked && requirePolicy(found, asked))
+    return names.map((name) => ({ name, database, retentionPolicy: asked }))
+  }
+  const shown: ShownName[] = []
+  for (const { retentionPolicy, bucket } of readableMappings(database, context)) {
+    for (const name of await namesIn(bucket.database.name, bucket.policy.name))
+      shown.push({ name, database, retentionPolicy })
+  }
+  return shown
 }

@@ -1,19 +1,21 @@
 /**
  * SHOW RETENTION POLICIES: the policies in order of creation, with the columns of InfluxDB 1.8. The columns for write
  * limits, which InfluxDB has since 1.12, appear only when a policy has such limits. Otherwise clients that count
- * columns would mistake them for others.
+ * columns would mistake them for others. On version 2, the mappings of the database follow its stored policies.
  */
 
 import { formatGoDuration } from '../../influxql/duration.js'
 import type { RetentionPolicy } from '../../metadata/meta-state.js'
-import type { Catalog } from '../catalog.js'
 import type { SeriesFrame } from '../result.js'
 import { booleanColumn, integerColumn, listFrame, textColumn } from '../text-frame.js'
+import { readableMappings } from './readable-mappings.js'
 import { requireDatabase } from './require-database.js'
+import type { ShowContext } from './show-context.js'
 
-export function* showRetentionPolicies(name: string, context: { readonly catalog: Catalog }): Iterable<SeriesFrame> {
-  const { retentionPolicies, defaultRetentionPolicy } = requireDatabase(context.catalog, name)
-  const policies = [...retentionPolicies]
+type Context = Pick<ShowContext, 'catalog' | 'authorizer' | 'isStoredOnly'>
+
+export function* showRetentionPolicies(name: string, context: Context): Iterable<SeriesFrame> {
+  const policies = listPolicies(name, context)
   const isLimited = policies.some(({ futureLimitNs, pastLimitNs }) => (futureLimitNs ?? pastLimitNs) !== undefined)
   const limitColumn = (name: string, limitOf: (policy: RetentionPolicy) => bigint | undefined) =>
     textColumn(
@@ -45,7 +47,17 @@ export function* showRetentionPolicies(name: string, context: { readonly catalog
       : []),
     booleanColumn(
       'default',
-      policies.map((policy) => policy.name === defaultRetentionPolicy),
+      policies.map((policy) => policy.isDefault),
     ),
   ])
+}
+
+function listPolicies(name: string, context: Context): (RetentionPolicy & { readonly isDefault: boolean })[] {
+  const mappings = readableMappings(name, context)
+  if (mappings.length === 0) requireDatabase(context.catalog, name)
+  return mappings.map(({ bucket, retentionPolicy, isDefault }) => ({
+    ...bucket.policy,
+    name: retentionPolicy,
+    isDefault,
+  }))
 }

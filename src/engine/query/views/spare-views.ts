@@ -9,6 +9,7 @@ import type { Statement } from '../../influxql/ast.js'
 import { printRegex, quoteIdent, quoteString } from '../../influxql/print-expr.js'
 import type { Database } from '../../metadata/meta-state.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
+import { sparedBuckets } from '../spare-buckets.js'
 import { measurementRef, type ViewQuery, viewQueryOf } from './view-query.js'
 
 export interface PolicyReach {
@@ -18,13 +19,15 @@ export interface PolicyReach {
   readonly spared: readonly ViewQuery[]
 }
 
-/** Leaves out the policies in which the statement may delete nothing. */
-export function reachOf(statement: Statement, database: Database | undefined): readonly PolicyReach[] {
+/** Leaves out the policies in which the statement may delete nothing. `asked`: the policy of the request, or ''. */
+export function reachOf(statement: Statement, database: Database | undefined, asked: string): readonly PolicyReach[] {
   const views = sparedViews(statement, database)
-  if (views.length === 0) return [{ retentionPolicy: '', spared: [] }]
+  const buckets = sparedBuckets(statement, database, asked)
+  if (views.length + buckets.length === 0) return [{ retentionPolicy: '', spared: [] }]
   const [only, ...more] = sourcesOf(statement) ?? []
   const isOneName = only?.regex === null && more.length === 0
   return database!.retentionPolicies
+    .filter((policy) => !buckets.includes(policy))
     .map(({ name }) => ({ retentionPolicy: name, spared: views.filter(({ targetPolicy }) => targetPolicy === name) }))
     .filter(({ spared }) => !isOneName || spared.length === 0)
 }

@@ -1,17 +1,13 @@
 /** Runs the InfluxQL statement that a route of `/api/v2` stands for, with the privileges of the request's user. */
 
-import { Ending, HyperbyteError } from '../../engine/index.js'
-import type { Identity } from '../auth/identity.js'
-import { authorizerOf } from '../auth/query-authorizer.js'
-import type { Exchange } from './exchange.js'
-import type { ServerContext } from './server-context.js'
-import { StatementLog } from './statement-log.js'
+import { Ending, HyperbyteError } from '../../../engine/index.js'
+import { authorizerOf } from '../../auth/query-authorizer.js'
+import { StatementLog } from '../statement-log.js'
+import type { Call } from './resource-route.js'
 
 /** Throws the error of the statement: `forbidden`, `unavailable`, `conflict`, and `invalid` for all others. */
 export async function runChange(
-  context: ServerContext,
-  exchange: Exchange,
-  identity: Identity,
+  { context, exchange, identity }: Pick<Call, 'context' | 'exchange' | 'identity'>,
   { text, database }: { readonly text: string; readonly database: string },
 ): Promise<void> {
   const { engine, settings, runningQueries, nowNs } = context

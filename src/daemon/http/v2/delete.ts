@@ -1,17 +1,19 @@
 /**
  * `/api/v2/delete`, which InfluxDB has since 1.10: deletes the points of a bucket between two times, with the
- * privileges and errors of a DELETE. A bucket `db/rp` means that policy alone; InfluxDB also deletes from the others.
+ * privileges and errors of a DELETE. A bucket `db/rp` means that policy alone; InfluxDB 1.10 also deletes from the others.
+ * On version 2, every name means one policy.
  */
 
-import { HyperbyteError } from '../../../engine/index.js'
+import { isDeepStrictEqual } from 'node:util'
+import { HyperbyteError, isVersion2 } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
-import { deleteStatement } from '../delete-statement.js'
 import type { Exchange } from '../exchange.js'
 import { refuseUnread } from '../refuse-unread.js'
-import { runChange } from '../run-change.js'
+import { readQueryBody } from '../routes/query.js'
 import type { ServerContext } from '../server-context.js'
-import { readQueryBody } from './query.js'
-import { readBucket } from './write.js'
+import { readBucket } from './bucket-parameter.js'
+import { deleteStatement } from './delete-statement.js'
+import { runChange } from './run-change.js'
 
 const KEYS = ['start', 'stop', 'predicate']
 
@@ -32,11 +34,18 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   if (isMissing()) return refuseUnread(exchange, 404, `bucket not found: ${JSON.stringify(exchange.param('bucket'))}`)
   const body = await readQueryBody(context, exchange)
   if (body === null) return
-  await runChange(context, exchange, identity, {
-    text: deleteStatement({ retentionPolicy, includesStop: bucket.isAlias, ...orderOf(body) }),
-    database,
-  })
-  exchange.json(200, '')
+  // The name may have passed to another bucket while the body arrived.
+  if (!isDeepStrictEqual(readBucket(exchange, catalog.meta), bucket))
+    throw new HyperbyteError('conflict', 'the bucket was renamed or deleted during this request')
+  await runChange(
+    { context, exchange, identity },
+    {
+      text: deleteStatement({ retentionPolicy, includesStop: bucket.isOfVersion2, ...orderOf(body) }),
+      database,
+    },
+  )
+  if (isVersion2(catalog.meta)) exchange.noContent()
+  else exchange.json(200, '')
 }
 
 function orderOf(body: Uint8Array): { start: string; stop: string; predicate: string } {

@@ -1,4 +1,4 @@
-/** The routes of InfluxDB 2.x, as InfluxData's JavaScript clients use them. */
+/** The routes of InfluxDB 2.x on a server of version 1, as InfluxData's JavaScript clients use them. */
 
 import { randomBytes } from 'node:crypto'
 import { InfluxDB } from '@influxdata/influxdb-client'
@@ -12,8 +12,9 @@ import {
   TasksAPI,
 } from '@influxdata/influxdb-client-apis'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
-import { openServerFor, type TestServer } from './open-test-server.js'
+import { tokenAdminOf } from '../../../../src/daemon/auth/token-admin.js'
+import { openTestEngine, type TestEngine } from '../../../engine/open-test-engine.js'
+import { openServerFor, type TestServer } from '../open-test-server.js'
 
 const org = 'acme'
 const SETUP = { body: { username: 'ada', password: 'secret', org, bucket: 'first', token: 'a-chosen-token' } }
@@ -38,9 +39,11 @@ beforeAll(async () => {
   db = await openTestEngine({ randomBytes })
   await db.ask('DROP DATABASE db')
   served = await openServerFor(db.engine, { isAuthEnabled: true })
-  const setup = new SetupAPI(clientOf(''))
-  expect(await setup.getSetup()).toEqual({ allowed: true })
-  client = clientOf((await setup.postSetup(SETUP)).auth!.token!)
+  await db.ask("CREATE USER ada WITH PASSWORD 'secret' WITH ALL PRIVILEGES; CREATE DATABASE first", '')
+  const alias = { name: 'first', id: '0123456789abcdef' }
+  await db.engine.applyMeta({ kind: 'set-alias', database: 'first', retentionPolicy: 'autogen', alias })
+  const { tokens } = await tokenAdminOf(db.engine).create({ names: ['setup'], scopes: ['admin'] })
+  client = clientOf(tokens[0].value!)
 })
 
 afterAll(async () => {
@@ -48,7 +51,7 @@ afterAll(async () => {
   await db.remove()
 })
 
-test('the setup runs once', async () => {
+test('a server with users allows no setup', async () => {
   const setup = new SetupAPI(clientOf(''))
   expect(await setup.getSetup()).toEqual({ allowed: false })
   await expect(setup.postSetup(SETUP)).rejects.toMatchObject({ statusCode: 422, code: 'conflict' })

@@ -1,10 +1,10 @@
 /**
  * Turns a request to `/api/v2/delete` into a DELETE statement. The predicate is that of InfluxDB 2: `tag="x"` or
- * `tag!="x"`, joined by AND. The tag `_measurement` is the name of the measurement.
+ * `tag!="x"`, joined by AND. A word or a number needs no quotes. The tag `_measurement` is the name of the measurement.
  */
 
-import { quoteName, quoteText } from '../../engine/client.js'
-import { HyperbyteError } from '../../engine/index.js'
+import { quoteName, quoteText } from '../../../engine/client.js'
+import { HyperbyteError } from '../../../engine/index.js'
 
 export interface DeleteOrder {
   /** '' = every policy. */
@@ -19,7 +19,7 @@ export interface DeleteOrder {
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
 const COMPARISON =
-  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*/uy
+  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|\d+(?:\.\d+)?)(?=\s|$))\s*/uy
 /** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
 const NO_TAGS = new Set([
   '_field',
@@ -74,13 +74,22 @@ function comparisonsOf(predicate: string): [tag: string, operator: string, value
     COMPARISON.lastIndex = at
     const match = COMPARISON.exec(predicate)
     if (match === null) throw badPredicate(predicate, at)
-    const [, name, quotedName, operator, value, otherValue] = match
-    comparisons.push([name ?? plainOf(quotedName), operator, plainOf(value ?? otherValue)])
+    const [, name, quotedName, operator, value, otherValue, word] = match
+    comparisons.push([
+      name ?? plainOf(quotedName),
+      operator,
+      word === undefined ? plainOf(value ?? otherValue) : valueOfWord(word),
+    ])
     AND.lastIndex = COMPARISON.lastIndex
     if (AND.lastIndex === predicate.length) return comparisons
     if (!AND.test(predicate)) throw badPredicate(predicate, COMPARISON.lastIndex)
     at = AND.lastIndex
   }
+}
+
+/** InfluxDB reads `TRUE` as a keyword. */
+function valueOfWord(word: string): string {
+  return /^(true|false)$/i.test(word) ? word.toLowerCase() : word
 }
 
 function plainOf(text: string): string {

@@ -1,14 +1,15 @@
-/** The routes with which a client of InfluxDB 2.x begins: `setup`, `signin`, `signout` and `orgs`. */
+/** The routes with which a client of InfluxDB 2.x begins: `setup`, `signin` and `signout`. */
 
-import { findBucket, HyperbyteError, isSetupAllowed, ORGANIZATION_ID } from '../../../engine/index.js'
+import { findBucket, HyperbyteError, isSetupAllowed, ORGANIZATION_ID, organizationOf } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { setUp } from '../../auth/set-up.js'
-import { bucketOf } from '../bucket-documents.js'
 import type { Exchange } from '../exchange.js'
+import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
 import { isFromOtherOrigin } from '../sessions.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { readOrder } from './read-order.js'
+import { describeBucket } from './bucket-documents.js'
+import { describeOrganization } from './organizations.js'
 
 const COMPLETED = 'onboarding has already been completed'
 
@@ -17,7 +18,7 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   const { engine, settings, log } = context
   const isAllowed = (): boolean => settings.isAuthEnabled && isSetupAllowed(engine.catalog.meta)
   // Anybody may ask, so a server that is set up reads no body.
-  const order = isAllowed() ? await readOrder(context, exchange) : {}
+  const order = isAllowed() ? await readJsonBody(context, exchange) : {}
   if (order === null) return
   if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify({ allowed: isAllowed() }))
   if (!isAllowed()) return exchange.error(422, COMPLETED)
@@ -27,17 +28,19 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   )
   const retentionNs = retentionOf(order)
   logChangeByRoute(context, exchange, `set up the admin ${username} and the bucket ${bucket}`)
-  const outcome = await setUp(engine, { username, password, bucket, retentionNs, token: chosen }).catch((error) => {
-    if (error.message !== COMPLETED) throw error
-  })
+  const outcome = await setUp(engine, { username, password, org, bucket, retentionNs, token: chosen }).catch(
+    (error) => {
+      if (error.message !== COMPLETED) throw error
+    },
+  )
   // Another setup was faster.
   if (outcome === undefined) return exchange.error(422, COMPLETED)
   const { token, warnings } = outcome
   for (const text of warnings) log.warn(text)
   const document = {
     user: { name: username, status: 'active' },
-    org: organizationOf(org),
-    bucket: bucketOf(findBucket(engine.catalog.meta, bucket)!),
+    org: describeOrganization(organizationOf(engine.catalog.meta)),
+    bucket: describeBucket(findBucket(engine.catalog.meta, bucket)!, engine.catalog.meta),
     auth: { token, status: 'active', user: username, org, orgID: ORGANIZATION_ID, permissions: [] },
   }
   exchange.body(201, 'application/json', JSON.stringify(document), 'Cache-Control', 'no-store')
@@ -52,15 +55,6 @@ export function serveSignIn({ sessions }: ServerContext, exchange: Exchange, ide
 export function serveSignOut({ sessions }: ServerContext, exchange: Exchange): void {
   sessions.close(exchange)
   exchange.noContent()
-}
-
-/** Every name means the one organization. */
-export function serveOrganizations(_context: ServerContext, exchange: Exchange): void {
-  exchange.json(200, JSON.stringify({ links: { self: exchange.path }, orgs: [organizationOf(exchange.param('org'))] }))
-}
-
-function organizationOf(name: string) {
-  return { id: ORGANIZATION_ID, name: name || 'hyperbyte', status: 'active' }
 }
 
 function stringOf(order: Record<string, unknown>, key: string): string {

@@ -1,0 +1,28 @@
+/** The JSON body of a request about metadata. */
+
+import { HyperbyteError } from '../../engine/index.js'
+import type { Exchange } from './exchange.js'
+import { readQueryBody } from './routes/query.js'
+import type { ServerContext } from './server-context.js'
+
+/** Also lets the node catch up with its cluster. Returns null when the request has been refused. Throws `invalid` and `unavailable`. */
+export async function readJsonBody(
+  context: ServerContext,
+  exchange: Exchange,
+): Promise<Record<string, unknown> | null> {
+  const body = await readQueryBody(context, exchange)
+  if (body === null) return null
+  const doubt = await context.settings.cluster?.learnNames()
+  if (doubt) throw new HyperbyteError('unavailable', doubt)
+  return parseJsonBody(body)
+}
+
+/** An empty body is an empty object. Throws `invalid`. */
+export function parseJsonBody(body: Uint8Array): Record<string, unknown> {
+  try {
+    return Object(JSON.parse(Buffer.from(body).toString() || '{}'))
+  } catch {
+    // The parser's message would quote the body.
+    throw new HyperbyteError('invalid', 'the body must be a JSON object')
+  }
+}

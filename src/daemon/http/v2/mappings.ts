@@ -1,0 +1,157 @@
+/** `/api/v2/dbrps`: the names under which clients of 1.x find a bucket. Version 1 has only stored names, so a new mapping can only confirm one. */
+
+import { quoteName } from '../../../engine/client.js'
+import {
+  bucketIdOf,
+  HyperbyteError,
+  isBucket,
+  isVersion2,
+  listMappings,
+  type Mapping,
+  mappingsIn,
+  type NamedBucket,
+  ORGANIZATION_ID,
+  type StoredMapping,
+  withMainName,
+} from '../../../engine/index.js'
+import { may } from '../../auth/may.js'
+import { randomId } from '../../auth/token-value.js'
+import { logChangeByRoute } from '../statement-log.js'
+import { applyBucketChange } from './change-bucket.js'
+import {
+  booleanIn,
+  type Call,
+  denied,
+  metaOf,
+  notFound,
+  type Reply,
+  resourceRoute,
+  stringIn,
+} from './resource-route.js'
+import { isVisible, requireBucket } from './visible-buckets.js'
+
+export const MAPPINGS_PATH = '/api/v2/dbrps'
+
+const FILTERS = { id: 'id', rp: 'retention_policy', bucketID: 'bucketID', default: 'default' } as const
+const NEEDS_VERSION_2 = 'hyperbyte influxdb-version 2 gives this server mappings'
+
+export const serveMappings = resourceRoute(MAPPINGS_PATH, {
+  GET: list,
+  POST: create,
+  'GET /ID': (call) => ({ document: { content: describe(call, requireMapping(call)) } }),
+  'PATCH /ID': change,
+  'DELETE /ID': remove,
+})
+
+function list(call: Call): Reply {
+  const { exchange } = call
+  const content = listVisible(call, exchange.param('db'))
+    .map((mapping) => describe(call, mapping))
+    .filter((mapping) =>
+      Object.entries(FILTERS).every(([name, key]) => ['', String(mapping[key])].includes(exchange.param(name))),
+    )
+  return { document: { content } }
+}
+
+async function create(call: Call): Promise<Reply> {
+  const meta = metaOf(call)
+  const bucket = withMainName(meta, requireBucket(call, stringIn(call, 'bucketID') ?? ''))
+  const [database = '', retentionPolicy = ''] = ['database', 'retention_policy'].map((key) => stringIn(call, key))
+  const isDefault = booleanIn(call, 'default') ?? false
+  const siblings = mappingsIn(meta, database)
+  const own = siblings.filter((each) => each.bucket.policy === bucket.policy)
+  if (!isVersion2(meta)) {
+    if (own.length > 0) return { status: 201, document: describe(call, own[0]) }
+    const text = `InfluxQL finds this bucket only as ${bucket.database.name}/${bucket.policy.name}; ${NEEDS_VERSION_2}`
+    throw new HyperbyteError('invalid', text)
+  }
+  // Scripts repeat their set-up, and some clients confirm the name that their bucket has anyway.
+  const same = own.find((each) => each.retentionPolicy === retentionPolicy && (each.isDefault || !isDefault))
+  if (same !== undefined && !(same.isVirtual && may(call.identity, 'admin')))
+    return { status: 201, document: describe(call, same) }
+  // As in InfluxDB, the first stored mapping is the default. But a stored database keeps its own.
+  const isFirst = siblings.every(({ isVirtual }) => isVirtual) && !meta.databases.has(database)
+  const mapping = {
+    id: randomId(),
+    database,
+    retentionPolicy,
+    ...((isDefault || isFirst) && { isDefault: true as const }),
+  }
+  return { status: 201, document: await store(call, bucket, mapping) }
+}
+
+/** A virtual mapping becomes a stored one, with an ID of its own. */
+async function change(call: Call): Promise<Reply> {
+  const before = requireMapping(call)
+  const isDefault = booleanIn(call, 'default') ?? before.isDefault
+  const mapping = {
+    id: before.isVirtual ? randomId() : before.id,
+    database: before.database,
+    retentionPolicy: stringIn(call, 'retention_policy') ?? before.retentionPolicy,
+    ...(isDefault && { isDefault: true as const }),
+  }
+  const content = await store(call, before.bucket, mapping)
+  // The mapping that is no longer the default hands that role to the next one, if there is any.
+  const next = mappingsIn(metaOf(call), before.database).find((each) => !each.isVirtual && each.id !== mapping.id)
+  if (isDefault || !content.default || next === undefined || metaOf(call).databases.has(before.database))
+    return { document: { content } }
+  await store(call, next.bucket, {
+    id: next.id,
+    database: next.database,
+    retentionPolicy: next.retentionPolicy,
+    isDefault: true,
+  })
+  return { document: { content: { ...content, default: false } } }
+}
+
+/** As in InfluxDB, deleting a mapping that is missing or virtual changes nothing. */
+async function remove(call: Call): Promise<Reply> {
+  requireAdmin(call)
+  const mapping = listVisible(call, '').find(({ id }) => id === call.id)
+  if (mapping === undefined || mapping.isVirtual) return
+  logChangeByRoute(call.context, call.exchange, `delete mapping ${printName(mapping)}`)
+  await applyBucketChange(call, mapping.bucket, { kind: 'unmap', id: mapping.id })
+}
+
+async function store(call: Call, bucket: NamedBucket, mapping: StoredMapping) {
+  requireAdmin(call)
+  logChangeByRoute(call.context, call.exchange, `map ${printName(mapping)} to bucket ${quoteName(bucket.name)}`)
+  await applyBucketChange(call, bucket, { kind: 'map', mapping })
+  return describe(call, requireMapping({ ...call, id: mapping.id }))
+}
+
+function requireAdmin(call: Call): void {
+  if (!isVersion2(metaOf(call)))
+    throw new HyperbyteError('invalid', `a bucket has only its stored names; ${NEEDS_VERSION_2}`)
+  if (!may(call.identity, 'admin')) throw denied(call, 'only an admin can change mappings')
+}
+
+function requireMapping(call: Call): Mapping {
+  const mapping = listVisible(call, '').find(({ id }) => id === call.id)
+  if (mapping === undefined) throw notFound('unable to find DBRP')
+  return mapping
+}
+
+/** `database` '' = all. */
+function listVisible(call: Call, database: string): Mapping[] {
+  const meta = metaOf(call)
+  return (database === '' ? listMappings(meta) : mappingsIn(meta, database)).filter(
+    ({ bucket }) => isVisible(call, bucket) && (!isVersion2(meta) || isBucket(bucket.database, bucket.policy)),
+  )
+}
+
+function describe(call: Call, { id, database, retentionPolicy, isDefault, isVirtual, bucket }: Mapping) {
+  return {
+    id,
+    orgID: ORGANIZATION_ID,
+    bucketID: bucketIdOf(bucket),
+    database,
+    retention_policy: retentionPolicy,
+    default: isDefault,
+    ...(isVersion2(metaOf(call)) && { virtual: isVirtual }),
+  }
+}
+
+function printName({ database, retentionPolicy }: Pick<Mapping, 'database' | 'retentionPolicy'>): string {
+  return `${quoteName(database)}.${quoteName(retentionPolicy)}`
+}

@@ -1,0 +1,52 @@
+/** `/api/v2/orgs`. There is one organization, and every name means it. */
+
+import { isVersion2, ORGANIZATION_ID, organizationOf } from '../../../engine/index.js'
+import { may } from '../../auth/may.js'
+import { logChangeByRoute } from '../statement-log.js'
+import { type Call, denied, metaOf, Refused, type Reply, resourceRoute, stringIn } from './resource-route.js'
+
+export const ORGANIZATIONS_PATH = '/api/v2/orgs'
+
+export const serveOrganizations = resourceRoute(ORGANIZATIONS_PATH, {
+  GET: list,
+  POST: refuseSecond,
+  'GET /ID': (call) => ({ document: describeOrganization(organizationOf(metaOf(call))) }),
+  'PATCH /ID': rename,
+  'DELETE /ID': refuseSecond,
+})
+
+export function describeOrganization(name: string) {
+  const self = `${ORGANIZATIONS_PATH}/${ORGANIZATION_ID}`
+  const links = {
+    buckets: `/api/v2/buckets?org=${encodeURIComponent(name)}`,
+    self,
+    tasks: `/api/v2/tasks?org=${encodeURIComponent(name)}`,
+  }
+  return { links, id: ORGANIZATION_ID, name, description: '', status: 'active' }
+}
+
+/** A client that asks by name looks for that name in the answer. */
+function list(call: Call): Reply {
+  const { exchange } = call
+  const isFirstPage = ['', '0'].includes(exchange.param('offset'))
+  const orgs = isFirstPage ? [describeOrganization(exchange.param('org') || organizationOf(metaOf(call)))] : []
+  return { document: { links: { self: exchange.path }, orgs } }
+}
+
+async function rename(call: Call): Promise<Reply> {
+  const { context, exchange, identity } = call
+  const meta = metaOf(call)
+  const name = stringIn(call, 'name') || organizationOf(meta)
+  if (!may(identity, 'admin')) throw denied(call, 'only an admin can rename the organization')
+  if (!isVersion2(meta))
+    throw new Refused(405, 'the organization gets a name with hyperbyte influxdb-version 2 --org NAME')
+  logChangeByRoute(context, exchange, `rename the organization to ${JSON.stringify(name)}`)
+  await context.engine.applyMeta({ kind: 'become-version-2', organization: name })
+  return { document: describeOrganization(name) }
+}
+
+function refuseSecond(call: Call): never {
+  const name = organizationOf(metaOf(call))
+  if (stringIn(call, 'name') === name) throw new Refused(409, `organization with name ${name} already exists`)
+  throw new Refused(405, `this server has one organization, ${name}; keep tenants apart with buckets and tokens`)
+}

@@ -1,0 +1,121 @@
+/**
+ * What the routes for the resources of InfluxDB 2.x share: a collection at a path, its items at `PATH/ID`, and JSON in both directions.
+ * A handler returns its reply, or throws a `HyperbyteError` or a `Refused`.
+ */
+
+import { HyperbyteError, isVersion2, type MetaState } from '../../../engine/index.js'
+import type { Identity } from '../../auth/identity.js'
+import type { Exchange } from '../exchange.js'
+import { parseJsonBody } from '../read-json-body.js'
+import { refuseUnread } from '../refuse-unread.js'
+import { readQueryBody } from '../routes/query.js'
+import type { ServerContext } from '../server-context.js'
+
+export interface Call {
+  readonly context: ServerContext
+  readonly exchange: Exchange
+  readonly identity: Identity
+  /** The decoded ID of the item; '' for the collection. */
+  readonly id: string
+  /** Empty without a body. */
+  readonly body: Readonly<Record<string, unknown>>
+}
+
+/** Without a document, the status is 204. */
+export type Reply = { readonly status?: 200 | 201; readonly document: object } | undefined
+
+type Handler = (call: Call) => Reply | Promise<Reply>
+
+/** The keys are a method and a path below the collection, such as `GET`, `PATCH /ID` or `POST /ID/password`. */
+export type Operations = Readonly<Record<string, Handler>>
+
+/** A refusal whose status no error code of the engine has. */
+export class Refused extends Error {
+  readonly status: number
+
+  constructor(status: number, message: string) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** Parts of an item that InfluxDB has, and this server lacks. */
+const LACKING = /^\/ID\/(labels|members|owners|secrets)(\/|$)/
+
+export function resourceRoute(path: string, operations: Operations) {
+  return async (context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> => {
+    const { id, rest } = splitPath(exchange.path.slice(path.length + 1))
+    const handler = operations[`${exchange.req.method} ${rest}`.trim()]
+    if (handler === undefined) return refuseOperation(exchange, path, rest)
+    if (identity.kind === 'anonymous')
+      return refuseUnread(exchange, 403, 'create admin user first or disable authentication')
+    const bytes = await readQueryBody(context, exchange)
+    if (bytes === null) return
+    // A change depends on what exists. A read may be stale, as any query.
+    const doubt = exchange.req.method === 'GET' ? null : await context.settings.cluster?.learnNames()
+    if (doubt) return exchange.error(503, doubt)
+    try {
+      const reply = await handler({ context, exchange, identity, id, body: parseJsonBody(bytes) })
+      if (reply === undefined) return exchange.noContent()
+      exchange.body(
+        reply.status ?? 200,
+        'application/json',
+        JSON.stringify(reply.document),
+        'Cache-Control',
+        'no-store',
+      )
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error
+      exchange.error(error.status, error.message)
+    }
+  }
+}
+
+export function metaOf({ context }: Pick<Call, 'context'>): MetaState {
+  return context.engine.catalog.meta
+}
+
+/** InfluxDB 2.x responds with 401 to a known client that lacks a permission on a resource. */
+export function denied(call: Pick<Call, 'context'>, text: string): Refused {
+  return new Refused(isVersion2(metaOf(call)) ? 401 : 403, text)
+}
+
+export function notFound(text: string): Refused {
+  return new Refused(404, text)
+}
+
+/** Undefined if the key is absent or null. */
+export function stringIn({ body }: Pick<Call, 'body'>, key: string): string | undefined {
+  const value = body[key] ?? undefined
+  if (value === undefined || typeof value === 'string') return value
+  throw new HyperbyteError('invalid', `${key} must be a string`)
+}
+
+export function booleanIn({ body }: Pick<Call, 'body'>, key: string): boolean | undefined {
+  const value = body[key] ?? undefined
+  if (value === undefined || typeof value === 'boolean') return value
+  throw new HyperbyteError('invalid', `${key} must be true or false`)
+}
+
+/** On version 1, the ID of a bucket may be `db/rp`, with or without an escaped slash. */
+function splitPath(below: string): { id: string; rest: string } {
+  const [first, ...others] = below.replace(/\/$/, '').split('/')
+  const isBareName = others.length === 1 && !/^[\da-f]{16}$|%2f/i.test(first)
+  const [id, parts] = isBareName ? [`${first}/${others[0]}`, []] : [first, others]
+  return { id: decode(id), rest: id === '' ? '' : ['/ID', ...parts].join('/') }
+}
+
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+function refuseOperation(exchange: Exchange, path: string, rest: string): void {
+  const part = LACKING.exec(rest)?.[1]
+  const collection = path.slice(path.lastIndexOf('/') + 1)
+  const text = part ? `${collection} have no ${part} here` : `${exchange.req.method} ${path}${rest} is not served`
+  refuseUnread(exchange, 405, text)
+}

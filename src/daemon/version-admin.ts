@@ -1,0 +1,80 @@
+/** Shows the version of InfluxDB that an engine stands in for, says what version 2 would change for its clients, and opts in. */
+
+import type { VersionAdmin, VersionDocument } from '../client/documents/version-documents.js'
+import {
+  type Engine,
+  HyperbyteError,
+  hasAdminLogin,
+  isStoredName,
+  isVersion2,
+  listBuckets,
+  listMappings,
+  type MetaState,
+  organizationOf,
+} from '../engine/index.js'
+
+const NAMED_COUNT_MAX = 10
+
+/** `turnsOnLogins`: authentication is off, and the operator has not said that it must stay off. */
+export function versionAdminOf(engine: Engine, turnsOnLogins: boolean): VersionAdmin {
+  const read = async () => describe(engine.catalog.meta, turnsOnLogins)
+  return {
+    read,
+    becomeVersion2: async (organization) => {
+      const { obstacle } = await read()
+      if (obstacle !== null) throw new HyperbyteError('conflict', obstacle)
+      const { version2 } = engine.catalog.meta
+      await engine.applyMeta({ kind: 'become-version-2', organization: organization || (version2?.organization ?? '') })
+      return await read()
+    },
+  }
+}
+
+function describe(meta: MetaState, turnsOnLogins: boolean): VersionDocument {
+  if (isVersion2(meta)) return { version: 2, organization: organizationOf(meta), changes: [], obstacle: null }
+  const isLockedOut = turnsOnLogins && !hasAdminLogin(meta)
+  return {
+    version: 1,
+    organization: null,
+    changes: [...(turnsOnLogins ? [LOGINS] : []), ...changesOf(meta)],
+    obstacle: isLockedOut
+      ? 'version 2 turns authentication on, and this server has no admin; run hyperbyte user create NAME --admin, or set http.auth-enabled = false'
+      : null,
+  }
+}
+
+const LOGINS = 'Every client needs a login from now on, unless you set http.auth-enabled = false.'
+
+function changesOf(before: MetaState): string[] {
+  const after = { ...before, version2: { organization: '' } }
+  const listed = new Set(listBuckets(after).map(({ name }) => name))
+  const unlisted = listBuckets(before).flatMap(({ name }) => (listed.has(name) ? [] : name))
+  const gained = listMappings(after).filter((mapping) => !isStoredName(mapping))
+  const shared = [...before.databases.values()].filter(({ retentionPolicies }) => retentionPolicies.length > 1)
+  const writers = (before.tokens ?? []).filter(({ scopes }) => scopes.includes('write-all'))
+  return [
+    'The server reports the version v2.9.1, and /api/v2 has the statuses and the page size of that version.',
+    'A new bucket gets a database of its own, and deleting a bucket drops its database.',
+    '/api/v2/delete includes the time of stop in every bucket.',
+    'The right to write a bucket also allows a change of its retention.',
+    ...naming('These names of buckets keep working, but are no longer listed', unlisted),
+    ...naming(
+      'Clients of 1.x also find buckets as',
+      gained.map(({ database, retentionPolicy }) => `${database}.${retentionPolicy}`),
+    ),
+    ...naming(
+      '/api/v2/delete reaches only the default policy under the names',
+      shared.map(({ name }) => name),
+    ),
+    ...naming(
+      'These tokens can also create and rename buckets',
+      writers.map(({ name }) => name),
+    ),
+  ]
+}
+
+/** Empty without names. */
+function naming(sentence: string, names: readonly string[]): string[] {
+  const more = names.length > NAMED_COUNT_MAX ? `, and ${names.length - NAMED_COUNT_MAX} more` : ''
+  return names.length === 0 ? [] : [`${sentence}: ${names.slice(0, NAMED_COUNT_MAX).join(', ')}${more}.`]
+}

@@ -1,0 +1,31 @@
+/**
+ * The scopes `read-bucket:ID` and `write-bucket:ID`. They match the ID of an alias, so they follow a rename, end with their bucket, and
+ * work again when a restore brings it back. A new bucket of the same name has another ID.
+ */
+
+import type { Database, MetaState, Scope } from '../meta-state.js'
+import { isBucket } from './find-bucket.js'
+
+/**
+ * The IDs of the buckets that an access reaches. `retentionPolicy` '' means the whole database, as does the policy of a rollup.
+ * Undefined stands for a bucket that no scope can name.
+ */
+export function bucketIdsIn(database: Database, retentionPolicy: string): (string | undefined)[] {
+  const buckets = database.retentionPolicies.filter((policy) => isBucket(database, policy))
+  const named = buckets.filter(({ name }) => name === retentionPolicy)
+  return (named.length > 0 ? named : buckets).map(({ alias }) => alias?.id)
+}
+
+/** The ID that a scope names; null for other scopes. */
+export function bucketOfScope(scope: string): string | null {
+  return /^(?:read|write)-bucket:([0-9a-f]{16})$/.exec(scope)?.[1] ?? null
+}
+
+/** An ID that follows from a name can belong to one bucket after another. The scopes for an earlier one must not reach the next. */
+export function scopesWithout(scopes: readonly Scope[], id: string): Scope[] {
+  return scopes.filter((scope) => bucketOfScope(scope) !== id)
+}
+
+export function hasBucketScopes({ tokens = [] }: Pick<MetaState, 'tokens'>): boolean {
+  return tokens.some(({ scopes }) => scopes.some((scope) => bucketOfScope(scope) !== null))
+}

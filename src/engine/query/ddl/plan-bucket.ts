@@ -1,0 +1,61 @@
+/** Plans a new bucket of version 2: a database of its own with one policy, whose alias is the name of the bucket. */
+
+import { HyperbyteError } from '../../domain/errors.js'
+import { findBucket, findRenamed, withMainName } from '../../metadata/buckets/find-bucket.js'
+import { mappingsIn } from '../../metadata/buckets/mappings.js'
+import { freeDatabaseName } from '../../metadata/buckets/place-bucket.js'
+import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
+import { checkCompatible, checkDuration, shardGroupDurationNs } from './policy-durations.js'
+
+export interface NewBucket {
+  readonly name: string
+  /** 16 random hexadecimal digits. */
+  readonly id: string
+  readonly createdMs: number
+  /** 0 = forever. */
+  readonly durationNs: bigint
+  /** 0 or absent: it follows from `durationNs`. */
+  readonly shardDurationNs?: bigint
+  readonly description?: string
+}
+
+/** Throws `invalid` and `conflict`, with InfluxDB's texts. */
+export function planBucket(bucket: NewBucket, meta: MetaState): Extract<MetaCommand, { kind: 'create-database' }> {
+  const { name, id, createdMs, durationNs, shardDurationNs = 0n, description } = bucket
+  checkBucketName(name, meta)
+  checkDuration(durationNs)
+  const policy = {
+    name: 'autogen',
+    durationNs,
+    shardGroupDurationNs: shardGroupDurationNs(shardDurationNs, durationNs),
+    replication: 1,
+    alias: { name, id, createdMs },
+    ...(description && { description }),
+  }
+  checkCompatible(policy)
+  return { kind: 'create-database', name: freeDatabaseName(name, (each) => isTaken(each, name, meta)), policy }
+}
+
+/** Throws unless a new bucket, or the one that is stored in `own`, can get this name. */
+export function checkBucketName(name: string, meta: MetaState, own?: object): void {
+  const refuse = (rule: string) => new HyperbyteError('invalid', `bucket name ${name} is invalid. ${rule}`)
+  if (!/^\P{Cc}{1,1024}$/u.test(name))
+    throw new HyperbyteError('invalid', 'a bucket needs a name of 1 to 1024 characters')
+  if (name.startsWith('_')) throw refuse('Buckets may not start with underscore')
+  if (name.includes('"')) throw refuse('Bucket names may not include quotation marks')
+  const found = findBucket(meta, name) ?? findRenamed(meta, name)
+  if (found === undefined || found.policy === own) return
+  const holder = withMainName(meta, found).name
+  // Clients of 1.x would go on reaching the points of the other bucket under this name.
+  const cause = holder === name ? '' : `: the bucket ${holder} is stored under that name. Choose another one`
+  throw new HyperbyteError('conflict', `bucket with name ${name} already exists${cause}`)
+}
+
+function isTaken(database: string, bucket: string, meta: MetaState): boolean {
+  if (meta.databases.has(database) || mappingsIn(meta, database).length > 0) return true
+  // A scope outlives its database, and was not meant for a bucket of another name.
+  return (
+    database !== bucket &&
+    (meta.tokens ?? []).some(({ scopes }) => scopes.some((each) => each.endsWith(`:${database}`)))
+  )
+}
