@@ -147,7 +147,7 @@ EXIT CODES
       allowNo: true,
       helpGroup: 'BEHAVIOUR',
       summary:
-        'Open the restored database before it replaces the old one. When rows are written, compare the number of values of each field on each day.',
+        'Open the restored database before it replaces the old one. When rows are written, check that the target has them.',
     }),
     'read-data': Flags.custom<number>({ parse: parseShareFlag })({
       exclusive: ['into'],

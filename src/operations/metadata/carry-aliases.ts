@@ -17,7 +17,11 @@ export interface AliasedPolicy {
 const NEEDS_VERSION_2 = 'the target needs HyperbyteDB 0.8.0 for it'
 
 /** By policy. InfluxDB and earlier versions have none. */
-export async function readAliases(source: HttpClient, database: string): Promise<Map<string, BucketAlias>> {
+export async function readAliases(source: Target, database: string): Promise<Map<string, BucketAlias>> {
+  if (!(source instanceof HttpClient)) {
+    const policies = (source as { engine?: Engine }).engine?.catalog.database(database)?.retentionPolicies ?? []
+    return new Map(policies.flatMap(({ name, alias }) => (alias ? [[name, alias]] : [])))
+  }
   const { aliases = [] } = await listAliases(source)
   return new Map(
     aliases.filter((each) => each.database === database).map((each) => [each.retention_policy, toAlias(each)]),

@@ -1,6 +1,7 @@
 /**
- * Checks that a target has the rows of a slice. The quick check compares how many values each field has on each day:
- * both sides count, and no row travels. The thorough check reads the rows of both sides and compares hashes of them.
+ * Checks that a target has the rows of a slice. Clients may be writing, and a merge finds rows, so the target may have more.
+ * Both sides first summarise the time from the slice's first row to its last, which leaves out newer points. If the target has
+ * more there, its own points could hide a loss. Only then does the check look for each value.
  */
 
 import type { Target } from '../../client/target.js'
@@ -9,7 +10,11 @@ import { type PointColumns, parseRollupField } from '../../engine/index.js'
 import { compareDigests, digestOf } from '../rows/digest.js'
 import { BY_DAY, countByDay, type Reading, readRows } from '../rows/read-rows.js'
 import { selectCounts, selectText } from '../rows/select-text.js'
+import { findMissing } from './find-missing.js'
 import type { Slice, StagedRows } from './staged-rows.js'
+
+/** The hashes of a piece take 9 MB. */
+const PIECE_VALUES_MAX = 1_000_000
 
 export interface CheckSliceOptions {
   readonly staged: StagedRows
@@ -18,61 +23,79 @@ export interface CheckSliceOptions {
 }
 
 /**
- * The first difference, with measurement, day and field; null when there is none. `isMerged`: the target had rows before, so it
- * may have more than the slice. `isRollup`: a merged bucket may lack an area or times, so its count stands for it.
+ * The quick check counts the values of each field on each day. Returns the first difference; null when there is none.
+ * `computedBy`: the target computes these rows itself, and may replace those of the set. It only needs as many.
+ * A merged bucket of a rollup may also lack an area or times, so its count stands for it.
  */
 export async function checkSlice(
   slice: Slice,
-  options: CheckSliceOptions & { readonly isMerged: boolean; readonly isRollup?: boolean },
+  options: CheckSliceOptions & { readonly computedBy: 'rollup' | 'view' | null },
 ): Promise<string | null> {
-  const { staged, target, isMerged, isRollup } = options
-  const reading = readingOf(slice, options)
-  const fields = [...reading.types.keys()].filter((name) => !isRollup || parseRollupField(name)?.value === 'count')
-  if (fields.length === 0) return null
+  const { staged, target, computedBy } = options
+  const range = computedBy === null ? staged.spanOf(slice) : staged.rangeOf(slice)
+  const reading = { ...readingOf(slice, options), range }
+  const fields = [...reading.types.keys()].filter(
+    (name) => computedBy !== 'rollup' || parseRollupField(name)?.value === 'count',
+  )
+  if (fields.length === 0 || range.startNs >= range.endNs) return null
   const [expected, found] = await Promise.all([
     readCounts(staged, slice, selectText(selectCounts(fields), reading) + BY_DAY),
     countByDay(reading, fields),
   ])
+  let hasMore = false
   for (const dayNs of new Set([...expected.keys(), ...found.keys()])) {
     for (const [i, field] of fields.entries()) {
       const expectedCount = expected.get(dayNs)?.[i] ?? 0
       const count = found.get(dayNs)?.[i] ?? 0
-      if (isMerged ? count >= expectedCount : count === expectedCount) continue
-      const place = `${slice.database}.${slice.retentionPolicy}.${slice.measurement} on ${formatDay(dayNs)}`
-      return `${target.name} has ${count} values of ${field} in ${place}, the set has ${expectedCount}`
+      hasMore ||= count > expectedCount
+      if (count >= expectedCount) continue
+      return `${target.name} has ${count} values of ${field} in ${nameOf(slice)} on ${formatDay(dayNs)}, the set has ${expectedCount}`
     }
+  }
+  return hasMore && computedBy === null ? await lookForValues(slice, options, false) : null
+}
+
+/** The thorough check compares hashes of all values with their series and times. */
+export async function compareSlice(slice: Slice, options: CheckSliceOptions): Promise<string | null> {
+  const reading = readingOf(slice, options)
+  if (reading.range.startNs >= reading.range.endNs) return null
+  const [expected, found] = await Promise.all([
+    digestOf(withoutMinusZero(options.staged.read(slice))),
+    digestOf(withoutMinusZero(readRows(reading))),
+  ])
+  const isEqual = compareDigests(expected.fields(), found.fields()).length === 0
+  return isEqual ? null : await lookForValues(slice, options, true)
+}
+
+async function lookForValues(slice: Slice, options: CheckSliceOptions, isByValue: boolean): Promise<string | null> {
+  const { staged, target } = options
+  for (const piece of staged.cut(slice, PIECE_VALUES_MAX)) {
+    const wanted = () => withoutMinusZero(staged.read(piece))
+    const stored = () => withoutMinusZero(readRows(readingOf(piece, options)))
+    const missing = await findMissing({ wanted, stored }, isByValue)
+    if (missing === null) continue
+    const place = `${nameOf(slice)} from ${formatDay(piece.startNs)} on`
+    return `${target.name} lacks ${missing.count} of the set's values of ${missing.field} in ${place}`
   }
   return null
 }
 
-/**
- * The thorough check: compares hashes of all values with their series and times. A row that only the target has is a
- * difference as well.
- */
-export async function compareSlice(slice: Slice, options: CheckSliceOptions): Promise<string | null> {
-  const { staged, target } = options
-  const { database, retentionPolicy, measurement } = slice
-  const [expected, found] = await Promise.all([
-    digestOf(staged.read(slice), withoutMinusZero),
-    digestOf(readRows(readingOf(slice, options)), withoutMinusZero),
-  ])
-  const [difference] = compareDigests(expected.fields(), found.fields())
-  if (difference === undefined) return null
-  const place = `${database}.${retentionPolicy}.${measurement} in the shard group from ${formatDay(slice.startNs)} on`
-  const { field, what: kind, source, target: there } = difference
-  return `${target.name} differs in ${place}: ${field}, ${kind} ${there}, in the set ${source}`
+function nameOf({ database, retentionPolicy, measurement }: Slice): string {
+  return `${database}.${retentionPolicy}.${measurement}`
 }
 
 function readingOf(slice: Slice, { staged, target, signal }: CheckSliceOptions): Reading {
-  return { ...slice, target, types: staged.typesOf(slice), range: staged.rangeOf(slice), signal }
+  return { ...slice, target, types: staged.typesOf(slice), range: staged.spanOf(slice), signal }
 }
 
 /** A file may keep -0 as 0. */
-function withoutMinusZero(part: PointColumns): PointColumns {
-  const fields = part.fields.map((field) =>
-    field.type === 'float' ? { ...field, values: field.values.map((value) => value + 0) } : field,
-  )
-  return { ...part, fields }
+async function* withoutMinusZero(parts: AsyncIterable<PointColumns>): AsyncGenerator<PointColumns> {
+  for await (const part of parts) {
+    const fields = part.fields.map((field) =>
+      field.type === 'float' ? { ...field, values: field.values.map((value) => value + 0) } : field,
+    )
+    yield { ...part, fields }
+  }
 }
 
 async function readCounts(staged: StagedRows, slice: Slice, text: string): Promise<Map<bigint, number[]>> {

@@ -6,6 +6,7 @@ import { BackupError } from '../backup/backup-error.js'
 import { isPolicyIn } from '../backup/selection.js'
 import { guardReplace } from './guard-replace.js'
 import { type RollupName, rollupsOf } from './lost-rollups.js'
+import { warnOfLostTasks } from './lost-tasks.js'
 import { type PlannedGrant, planGrants } from './plan-grants.js'
 import type { RestorePlan } from './plan-restore.js'
 import type { RestoreRowsOptions, RestoreRowsOutcome } from './restore-rows.js'
@@ -27,6 +28,7 @@ export async function checkTarget(plan: RestorePlan, options: RestoreRowsOptions
   const replaced = ifExists === 'replace' && existing.length > 0
   if (ifExists === 'fail') await refuseExisting(existing, options)
   if (replaced) await guardReplace(plan, options, { name: target.name, databases: existing, open })
+  await warnOfLostTasks(plan, options, target)
   const rollups = plan.databases
     .flatMap(rollupsOf)
     .filter(({ database, source }) => isPolicyIn(selection, database, source))

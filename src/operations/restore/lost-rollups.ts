@@ -17,6 +17,10 @@ export function rollupsOf({ name: database, views = [], retentionPolicies }: Dat
   })
 }
 
+export function isSourceOf(database: string, policy: string): (rollup: RollupName) => boolean {
+  return (rollup) => rollup.database === database && rollup.source === policy
+}
+
 export function describeLostRollup({ database, name, source }: RollupName): string {
   return `the rollup ${name} is not restored, so ${database}.${source} keeps its points for ever; shorten it after CREATE ROLLUP`
 }

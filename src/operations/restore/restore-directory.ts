@@ -50,6 +50,7 @@ import { archiveReplaced } from './archive-replaced.js'
 import { checkDirectory } from './check-directory.js'
 import { type ChosenSet, chooseSet } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
+import { warnOfLostTasks } from './lost-tasks.js'
 import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
 import { readTarget } from './read-target.js'
 import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
@@ -185,6 +186,7 @@ class DirectoryRestore {
     const wholeStage = isUsable && unfinished.isWhole && isSameGoal(goalOf(unfinished), goal) ? unfinished : null
     const plan = await planRestore(this.#repository, { manifest, goal }, this.#options)
     await approve?.(plan)
+    if (!this.#options.isStage) await warnOfLostTasks(plan, this.#options)
     const files = await this.#presentFiles(manifest, plan.files)
     const replacedAs =
       wholeStage !== null && !this.#isUntouched(wholeStage) ? wholeStage.replacedAs : await this.#checkTarget(plan)

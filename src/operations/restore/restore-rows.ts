@@ -5,7 +5,7 @@
  * lets a restore that was cut off go on.
  *
  *   STAGE/data     the directory, whole when there is an `outcome`     STAGE/written   a line for each finished slice
- *   STAGE/begun    exists once the target has room; says what was dropped, and where its copy is
+ *   STAGE/begun    exists once the restore may have changed the target (begun-note.ts)
  */
 
 import { createHash } from 'node:crypto'
@@ -14,6 +14,7 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { Target } from '../../client/target.js'
+import { formatCount } from '../../client/text/format-number.js'
 import { eachAtOnce, replaceFile } from '../../engine/client.js'
 import type { Checkpoint } from '../../engine/index.js'
 import {
@@ -27,16 +28,19 @@ import {
   type PointColumns,
   type ViewStatus,
 } from '../../engine/index.js'
+import { listViews, parseView, type View } from '../backfill/list-views.js'
 import { BackupError } from '../backup/backup-error.js'
 import { ColumnWriter } from '../column-writer.js'
 import { openJsonLines, printJsonLines } from '../json-lines.js'
 import { carryTasks, toCarriedTask } from '../metadata/carry-tasks.js'
+import { type Begun, readBegun, saveBegun } from './begun-note.js'
 import { checkSlice, compareSlice } from './check-slice.js'
-import { checkTarget, refuseExisting, type TargetPlan } from './check-target.js'
-import { describeLostRollup, type RollupName } from './lost-rollups.js'
+import { checkTarget, type TargetPlan } from './check-target.js'
+import { definitionSteps } from './definition-steps.js'
+import { isSourceOf } from './lost-rollups.js'
 import { mergeBuckets } from './merge-buckets.js'
-import { type PlannedGrant, printGrant } from './plan-grants.js'
 import type { RestorePlan } from './plan-restore.js'
+import { copyUndropped, prepareTarget, returnedGrantsOf, surveyTarget } from './prepare-target.js'
 import {
   type ClosedPolicy,
   closePolicy,
@@ -52,6 +56,7 @@ import {
   restoreDirectory,
 } from './restore-directory.js'
 import { RowRefusals } from './row-refusals.js'
+import { describeEach, runSteps, type Step } from './run-steps.js'
 import { keyOf, ROWS_PER_SCAN, type Slice, StagedRows } from './staged-rows.js'
 import { suggestStatements } from './suggest-statements.js'
 import { TargetDatabases } from './target-databases.js'
@@ -102,7 +107,6 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
 type Staged = RestoreOutcome & { readonly target?: TargetPlan }
 
 const OUTCOME = 'outcome'
-const BEGUN = 'begun'
 const NOTHING_WRITTEN = {
   ...{ writtenRows: 0, expiredRows: 0, keptBuckets: 0, skippedSlices: 0 },
   ...{ leftOut: [], safetySet: null, grants: [], suggestions: [] },
@@ -176,7 +180,7 @@ async function writeRows(options: RestoreRowsOptions, stage: string, dataDir: st
     }
     if (copy !== null) {
       options.pace.warn(
-        `the restore has dropped ${replaced.join(', ')} in ${options.target.name}, and has not finished the replacement. ` +
+        `the restore has not finished replacing ${replaced.join(', ')} in ${options.target.name}. ` +
           `To get the old data back, remove ${stage} and run: ${options.undoCommand!(copy)}`,
       )
     }
@@ -202,30 +206,6 @@ function digestOf({ store, choice, selection, renames, target, measurements = []
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
-/** Which databases the restore dropped to make room, and where their copy is; null when it dropped none. */
-interface Begun {
-  readonly copy: string | null
-  readonly replaced: readonly string[]
-  /** The privileges on them, as statements. A stage of an earlier version has none. */
-  readonly grants?: readonly string[]
-  /** The privileges in the backup for which a user of the target had no entry. */
-  readonly lackedGrants?: readonly PlannedGrant[]
-  /** The rollups whose source policies this restore creates. */
-  readonly rollups?: readonly RollupName[]
-  /** The policies that the target had, for each database. */
-  readonly keptPolicies?: readonly (readonly [database: string, policies: readonly string[]])[]
-  /** The policies whose rollups are dropped while the restore writes. */
-  readonly reopened?: readonly ClosedPolicy[]
-}
-
-async function readBegun(stage: string): Promise<Begun | null> {
-  try {
-    return JSON.parse(await readFile(path.join(stage, BEGUN), 'utf8')) as Begun
-  } catch {
-    return null
-  }
-}
-
 type Written = Omit<RestoreRowsOutcome, 'existing' | Exclude<keyof RestoreOutcome, 'replaced'>>
 
 /** The note about a finished slice, one line of `STAGE/written`. */
@@ -246,7 +226,10 @@ class RowRestore {
   readonly #stage: string
   /** The policies whose buckets are merged with the target's, by database. */
   readonly #mergedRollups = new Map<string, readonly string[]>()
-  #reopened: readonly ClosedPolicy[] = []
+  /** The materialized views of a target that is merged with. */
+  readonly #targetViews: View[] = []
+  readonly #leftOut: string[] = []
+  #begun!: Begun
 
   constructor(options: RestoreRowsOptions, engine: Engine, stage: string) {
     this.#options = options
@@ -265,27 +248,34 @@ class RowRestore {
     await this.#engine.flush()
     const { databases, slices } = await this.#select()
     const done = new Map(openJsonLines<WrittenSlice>(this.#journal).map((written) => [written.key, written]))
-    const begun = await this.#makeRoom(databases, done.size > 0, plan)
-    const { copy, replaced, grants = [], lackedGrants = [], rollups = [] } = begun
-    const returned = lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
-    for (const database of databases)
-      await this.#target.create(database, this.#options.emptyDatabases?.includes(database.name))
-    await this.#target.grant([...grants, ...returned])
-    await this.#reopen(begun, slices)
-    if (this.#options.ifExists === 'merge')
-      await this.#findRollups(databases.map(({ name }) => this.#engine.catalog.database(name)!))
     const skippedSlices = done.size
-    await this.#writeSlices(slices, done)
-    const { isVerified, readShare } = this.#options
-    if (isVerified || readShare > 0) await this.#checkSlices(slices, done)
-    const written = [...done.values()]
-    const partlyExpired = slices.filter((slice) => {
-      const { writtenRows, expiredRows } = done.get(keyOf(slice))!
-      return writtenRows > 0 && expiredRows > 0
-    })
-    const leftOut = await this.#defineTheRest(databases, begun, isWhole, partlyExpired)
+    const resumed = await readBegun(this.#stage)
+    this.#begun = resumed ?? (await saveBegun(this.#stage, await surveyTarget(databases, plan, this.#options)))
+    // A stage of an earlier version does not say whether its drops are done, until a slice is written.
+    if (done.size === 0) this.#begun = { undropped: this.#begun.replaced, ...this.#begun }
+    const { pace, isVerified, readShare } = this.#options
+    const warn = (text: string) => pace.warn(text)
+    const prepare: Step = {
+      describe: () =>
+        describeEach(
+          'prepare the database',
+          databases.map(({ name }) => name),
+        ),
+      run: () => this.#prepare(databases, slices, resumed !== null),
+    }
+    const write: Step = {
+      describe: () => describeWriting(slices.filter((slice) => !done.has(keyOf(slice)))),
+      run: async () => {
+        if (this.#begun.isWritten) return
+        await this.#writeSlices(slices, done)
+        if (isVerified || readShare > 0) await this.#checkSlices(slices, done)
+        this.#begun = await saveBegun(this.#stage, { ...this.#begun, isWritten: true })
+      },
+    }
+    await runSteps([prepare, write, ...this.#definitionSteps(databases, slices, done, isWhole)], warn)
+    const { copy, replaced, lackedGrants = [] } = this.#begun
+    const [written, leftOut] = [[...done.values()], this.#leftOut]
     const suggestions = await suggestStatements(this.#target, { databases, lackedGrants, leftOut }, this.#options)
-    await this.#keepWithoutRollups(rollups)
     if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
       this.#options.pace.warn(
         `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
@@ -301,7 +291,7 @@ class RowRestore {
       skippedSlices,
       leftOut,
       safetySet: copy,
-      grants: returned,
+      grants: returnedGrantsOf(this.#begun),
       suggestions,
     }
   }
@@ -323,16 +313,6 @@ class RowRestore {
     const narrowed: Database[] = []
     for (const database of databases) narrowed.push(await this.#target.partFor(database, slices))
     return { databases: narrowed.filter(({ name }) => slices.some(({ database }) => database === name)), slices }
-  }
-
-  async #keepWithoutRollups(rollups: readonly RollupName[]): Promise<void> {
-    for (const rollup of rollups) {
-      const { database, name, source } = rollup
-      if (this.#options.renames.retentionPolicy === null && (await this.#target.rollupsOf(database)).includes(name))
-        continue
-      await this.#target.keepForEver(database, source)
-      this.#options.pace.warn(describeLostRollup(rollup))
-    }
   }
 
   /**
@@ -359,63 +339,45 @@ class RowRestore {
     }
   }
 
-  async #reopen(begun: Begun, slices: readonly Slice[]): Promise<void> {
+  async #prepare(databases: readonly Database[], slices: readonly Slice[], isResumed: boolean): Promise<void> {
+    const options = this.#options
+    if (isResumed) await copyUndropped(this.#begun, options)
+    const { begun, leftOut } = await prepareTarget(databases, { stage: this.#stage, begun: this.#begun }, options)
+    this.#begun = begun
+    for (const text of leftOut) this.#leaveOut(text)
+    await this.#reopen(slices)
+    if (options.ifExists === 'merge')
+      await this.#findViews(databases.map(({ name }) => this.#engine.catalog.database(name)!))
+  }
+
+  async #reopen(slices: readonly Slice[]): Promise<void> {
     const { target, now } = this.#options
-    const reopened = [...(begun.reopened ?? [])]
+    const begun = this.#begun
+    const reopened = [...this.#reopened]
     for (const [database] of begun.reopened ? [] : (begun.keptPolicies ?? []))
       reopened.push(...(await findClosedPolicies(target, database, slices, now())))
-    if (reopened.length > 0) await replaceFile(path.join(this.#stage, BEGUN), JSON.stringify({ ...begun, reopened }))
+    if (reopened.length > 0) this.#begun = await saveBegun(this.#stage, { ...begun, reopened })
     for (const policy of reopened) await reopenPolicy(target, policy)
-    this.#reopened = reopened
+  }
+
+  get #reopened(): readonly ClosedPolicy[] {
+    return this.#begun.reopened ?? []
   }
 
   /** Either side may have a rollup's policy without its view. */
-  async #findRollups(databases: readonly Database[]): Promise<void> {
+  async #findViews(databases: readonly Database[]): Promise<void> {
     for (const { name, views = [] } of databases) {
       const staged = views.flatMap(({ definition }) => (definition.rollup ? [definition.targetPolicy] : []))
       const dropped = this.#reopened.flatMap((policy) => (policy.database === name ? policy.rollups : []))
-      this.#mergedRollups.set(name, [
-        ...staged,
-        ...dropped.map((rollup) => rollup.name),
-        ...(await this.#target.rollupsOf(name)),
-      ])
+      const own = (await listViews(this.#options.target, name)).map(parseView)
+      const rollups = own.filter(({ statement }) => statement.kind === 'create-rollup')
+      this.#mergedRollups.set(name, [...staged, ...[...dropped, ...rollups].map((rollup) => rollup.name)])
+      this.#targetViews.push(...own)
     }
   }
 
   #isMergedRollup({ database, retentionPolicy }: Slice): boolean {
     return this.#mergedRollups.get(database)?.includes(retentionPolicy) === true
-  }
-
-  /** Drops databases that the restore replaces, after a copy of them. Throws `conflict` when `ifExists` is `fail`. */
-  async #makeRoom(databases: readonly Database[], isAnyDone: boolean, plan?: TargetPlan): Promise<Begun> {
-    const { ifExists, safeguard } = this.#options
-    const begun = await readBegun(this.#stage)
-    // No slice is finished, so the earlier restore may have been cut off between two drops: drop again.
-    if (begun !== null && !isAnyDone) await this.#target.drop(begun.replaced)
-    if (begun !== null) return begun
-    const existing = await this.#target.existing(databases.map(({ name }) => name))
-    if (ifExists === 'fail') await refuseExisting(existing, this.#options)
-    const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard!(existing) : null
-    const replaced = copy === null ? [] : existing
-    const rollups: RollupName[] = []
-    for (const rollup of plan?.rollups ?? []) {
-      const { database, source } = rollup
-      const isRestored = databases.some(
-        (each) => each.name === database && each.retentionPolicies.some(({ name }) => name === source),
-      )
-      if (isRestored && (copy !== null || !(await this.#target.policiesOf(database)).includes(source)))
-        rollups.push(rollup)
-    }
-    const lackedGrants = await this.#target.lacked(plan?.grants ?? [])
-    const keptPolicies: [string, string[]][] = []
-    for (const name of existing) {
-      if (copy === null && !this.#options.emptyDatabases?.includes(name))
-        keptPolicies.push([name, await this.#target.policiesOf(name)])
-    }
-    const made = { copy, replaced, grants: await this.#target.grantsOn(replaced), lackedGrants, rollups, keptPolicies }
-    await replaceFile(path.join(this.#stage, BEGUN), JSON.stringify(made))
-    await this.#target.drop(made.replaced)
-    return made
   }
 
   /** Writes the slices that are not in `done`, and adds them to it. */
@@ -467,14 +429,21 @@ class RowRestore {
   }
 
   async #checkSlice(slice: Slice, index: number): Promise<string | null> {
-    const { target, ifExists, readShare, pace } = this.#options
+    const { target, readShare, pace } = this.#options
     const staged = this.#staged
     // Spread evenly: 10 % means every tenth slice, not the first ones.
     const isRead = Math.floor((index + 1) * readShare) > Math.floor(index * readShare)
     if (isRead) return await compareSlice(slice, { staged, target, signal: pace.signal })
     if (!this.#options.isVerified) return null
-    const isRollup = this.#isMergedRollup(slice)
-    return await checkSlice(slice, { staged, target, signal: pace.signal, isMerged: ifExists === 'merge', isRollup })
+    const isOfView = this.#targetViews.some(
+      ({ name, statement, targetPolicy }) =>
+        statement.kind === 'create-view' &&
+        statement.database === slice.database &&
+        targetPolicy === slice.retentionPolicy &&
+        (statement.keepsNames || name === slice.measurement),
+    )
+    const computedBy = this.#isMergedRollup(slice) ? 'rollup' : isOfView ? 'view' : null
+    return await checkSlice(slice, { staged, target, signal: pace.signal, computedBy })
   }
 
   get #jobCount(): number {
@@ -486,11 +455,12 @@ class RowRestore {
     const { target, pace } = this.#options
     const { database, retentionPolicy } = slice
     const { signal } = pace
-    const reopened = this.#reopened.find((policy) => policy.database === database && policy.name === retentionPolicy)
-    // The target would take these rows now, and expire them when the policy has its duration again.
-    if (reopened !== undefined && slice.maxNs < keptSince(reopened.duration, this.#options.now())) {
+    // The target would take these rows now, and expire them when the policy has its duration.
+    if (slice.maxNs < this.#keptSince(database, retentionPolicy)) {
+      let expiredRows = 0
+      for await (const { rowCount } of this.#staged.read(slice)) expiredRows += rowCount
       pace.count(slice.rowCount)
-      return { key: keyOf(slice), writtenRows: 0, expiredRows: slice.rowCount }
+      return { key: keyOf(slice), writtenRows: 0, expiredRows }
     }
     const refusals = new RowRefusals(target.name, slice)
     const place = { target, database, retentionPolicy }
@@ -511,59 +481,102 @@ class RowRestore {
     return { key: keyOf(slice), writtenRows: rowCount - expiredRows, expiredRows, keptBuckets }
   }
 
-  /** Runs after the rows are written: a subscription made earlier would forward every one of them. */
-  async #defineTheRest(
+  /** For a policy that is infinite only while the restore runs: the oldest time that it will keep. Others refuse expired rows themselves. */
+  #keptSince(database: string, policy: string): bigint {
+    const reopened = this.#reopened.find((each) => each.database === database && each.name === policy)
+    if (reopened !== undefined) return keptSince(reopened.duration, this.#options.now())
+    const { rollups = [], time = this.#options.now() } = this.#begun
+    if (!rollups.some(isSourceOf(database, policy))) return ALL_TIME.startNs
+    const { retentionPolicies } = this.#engine.catalog.database(database)!
+    return BigInt(time) - retentionPolicies.find(({ name }) => name === policy)!.durationNs
+  }
+
+  #leaveOut(text: string): void {
+    this.#leftOut.push(text)
+    this.#options.pace.warn(`left out: ${text}`)
+  }
+
+  #definitionSteps(
     databases: readonly Database[],
-    begun: Begun,
+    slices: readonly Slice[],
+    done: ReadonlyMap<string, WrittenSlice>,
     isWhole: boolean,
-    partlyExpired: readonly Slice[],
-  ): Promise<string[]> {
-    const leftOut: string[] = []
-    for (const policy of this.#reopened) leftOut.push(...(await closePolicy(this.#options.target, policy)))
-    // Any row of a view may count points of a file that the set lacks.
-    const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
-    const views = this.#engine.views
-      .list()
-      .map((view) => (isWhole ? this.#withExpiry(view, partlyExpired) : { ...view, keptRanges }))
-    for (const database of databases) {
-      const source =
-        this.#options.ifExists === 'merge' ? (text: string) => this.#staged.count(database.name, text) : undefined
-      const keptPolicies = begun.keptPolicies?.find(([name]) => name === database.name)?.[1] ?? []
-      leftOut.push(...(await this.#target.define(database, views, { source, keptPolicies })))
+  ): Step[] {
+    const { target, ifExists, renames, measurements, pace } = this.#options
+    const leaveOut = (text: string) => this.#leaveOut(text)
+    let states: readonly ViewStatus[] = []
+    const begin = async (): Promise<void> => {
+      for (const policy of this.#reopened) (await closePolicy(target, policy)).forEach(leaveOut)
+      const expired = slices.filter((slice) => done.get(keyOf(slice))!.expiredRows > 0)
+      // Any row of a view may count points of a file that the set lacks.
+      const keptRanges = [{ startNs: ALL_TIME.startNs, endNs: this.#options.now() }]
+      const views = this.#engine.views.list()
+      states = views.map((view) => (isWhole ? this.#withExpiry(view, expired) : { ...view, keptRanges }))
     }
+    const definitions = databases.flatMap((database) =>
+      definitionSteps(database, {
+        ...{ target, leaveOut, begun: this.#begun, isPolicyRenamed: renames.retentionPolicy !== null },
+        stateOf: (name) => states.find((state) => state.database === database.name && state.name === name),
+        source: ifExists === 'merge' ? (text) => this.#staged.count(database.name, text) : undefined,
+        warn: (text) => pace.warn(text),
+      }),
+    )
+    const { tasks = [] } = measurements ? {} : this.#engine.catalog.meta
+    const createTasks: Step = {
+      describe: () =>
+        describeEach(
+          'create the task',
+          tasks.map(({ definition }) => definition.name),
+        ),
+      run: async () => {
+        await this.#nameLeftOut()
+        for (const { subject, reason } of await carryTasks(target, tasks.map(toCarriedTask)))
+          leaveOut(`${subject}: ${reason}`)
+      },
+    }
+    // `writeRows` names the reopened policies.
+    return [{ describe: () => null, run: begin }, ...definitions, createTasks]
+  }
+
+  /** Names the parts of the set that a restore into a server cannot bring. */
+  async #nameLeftOut(): Promise<void> {
+    const views = this.#engine.views.list()
     for (const { database, name, error } of views.filter(({ heldGroupCount }) => heldGroupCount > 0)) {
       const cause = error === null ? '' : ` (${error})`
-      leftOut.push(`expired points that view ${name} of ${database} has not computed${cause}; --into restores them`)
+      this.#leaveOut(`expired points that view ${name} of ${database} has not computed${cause}; --into restores them`)
     }
     const users = this.#options.measurements ? [] : [...this.#engine.catalog.meta.users.keys()]
     for (const user of await this.#target.missingUsers(users)) {
-      leftOut.push(`user ${user}: a restore into a running server creates no users; --into restores them`)
+      this.#leaveOut(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }
-    const { tokens = [], tasks = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
+    const { tokens = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
     for (const token of await this.#target.missingTokens(tokens.map(({ name }) => name))) {
-      leftOut.push(`token ${token}: a restore into a running server creates no tokens; --into restores them`)
+      this.#leaveOut(`token ${token}: a restore into a running server creates no tokens; --into restores them`)
     }
-    for (const { subject, reason } of await carryTasks(this.#options.target, tasks.map(toCarriedTask)))
-      leftOut.push(`${subject}: ${reason}`)
-    for (const text of leftOut) this.#options.pace.warn(`left out: ${text}`)
-    return leftOut
   }
 
   /**
-   * The target takes an expired point only beside a younger one of its shard group, so it may have any part of a bucket's points. A rollup
-   * would dispute them, unless the bucket is frozen. After a merge, they may be the target's own points, which must be compared.
+   * Expired rows are left out, so a bucket may have only a part of its points. A rollup would dispute them, unless FROZEN BEFORE names
+   * that time. If the restore has merged into a policy of the target, they may be the target's own points, which must be compared.
    */
-  #withExpiry(view: ViewStatus, partlyExpired: readonly Slice[]): ViewStatus {
+  #withExpiry(view: ViewStatus, expired: readonly Slice[]): ViewStatus {
     const { views = [], retentionPolicies } = this.#engine.catalog.database(view.database)!
     const { sourcePolicy, rollup } = views.find(({ definition }) => definition.name === view.name)!.definition
-    const isHit = partlyExpired.some(
-      (slice) => slice.database === view.database && slice.retentionPolicy === sourcePolicy,
-    )
-    if (!isHit || rollup === undefined || view.error !== null || this.#options.ifExists === 'merge') return view
+    const isHit = expired.some((slice) => slice.database === view.database && slice.retentionPolicy === sourcePolicy)
+    const isCreated = this.#begun.rollups?.some(isSourceOf(view.database, sourcePolicy))
+    const isMerged = this.#options.ifExists === 'merge' && !isCreated
+    if (!isHit || rollup === undefined || view.error !== null || isMerged) return view
     const { durationNs } = retentionPolicies.find(({ name }) => name === sourcePolicy)!
     const expiredNs = earlier(this.#options.now() - durationNs, view.completeNs ?? ALL_TIME.startNs)
     return { ...view, frozenNs: later(view.frozenNs ?? expiredNs, expiredNs) }
   }
+}
+
+function describeWriting(unwritten: readonly Slice[]): string {
+  if (unwritten.length === 0) return 'check the written rows'
+  const rowCount = unwritten.reduce((sum, slice) => sum + slice.rowCount, 0)
+  const databases = [...new Set(unwritten.map(({ database }) => database))]
+  return `write up to ${formatCount(rowCount)} rows into ${databases.join(', ')}`
 }
 
 /** About how many bytes the request for these columns has. */

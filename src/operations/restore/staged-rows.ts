@@ -104,7 +104,7 @@ export class StagedRows {
   *cut(slice: Slice, valueCountMax: number): Generator<Slice> {
     const count = Math.ceil((slice.rowCount * this.typesOf(slice).size) / valueCountMax)
     const rowCount = Math.ceil(slice.rowCount / count)
-    for (const range of cutRange(this.#spanOf(slice), count)) yield { ...slice, ...range, rowCount }
+    for (const range of cutRange(this.spanOf(slice), count)) yield { ...slice, ...range, rowCount }
   }
 
   /** Yields pieces of one series each; the rows of a series come in order of time. */
@@ -146,7 +146,7 @@ export class StagedRows {
     for (let i = 0; i <= series.length; i++) {
       const isFull = rowCount > 0 && rowCount + (counts[i] ?? 0) > rowsPerScan
       if (i === series.length || isFull) {
-        for (const part of cutRange(this.#spanOf(slice), Math.ceil(rowCount / rowsPerScan))) {
+        for (const part of cutRange(this.spanOf(slice), Math.ceil(rowCount / rowsPerScan))) {
           yield { series: series.subarray(from, i), range: part }
         }
         from = i
@@ -210,7 +210,7 @@ export class StagedRows {
   }
 
   /** The selected time from the first row to the last. */
-  #spanOf(slice: Slice): TimeRange {
+  spanOf(slice: Slice): TimeRange {
     const { startNs, endNs } = this.rangeOf(slice)
     return { startNs: later(startNs, slice.minNs), endNs: earlier(endNs, slice.maxNs + 1n) }
   }

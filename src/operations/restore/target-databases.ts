@@ -7,27 +7,12 @@ import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
-import {
-  type Database,
-  type Engine,
-  parseQuery,
-  printView,
-  type TableName,
-  type ViewStatus,
-} from '../../engine/index.js'
+import { type Database, type Engine, parseQuery, type TableName } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
-import { carryAliases } from '../metadata/carry-aliases.js'
-import { carryDefinitions, printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
+import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type Grant, printGrant } from './plan-grants.js'
-
-interface DefineOptions {
-  /** Reads the set, if the target may have points of its own. */
-  readonly source?: Ask | undefined
-  /** The policies that the target had before the restore. They keep their settings. */
-  readonly keptPolicies?: readonly string[]
-}
 
 export class TargetDatabases {
   readonly #target: Target
@@ -95,8 +80,8 @@ export class TargetDatabases {
     return { ...database, retentionPolicies, views, continuousQueries: [], subscriptions: [] }
   }
 
-  async keepForEver(database: string, policy: string): Promise<void> {
-    await runStatement(this.#target, printAlterPolicy(database, policy, 'DURATION INF'))
+  async setDuration(database: string, policy: string, durationNs: bigint): Promise<void> {
+    await runStatement(this.#target, printAlterPolicy(database, policy, `DURATION ${printDuration(durationNs)}`))
   }
 
   /** The statement that gives the target's database this default policy; null when it has it. */
@@ -129,59 +114,44 @@ export class TargetDatabases {
       .map((each) => printAlterPolicy(database.name, each.name, printLimits(each)))
   }
 
-  /** Passes over users that were dropped meanwhile. */
-  async grant(statements: readonly string[]): Promise<void> {
-    for (const text of statements) await refusalOf(this.#target, text)
+  /** Runs those of the GRANT statements that concern the database. Passes over users that were dropped meanwhile. */
+  async grantOn(database: string, statements: readonly string[]): Promise<void> {
+    for (const text of statements) {
+      const [statement] = parseQuery(text, null)
+      if (statement.kind === 'grant' && statement.database === database) await refusalOf(this.#target, text)
+    }
   }
 
-  async drop(names: readonly string[]): Promise<void> {
-    for (const name of names) await runStatement(this.#target, `DROP DATABASE ${quoteName(name)}`)
+  async drop(database: string): Promise<void> {
+    await runStatement(this.#target, `DROP DATABASE ${quoteName(database)}`)
   }
 
   /**
-   * Creates the database and its retention policies where the target lacks them. In a database that existed before,
-   * existing policies keep their durations unless `isEmpty`; the default policy of one just created gets those of the set.
+   * Creates the database and its retention policies where the target lacks them. Existing policies keep their settings unless `isOwn`.
+   * A new database has its default policy from the start, because clients may write to it at once.
    */
-  async create(
-    { name: database, retentionPolicies, defaultRetentionPolicy }: Database,
-    isEmpty = false,
-  ): Promise<void> {
+  async create({ name: database, retentionPolicies, defaultRetentionPolicy }: Database, isOwn: boolean): Promise<void> {
     const target = this.#target
     const isNew = (await this.existing([database])).length === 0
     const policies = retentionPolicies.map(({ name, durationNs, shardGroupDurationNs, replication }) => {
       const [duration, shardDuration] = [durationNs, shardGroupDurationNs].map(printDuration)
-      return { name, duration, shardDuration, replication, isDefault: false }
+      return { name, duration, shardDuration, replication, isDefault: isNew && name === defaultRetentionPolicy }
     })
-    await createPolicies(target, database, policies, () => isNew || isEmpty)
-    if ((isNew || isEmpty) && policies.some(({ name }) => name === defaultRetentionPolicy))
-      await runStatement(target, printAlterPolicy(database, defaultRetentionPolicy, 'DEFAULT'))
+    await createPolicies(target, database, policies, () => isNew || isOwn)
+    if (policies.some(({ name }) => name === defaultRetentionPolicy)) {
+      if (isOwn) await runStatement(target, printAlterPolicy(database, defaultRetentionPolicy, 'DEFAULT'))
+      return
+    }
+    // Without a default policy in the set, the server has added its own.
     for (const { name } of isNew ? await listPolicies(target, database) : []) {
       if (retentionPolicies.some((policy) => policy.name === name)) continue
       await runStatement(target, `DROP RETENTION POLICY ${quoteName(name)} ON ${quoteName(database)}`)
     }
   }
 
-  /** Sets aliases and write limits, and creates the views, continuous queries and subscriptions that the target lacks. Resolves with those it refused, and why. */
-  async define(
-    database: Database,
-    states: readonly ViewStatus[],
-    { source, keptPolicies = [] }: DefineOptions = {},
-  ): Promise<string[]> {
-    const { name, continuousQueries = [], views = [], subscriptions = [] } = database
-    const stateOf = (view: string) => states.find((state) => state.database === name && state.name === view)
-    // Created first, a view with KEEP NAMES could take the rows of another view for its own. A view that fails may have lost such a conflict.
-    const early = views.filter(({ definition }) => !definition.keepsNames && !stateOf(definition.name)?.error)
-    const limits = limitsOf(database).filter((policy) => !keptPolicies.includes(policy.name))
-    const refusals = await carryDefinitions(this.#target, name, { continuousQueries })
-    refusals.push(...(await carryAliases(this.#target, name, database.retentionPolicies)))
-    // Creating the same view again is no error.
-    for (const { definition } of new Set([...early, ...views])) {
-      const text = printView(database, definition, stateOf(definition.name))
-      const reason = (source && (await this.#checkNewView(text, source))) ?? (await refusalOf(this.#target, text))
-      if (reason !== null) refusals.push({ subject: `materialized view ${definition.name}`, reason })
-    }
-    refusals.push(...(await carryDefinitions(this.#target, name, { limits, subscriptions })))
-    return refusals.map(({ subject, reason }) => `${subject} of ${name}: ${reason}`)
+  /** Resolves with the reason for a refusal, or with null. Creating the same view again is no error. `source` reads the set. */
+  async createView(text: string, source: Ask | undefined): Promise<string | null> {
+    return (source && (await this.#checkNewView(text, source))) ?? (await refusalOf(this.#target, text))
   }
 
   /** The names of the database's rollups. A server without views refuses the question. */
@@ -255,7 +225,7 @@ export class TargetDatabases {
   }
 }
 
-function limitsOf({ retentionPolicies }: Database): WriteLimits[] {
+export function limitsOf({ retentionPolicies }: Database): WriteLimits[] {
   return retentionPolicies
     .filter(({ futureLimitNs, pastLimitNs }) => futureLimitNs !== undefined || pastLimitNs !== undefined)
     .map(({ name, futureLimitNs, pastLimitNs }) => ({

@@ -32,7 +32,7 @@ interface Day {
   readonly fields: Map<string, FieldDigest>
 }
 
-const SECOND_SEED = 0x2545f491
+export const SECOND_SEED = 0x2545f491
 const NO_VALUES: FieldDigest = { count: 0, minNs: 2n ** 63n, maxNs: -(2n ** 63n), sum: 0, low: 0, high: 0 }
 
 export class Digest {
@@ -93,7 +93,7 @@ export async function digestOf(
 }
 
 /** A hash of series and time for each row. */
-function hashPoints({ series, seriesOfRow, rowCount, timestamps }: PointColumns, seed: number): Int32Array {
+export function hashPoints({ series, seriesOfRow, rowCount, timestamps }: PointColumns, seed: number): Int32Array {
   const ofSeries = series.map((tags) => hashSeries(tags, seed))
   const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, rowCount * 2)
   const hashes = new Int32Array(rowCount)

@@ -46,7 +46,7 @@ test('a replacement that fails names the dropped database, and the command that 
   Object.assign(target.engine, { writeColumns: fail, write: fail })
   const { exit, stderr } = await run(args)
   expect(exit).not.toBe(0)
-  expect(stderr).toContain('the restore has dropped db in')
+  expect(stderr).toContain('the restore has not finished replacing db in')
   Object.assign(target.engine, { writeColumns, write })
   expect(await run(splitShellWords(/ and run: hyperbyte restore (.*)/.exec(stderr)![1]))).toMatchObject({ exit: 0 })
   expect(await target.ask('SELECT * FROM /./')).toEqual(['old | time=2 v=2'])

@@ -233,6 +233,26 @@ test('a value that did not arrive is missed', async () => {
   expect(await target.ask('SELECT v, w FROM m')).toEqual(await repo.source.ask('SELECT v, w FROM m'))
 })
 
+test.each([0, 1])('points of a client do not hide a missing one, with --read-data %d', async (readShare) => {
+  await repo.source.write('m v=1 10\nm v=2 20\nm v=3 30')
+  await repo.create()
+  const to = { selection: only('db'), renames: { database: 'copy', retentionPolicy: null }, readShare }
+  const besideClient = (then: string): Target => ({
+    ...targetOf(client),
+    async writeColumns(call) {
+      const result = await client.writeColumns(call)
+      await target.write('m v=9 15\nm,t=a v=9 20\nm w=9 30\nm v=9 40', 'copy')
+      await target.ask(then, 'copy')
+      return result
+    },
+  })
+  await expect(restore({ ...to, target: besideClient('DELETE FROM m WHERE time = 10') })).rejects.toThrow(
+    "lacks 1 of the set's values of v in copy.autogen.m",
+  )
+  await restore({ ...to, target: besideClient('SHOW DATABASES') })
+  expect(await target.ask('SELECT count(*) FROM m', 'copy')).toEqual(['m | time=0 count_v=6 count_w=1'])
+})
+
 test('a value that arrived as another is found by reading it back', async () => {
   await repo.source.write(`m,t=a v=1,s="x" 1\nm v=-0,i=7i ${2n * DAY_NS}`)
   await repo.create()
@@ -245,7 +265,7 @@ test('a value that arrived as another is found by reading it back', async () => 
   }
   const to = { selection: only('db'), renames: { database: 'copy', retentionPolicy: null } }
   await expect(restore({ ...to, target: changing, readShare: 1 })).rejects.toThrow(
-    /differs in copy\.autogen\.m .*: \w+ \w+, hash/,
+    /lacks 2 of the set's values of v in copy\.autogen\.m from 1970-01-01 on/,
   )
   await target.ask('DROP DATABASE copy', '')
   await restore({ ...to, readShare: 1 })

@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { HttpClient } from '../../../src/client/http-client.js'
 import { toSelection } from '../../../src/operations/backup/selection.js'
-import { halveRows } from '../../../src/operations/halve-rows.js'
 import { pauseAt } from '../../engine/repairs/open-repairs.js'
 import {
   HOURLY,
@@ -69,27 +68,30 @@ test.each([2, 20])('after the seam, a bucket of %d days ago follows the merged r
   expect(await target.row('SELECT count_v, sum_v FROM autogen_1h.cpu')).toBe('count_v=5 sum_v=8')
 })
 
-test('a bucket whose raw points have partly expired raises no dispute', async () => {
-  const repo = await backUp(pointsOfDays(9, 5), `${HOURLY}; ${DAILY}; ${KEEP_A_WEEK}`)
-  const target = await RollupUnderTest.open('', 'DROP DATABASE db')
-  // As in a large set, the points arrive in several requests. The one with only expired points is refused.
-  const { writeColumns } = HttpClient.prototype
-  const spy = vi.spyOn(HttpClient.prototype, 'writeColumns').mockImplementation(async function (
-    this: HttpClient,
-    call,
-  ) {
-    if (call.retentionPolicy !== 'autogen') return await writeColumns.call(this, call)
-    const [older, young] = halveRows(call.columns[0])!
-    const [first, middle] = halveRows(older)!
-    await writeColumns.call(this, { ...call, columns: [first, young] })
-    return await writeColumns.call(this, { ...call, columns: [middle] })
-  })
-  onTestFinished(() => spy.mockRestore())
-  expect((await restoreIntoServer(target.db, repo)).expiredRows).toBe(64)
-  await target.settle()
-  expect(target.db.engine.views.list().map(({ error }) => error)).toEqual([null, null])
-  expect(await target.totals()).toBe('count=288 sum=864')
-})
+test.each([
+  ['1d', 'fail', 0],
+  ['1h', 'fail', 24],
+  ['1h', 'merge', 24],
+] as const)(
+  'a bucket whose raw points have partly expired raises no dispute: groups of %s, %s, %d hours later',
+  async (group, ifExists, hours) => {
+    const repo = await openTestRepository()
+    onTestFinished(() => repo.remove())
+    await repo.source.ask(`ALTER RETENTION POLICY autogen ON db SHARD DURATION ${group}`)
+    await repo.source.write(pointsOfDays(9, 5))
+    await new RollupUnderTest(repo.source).settle(`${HOURLY}; ${DAILY}; ${KEEP_A_WEEK}`)
+    // A shorter duration stands for the time that has passed since the backup.
+    await repo.source.ask(`ALTER RETENTION POLICY autogen ON db DURATION ${7 * 24 - hours}h`)
+    await repo.create()
+    const target = await RollupUnderTest.open('', 'DROP DATABASE db')
+    const { expiredRows, leftOut } = await restoreIntoServer(target.db, repo, { ifExists })
+    expect([expiredRows > 0, leftOut]).toEqual([hours > 0, []])
+    await target.settle()
+    expect(target.db.engine.views.list().map(({ error }) => error)).toEqual([null, null])
+    expect(await target.totals()).toBe('count=288 sum=864')
+    expect(await target.row('SELECT sum(count_v) FROM autogen_1d.cpu')).toBe('sum=288')
+  },
+)
 
 test('the rollup of a set catches up with a repair that the restore ends', async () => {
   const repo = await backUp(`${at([0], 'cpu v=1')}\n${at([0], 'cpu v=2', 2)}`, `${HOURLY}; ${KEEP_A_WEEK}`)

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { formatTime } from '../../../src/engine/index.js'
 import { NO_RENAMES, toSelection } from '../../../src/operations/backup/selection.js'
 import { type RestoreRowsOptions, restoreRows } from '../../../src/operations/restore/restore-rows.js'
-import { TargetDatabases } from '../../../src/operations/restore/target-databases.js'
 import { openTestClient } from '../../client/open-test-client.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { openAt, openTestEngine } from '../../engine/open-test-engine.js'
@@ -61,17 +60,9 @@ test('a restore of one policy has the points of the view, but not the view', asy
 
 test('a restore into a server creates the view, also under another name', async () => {
   const target = await openTestEngine()
-  const { server } = await openServerFor(target.engine)
-  const client = await openTestClient(server.url)
-  onTestFinished(async () => {
-    await client.close()
-    await server.close()
-    await target.remove()
-  })
-  const database = { ...repo.source.engine.catalog.database('db')!, name: 'copy' }
-  const databases = new TargetDatabases(client)
-  await databases.create(database)
-  expect(await databases.define(database, [])).toEqual([])
+  onTestFinished(() => target.remove())
+  const renames = { database: 'copy', retentionPolicy: null }
+  await restoreInto(new ViewUnderTest(target), repo, { selection: only([]), renames })
   expect(target.engine.views.list()).toMatchObject([{ database: 'copy', name: 'sums' }])
 })
 

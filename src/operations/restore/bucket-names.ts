@@ -1,0 +1,81 @@
+/** Clients of a bucket know it by its name. So a policy that the target had keeps its name, and only the others get the names of the set. */
+
+import { listPolicies } from '../../client/list-schema.js'
+import type { Target } from '../../client/target.js'
+import type { BucketAlias, Database } from '../../engine/index.js'
+import { type AliasedPolicy, carryAliases, readAliases } from '../metadata/carry-aliases.js'
+
+export interface NamedBucket extends AliasedPolicy {
+  readonly database: string
+}
+
+export interface NamingOptions {
+  readonly target: Target
+  /** The buckets of the target before the restore. */
+  readonly before: readonly NamedBucket[]
+  /** The restore has dropped the database, and with it the aliases. */
+  readonly isReplaced: boolean
+  /** The names of all restored databases. */
+  readonly restored: ReadonlySet<string>
+  readonly warn: (text: string) => void
+}
+
+/** Lists each policy of the database, with its alias if it has one. */
+export async function readBuckets(target: Target, database: string): Promise<NamedBucket[]> {
+  const aliases = await readAliases(target, database)
+  return (await listPolicies(target, database)).map(({ name }) => {
+    const alias = aliases.get(name)
+    return { database, name, ...(alias && { alias }) }
+  })
+}
+
+/** Whether the alias or one of its mappings has the name of another of these databases. A server then refuses to create that database. */
+export function namesOtherDatabase({ database, alias }: NamedBucket, databases: ReadonlySet<string>): boolean {
+  const names = alias ? [alias.name.split('/', 1)[0], ...(alias.mappings ?? []).map((each) => each.database)] : []
+  return names.some((name) => name !== database && databases.has(name))
+}
+
+/** Sets aliases, mappings and descriptions. Resolves with those that the target has refused, and why. */
+export async function nameBuckets(
+  { name: database, retentionPolicies }: Database,
+  options: NamingOptions,
+): Promise<string[]> {
+  const { target, isReplaced, warn } = options
+  const before = options.before.filter((bucket) => bucket.database === database)
+  if (![...before, ...retentionPolicies].some(({ alias, description }) => alias || description)) return []
+  const present = await readAliases(target, database)
+  const [kept, others]: AliasedPolicy[][] = [[], []]
+  for (const { name, alias: saved, description } of retentionPolicies) {
+    const old = before.find((bucket) => bucket.name === name)
+    const wanted = chooseAlias(old, saved, options)
+    // An admin may have renamed the bucket while the restore was stopped.
+    const alias = present.has(name) ? withMappingsOf(wanted, present.get(name)!) : wanted
+    if (saved !== undefined && alias?.name !== saved.name)
+      warn(`the bucket ${alias?.name ?? `${database}/${name}`} keeps its name; in the backup, it is ${saved.name}`)
+    if (old?.alias && !isReplaced) continue
+    const list = old?.alias ? kept : others
+    list.push({ name, ...(alias && { alias }), ...(description && { description }) })
+  }
+  // The set may give another policy a name that a kept one has.
+  const refusals = await carryAliases(target, database, [...kept, ...others])
+  return refusals.map(({ subject, reason }) => `${subject} of ${database}: ${reason}`)
+}
+
+/** A stopped restore may have set the alias, but not yet its mappings. */
+function withMappingsOf(wanted: BucketAlias | undefined, { mappings: _, ...present }: BucketAlias): BucketAlias {
+  return { ...present, ...(wanted?.mappings && { mappings: wanted.mappings }) }
+}
+
+function chooseAlias(
+  old: NamedBucket | undefined,
+  saved: BucketAlias | undefined,
+  { isReplaced, restored, warn }: NamingOptions,
+): BucketAlias | undefined {
+  if (old === undefined) return saved
+  const { database, name, alias } = old
+  // The alias of a rename takes the policy's own name away. Any other alias only adds a name.
+  if (alias === undefined) return saved?.renamed ? undefined : saved
+  if (!isReplaced || alias.name === database || alias.name === saved?.name || !restored.has(alias.name)) return alias
+  warn(`${database}/${name} loses the bucket name ${alias.name}, which a database of the set has`)
+  return saved
+}

@@ -1,0 +1,92 @@
+/**
+ * Makes the target ready for the rows of a restore: drops the databases that it replaces, and creates the databases and policies.
+ * Clients may be writing. So each database is back right after its drop, with its privileges and the names of its buckets.
+ */
+
+import type { Database } from '../../engine/index.js'
+import { type Begun, keptPoliciesOf, saveBegun } from './begun-note.js'
+import { type NamedBucket, nameBuckets, namesOtherDatabase, readBuckets } from './bucket-names.js'
+import { refuseExisting, type TargetPlan } from './check-target.js'
+import { isSourceOf } from './lost-rollups.js'
+import { printGrant } from './plan-grants.js'
+import type { RestoreRowsOptions } from './restore-rows.js'
+import { TargetDatabases } from './target-databases.js'
+
+/** Notes how the target is, and copies the databases to replace. It changes nothing. Throws `conflict` when `ifExists` is `fail`. */
+export async function surveyTarget(
+  databases: readonly Database[],
+  plan: TargetPlan | undefined,
+  options: RestoreRowsOptions,
+): Promise<Begun> {
+  const { ifExists, safeguard, emptyDatabases = [] } = options
+  const target = new TargetDatabases(options.target)
+  const existing = await target.existing(databases.map(({ name }) => name))
+  if (ifExists === 'fail') await refuseExisting(existing, options)
+  const copy = existing.length > 0 && ifExists === 'replace' ? await safeguard!(existing) : null
+  const replaced = copy === null ? [] : existing
+  const buckets: NamedBucket[] = []
+  const keptPolicies: [string, string[]][] = []
+  for (const database of existing.filter((name) => !emptyDatabases.includes(name))) {
+    const own = await readBuckets(options.target, database)
+    buckets.push(...own)
+    if (copy === null) keptPolicies.push([database, own.map(({ name }) => name)])
+  }
+  const kept = { copy, replaced, keptPolicies }
+  const rollups = (plan?.rollups ?? []).filter(({ database, source }) => {
+    const policies = databases.find(({ name }) => name === database)?.retentionPolicies ?? []
+    return policies.some(({ name }) => name === source) && !keptPoliciesOf(kept, database)?.includes(source)
+  })
+  const [grants, lackedGrants] = [await target.grantsOn(replaced), await target.lacked(plan?.grants ?? [])]
+  return { ...kept, undropped: replaced, grants, lackedGrants, rollups, buckets, time: String(options.now()) }
+}
+
+/** Clients may have written since the first copy. So a resumed restore copies a database again before it drops it. */
+export async function copyUndropped({ undropped = [] }: Begun, options: RestoreRowsOptions): Promise<void> {
+  const existing = undropped.length === 0 ? [] : await new TargetDatabases(options.target).existing(undropped)
+  if (existing.length > 0) await options.releaseSafeguard!(await options.safeguard!(existing))
+}
+
+/** Running it again drops no database twice. `leftOut`: the bucket names that the target has refused. */
+export async function prepareTarget(
+  databases: readonly Database[],
+  { stage, begun }: { readonly stage: string; readonly begun: Begun },
+  options: RestoreRowsOptions,
+): Promise<{ readonly begun: Begun; readonly leftOut: readonly string[] }> {
+  const { replaced, buckets: before = [], grants = [] } = begun
+  const target = new TargetDatabases(options.target)
+  const restored = new Set(databases.map(({ name }) => name))
+  const naming = { target: options.target, before, restored, warn: (text: string) => options.pace.warn(text) }
+  const saved = databases.flatMap(({ name: database, retentionPolicies }) =>
+    retentionPolicies.map((policy) => ({ database, ...policy })),
+  )
+  // If a bucket names another database, no database can be created before all are dropped, and no name be set before all are created.
+  const areEntangled = [...before, ...saved].some((bucket) => namesOtherDatabase(bucket, restored))
+  const leftOut: string[] = []
+  for (const group of areEntangled ? [databases] : databases.map((database) => [database])) {
+    for (const { name } of group) {
+      if (!begun.undropped?.includes(name)) continue
+      await target.drop(name)
+      begun = await saveBegun(stage, { ...begun, undropped: begun.undropped.filter((other) => other !== name) })
+    }
+    for (const database of group) await create(target, database, begun)
+    for (const database of group) {
+      leftOut.push(...(await nameBuckets(database, { isReplaced: replaced.includes(database.name), ...naming })))
+      await target.grantOn(database.name, [...grants, ...returnedGrantsOf(begun)])
+    }
+  }
+  return { begun, leftOut }
+}
+
+async function create(target: TargetDatabases, database: Database, begun: Begun): Promise<void> {
+  const { name } = database
+  const retentionPolicies = database.retentionPolicies.map((policy) =>
+    begun.rollups?.some(isSourceOf(name, policy.name)) ? { ...policy, durationNs: 0n } : policy,
+  )
+  const isOwn = begun.keptPolicies !== undefined && keptPoliciesOf(begun, name) === undefined
+  await target.create({ ...database, retentionPolicies }, isOwn)
+}
+
+/** The GRANT statements that undo the revocations of an earlier DROP DATABASE. */
+export function returnedGrantsOf({ lackedGrants = [] }: Begun): string[] {
+  return lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
+}
