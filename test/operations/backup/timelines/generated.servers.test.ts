@@ -17,17 +17,20 @@ describe.each([
   ['with a real cluster', startCluster, countOf('CLUSTER_REPOSITORIES', { short: 1, long: 10 })],
 ] as const)('%s', (site, startServer, count) => {
   const exits: number[] = []
+  let newPointCount = 0
 
   test.each(Array.from({ length: count }, (_, i) => SEED + i).concat(startServer === startInProcess ? KEPT_SEEDS : []))(
     'each restore of history %i is right, or fails',
     async (seed) => {
-      exits.push(...(await new RepositoryHistory(openLab(startServer, RELEASE), seed, RELEASE).run()))
+      const history = new RepositoryHistory(openLab(startServer, RELEASE), seed, RELEASE)
+      exits.push(...(await history.run()))
+      newPointCount += history.newPointCount
     },
   )
 
   afterAll(() => {
     const { length } = exits.filter((exit) => exit === 0)
-    console.log(`${site}: ${length} of ${exits.length} restores have succeeded`)
+    console.log(`${site}: ${length} of ${exits.length} restores have succeeded, and kept ${newPointCount} new points`)
     expect(length).toBeGreaterThanOrEqual(Math.floor(exits.length / 8))
   })
 })

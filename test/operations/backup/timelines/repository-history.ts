@@ -2,12 +2,15 @@
  * A generated history of one repository: writes, drops, sets, `--log`, prunes, kills, outages of a node, copies that go on, snapshots
  * that are put back, and rollbacks. The model has the points of each timeline after each step. A restore must give the points of its
  * moment and server, or exit with a code other than 0. With one timeline and a complete archive, it must succeed.
+ * A client writes during each checked restore, and its points must stay.
  */
 
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
+import type { IfExists } from '../../../../src/operations/restore/restore-directory.js'
 import { Random } from '../../../support/random.js'
+import { besideClient } from './busy-client.js'
 import type { Lab } from './open-lab.js'
 
 const STEP_COUNT = 18
@@ -51,6 +54,8 @@ export class RepositoryHistory {
   #prunedStep = 0
   #hasOutage = false
   #value = 0
+  /** The points that clients have written into a database during its restore. */
+  newPointCount = 0
 
   constructor(lab: Lab, seed: number, release?: string) {
     this.#lab = lab
@@ -71,8 +76,11 @@ export class RepositoryHistory {
       this.#marks.push(await this.#lab.mark())
     }
     for (const name of this.#running.keys()) if (this.#random.below(4) > 0) await this.#save(name, ' --log')
-    const exits = [this.#judge(await this.#lab.restored('--at latest'), this.#latest, this.#lines.length === 1)]
-    for (const step of this.#random.sample(CHECK_COUNT, STEP_COUNT)) exits.push(await this.#check(step))
+    const exits = [this.#judge(await this.#restored('--at latest'), this.#latest, this.#lines.length === 1)]
+    const checked = this.#random.sample(CHECK_COUNT, STEP_COUNT)
+    // A replace adds a safety set to the repository, which the model lacks. So it comes last.
+    const modeOf = (step: number) => (step === checked.at(-1) ? 'replace' : step % 2 === 0 ? 'fail' : 'merge')
+    for (const step of checked) exits.push(await this.#check(step, modeOf(step)))
     return exits
   }
 
@@ -178,7 +186,7 @@ export class RepositoryHistory {
     this.#latest = [saved.points]
   }
 
-  async #check(step: number): Promise<number> {
+  async #check(step: number, mode: IfExists): Promise<number> {
     const at = `--at ${this.#marks[step]}`
     this.#lab.transcript.push(`check of step ${step}`)
     const isKnown = (line: ModelLine) => line.states.has(step) && line.savedStep > step && step >= this.#prunedStep
@@ -210,17 +218,46 @@ export class RepositoryHistory {
       : [...this.#sets.values()].filter((set) => set.step <= step).map(({ points }) => points)
     const judge = (result: Points | number, states: Points[]) =>
       this.#judge(result, [...states, ...ofSets], mustSucceed)
-    if (kind === 0) return judge(await this.#merged(name, at, step), ofServer(line))
+    if (kind === 0) return judge(await this.#written(name, at, `d${step}`, mode), ofServer(line))
     if (kind === 1 && this.#sets.has(line.ownSet!)) {
-      return judge(await this.#lab.restored(`${at} --set ${line.ownSet}`), ofServer(line, true))
+      return judge(await this.#restored(`${at} --set ${line.ownSet}`), ofServer(line, true))
     }
     const isAmbiguous = this.#release === undefined && this.#lines.filter(isKnown).length > 1
-    return judge(await this.#lab.restored(at), isAmbiguous ? [] : allowed(this.#lines))
+    return judge(await this.#restored(at), isAmbiguous ? [] : allowed(this.#lines))
   }
 
-  async #merged(name: string, at: string, step: number): Promise<Points | number> {
-    const { exit } = await this.#lab.run(`restore @${name} ${at} -d db --to-database d${step} --temp-dir . --no-verify`)
-    return exit === 0 ? await this.#lab.ask(name, `SELECT v FROM d${step}..temp`) : exit!
+  /** Restores into a new directory, while a server gets points. */
+  async #restored(flags: string): Promise<Points | number> {
+    const [name] = this.#running.keys()
+    const measurement = `beside${this.#lab.transcript.length}`
+    const client = this.#clientOf(name, 'db', measurement)
+    const { result, acknowledged } = await besideClient(client, () => this.#lab.restored(flags))
+    expect(await this.#lab.ask(name, `SELECT v FROM ${measurement}`)).toEqual(expect.arrayContaining(acknowledged))
+    return result
+  }
+
+  /** Restores into a database of the server, while that database gets points. */
+  async #written(name: string, at: string, database: string, mode: IfExists): Promise<Points | number> {
+    const { ask, run, transcript } = this.#lab
+    if (mode !== 'fail') await ask(name, `CREATE DATABASE ${database}`)
+    const line = `restore @${name} ${at} -d db --to-database ${database} --if-exists ${mode} --temp-dir .`
+    const client = this.#clientOf(name, database, 'temp')
+    const { result, acknowledged, firstRefused } = await besideClient(client, () => run(line))
+    if (mode === 'fail' && acknowledged.length === 0 && result.exit !== 0) return result.exit!
+    const values = await ask(name, `SELECT v FROM ${database}..temp`)
+    const own = values.filter((value) => value < 0)
+    // A replace drops the points from before its DROP, and no later one.
+    const isReplaced = mode === 'replace' && result.exit === 0
+    const kept = isReplaced ? acknowledged.filter((value) => value <= Math.max(firstRefused, ...own)) : acknowledged
+    expect(own, transcript.join('\n')).toEqual(expect.arrayContaining(kept))
+    this.newPointCount += kept.length
+    // Where another restore ends early with code 3, a replace changes nothing and exits with code 7.
+    const exit = mode === 'replace' && result.exit === 7 ? 3 : result.exit!
+    return exit === 0 ? values.filter((value) => value > 0) : exit
+  }
+
+  #clientOf(name: string, database: string, measurement: string) {
+    return { url: this.#lab.servers.get(name)!.urls()[0], database, measurement, lastNs: this.#value }
   }
 
   #judge(result: Points | number, allowed: readonly Points[], mustSucceed: boolean): number {
