@@ -34,6 +34,8 @@ export interface BlobStore {
   urlOf?(key: string): string
   /** All blobs whose key begins with `prefix`, in no particular order. */
   list(prefix: string): AsyncIterable<StoredBlob>
+  /** As `list`, but only the keys that sort after the given one. For a store in which a long listing costs downloads. */
+  listAfter?(prefix: string, key: string): AsyncIterable<StoredBlob>
   /** Removes a blob; does nothing when there is none. */
   remove(key: string): Promise<void>
   /** Removes temporary files of writers that died. Returns their number. */
@@ -49,4 +51,9 @@ export class MissingBlobError extends Error {
     super(`${location} has no ${key}`)
     this.name = 'MissingBlobError'
   }
+}
+
+/** Also for a store that lacks `listAfter`, or that ignores it. */
+export async function* listAfter(store: BlobStore, prefix: string, key: string): AsyncGenerator<StoredBlob> {
+  for await (const blob of store.listAfter?.(prefix, key) ?? store.list(prefix)) if (blob.key > key) yield blob
 }

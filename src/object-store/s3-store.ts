@@ -202,10 +202,14 @@ export class S3Store implements BlobStore {
     return `${this.#bucketUrl}/${(this.#prefix + key).split('/').map(encodeURIComponent).join('/')}`
   }
 
-  async *list(prefix: string, abortSignal?: AbortSignal): AsyncGenerator<StoredBlob & S3Object> {
+  listAfter(prefix: string, key: string): AsyncGenerator<StoredBlob> {
+    return this.list(prefix, undefined, this.#prefix + key)
+  }
+
+  async *list(prefix: string, abortSignal?: AbortSignal, StartAfter?: string): AsyncGenerator<StoredBlob & S3Object> {
     let token: string | undefined
     do {
-      const input = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, ContinuationToken: token }
+      const input = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, StartAfter, ContinuationToken: token }
       const page = await this.#sending(
         () => this.#client.send(new ListObjectsV2Command(input), { abortSignal }),
         abortSignal,

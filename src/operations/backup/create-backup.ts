@@ -19,6 +19,7 @@ import {
   selectEntries,
 } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
+import { rememberNodeOf } from './archive/recent-nodes.js'
 import { BackupError } from './backup-error.js'
 import type { BytePace } from './byte-pace.js'
 import { chooseType } from './choose-type.js'
@@ -180,6 +181,7 @@ class Creation {
     }
     pace.signal.throwIfAborted()
     await this.#confirm()
+    await rememberNodeOf(manifest, repository.store)
     await repository.finishSet(manifest)
     await this.#forgetUnfinished()
     return { ...this.#outcome(manifest, added, logBytes, registryBytes), isFirstSet: ids.length === 0 }

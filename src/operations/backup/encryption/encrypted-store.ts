@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../../engine/index.js'
-import type { BlobStore, StoredBlob } from '../../../object-store/blob-store.js'
+import { type BlobStore, listAfter, type StoredBlob } from '../../../object-store/blob-store.js'
 import { piecesOf, writeTransient } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
 import { type Encryption, staysPlain } from '../repository/repository-root.js'
@@ -85,9 +85,12 @@ export class EncryptedStore implements BlobStore, Encryption {
     return null
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredBlob> {
-    for await (const blob of this.#inner.list(prefix))
-      yield { ...blob, byteCount: this.#contentSize(blob.key, blob.byteCount) }
+  list(prefix: string): AsyncGenerator<StoredBlob> {
+    return this.#withContentSizes(this.#inner.list(prefix))
+  }
+
+  listAfter(prefix: string, key: string): AsyncGenerator<StoredBlob> {
+    return this.#withContentSizes(listAfter(this.#inner, prefix, key))
   }
 
   remove(key: string): Promise<void> {
@@ -109,6 +112,10 @@ export class EncryptedStore implements BlobStore, Encryption {
   get #key(): RepositoryKey {
     assert(this.#unlocked !== null, 'a repository is opened before its objects are used')
     return this.#unlocked.key
+  }
+
+  async *#withContentSizes(blobs: AsyncIterable<StoredBlob>): AsyncGenerator<StoredBlob> {
+    for await (const blob of blobs) yield { ...blob, byteCount: this.#contentSize(blob.key, blob.byteCount) }
   }
 
   #contentSize(key: string, byteCount: number): number {

@@ -8,13 +8,15 @@
  *   clickhouse/ID/…         what ClickHouse wrote   sets/ID.check    what the last `verify` found
  *   log/…                   the archived WAL, see archive/archive.ts
  *   retention/…             how long the archive stays, see log-retention.ts
+ *   ended/…                 marks of ended timelines, see timelines/end-marks.ts
+ *   nodes/…                 the nodes of the recent sets, see archive/recent-nodes.ts
  */
 
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { eachAtOnce } from '../../../engine/client.js'
 import { assert } from '../../../engine/index.js'
-import { type BlobStore, MissingBlobError } from '../../../object-store/blob-store.js'
+import { type BlobStore, listAfter, MissingBlobError } from '../../../object-store/blob-store.js'
 import { bytesOf, piecesOf, readWhole } from '../../../object-store/bytes-of.js'
 import { copyFileChecked } from '../../copy-file.js'
 import { BackupError } from '../backup-error.js'
@@ -111,6 +113,16 @@ export class Repository {
   /** Complete sets, oldest first. */
   async completeSets(): Promise<SetEntry[]> {
     return (await this.sets()).filter(({ state }) => state === 'complete')
+  }
+
+  /** The IDs of the complete sets after this one, oldest first. It lists no others. */
+  async setIdsAfter(id: string): Promise<string[]> {
+    const ids: string[] = []
+    for await (const { key } of listAfter(this.store, 'sets/', `sets/${id}`)) {
+      const [, found, ending] = SET_KEY.exec(key) ?? []
+      if (ending === 'json' && found > id) ids.push(found)
+    }
+    return ids.sort()
   }
 
   async hasSet(id: string): Promise<boolean> {

@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto'
 import { BackupError } from '../backup-error.js'
 
-export type DocumentKind = 'repository' | 'manifest' | 'check' | 'chain' | 'log' | 'changes' | 'retention'
+export type DocumentKind = keyof typeof FORMAT_MAX
 
 /** The highest that this program reads. A document has the lowest format that older programs do not misunderstand. */
 const FORMAT_MAX = {
@@ -20,7 +20,9 @@ const FORMAT_MAX = {
   log: 1,
   changes: 1,
   retention: 1,
-} satisfies Record<DocumentKind, number>
+  ended: 1,
+  nodes: 1,
+}
 
 const HEADER = /^hyperbyte-([a-z]+) ([1-9][0-9]*) ([0-9a-f]{64})$/
 

@@ -3,7 +3,7 @@ import { createServer, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { type BlobStore, MissingBlobError } from '../../../../src/object-store/blob-store.js'
+import { type BlobStore, listAfter, MissingBlobError } from '../../../../src/object-store/blob-store.js'
 import { bytesOf, piecesOf } from '../../../../src/object-store/bytes-of.js'
 import { withLock } from '../../../../src/operations/backup/repository/repository-lock.js'
 import { DirectoryStore } from '../../../../src/operations/backup/store/directory-store.js'
@@ -93,6 +93,9 @@ describe.each([directory, bucket])('$name as a blob store', ({ open, close }) =>
       await store.write(key, piecesOf(Buffer.from(key)))
     expect(await keysOf(store, 'sets/')).toEqual(['sets/1.json', 'sets/2.json'])
     expect(await keysOf(store, '')).toEqual(['blobs/aa/x', 'root', 'sets/1.json', 'sets/2.json'])
+    const later: string[] = []
+    for await (const { key } of listAfter(store, 'sets/', 'sets/1.json')) later.push(key)
+    expect(later).toEqual(['sets/2.json'])
     await store.remove('sets/1.json')
     expect(await keysOf(store, 'sets/')).toEqual(['sets/2.json'])
     expect(await keysOf(store, 'nothing/')).toEqual([])
