@@ -142,6 +142,7 @@ const STEPS: readonly Step[] = [
   [() => on(...repo('backup', '--log')), 'backup.log'],
   [() => repo('backup', 'list', '--changes'), 'backup.changes'],
   [() => repo('backup', 'pin', '--set', 'latest'), 'backup.pin'],
+  [() => repo('backup', 'end-timeline', '--set', 'latest', '--remove'), 'backup.end-timeline'],
   [() => repo('backup', 'copy', '--to', at('locked'), '--to-passphrase-file', at('secret')), 'backup.copy'],
   [
     () => [

@@ -90,6 +90,13 @@ export function changeDocument(
   }
 }
 
-export function timelineDocument({ name, instance, origin, beginNs, endNs }: Timeline) {
-  return { name, instance, origin, from: beginNs === null ? null : formatTimeNs(beginNs), to: formatTimeNs(endNs!) }
+export function timelineDocument({ name, instance, origin, beginNs, endNs, isEnded }: Timeline) {
+  return {
+    name,
+    instance,
+    origin,
+    from: beginNs === null ? null : formatTimeNs(beginNs),
+    to: formatTimeNs(endNs!),
+    ended: isEnded,
+  }
 }

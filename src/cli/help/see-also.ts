@@ -15,6 +15,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   backup: ['restore', 'backup list', 'backup verify', 'backup prune'],
   'backup copy': ['backup verify', 'restore'],
   'backup create': ['restore', 'backup list', 'backup verify', 'backup prune'],
+  'backup end-timeline': ['backup list', 'restore'],
   'backup list': ['backup show', 'backup verify', 'restore'],
   'backup passphrase': ['backup copy', 'backup create'],
   'backup pin': ['backup prune', 'backup list'],

@@ -84,9 +84,11 @@ EXIT CODES
     }
     const sets = await listSets(repository)
     const nowMs = Date.now()
-    const homes = new Map(tree.timelines.toReversed().flatMap((each) => each.sets.map(({ id }) => [id, each] as const)))
-    const newest = homes.get(sets.find(({ id }) => homes.has(id))?.id ?? '')
-    const originOf = (set: ListedSet) => describeOrigin(set, homes.get(set.id), newest)
+    const timelinesOfSets = new Map(
+      tree.timelines.toReversed().flatMap((each) => each.sets.map(({ id }) => [id, each] as const)),
+    )
+    const newest = timelinesOfSets.get(sets.find(({ id }) => timelinesOfSets.has(id))?.id ?? '')
+    const originOf = (set: ListedSet) => describeOrigin(set, timelinesOfSets.get(set.id), newest)
     const columns = columnsOf(flags.repo, nowMs, originOf)
     const isNoteShown = sets.some((set) => set.state === 'partial' || isAhead(set, nowMs) || originOf(set) !== null)
     const shown = isNoteShown ? columns : columns.filter(({ name }) => name !== 'NOTE')
@@ -101,7 +103,7 @@ EXIT CODES
       sets: sets.map((set) => ({
         ...toDocument(set),
         ahead: isAhead(set, nowMs),
-        timeline: homes.get(set.id)?.name ?? null,
+        timeline: timelinesOfSets.get(set.id)?.name ?? null,
       })),
       timelines: print.namedTimelines(tree).map(print.timelineDocument),
       archive,
@@ -117,6 +119,7 @@ function isAhead({ timeMs }: Pick<ListedSet, 'timeMs'>, nowMs: number): boolean 
 /** How the origin of a set differs from that of the newest one; null when it is the same. */
 function describeOrigin({ head }: ListedSet, own: Timeline | undefined, newest: Timeline | undefined): string | null {
   if (head !== null && isSafetySet(head)) return 'the safety set of a restore'
+  if (own?.isEnded) return `of ${describeTimeline(own)}, marked as ended`
   if (own === undefined || own === newest) return null
   return own.instance === newest?.instance
     ? `of ${describeTimeline(own)}`

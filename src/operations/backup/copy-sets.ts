@@ -2,7 +2,7 @@
  * Copies sets from one repository to another, oldest first. For each set it copies the blobs that the target lacks,
  * then the manifest. Each blob is checked on the way and read back. A copy that was cut off can be run again; the sets
  * that it had finished are whole. A set with damaged blobs is left out, and the others are copied.
- * A set that has a base is copied with it. A copy of all sets also has the archive of the WAL.
+ * A set that has a base is copied with it. A copy of all sets also has the archive of the WAL, and the marks of ended timelines.
  */
 
 import { createHash } from 'node:crypto'
@@ -18,6 +18,7 @@ import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { contentOf } from './set-content.js'
 import { findSet } from './show-set.js'
+import { writeEndMarks } from './timelines/end-marks.js'
 import { readTimelines } from './timelines/read-timelines.js'
 
 export interface CopyOptions {
@@ -50,9 +51,10 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   for (const store of [from, to]) store.stopOn?.(signal)
   const source = await Repository.open(from)
   const withArchive = async (target: Repository | null, copy: (copying: Copying) => Promise<CopyOutcome>) => {
-    const chains = options.set === 'all' ? (await readTimelines(source)).chains : []
+    const { chains, marks } = options.set === 'all' ? await readTimelines(source) : { chains: [], marks: [] }
     const sets = await copy(new Copying(options, source, target))
     const { objects, bytes, damaged } = await copyArchive(chains, { source, target }, options)
+    if (!isDryRun && marks.length > 0) await writeEndMarks(to, marks)
     return { ...sets, blobs: sets.blobs + objects, bytes: sets.bytes + bytes, damaged: [...sets.damaged, ...damaged] }
   }
   if (isDryRun) return await withArchive(await Repository.openIfThere(to), (copying) => copying.preview())

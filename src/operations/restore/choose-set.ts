@@ -87,6 +87,7 @@ async function choose(repository: Repository, asked: MomentChoice, readTarget?: 
     (other) =>
       isNamed &&
       other.name !== null &&
+      !other.isEnded &&
       (other.beginNs ?? 0n) >= (timeline.endNs ?? 0n) &&
       ancestorsOf(other).has(timeline),
   )

@@ -79,7 +79,7 @@ export function endOfSet({ log, time, restores: history = [], position }: Manife
 
 /** `gap` is null when the goal is reached. */
 export async function findEnd(sources: LogSources): Promise<{ end: LogEnd; gap: LogGap | null }> {
-  const reading = new Reading(sources)
+  const reading = new Reading({ ...sources, goal: withLateEnd(sources.goal) })
   try {
     for await (const _ of reading.records());
   } catch (error) {
@@ -87,16 +87,22 @@ export async function findEnd(sources: LogSources): Promise<{ end: LogEnd; gap: 
     reading.gap = { cause: error.message, isDamage: true }
   }
   const { end } = reading
-  const { atNs, after, through, doubt } = sources.goal
+  const { atNs, after, through, doubt } = withLateEnd(sources.goal)
   const isReached = end.sequence === through || (atNs !== null && end.sequence >= after && atNs <= end.untilNs)
   return { end, gap: doubt ?? (isReached ? null : (reading.gap ?? reading.sliceGap())) }
 }
 
 /** Yields the records up to an end that `findEnd` has found. One that is not selected becomes a placeholder. */
 export async function* readLog(sources: LogSources, { sequence }: LogEnd): AsyncGenerator<Uint8Array> {
-  const reading = new Reading({ ...sources, goal: { ...sources.goal, through: sequence } })
+  const reading = new Reading({ ...sources, goal: { ...withLateEnd(sources.goal), through: sequence } })
   yield* reading.records()
   if (reading.end.sequence !== sequence) throw new BackupError('damaged', 'the WAL has changed during the restore')
+}
+
+/** Late records end the log in place of the time. */
+function withLateEnd(goal: LogGoal): LogGoal {
+  const last = goal.late && (goal.late.sequences.at(-1) ?? goal.late.after)
+  return last === undefined ? goal : { ...goal, after: last, through: last }
 }
 
 class Reading {
@@ -127,7 +133,8 @@ class Reading {
     const { pieces, goal, manifest, repository } = this.#sources
     for (const piece of pieces) {
       if (this.#place.sequence === goal.through) return
-      const lastShared = lastSharedSequence(goal.history, piece.history)
+      const lastShared =
+        lastSharedSequence(goal.history, piece.history) ?? ((piece.set === null && goal.lastShared) || null)
       if (lastShared !== null && (lastShared <= this.#place.sequence || lastShared <= piece.after)) continue
       const { set } = piece
       const isNoted =
@@ -148,6 +155,7 @@ class Reading {
   async *#readPiece(piece: LogPiece, lastShared: bigint | null, laterMeta: MetaState | null) {
     const { goal, pace } = this.#sources
     const clock = new RecordClock()
+    const late = new Set(goal.late?.sequences)
     let runIndex = -1
     for await (const record of piece.records()) {
       const head = clock.read(record)
@@ -161,6 +169,12 @@ class Reading {
         const isSkipped = note?.kind === 'jump' && note.fromNs < goal.atNs
         return this.#stop(isSkipped ? { cause: 'the clock of the server has jumped over that time' } : null)
       }
+      const isNear = goal.late !== undefined && sequence > goal.late.after
+      if (isNear && !late.has(sequence)) {
+        yield placeholderRecord(sequence, loggedNs)
+        this.#moveTo({ ...this.#place, sequence })
+        continue
+      }
       const isIn = head.database === '' ? laterMeta === null : this.#isSelected(head.database, head.retentionPolicy)
       if (isIn && head.kind === 'points' && head.database !== '' && !this.#replay.has(head)) {
         const borrowed = laterMeta && this.#replay.borrowPolicy(head, laterMeta)
@@ -172,7 +186,8 @@ class Reading {
       }
       if (laterMeta === null) this.#follow(record, head)
       yield isIn ? record : placeholderRecord(sequence, loggedNs)
-      const timeNs = head.kind === 'points' ? later(this.#place.timeNs, loggedNs) : loggedNs
+      const countedNs = isNear ? (goal.atNs ?? this.#place.timeNs) : loggedNs
+      const timeNs = head.kind === 'points' ? later(this.#place.timeNs, countedNs) : countedNs
       const byteCount = this.#place.byteCount + (isIn ? record.length : 0)
       const { meta } = this.#replay
       this.#stampNs = head.timeNs

@@ -116,8 +116,9 @@ export class ChainReader {
       const { sequence, loggedNs, note } = clock.read(bytes)
       const received = readReceived(bytes)
       const command = note?.kind === 'command' ? note.command : undefined
-      const acceptedNs =
-        command?.bounds?.timeNs ?? command?.proposedNs ?? (received && readRecordHead(received.record).timeNs)
+      // The bounds have whole milliseconds.
+      const boundNs = command?.bounds && command.bounds.timeNs + 999_999n
+      const acceptedNs = command?.proposedNs ?? boundNs ?? (received && readRecordHead(received.record).timeNs)
       records.push({ sequence, loggedNs, note, acceptedNs, byteCount: bytes.length })
     }
     this.#kept = { object, records }

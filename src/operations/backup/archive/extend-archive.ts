@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { type LogPosition, type LogSource, type LogState, later, readRecordHead } from '../../../engine/index.js'
+import { type LogSource, type LogState, later, readRecordHead } from '../../../engine/index.js'
 import { bytesOf } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
 import type { BytePace } from '../byte-pace.js'
@@ -14,9 +14,9 @@ import { readOrigins, type SetOrigin } from '../made-order.js'
 import type { Repository } from '../repository/repository.js'
 import { withLock } from '../repository/repository-lock.js'
 import { formatTimeNs } from '../set-id.js'
-import { positionIn, RunTree } from '../timelines/run-tree.js'
 import { Archive, type ArchivedChange, type LogPage } from './archive.js'
-import { type Chain, endNsOf, endOf, extendSpans, isInRuns, joinRuns, type Span, setsIn, startAt } from './chain.js'
+import { type Chain, endNsOf, endOf, extendSpans, joinRuns, type Span, setsIn, startAt } from './chain.js'
+import { continuedChains, isContinued } from './continued-chains.js'
 import { forkIfRewound, isGone, REWOUND } from './fork-if-rewound.js'
 
 export interface ExtendOptions {
@@ -85,19 +85,10 @@ async function extend(options: ExtendOptions, confirm: () => Promise<void>): Pro
   return { chain, recordCount: Number(chain.last - found.last), addedBytes }
 }
 
-function isContinued({ runs, floor, lastSequence }: LogState, position: LogPosition | null): boolean {
-  return (
-    position !== null && position.sequence >= floor && position.sequence <= lastSequence && isInRuns(runs, position)
-  )
-}
-
 /** The `prune` of an earlier version may have removed the set from which a chain starts. */
 async function findChain(chains: readonly Chain[], state: LogState, options: ExtendOptions): Promise<Chain | null> {
   const { repository, pace } = options
-  const continued = chains.filter(
-    (chain) => isContinued(state, endOf(chain)) && !isOfIdleOriginal(chain, chains, state),
-  )
-  for (const chain of continued.sort((a, b) => Number(b.last - a.last))) {
+  for (const chain of continuedChains(chains, state)) {
     if (await repository.hasSet(chain.set)) return chain
     const [first] = setsIn(chain, await readOrigins(repository))
     pace.warn(
@@ -106,16 +97,6 @@ async function findChain(chains: readonly Chain[], state: LogState, options: Ext
     if (first !== undefined) return startAt(chain, first)
   }
   return null
-}
-
-/** The WAL of a copy continues the chain of an original that has logged nothing since. Extending that chain would hide the known fork. */
-function isOfIdleOriginal(chain: Chain, chains: readonly Chain[], { runs, lastSequence }: LogState): boolean {
-  const [end, own] = [endOf(chain), positionIn(runs, lastSequence)]
-  const tree = new RunTree([runs])
-  if (own === null || !tree.hasOutlived(end, endNsOf(chain), own)) return false
-  // Without such a witness, the cause may be a clock that went back during a restart.
-  const next = tree.departure(own, end)?.run?.id
-  return chains.some((other) => other !== chain && other.runs.some(({ id }) => id === next))
 }
 
 async function findStart(repository: Repository, state: LogState): Promise<SetOrigin> {

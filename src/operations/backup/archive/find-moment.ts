@@ -18,13 +18,15 @@ export function findMoment(chains: readonly Chain[], timeNs: bigint): Moment | n
     .flatMap((chain) => chain.spans.map((span, i) => ({ chain, span, next: chain.spans.at(i + 1) })))
     .filter(({ span }) => span.fromNs <= timeNs)
   const within = begun.filter(({ span }) => timeNs <= span.toNs)
-  const stopped = begun.find(({ next }) => next !== undefined && !next.isJump && timeNs < next.fromNs)
+  const paused = begun.filter(({ next }) => next !== undefined && !next.isJump && timeNs < next.fromNs)
   const ended = begun.filter(({ next }) => next === undefined).sort((a, b) => Number(b.span.toNs - a.span.toNs))
-  const found = within.at(0) ?? stopped ?? ended.at(0)
+  const found = within.at(0) ?? paused.at(0) ?? ended.at(0)
   if (found === undefined) return null
   const { chain, span, next } = found
   const isLater = (other: typeof found): boolean => other !== found && other.span.after >= (next?.after ?? chain.last)
-  return { chain, span, through: next?.after ?? null, isAmbiguous: within.some(isLater) }
+  // A server that has started within this span, such as a copy, may have been up after its last record.
+  const again = [...within, ...paused.filter((other) => other.span.fromNs >= span.fromNs)]
+  return { chain, span, through: next?.after ?? null, isAmbiguous: again.some(isLater) }
 }
 
 /** A place between two records, for the moments that no time can name. */

@@ -10,8 +10,8 @@
 import { isMetadataNote } from '../../../engine/index.js'
 import type { ChainRecord } from './chain-reader.js'
 
-/** Some writes are always on their way between the nodes. Those count from their arrival. */
-const TRANSIT_NS_MAX = 2_000_000_000n
+/** Some writes are always on their way between the nodes. `findLateRecords` adds those. */
+export const TRANSIT_NS_MAX = 2_000_000_000n
 
 /** The restore ends after `sequence`. Without `atNs`, it is meant to end just before the next record. */
 export async function isBehind(

@@ -1,19 +1,25 @@
 /** Arranges the sets and chains of a repository as a tree of timelines. Restores are recorded; `splitWal` finds the other forks. Pure. */
 
-import { earlier, type LogPosition, later, type PastRestore, type Run } from '../../../engine/index.js'
+import { earlier, type LogPosition, type PastRestore } from '../../../engine/index.js'
 import { type Chain, endNsOf } from '../archive/chain.js'
 import { type History, ownerOf } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 import { parseTimeNs } from '../set-id.js'
+import { firstSeenNs, hasBegun, isCurrent, RULES } from './clock-rules.js'
+import { findMarked } from './end-marks.js'
 import { positionIn, RunTree } from './run-tree.js'
-import { type Branch, splitWal, type WalRange } from './split-wal.js'
+import { lastForkOf, splitWal, type Wal, type WalRange } from './split-wal.js'
 import {
+  type EndMark,
+  isSameKind,
   lastBackupNs,
   type RepositoryContent,
+  splitByKind,
   type TargetOrigin,
   type Timeline,
   type TimelineTree,
 } from './timeline.js'
+import { withTargetRun } from './version-0-6.js'
 
 /** Everything of one server between two restores. */
 interface HistoryContent {
@@ -23,15 +29,19 @@ interface HistoryContent {
   readonly sets: SetOrigin[]
   readonly chains: Chain[]
   target: TargetOrigin | null
-  timelines: readonly Timeline[]
+  timelines: readonly NewTimeline[]
 }
 
-const TARGET_ID = ''
-/** Stands for the WAL of a target that has never been backed up. */
-const UNSAVED: Run = { id: '', after: 0n, follows: 'nothing' }
+/** A timeline whose marks are not applied yet. */
+type NewTimeline = Timeline & { isEnded: boolean }
 
-export function buildTimelines({ sets, chains }: RepositoryContent, origin: TargetOrigin | null = null): TimelineTree {
-  const target = origin?.runs.length === 0 && chains.length > 0 ? { ...origin, runs: [UNSAVED] } : origin
+const TARGET_ID = ''
+
+export function buildTimelines(
+  { sets, chains, marks = [] }: RepositoryContent & { readonly marks?: readonly EndMark[] },
+  origin: TargetOrigin | null = null,
+): TimelineTree {
+  const target = origin && withTargetRun(origin, sets)
   const runs = new RunTree([...sets, ...chains, target].map((each) => each?.runs ?? []))
   const histories = new Map<string, HistoryContent>()
   const contentOf = (instance: string, history: History): HistoryContent => {
@@ -48,21 +58,31 @@ export function buildTimelines({ sets, chains }: RepositoryContent, origin: Targ
   if (target !== null && histories.has(ownerOf({ instance: target.instance }))) {
     contentOf(target.instance, target.restores).target = target
   }
-  for (const content of histories.values()) content.timelines = splitByMembership(content, runs)
-  return {
-    sets,
-    chains,
-    runs,
-    target: origin,
-    timelines: [...histories.values()].flatMap(({ timelines }) => timelines),
+  for (const content of histories.values()) content.timelines = timelinesOfHistory(content, runs)
+  const timelines = [...histories.values()].flatMap((content) => content.timelines)
+  for (const mark of marks.filter(({ isEnded }) => isEnded)) {
+    for (const timeline of findMarked(mark, timelines, runs)) timeline.isEnded = true
   }
+  return { sets, chains, marks, runs, target: origin, timelines }
 }
 
-/** A single server may become a cluster, and a node a single server. If both then go on, one of them runs on a copy. */
-function splitByMembership(content: HistoryContent, runs: RunTree): Timeline[] {
+/**
+ * A change between a single server and a cluster continues the timeline. It begins another one if both kinds go on, or if there were
+ * several timelines that it could continue.
+ */
+function timelinesOfHistory(content: HistoryContent, runs: RunTree): NewTimeline[] {
+  const parts = splitByKind(content)
+  const goesOnAlone = parts.slice(1).every((next, index) => {
+    const old = parts[index]
+    return !RULES.ranBesideOtherKind(old, next) && (index === 0 || RULES.changedKindAgain(old, next))
+  })
+  const isForked = (part: RepositoryContent): boolean =>
+    rangesByNode({ ...content, target: null }, [part]).some((ranges) => splitWal(ranges, runs).length > 1)
+  if (goesOnAlone && !parts.slice(0, -1).some(isForked)) return timelinesOf(content, parts, runs)
+
   const { sets, chains, target } = content
   const [first, second] = [true, false].map((isFirst) => {
-    const isIn = ({ node }: { node: number }): boolean => ((node === 0) === (sets.at(0)?.node === 0)) === isFirst
+    const isIn = (place: { node: number }): boolean => isSameKind(place, sets[0]) === isFirst
     return {
       ...content,
       sets: sets.filter(isIn),
@@ -70,105 +90,122 @@ function splitByMembership(content: HistoryContent, runs: RunTree): Timeline[] {
       target: target && isIn(target) ? target : null,
     }
   })
-  const beginNs = second.sets.at(0)?.timeNs
-  if (beginNs === undefined || lastBackupNs(first)! <= beginNs) return timelinesOf(content, runs)
-  const parents = timelinesOf(first, runs)
-  return [
-    ...parents,
-    ...timelinesOf(second, runs, { origin: 'snapshot', beginNs, earliestNs: parents[0].earliestNs, parents }),
-  ]
+  const timelines = timelinesOf(first, [first], runs)
+  const beginNs = firstSeenNs(second.sets[0])
+  const context = { timelines, timeNs: beginNs, hasArchive: chains.length > 0 }
+  const parents = timelines.filter((each) => each.endNs === null || isCurrent(each, context))
+  const earliestNs = goesOnAlone ? beginNs : timelines[0].earliestNs
+  return [...timelines, ...timelinesOf(second, [second], runs, { origin: 'snapshot', beginNs, earliestNs, parents })]
 }
 
-/** The first timeline has the oldest branch of each node. Each further branch is a timeline, together with the nodes that have not forked. */
-function timelinesOf(content: HistoryContent, runs: RunTree, beginning = beginningOf(content, runs)): Timeline[] {
+/** The first timeline has the oldest WAL of each node. Each further WAL is a timeline, together with the nodes that have not forked. */
+function timelinesOf(
+  content: HistoryContent,
+  parts: readonly RepositoryContent[],
+  runs: RunTree,
+  beginning = beginningOf(content, runs),
+): NewTimeline[] {
   const { instance, history, sets, chains, target } = content
-  const ranges = rangesOf(content)
-  const wals = [...new Set(ranges.map(({ node }) => node))].map((node) =>
-    splitWal(
-      ranges.filter((range) => range.node === node),
-      runs,
-    ),
-  )
-  const forked = wals.filter(({ length }) => length > 1)
-  const groups = [forked.map(([first]) => first), ...forked.flatMap((wal) => wal.slice(1).map((branch) => [branch]))]
-  const ends = groups.map((group) => group.flatMap(({ tips }) => tips.map(({ end }) => end)))
-  const homes = findHomes(groups, ends, sets, runs)
-  const timelines: Timeline[] = []
+  const forked = rangesByNode(content, parts)
+    .map((ranges) => splitWal(ranges, runs))
+    .filter(({ length }) => length > 1)
+  const groups = [forked.map(([first]) => first), ...forked.flatMap((wals) => wals.slice(1).map((wal) => [wal]))]
+  const groupsOf = placeInGroups(groups, sets, runs)
+  const timelines: NewTimeline[] = []
   for (const [index, group] of groups.entries()) {
-    const isOn = ({ id }: { id: string }): boolean => homes.get(id)?.includes(index) ?? true
-    const isOwn = ({ id }: { id: string }): boolean => isOn({ id }) && (homes.get(id) ?? groups).length === 1
+    const isOn = ({ id }: { id: string }): boolean => groupsOf.get(id)?.includes(index) ?? true
+    const isOwn = ({ id }: { id: string }): boolean => isOn({ id }) && (groupsOf.get(id) ?? groups).length === 1
     // A chain can start from a set that an idle parent has taken after the fork.
     const starts = new Set(chains.filter(isOn).map(({ set }) => set))
-    const places = { sets: sets.filter((set) => isOn(set) || starts.has(set.id)), chains: chains.filter(isOn) }
     const own = { sets: sets.filter(isOwn), chains: chains.filter(isOwn) }
-    const parents = timelines.filter((_, other) => groups[other].some((branch) => group[0].parents.includes(branch)))
-    const earliestNs = group.at(0)?.isBeginExact ? group[0].beginNs : beginning.earliestNs
-    const rivalry = group.at(0)?.rivalry ?? null
     timelines.push({
       instance,
       history,
       endNs: lastBackupNs(own),
       name: (own.sets.at(-1) ?? own.chains.at(-1))?.id ?? null,
-      borrowed: group.flatMap((branch) => borrowedChains(branch, chains)),
-      rivalry: rivalry && { ...rivalry, sinceNs: later(rivalry.sinceNs, beginning.earliestNs ?? 0n) },
-      ends: ends[index],
+      sets: sets.filter((set) => isOn(set) || starts.has(set.id)),
+      chains: chains.filter(isOn),
+      forks: group.flatMap(({ forks }) => [...forks.values()]),
+      sharedChains: group.flatMap((wal) => sharedChainsOf(wal, forked.flat(), chains)),
+      ends: endsOf(group),
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
-      ...places,
-      ...(index === 0 ? beginning : { origin: 'snapshot', beginNs: group[0].beginNs, earliestNs, parents }),
+      isEnded: false,
+      ...(index === 0 ? beginning : beginningAtFork(group[0], timelines, groups, beginning.earliestNs)),
     })
   }
   return timelines
 }
 
-/** Returns the groups that have each place. A place without an entry is in all of them. */
-function findHomes(
-  groups: readonly Branch[][],
-  ends: readonly LogPosition[][],
-  sets: readonly SetOrigin[],
-  runs: RunTree,
-) {
-  const homes = new Map<string, number[]>()
+/** `older` has one timeline for each of the first groups. */
+function beginningAtFork(wal: Wal, older: readonly Timeline[], groups: readonly Wal[][], historyNs: bigint | null) {
+  const { startNs: beginNs = null, isStartKnown = false } = lastForkOf(wal)?.younger ?? {}
+  const parents = older.filter((_, index) =>
+    groups[index].some((each) => wal.forks.get(each)?.younger.startNs === beginNs),
+  )
+  return { origin: 'snapshot' as const, beginNs, earliestNs: isStartKnown ? beginNs : historyNs, parents }
+}
+
+/** Returns the indexes of the groups that have each place. A place without an entry is in all of them. */
+function placeInGroups(groups: readonly Wal[][], sets: readonly SetOrigin[], runs: RunTree): Map<string, number[]> {
+  const groupsOf = new Map<string, number[]>()
   for (const [index, group] of groups.entries()) {
     for (const { id } of group.flatMap(({ ranges }) => [...ranges])) {
-      if (homes.get(id)?.push(index) === undefined) homes.set(id, [index])
+      if (groupsOf.get(id)?.push(index) === undefined) groupsOf.set(id, [index])
     }
   }
   // The WAL of a selection may not have been synced, so such a set proves no fork. It goes to the youngest timeline that it fits.
   for (const set of sets.filter(({ position }) => position === null)) {
     const position = positionIn(set.runs, set.sequence)
-    const fits = (group: readonly Branch[], index: number): boolean =>
+    const fits = (group: readonly Wal[], index: number): boolean =>
       index === 0 ||
-      ((group[0].beginNs ?? 0n) <= set.timeNs && !ends[index].some((end) => position && runs.haveParted(position, end)))
-    homes.set(set.id, [groups.findLastIndex(fits)])
+      ((lastForkOf(group[0])?.younger.startNs ?? 0n) <= set.timeNs &&
+        !endsOf(group).some((end) => position && runs.haveParted(position, end)))
+    groupsOf.set(set.id, [groups.findLastIndex(fits)])
   }
-  return homes
+  return groupsOf
 }
 
-function borrowedChains({ twins }: Branch, chains: readonly Chain[]): Timeline['borrowed'] {
-  return [...twins].flatMap(([{ ranges }, untilNs]) => {
-    const ids = [...ranges].filter(({ kind, fromNs }) => kind === 'chain' && fromNs < untilNs).map(({ id }) => id)
-    return chains.filter(({ id }) => ids.includes(id)).map((chain) => ({ chain, untilNs }))
+function endsOf(group: readonly Wal[]): LogPosition[] {
+  return group.flatMap(({ ends }) => ends.map(({ end }) => end))
+}
+
+function sharedChainsOf(elder: Wal, wals: readonly Wal[], chains: readonly Chain[]): Timeline['sharedChains'] {
+  return wals.flatMap(({ forks, ranges }) => {
+    const fork = forks.get(elder)
+    if (fork === undefined) return []
+    const isShared = (range: WalRange): boolean =>
+      range.kind === 'chain' && range.after <= fork.younger.after && !elder.ranges.has(range)
+    const ids = [...ranges].filter(isShared).map(({ id }) => id)
+    return chains.filter(({ id }) => ids.includes(id)).map((chain) => ({ chain, fork }))
   })
 }
 
-function rangesOf({ sets, chains, target }: HistoryContent): WalRange[] {
-  const ranges: WalRange[] = []
-  for (const [rank, { id, node, runs, position, sequence: after, timeNs }] of sets.entries()) {
-    const end = position && (positionIn(runs, after) ?? position)
-    if (end !== null) ranges.push({ id, kind: 'set', node, after, end, fromNs: timeNs, toNs: timeNs, rank })
+/** After a change of kind, a node's number may stand for another directory. So each part has WALs of its own. */
+function rangesByNode({ sets, target }: HistoryContent, parts: readonly RepositoryContent[]): WalRange[][] {
+  const ranks = new Map(sets.map(({ id }, rank) => [id, rank]))
+  const byNode = new Map<string, WalRange[]>()
+  const add = (part: number, node: number, range: WalRange): void => {
+    if (byNode.get(`${part} ${node}`)?.push(range) === undefined) byNode.set(`${part} ${node}`, [range])
   }
-  for (const chain of chains) {
-    const { id, node, after, last, runs, spans } = chain
-    const [end, rank] = [positionIn(runs, last)!, sets.findIndex((set) => set.id === chain.set)]
-    ranges.push({ id, kind: 'chain', node, after, end, fromNs: spans[0].fromNs, toNs: endNsOf(chain), rank })
+  for (const [index, part] of parts.entries()) {
+    for (const { id, node, runs, position, sequence: after, timeNs } of part.sets) {
+      const [end, rank] = [position && (positionIn(runs, after) ?? position), ranks.get(id)!]
+      if (end !== null) add(index, node, { id, kind: 'set', after, end, fromNs: timeNs, toNs: timeNs, rank })
+    }
+    for (const chain of part.chains) {
+      const { id, node, after, last, runs, spans } = chain
+      const [end, rank] = [positionIn(runs, last)!, ranks.get(chain.set) ?? -1]
+      add(index, node, { id, kind: 'chain', after, end, fromNs: spans[0].fromNs, toNs: endNsOf(chain), rank })
+    }
   }
   const end = target && positionIn(target.runs, target.sequence)
-  if (target === null || end === null) return ranges
-  const { node, sequence: after, timeNs } = target
-  return [
-    ...ranges,
-    { id: TARGET_ID, kind: 'target', node, after, end, fromNs: timeNs, toNs: timeNs, rank: sets.length },
-  ]
+  if (target !== null && end !== null) {
+    const { node, sequence: after, timeNs } = target
+    const sharesRun = (part: RepositoryContent) => part.sets.some(({ runs }) => runs[0]?.id === target.runs[0].id)
+    const part = parts.some(sharesRun) ? parts.findIndex(sharesRun) : parts.length - 1
+    add(part, node, { id: TARGET_ID, kind: 'target', after, end, fromNs: timeNs, toNs: timeNs, rank: sets.length })
+  }
+  return [...byNode.values()]
 }
 
 function beginningOf(
@@ -181,7 +218,7 @@ function beginningOf(
   const source = sourceOf(restore)
   const setNs = restore.setTime === null ? null : parseTimeNs(restore.setTime)
   const fits = (timeline: Timeline): boolean =>
-    (timeline.beginNs ?? 0n) <= restoreNs &&
+    (hasBegun(timeline, restoreNs) || RULES.idleWhileCopyRan(timeline, restoreNs)) &&
     (source === null
       ? timeline.sets.some(({ timeNs }) => timeNs === setNs)
       : timeline.ends.some((end) => runs.leadsTo(source, end)))

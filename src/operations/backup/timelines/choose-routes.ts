@@ -3,12 +3,24 @@
 import type { LogPosition } from '../../../engine/index.js'
 import { type Chain, endNsOf, endOf, type PlacedSet, setsIn } from '../archive/chain.js'
 import { findMoment, type Moment } from '../archive/find-moment.js'
+import type { LateRecords } from '../archive/late-records.js'
 import { type History, isSameHistory, isSetIn } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 import { sourceOf } from './build-timelines.js'
 import { chooseTimeline } from './choose-timeline.js'
+import { RULES } from './clock-rules.js'
 import { positionIn } from './run-tree.js'
-import { isOn, newestChain, type RepositoryContent, type Timeline, type TimelineTree, timelineOf } from './timeline.js'
+import {
+  type Fork,
+  isOn,
+  newestChain,
+  type RepositoryContent,
+  type SharedChain,
+  type Timeline,
+  type TimelineTree,
+  timelineOf,
+} from './timeline.js'
+import { doubtIfUnlinked } from './version-0-6.js'
 
 /** `of` names the timeline by one of its sets or chains. */
 export type MomentChoice =
@@ -30,6 +42,10 @@ export interface LogGoal {
   readonly after: bigint
   /** The log ends with this record at the latest. */
   readonly through: bigint | null
+  /** The chain is that of a copy, and has the chosen timeline only up to this record. */
+  readonly lastShared?: bigint
+  /** In a cluster: the records near the moment that were logged on its wrong side. */
+  readonly late?: LateRecords
   /** Why even this goal may not be the asked moment. */
   readonly doubt: { readonly cause: string; readonly isDamage?: true } | null
   /** Later sets whose records must not continue the log. */
@@ -57,25 +73,17 @@ export function chooseRoutes(tree: TimelineTree, choice: MomentChoice): Route[] 
   if (set === undefined) return []
   if (choice.kind === 'latest' || set.instance === null) return [{ timeline, set, goal: null }]
   const chain = newestChain(timeline)
+  const shared = findLongerSharedChain(timeline, chain?.last ?? set.sequence)
+  if (shared !== undefined) return routesToRecord(timeline, shared.chain, shared.fork.younger.after)
   if (chain !== null) return routesToRecord(timeline, chain, chain.last)
   return [{ timeline, set, goal: { ...goalOn(timeline, null), through: set.sequence } }]
 }
 
-/**
- * In the backups of version 0.6.0, a copy from before the first backup looks like a gap in the WAL. So when the request names a server,
- * by a set or as its target, a route must share a run with that server.
- */
-function doubtIfUnlinked({ runs, target, chains }: TimelineTree, route: Route, of: string | undefined): Route {
-  const { timeline, goal } = route
-  const meant = of === undefined ? timeline.hasTarget && target : timeline.sets.find(({ id }) => id === of)
-  if (!meant || goal === null || chains.length === 0) return route
-  const end = positionIn(meant.runs, meant.sequence) ?? ('position' in meant ? meant.position : null)
-  // From the set of a parent, the log goes on in the first own one.
-  const used = timeline.sets.includes(route.set) ? route.set : timeline.sets.at(0)
-  if (end === null || !used?.position || used.node !== meant.node) return route
-  if (runs.rootOf(end)?.startNs !== undefined || runs.departure(used.position, end) !== null) return route
-  const cause = `version 0.6.0 has not recorded whether the set ${used.id} is of this server or of a copy. To take it, pass --set ${used.id}`
-  return { ...route, goal: { ...goal, doubt: goal.doubt ?? { cause } } }
+/** The last records of a timeline without a backup of its own may be only in the chain of its copy. */
+function findLongerSharedChain({ endNs, sharedChains }: Timeline, last: bigint): SharedChain | undefined {
+  const lastOf = ({ fork }: SharedChain): bigint => fork.younger.after
+  const longer = sharedChains.filter((each) => endNs === null && lastOf(each) > last && each.chain.last >= lastOf(each))
+  return longer.sort((a, b) => Number(lastOf(a) - lastOf(b))).at(-1)
 }
 
 function routesToRecord(timeline: Timeline, chain: Chain, through: bigint): Route[] {
@@ -104,11 +112,15 @@ function routesToTime(tree: TimelineTree, timeline: Timeline, atNs: bigint): Rou
         atNs,
       ) ?? [],
   )
-  const borrowed = timeline.borrowed.flatMap(
-    ({ chain, untilNs }) => (atNs < untilNs && findMoment([chain], atNs)) || [],
-  )
+  const sharedMoments = (fits: (fork: Fork) => boolean) =>
+    timeline.sharedChains.flatMap(({ chain, fork }) => {
+      const moment = fits(fork) ? findMoment([chain], atNs) : null
+      return moment !== null && isCovered(moment) ? { lastShared: fork.younger.after, ...moment } : []
+    })
   const isCovered = ({ through, span }: Moment): boolean => through !== null || atNs <= span.toNs
-  const covering = (moments.some(isCovered) ? moments : borrowed).filter(isCovered).flatMap(routesTo)
+  const covering = (
+    moments.some(isCovered) ? moments.filter(isCovered) : sharedMoments((fork) => RULES.layStillTogether(fork, atNs))
+  ).flatMap(routesTo)
   if (covering.length > 0) return covering
 
   const sets = withUnreadable(
@@ -119,6 +131,13 @@ function routesToTime(tree: TimelineTree, timeline: Timeline, atNs: bigint): Rou
     .filter(({ timeNs }) => timeNs <= atNs)
     .sort((a, b) => Number(a.timeNs - b.timeNs))
     .at(-1)
+  const partly = sharedMoments(({ younger }) => atNs < younger.startNs)
+    .sort((a, b) => Number(b.lastShared - a.lastShared))
+    .flatMap(({ lastShared, ...moment }) =>
+      routesTo(moment).map((route) => ({ ...route, goal: { ...route.goal!, through: null, lastShared } })),
+    )
+    .find((route) => route.set === set && route.goal.after <= route.goal.lastShared)
+  if (partly !== undefined) return [partly]
   const ended = moments.filter(({ span }) => (set?.timeNs ?? 0n) <= span.toNs)
   const closest = ended.sort((a, b) => Number(endNsOf(b.chain) - endNsOf(a.chain))).flatMap(routesTo)
   if (closest.length > 0 || set === undefined) return closest.slice(0, 1)

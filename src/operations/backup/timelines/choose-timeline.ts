@@ -1,87 +1,104 @@
 /**
- * Decides which timeline a request means. Pure.
+ * Decides which timeline a request means, as the table "Timelines" in docs/reference/backup-rules.md does. Pure.
  *
- * 1. A named set, or else the target of the restore, gives a timeline. Before that one began, its parent counts.
- * 2. Otherwise all timelines that had begun by then count, apart from those that had ended before another one began.
- * 3. Of several, the one that was alive at the moment counts. If that leaves more than one, the user must choose.
+ * 1. A named set gives a timeline. Before that one began, its parent counts.
+ * 2. The target of the restore does the same, unless one of `TARGET_AMBIGUITIES` applies.
+ * 3. Otherwise the time decides. If that leaves several timelines, the user must choose.
  */
 
 import { BackupError } from '../backup-error.js'
+import { type ChoiceContext, hasBegun, isCurrent, RULES } from './clock-rules.js'
 import { describeChoice } from './describe-timeline.js'
-import { isOn, type Timeline, type TimelineTree } from './timeline.js'
+import { type Timeline, type TimelineTree, timelinesWith } from './timeline.js'
+
+const TARGET_AMBIGUITIES = [
+  ['onlyOtherHasTime', 'the repository has that moment only for another timeline than that of the target'],
+  [
+    'ancestorHasSuccessor',
+    'the target has no backup of its own, and the server that it came from has several timelines',
+  ],
+  ['beganEmptyAfterLoss', 'the target began empty after the backups of another server had stopped'],
+] as const
 
 /** `timeNs` is null for the newest state. `of` is the ID of a set or chain. Returns null when nothing fits. Throws `usage`. */
 export function chooseTimeline(tree: TimelineTree, timeNs: bigint | null, of?: string): Timeline | null {
-  const named = tree.timelines.find(({ name }) => name === of)
-  const given = named
-    ? [named]
-    : tree.timelines.filter((timeline) => (of === undefined ? timeline.hasTarget : isOn(timeline, of)))
-  const found = given.length === 0 ? currentOf(tree, tree.timelines, timeNs) : followAncestry(tree, given, timeNs)
-  if (found.length > 1) throw askForTimeline(describeRivals(found), found)
-  const [timeline = null] = found
-  if (timeline !== null && timeNs !== null && of === undefined && given.length > 0) checkTarget(tree, timeline, timeNs)
-  return timeline
+  const context = { timeNs, hasArchive: tree.chains.length > 0, timelines: tree.timelines }
+  const found = of === undefined ? findForTarget(context) : followAncestry(timelinesWith(tree.timelines, of), context)
+  const meant = found.length > 0 ? found : findByTime(context)
+  if (meant.length > 1) throw askForTimeline(describeCandidates(meant), meant)
+  return meant.at(0) ?? null
 }
 
-function followAncestry(tree: TimelineTree, given: readonly Timeline[], timeNs: bigint | null): Timeline[] {
-  const isMeant = (timeline: Timeline): boolean =>
-    (timeNs === null ||
-      (timeline.earliestNs ?? timeNs) <= timeNs ||
-      (tree.chains.length > 0 && hasRival(timeline, timeNs))) &&
-    (timeline.endNs !== null || (timeNs !== null && tree.chains.length > 0))
+/** Returns nothing when the time has to decide. */
+function findForTarget(context: ChoiceContext): Timeline[] {
+  const found = followAncestry(
+    context.timelines.filter(({ hasTarget }) => hasTarget),
+    context,
+  )
+  if (found.length !== 1) return found
+  const [chosen] = found
+  const instances = instancesWithSets(context)
+  if (instances.size > 0 && !instances.has(chosen.instance)) return []
+  const open = { ...context, timelines: context.timelines.filter((each) => each === chosen || !each.isEnded) }
+  for (const [rule, reason] of TARGET_AMBIGUITIES) {
+    const others = open.timelines.filter((other) => other !== chosen && RULES[rule](chosen, other, open))
+    if (others.length === 0) continue
+    if (chosen.isEnded) return []
+    throw askForTimeline(reason, [...others, chosen])
+  }
+  return found
+}
+
+/** Goes up from the given timelines to the first ones that have backups, and that may have existed at the time. */
+function followAncestry(given: readonly Timeline[], context: ChoiceContext): Timeline[] {
+  const { timeNs, hasArchive } = context
+  const isMeant = (timeline: Timeline): boolean => {
+    if (timeNs === null) return timeline.endNs !== null
+    const mayHaveBegun = (timeline.earliestNs ?? timeNs) <= timeNs || RULES.startedFromSameState(timeline, timeNs)
+    // With an archive, a restore can tell that it has not reached the time.
+    return mayHaveBegun && (hasArchive || timeline.endNs !== null)
+  }
   const own = given.filter(isMeant)
-  if (own.length > 0) return own.length === 1 ? own : currentOf(tree, own, timeNs)
+  if (own.length > 0) return own.length === 1 ? own : findByTime({ ...context, timelines: own })
   const visited = new Set(given)
   for (const timeline of visited) if (!isMeant(timeline)) for (const parent of timeline.parents) visited.add(parent)
   const ancestors = [...visited].filter(isMeant)
-  return ancestors.length > 0 ? ancestors : [...visited].filter(({ sets }) => sets.length > 0).slice(0, 1)
+  return ancestors.length > 0
+    ? withoutEnded(ancestors, timeNs)
+    : [...visited].filter(({ sets }) => sets.length > 0).slice(0, 1)
 }
 
-function currentOf({ chains }: TimelineTree, timelines: readonly Timeline[], timeNs: bigint | null): Timeline[] {
-  const hasArchive = chains.length > 0
-  const isEarlier = (set: { timeNs: bigint }): boolean => timeNs === null || set.timeNs <= timeNs
-  const instances = new Set(timelines.filter(({ sets }) => sets.some(isEarlier)).map(({ instance }) => instance))
-  const begun = timelines.filter(
-    (each) => each.endNs !== null && hasBegun(each, timeNs) && (instances.size === 0 || instances.has(each.instance)),
+function findByTime(all: ChoiceContext): Timeline[] {
+  const { timeNs, hasArchive } = all
+  const instances = instancesWithSets(all)
+  const backedUp = all.timelines.filter(
+    ({ instance, endNs }) => endNs !== null && (instances.size === 0 || instances.has(instance)),
   )
-  // Sets alone do not show when a server ran. There, a restored server replaces the old one unless their sets alternate.
-  const firstNs = ({ origin, beginNs, sets }: Timeline) =>
-    hasArchive || origin !== 'restore' ? beginNs : (sets.at(0)?.timeNs ?? beginNs)
-  const replaces = (next: Timeline, old: Timeline): boolean =>
-    next !== old && next.instance === old.instance && old.endNs! <= (firstNs(next) ?? 0n)
-  const current = begun.filter((old) => !begun.some((next) => replaces(next, old) && !replaces(old, next)))
-  const alive =
-    hasArchive && timeNs !== null && instances.size === 1 ? current.filter((each) => isAlive(each, timeNs)) : []
-  if (alive.length === 0) return current
-  const idle = timelines.filter((each) => each.endNs !== null && each.rivalry?.mayHaveRun && hasRival(each, timeNs!))
-  return [...alive, ...idle]
+  const timelines = withoutEnded(backedUp, timeNs)
+  const current = timelines.filter((each) => isCurrent(each, { ...all, timelines }))
+  const isOneServer = timelines.every(({ instance }) => instance === timelines[0].instance)
+  const alive = current.filter((each) => RULES.wasAlive(each, timeNs))
+  if (timeNs === null || alive.length === 0 || !isOneServer) return current
+  const mayHaveRun = (each: Timeline) => RULES.idleWhileCopyRan(each, timeNs) || RULES.startedUnseen(each, timeNs)
+  return [...(hasArchive ? alive : current), ...timelines.filter(mayHaveRun)]
 }
 
-/** When only a relative of the target has backups of the moment, the user may mean that one. */
-function checkTarget({ timelines, chains }: TimelineTree, chosen: Timeline, timeNs: bigint): void {
-  const isOwn = chosen.hasTarget && chosen.endNs !== null && hasBegun(chosen, timeNs)
-  if (chains.length === 0 || isOwn || isAlive(chosen, timeNs)) return
-  const others = timelines.filter((other) => other.instance === chosen.instance && isAlive(other, timeNs))
-  if (others.length === 0) return
-  throw askForTimeline('the repository has that moment only for another timeline than that of the target', [
-    ...others,
-    chosen,
-  ])
+/** A timeline that is marked as ended counts only for a time that no other one has. */
+function withoutEnded(timelines: readonly Timeline[], timeNs: bigint | null): Timeline[] {
+  const open = timelines.filter(({ isEnded }) => !isEnded)
+  if (open.some((each) => RULES.wasAlive(each, timeNs))) return open
+  const alive = timelines.filter((each) => RULES.wasAlive(each, timeNs))
+  if (alive.length > 0) return [...open, ...alive]
+  return open.some((each) => hasBegun(each, timeNs)) ? open : [...timelines]
 }
 
-function hasBegun({ beginNs }: Timeline, timeNs: bigint | null): boolean {
-  return timeNs === null || beginNs === null || beginNs <= timeNs
+/** The servers that have a set from before the time. */
+function instancesWithSets({ timelines, timeNs }: ChoiceContext): Set<string> {
+  const isEarlier = (set: { timeNs: bigint }): boolean => timeNs === null || set.timeNs <= timeNs
+  return new Set(timelines.filter(({ sets }) => sets.some(isEarlier)).map(({ instance }) => instance))
 }
 
-function hasRival(timeline: Timeline, timeNs: bigint): boolean {
-  return timeline.rivalry !== null && timeline.rivalry.sinceNs <= timeNs && !hasBegun(timeline, timeNs)
-}
-
-function isAlive(timeline: Timeline, timeNs: bigint): boolean {
-  return hasBegun(timeline, timeNs) && timeline.endNs !== null && timeNs <= timeline.endNs
-}
-
-function describeRivals(timelines: readonly Timeline[]): string {
+function describeCandidates(timelines: readonly Timeline[]): string {
   const { size } = new Set(timelines.map(({ instance }) => instance))
   return size > 1
     ? `the repository holds sets of ${size} different servers`
@@ -90,7 +107,10 @@ function describeRivals(timelines: readonly Timeline[]): string {
 
 function askForTimeline(reason: string, timelines: readonly Timeline[]): BackupError {
   const choices = timelines.filter(({ name }) => name !== null).map((timeline) => `  ${describeChoice(timeline)}`)
-  return new BackupError('usage', reason, {
-    hint: ['add the flag of the one that you mean; without --at, it restores only that set:', ...choices].join('\n'),
-  })
+  const hint = [
+    'add the flag of the one that you mean; without --at, it restores only that set:',
+    ...choices,
+    'to settle this for good, run hyperbyte backup end-timeline with the flag of each one that you no longer use',
+  ]
+  return new BackupError('usage', reason, { hint: hint.join('\n') })
 }

@@ -12,9 +12,9 @@ export function describeTimeline({ origin, instance, beginNs }: Timeline): strin
 
 /** With its flag. The timeline must have a backup of its own. */
 export function describeChoice(timeline: Timeline): string {
-  const { name, endNs, sets } = timeline
+  const { name, endNs, sets, isEnded } = timeline
   const databases = sets.at(-1)?.databases.join(', ') || 'no database'
-  return `--set ${name} (${databases}): ${describeTimeline(timeline)}, last backed up at ${toSecond(endNs!)}`
+  return `--set ${name} (${databases}): ${describeTimeline(timeline)}, last backed up at ${toSecond(endNs!)}${isEnded ? ', marked as ended' : ''}`
 }
 
 function toSecond(timeNs: bigint): string {

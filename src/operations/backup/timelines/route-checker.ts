@@ -1,13 +1,15 @@
-/** Checks a route for the two things that only the records show: a node that was behind, and a timeline that has lost its head. */
+/** Completes a route with what only the records show: a node that was behind, changes that were on their way, and an overwritten chain. */
 
 import { Archive, isDamage } from '../archive/archive.js'
 import { type Chain, endNsOf } from '../archive/chain.js'
-import { ChainReader } from '../archive/chain-reader.js'
-import { isBehind } from '../archive/is-behind.js'
+import { ChainReader, type ChainRecord } from '../archive/chain-reader.js'
+import { isBehind, TRANSIT_NS_MAX } from '../archive/is-behind.js'
+import { findLateRecords } from '../archive/late-records.js'
 import { ownerOf } from '../history.js'
 import type { Repository } from '../repository/repository.js'
 import type { LogGoal, Route } from './choose-routes.js'
 import type { RepositoryContent } from './timeline.js'
+import { mayShareFolder, OVERWRITTEN } from './version-0-6.js'
 
 export class RouteChecker {
   readonly #archive: Archive
@@ -24,9 +26,10 @@ export class RouteChecker {
     let first: Route | null = null
     for (const route of routes) {
       if (route.goal === null) return route
-      const doubt = route.goal.doubt ?? (await this.#findDoubt(route.goal))
-      if (doubt === null) return route
-      first ??= { ...route, goal: { ...route.goal, doubt } }
+      const checked =
+        route.goal.doubt === null ? { ...route, goal: await this.#check(route.goal, route.set.sequence) } : route
+      if (checked.goal?.doubt === null) return checked
+      first ??= checked
     }
     return first
   }
@@ -36,29 +39,54 @@ export class RouteChecker {
     return this.#readers.get(chain)!
   }
 
-  async #findDoubt({ chain, atNs, after, through }: LogGoal): Promise<LogGoal['doubt']> {
-    if (chain === null) return null
-    const mayBeOverwritten = atNs !== null && !chain.hasOwnFolder && chain.runs.length > 1
+  /** `setSequence` is the last record of the route's set. */
+  async #check(goal: LogGoal, setSequence: bigint): Promise<LogGoal> {
+    const { chain, atNs, through } = goal
+    if (chain === null) return goal
+    const mayBeOverwritten = atNs !== null && mayShareFolder(chain)
     const mayBeBehind = chain.node !== 0 && (atNs !== null || through !== chain.last)
-    if (!mayBeOverwritten && !mayBeBehind) return null
+    if (!mayBeOverwritten && !mayBeBehind) return goal
     const reader = await this.readerOf(chain)
     try {
-      if (mayBeOverwritten && (await reader.isOverwrittenAt(atNs))) {
-        return { cause: 'another timeline was alive at that time, and version 0.6.0 has overwritten its chain' }
-      }
-      if (!mayBeBehind) return null
-      const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
-      if (!(await isBehind(reader.recordsAround(sequence + 1n), { sequence, atNs }))) return null
-      const next = atNs === null ? await reader.recordAt(sequence + 1n) : null
-      const advice = adviseOnOutage(this.#content, chain, atNs ?? next?.acceptedNs ?? next?.loggedNs ?? endNsOf(chain))
-      return {
-        cause: `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had. ${advice}`,
-      }
+      if (mayBeOverwritten && (await reader.isOverwrittenAt(atNs))) return { ...goal, doubt: OVERWRITTEN }
+      return mayBeBehind ? await this.#checkNode(reader, { ...goal, chain }, setSequence) : goal
     } catch (error) {
       if (!isDamage(error)) throw error
-      return { cause: error.message, isDamage: true }
+      return { ...goal, doubt: { cause: error.message, isDamage: true } }
     }
   }
+
+  async #checkNode(reader: ChainReader, goal: LogGoal & { chain: Chain }, setSequence: bigint): Promise<LogGoal> {
+    const { chain, atNs, after, through } = goal
+    const sequence = atNs === null ? through! : await reader.sequenceAt(atNs, { after, last: through ?? chain.last })
+    const moment = { sequence, atNs }
+    if (!(await isBehind(reader.recordsAround(sequence + 1n), moment))) {
+      const late = findLateRecords(await readNear(reader, sequence, setSequence), moment)
+      if (late === null) return goal
+      if (late !== 'unordered') return { ...goal, late }
+    }
+    const next = atNs === null ? await reader.recordAt(sequence + 1n) : null
+    const advice = adviseOnOutage(this.#content, chain, atNs ?? next?.acceptedNs ?? next?.loggedNs ?? endNsOf(chain))
+    const cause = `node ${chain.node} was down or behind at that moment, and lacked changes that the cluster had. ${advice}`
+    return { ...goal, doubt: { cause } }
+  }
+}
+
+/** The records after `after` in the object that has `sequence`, and the later ones that may have been on their way. */
+async function readNear(reader: ChainReader, sequence: bigint, after: bigint): Promise<ChainRecord[]> {
+  const records: ChainRecord[] = []
+  for await (const record of sequence > after ? reader.recordsAround(sequence) : []) {
+    if (record.sequence > sequence) break
+    if (record.sequence > after) records.push(record)
+  }
+  let untilNs: bigint | null = null
+  for await (const record of reader.recordsAround(sequence + 1n)) {
+    if (record.sequence <= sequence) continue
+    untilNs ??= record.loggedNs + TRANSIT_NS_MAX
+    if (record.loggedNs > untilNs) break
+    records.push(record)
+  }
+  return records
 }
 
 /** Another node can help only if it has a set from before the moment, and has not been archived since the moment. */

@@ -1,6 +1,6 @@
 /**
  * Which run of a WAL has followed which. Each start of a server begins a run, so a directory that was copied or put back gives one run
- * two successors. Sets and chains each know a path of this tree. Pure.
+ * two successors. Sets and chains each know a path of this tree. All answers are proofs: they use IDs and sequences, and no clock. Pure.
  *
  *   r1 ──────┬── r2 ── r3      the server, restarted twice
  *            └── r4            a snapshot from the end of r1
@@ -8,18 +8,18 @@
 
 import { earlier, type LogPosition, type Run } from '../../../engine/index.js'
 
-/** Where one WAL has left another. */
-export interface Departure {
-  /** The last record that it has of their last common run. */
+/** Where a WAL leaves one of its runs. */
+interface RunEnd {
+  /** The last record that it has of that run. */
   readonly after: bigint
-  /** Its next run; null when it ends within the common one. */
-  readonly run: Run | null
+  /** Its next run; null when the WAL ends there. */
+  readonly next: Run | null
 }
 
 export class RunTree {
   readonly #runs = new Map<string, Run>()
   readonly #parents = new Map<string, string>()
-  readonly #paths = new WeakMap<LogPosition, ReadonlyMap<string, Departure>>()
+  readonly #paths = new WeakMap<LogPosition, ReadonlyMap<string, RunEnd>>()
 
   /** Each list has consecutive runs, oldest first. */
   constructor(lists: readonly (readonly Run[])[]) {
@@ -43,37 +43,35 @@ export class RunTree {
 
   /** Whether the two are known to have different records after a common run. */
   haveParted(a: LogPosition, b: LogPosition): boolean {
-    return !this.leadsTo(a, b) && !this.leadsTo(b, a) && this.departure(a, b) !== null
+    return !this.leadsTo(a, b) && !this.leadsTo(b, a) && this.endOfCommonRun(a, b) !== null
   }
 
-  /**
-   * Whether a server was still idle at the position after a copy of it had started the WAL that ends at `end`. A start that is dated
-   * before the idle run itself shows only a wrong clock. For a run of version 0.6.0, `startNsMax` stands in for its start.
-   */
-  hasOutlived(position: LogPosition, seenNs: bigint, end: LogPosition, startNsMax?: bigint): boolean {
-    const next = this.#pathTo(end).get(position.run)?.run
-    const startNs = next?.startNs ?? startNsMax
-    if (startNs === undefined || next?.after !== position.sequence) return false
-    return (this.#runs.get(position.run)?.startNs ?? 0n) < startNs && startNs < seenNs
+  run(id: string): Run | undefined {
+    return this.#runs.get(id)
   }
 
-  /** Null when no common run is known. */
-  departure(end: LogPosition, other: LogPosition): Departure | null {
+  /** The run that follows the given one in the WAL that ends at `end`. */
+  runAfter(id: string, end: LogPosition): Run | null {
+    return this.#pathTo(end).get(id)?.next ?? null
+  }
+
+  /** Where the WAL that ends at `end` leaves the last run that it shares with the other one. Null when no common run is known. */
+  endOfCommonRun(end: LogPosition, other: LogPosition): RunEnd | null {
     const others = this.#pathTo(other)
-    for (const [id, departure] of this.#pathTo(end)) if (others.has(id)) return departure
+    for (const [id, runEnd] of this.#pathTo(end)) if (others.has(id)) return runEnd
     return null
   }
 
   /** By run, newest first. */
-  #pathTo(end: LogPosition): ReadonlyMap<string, Departure> {
+  #pathTo(end: LogPosition): ReadonlyMap<string, RunEnd> {
     const known = this.#paths.get(end)
     if (known !== undefined) return known
-    const path = new Map<string, Departure>()
-    let departure: Departure = { after: end.sequence, run: null }
+    const path = new Map<string, RunEnd>()
+    let runEnd: RunEnd = { after: end.sequence, next: null }
     for (let id: string | undefined = end.run; id !== undefined && !path.has(id); id = this.#parents.get(id)) {
-      path.set(id, departure)
+      path.set(id, runEnd)
       const run = this.#runs.get(id)
-      if (run !== undefined) departure = { after: earlier(run.after, departure.after), run }
+      if (run !== undefined) runEnd = { after: earlier(run.after, runEnd.after), next: run }
     }
     this.#paths.set(end, path)
     return path

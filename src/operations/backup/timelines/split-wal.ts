@@ -2,19 +2,19 @@
  * Finds the forks that no restore has made: those of a data directory that was copied or put back. It takes the places of one node in
  * one history, and returns the WALs that they belong to. Pure.
  *
- * The runs usually prove whether two places are on one WAL. They are forgotten when rows change without a record, and the sets of
- * version 0.6.0 lack them. Two such places are on one WAL if the later one begins after the earlier one has ended.
+ * The runs usually prove whether two places are on one WAL. Where they do not, the rules of clock-rules.ts decide.
  */
 
 import { earlier, type LogPosition, later } from '../../../engine/index.js'
+import { RULES } from './clock-rules.js'
 import type { RunTree } from './run-tree.js'
-import type { Timeline } from './timeline.js'
+import type { Fork, ForkSide } from './timeline.js'
+import { latestUndatedStartNs } from './version-0-6.js'
 
 /** A set, a chain or the target of a restore, as a range of one WAL. */
 export interface WalRange {
   readonly id: string
   readonly kind: 'set' | 'chain' | 'target'
-  readonly node: number
   readonly after: bigint
   readonly end: LogPosition
   readonly fromNs: bigint
@@ -23,126 +23,89 @@ export interface WalRange {
   readonly rank: number
 }
 
-export interface Branch {
-  /** Newest first. The ranges before a fork are in both branches. */
+export interface Wal {
+  /** Newest first. The ranges before a fork are in both WALs. */
   readonly ranges: Set<WalRange>
-  /** The ranges that no other one is known to continue. */
-  readonly tips: WalRange[]
-  /** Null for the branch that was there first. */
-  beginNs: bigint | null
-  /** False: `beginNs` is only its first backup. */
-  isBeginExact: boolean
-  rivalry: Timeline['rivalry']
-  parents: Branch[]
-  /** Younger branches, and up to when they are the same as this one. */
-  readonly twins: Map<Branch, bigint>
+  /** The ranges that no other one is proven to continue: the last one, and the last one before each gap. */
+  readonly ends: WalRange[]
+  /** By elder WAL. Empty for the one that was there first. */
+  readonly forks: Map<Wal, Fork>
 }
 
-/** Returns the oldest branch first. */
-export function splitWal(ranges: readonly WalRange[], runs: RunTree): Branch[] {
-  const branches: Branch[] = []
+/** Returns the oldest WAL first. */
+export function splitWal(ranges: readonly WalRange[], runs: RunTree): Wal[] {
+  const wals: Wal[] = []
   const newestFirst = ranges.toSorted(
     (a, b) => Number(b.end.sequence - a.end.sequence || b.toNs - a.toNs) || b.rank - a.rank,
   )
   for (const range of newestFirst) {
-    const possible = branches.filter((branch) => !hasOutlived(range, branch, runs))
-    const proven = possible.filter(({ tips }) => tips.some(({ end }) => runs.leadsTo(range.end, end)))
-    const homes = proven.length > 0 ? proven : possible.filter((branch) => mayPrecede(range, branch, runs))
-    if (homes.length === 0) {
-      homes.push({
-        ranges: new Set(),
-        tips: [],
-        beginNs: null,
-        isBeginExact: false,
-        rivalry: null,
-        parents: [],
-        twins: new Map(),
-      })
-      branches.push(homes[0])
+    const possible = wals.filter((wal) => !hasOutlived(range, wal, runs))
+    const proven = possible.filter(({ ends }) => ends.some(({ end }) => runs.leadsTo(range.end, end)))
+    for (const wal of proven) wal.ranges.add(range)
+    if (proven.length > 0) continue
+    const inferred = possible.filter((wal) => !isExcluded(range, wal, runs) && RULES.precedesGap(runs, range, wal))
+    for (const wal of inferred) {
+      wal.ranges.add(range)
+      wal.ends.push(range)
     }
-    for (const home of homes) {
-      home.ranges.add(range)
-      if (proven.length === 0) home.tips.push(range)
-    }
+    if (inferred.length === 0) wals.push({ ranges: new Set([range]), ends: [range], forks: new Map() })
   }
-  for (const [index, branch] of branches.entries())
-    for (const other of branches.slice(0, index)) link(branch, other, runs)
-  return branches.sort((a, b) => Number((a.beginNs ?? 0n) - (b.beginNs ?? 0n)))
+  for (const [index, wal] of wals.entries()) for (const other of wals.slice(0, index)) addFork(wal, other, runs)
+  return wals.sort((a, b) => Number((lastForkOf(a)?.younger.startNs ?? 0n) - (lastForkOf(b)?.younger.startNs ?? 0n)))
 }
 
-function hasOutlived({ kind, end, toNs }: WalRange, { tips }: Branch, runs: RunTree): boolean {
-  return tips.some((tip) => runs.hasOutlived(end, toNs, tip.end, kind === 'chain' ? tip.toNs : undefined))
+/** The fork at which a WAL became a timeline of its own. */
+export function lastForkOf({ forks }: Wal): Fork | undefined {
+  return [...forks.values()].sort((a, b) => Number(b.younger.startNs - a.younger.startNs)).at(0)
 }
 
-function mayPrecede(range: WalRange, { tips, ranges }: Branch, runs: RunTree): boolean {
-  for (const { end } of tips) {
+function hasOutlived(range: WalRange, { ends }: Wal, runs: RunTree): boolean {
+  const seen = { position: range.end, seenNs: range.toNs }
+  return ends.some((last) => RULES.outlivedItsCopy(runs, seen, last.end, latestUndatedStartNs(range, last)))
+}
+
+/** Whether the runs prove that the range is not before a gap in the WAL. */
+function isExcluded(range: WalRange, { ends }: Wal, runs: RunTree): boolean {
+  return ends.some(({ end }) => {
     const root = runs.rootOf(end)
-    if (root !== undefined && (root.follows === 'nothing' || root.after < range.end.sequence)) return false
-    if (runs.haveParted(range.end, end)) return false
-  }
-  for (const next of ranges) {
-    if (runs.leadsTo(next.end, range.end)) continue
-    if (next.after < range.end.sequence || next.rank < range.rank) return false
-    if (range.fromNs < next.fromNs && next.fromNs < range.toNs) return false
-  }
-  return true
+    const beginsTooEarly = root !== undefined && (root.follows === 'nothing' || root.after < range.end.sequence)
+    return beginsTooEarly || runs.haveParted(range.end, end)
+  })
 }
 
-/** The branch that has stayed in the common run for longer was there first. Otherwise it is the one that has started first. */
-function link(a: Branch, b: Branch, runs: RunTree): void {
-  const both = [leave(a, b, runs), leave(b, a, runs)]
-  // Only the original has seen the clean stop that followed the copy.
-  if (both.some(({ follows }) => follows === 'crash'))
-    for (const each of both) each.hasStayed ||= each.follows === 'stop'
-  const [elder, younger] = both.sort(
-    (x, y) => Number(y.after - x.after) || Number(y.hasStayed) - Number(x.hasStayed) || Number(x.timeNs - y.timeNs),
-  )
-  const { branch, timeNs } = younger
-  if (branch.beginNs === null || timeNs > branch.beginNs) {
-    branch.beginNs = timeNs
-    branch.isBeginExact = younger.isExact
-    branch.parents = []
-  }
-  if (timeNs === branch.beginNs) branch.parents.push(elder.branch)
-  const isStopped = elder.isExact && younger.isExact && elder.after === younger.after
-  // Nothing is known about a copy before its first backup.
-  if (
-    !younger.isExact &&
-    branch.tips.some(({ end }) => runs.rootOf(end)?.follows === 'nothing') &&
-    younger.sharedNs === 0n
-  )
-    branch.rivalry = { sinceNs: 0n, mayHaveRun: true }
-  else if (isStopped && !elder.hasStayed) {
-    branch.rivalry = {
-      sinceNs: earlier(elder.timeNs, branch.rivalry?.sinceNs ?? timeNs),
-      mayHaveRun: younger.follows === 'crash' || branch.rivalry?.mayHaveRun === true,
-    }
-  }
-  elder.branch.twins.set(branch, isStopped ? earlier(elder.timeNs, timeNs) : elder.sharedNs)
+/**
+ * The elder side has more records of the common run. With as many, it was seen there later. Otherwise it has started first.
+ *
+ *   ── r1 ──5──┬──6──7── r2 ──    elder:   after = 7
+ *              └╌╌╌ r3 ──         younger: after = 5, although r3 has started before r2
+ */
+function addFork(a: Wal, b: Wal, runs: RunTree): void {
+  const sides = [sideOf(a, b, runs), sideOf(b, a, runs)]
+  const [elder, younger] = sides
+    .map((side, index) => ({ ...side, wasSeenLater: side.wasSeenLater || RULES.sawCleanStop(side, sides[1 - index]) }))
+    .sort(
+      (x, y) =>
+        Number(y.after - x.after) || Number(y.wasSeenLater) - Number(x.wasSeenLater) || Number(x.startNs - y.startNs),
+    )
+  const sharedTimes = [...a.ranges].filter((range) => b.ranges.has(range)).map(({ fromNs }) => fromNs)
+  younger.wal.forks.set(elder.wal, { elder, younger, lastSharedBackupNs: sharedTimes.reduce(later, 0n) })
 }
 
-/** Without the start of its first own run, a branch counts from its first own backup. */
-function leave(branch: Branch, other: Branch, runs: RunTree) {
-  const departure = branch.tips
-    .flatMap((tip) => other.tips.flatMap(({ end }) => runs.departure(tip.end, end) ?? []))
+function sideOf(wal: Wal, other: Wal, runs: RunTree): ForkSide & { readonly wal: Wal } {
+  const common = wal.ends
+    .flatMap((last) => other.ends.flatMap(({ end }) => runs.endOfCommonRun(last.end, end) ?? []))
     .at(0)
-  let [seenNs, sharedNs] = [branch.tips[0].toNs, 0n]
-  let hasStayed = false
-  for (const range of branch.ranges) {
-    if (other.ranges.has(range)) sharedNs = later(sharedNs, range.fromNs)
-    else {
-      seenNs = earlier(seenNs, range.toNs)
-      hasStayed ||= hasOutlived(range, other, runs)
-    }
-  }
-  const startNs = departure?.run?.startNs
+  const own = [...wal.ranges].filter((range) => !other.ranges.has(range))
+  const startNs = common?.next?.startNs
+  // The oldest run of a backup shows its age also after a prune.
+  const seenNs = ({ end, toNs }: WalRange): bigint => (common ? toNs : earlier(toNs, runs.rootOf(end)?.startNs ?? toNs))
   return {
-    branch,
-    after: departure?.after ?? 0n,
-    timeNs: startNs ?? seenNs,
-    isExact: startNs !== undefined,
-    follows: departure?.run?.follows,
-    sharedNs,
-    hasStayed,
+    wal,
+    after: common?.after ?? 0n,
+    startNs: startNs ?? own.map(seenNs).reduce(earlier, wal.ends[0].toNs),
+    isStartKnown: startNs !== undefined,
+    follows: common?.next?.follows,
+    hasDatedRuns: wal.ends.some(({ end }) => runs.rootOf(end)?.startNs !== undefined),
+    wasSeenLater: own.some((range) => hasOutlived(range, other, runs)),
   }
 }

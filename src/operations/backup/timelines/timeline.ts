@@ -18,11 +18,8 @@ export interface Timeline {
   readonly beginNs: bigint | null
   /** It may have begun as early as this. The two differ when only its first backup shows the fork. */
   readonly earliestNs: bigint | null
-  /**
-   * Another timeline was seen first, but either one may be the original: they have started from the very same state, or share no backup.
-   * `mayHaveRun`: this one may have been up meanwhile.
-   */
-  readonly rivalry: { readonly sinceNs: bigint; readonly mayHaveRun: boolean } | null
+  /** Where it has left each older timeline of its history. */
+  readonly forks: readonly Fork[]
   /** The time of its last backup; null when it has none of its own. */
   readonly endNs: bigint | null
   /** The timeline that it has left. There are several when it has left a part that they share. */
@@ -32,11 +29,40 @@ export interface Timeline {
   /** In the order made, without safety sets. Sets and chains from before a snapshot are on both timelines. */
   readonly sets: readonly SetOrigin[]
   readonly chains: readonly Chain[]
-  /** The chains of younger timelines, and up to when they also show this one. */
-  readonly borrowed: readonly { readonly chain: Chain; readonly untilNs: bigint }[]
+  /** The chains of younger timelines that begin before their fork from this one. A copy can take over the chain of its original. */
+  readonly sharedChains: readonly SharedChain[]
   /** Where its WALs end. */
   readonly ends: readonly LogPosition[]
   readonly hasTarget: boolean
+  /** An operator has marked it as ended. */
+  readonly isEnded: boolean
+}
+
+export interface SharedChain {
+  readonly chain: Chain
+  readonly fork: Fork
+}
+
+/** Two WALs of one node have parted without a restore. The elder side counts as the one that was there first. */
+export interface Fork {
+  readonly elder: ForkSide
+  readonly younger: ForkSide
+  /** 0 when they share none. */
+  readonly lastSharedBackupNs: bigint
+}
+
+export interface ForkSide {
+  /** Its last record of the last common run; 0 without such a run. */
+  readonly after: bigint
+  /** The start of its first own run. If that is not known, the earliest time that its own backups show. */
+  readonly startNs: bigint
+  readonly isStartKnown: boolean
+  /** What that run follows. */
+  readonly follows: Run['follows']
+  /** False when version 0.6.0 has begun them. */
+  readonly hasDatedRuns: boolean
+  /** It was still in the common run after the copy for the other side had been taken. */
+  readonly wasSeenLater: boolean
 }
 
 /** The server that gets the rows of a restore. */
@@ -56,7 +82,20 @@ export interface RepositoryContent {
   readonly chains: readonly Chain[]
 }
 
+/** An operator's word that a timeline has ended. The name of a timeline changes with each set, so the mark has what lasts. */
+export interface EndMark {
+  /** The name that the timeline had then. */
+  readonly name: string
+  /** False after the mark was taken back. */
+  readonly isEnded: boolean
+  /** Sets and chains that were on no other timeline. */
+  readonly ids: readonly string[]
+  /** Finds the timeline after a prune has removed those. Null when it had no position of its own. */
+  readonly position: LogPosition | null
+}
+
 export interface TimelineTree extends RepositoryContent {
+  readonly marks: readonly EndMark[]
   /** A timeline follows its parents. */
   readonly timelines: readonly Timeline[]
   readonly runs: RunTree
@@ -65,7 +104,13 @@ export interface TimelineTree extends RepositoryContent {
 
 /** The timeline on which a set or chain was made. */
 export function timelineOf({ timelines }: TimelineTree, id: string): Timeline | undefined {
-  return timelines.find(({ name }) => name === id) ?? timelines.find((timeline) => isOn(timeline, id))
+  return timelinesWith(timelines, id).at(0)
+}
+
+/** The timeline that the ID names, or else all that have this set or chain. */
+export function timelinesWith<T extends Timeline>(timelines: readonly T[], id: string): T[] {
+  const named = timelines.filter(({ name }) => name === id)
+  return named.length > 0 ? named : timelines.filter((timeline) => isOn(timeline, id))
 }
 
 export function isOn({ sets, chains }: Timeline, id: string): boolean {
@@ -79,7 +124,8 @@ export function ancestorsOf(timeline: Timeline): Set<Timeline> {
 }
 
 /** The chain with the newest records of a timeline, unless its last set is newer. Only the WALs of two nodes compare by time. */
-export function newestChain({ sets, chains }: RepositoryContent): Chain | null {
+export function newestChain(content: RepositoryContent): Chain | null {
+  const { sets, chains } = splitByKind(content).at(-1) ?? content
   const set = sets.findLast(({ isSelection }) => !isSelection)
   const isNewer = (chain: Chain): boolean =>
     set === undefined ||
@@ -95,4 +141,19 @@ export function lastBackupNs(content: RepositoryContent): bigint | null {
   if (chain === null) return set?.timeNs ?? null
   const isPassed = set === undefined || (chain.node === set.node && chain.last > set.sequence)
   return isPassed ? endNsOf(chain) : later(endNsOf(chain), set.timeNs)
+}
+
+/** Begins a new part wherever a set of a cluster follows one of a single server, or the other way round. A chain goes with its first set. */
+export function splitByKind({ sets, chains }: RepositoryContent): RepositoryContent[] {
+  const starts = sets.flatMap((set, index) => (index > 0 && isSameKind(set, sets[index - 1]) ? [] : index))
+  if (starts.length === 1) return [{ sets, chains }]
+  return starts.map((start, index) => {
+    const part = sets.slice(start, starts[index + 1])
+    return { sets: part, chains: chains.filter((chain) => part.some(({ id }) => id === chain.set)) }
+  })
+}
+
+/** There are two kinds: a single server, and a node of a cluster. */
+export function isSameKind(a: { readonly node: number }, b: { readonly node: number }): boolean {
+  return (a.node === 0) === (b.node === 0)
 }

@@ -55,7 +55,7 @@ test.each(['restore', 'snapshot'] as const)(
 test('a node that has become a single server continues its cluster, unless the cluster goes on', () => {
   const latestOf = (nodes: number[]) => {
     const { sets } = yearWithForks('snapshot')
-    const tree = buildTimelines({ sets: nodes.map((node, index) => ({ ...sets[index], node })), chains: [] })
+    const tree = buildTimelines({ sets: nodes.map((node, index) => ({ ...sets[index], node, runs: [] })), chains: [] })
     return chooseRoutes(tree, { kind: 'latest' })[0].set.node
   }
   expect(latestOf([1, 2, 0])).toBe(0)

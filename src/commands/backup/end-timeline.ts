@@ -1,0 +1,50 @@
+/** Marks a timeline as ended, so that restores no longer ask about it. */
+
+import { Flags } from '@oclif/core'
+import { repoFlag } from '../../cli/backup/backup-flags.js'
+import { BaseCommand } from '../../cli/base-command.js'
+import { describeChoice } from '../../operations/backup/timelines/describe-timeline.js'
+
+export default class BackupEndTimeline extends BaseCommand {
+  static override summary = 'Mark a timeline as ended, so that restores take another one'
+  static override description =
+    `A restore exits with code 2 when it could mean several timelines, for example after the old machine of a move was backed up once more. Mark each timeline that you no longer use. The mark stays if that server is backed up again.
+
+The command removes no data. A restore still takes an ended timeline when --set names it, when its own server is the target, and for a time that no other timeline has. --remove takes the mark back.
+
+EXIT CODES
+  0 done   2 the set is on several timelines   6 no such repository or set   7 all other timelines have ended`
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --repo /backup/hb --set 20261120T034417Z',
+    '<%= config.bin %> <%= command.id %> --repo /backup/hb --set 20261120T034417Z --remove',
+  ]
+  static override flags = {
+    ...repoFlag,
+    set: Flags.string({
+      required: true,
+      helpValue: 'latest|ID',
+      summary: 'A set of the timeline, as the restore has listed it.',
+    }),
+    remove: Flags.boolean({ default: false, summary: 'Remove the mark.' }),
+  }
+
+  async run() {
+    const { flags } = await this.parse(BackupEndTimeline)
+    const [{ endTimeline }, { Repository }, { openRepoStore }] = await Promise.all([
+      import('../../operations/backup/end-timeline.js'),
+      import('../../operations/backup/repository/repository.js'),
+      import('../../cli/backup/open-repo-store.js'),
+    ])
+    const repository = await Repository.open(await openRepoStore(flags))
+    const { timeline, latest } = await endTimeline(repository, flags.set, !flags.remove)
+    this.log(describeChoice(timeline))
+    this.log(`restore --at latest ${latest === null ? 'has to ask for a timeline' : `takes ${describeChoice(latest)}`}`)
+    return {
+      schema: 'hyperbyte.backup.end-timeline/1',
+      repo: flags.repo,
+      timeline: timeline.name,
+      ended: timeline.isEnded,
+      latest: latest?.name ?? null,
+    }
+  }
+}

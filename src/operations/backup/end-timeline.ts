@@ -1,0 +1,51 @@
+/** Marks a timeline as ended, or takes that back. */
+
+import { BackupError } from './backup-error.js'
+import type { Repository } from './repository/repository.js'
+import { findSet } from './show-set.js'
+import { chooseTimeline } from './timelines/choose-timeline.js'
+import { describeChoice } from './timelines/describe-timeline.js'
+import { planEndMarks, writeEndMarks } from './timelines/end-marks.js'
+import { readTimelines } from './timelines/read-timelines.js'
+import { type Timeline, type TimelineTree, timelinesWith } from './timelines/timeline.js'
+
+export interface EndOutcome {
+  readonly timeline: Timeline
+  /** The one that `restore --at latest` takes now; null when it still has to ask. */
+  readonly latest: Timeline | null
+}
+
+/** `set` is the ID of a set or chain, or `latest`. Throws `missing`, `usage` when it is on several timelines, and `conflict` for the last open one. */
+export async function endTimeline(repository: Repository, set: string, isEnded: boolean): Promise<EndOutcome> {
+  const id = set === 'latest' ? (await findSet(repository, set)).id : set
+  const tree = await readTimelines(repository)
+  const timeline = findTimeline(repository, tree, id)
+  if (isEnded && tree.timelines.every((other) => other === timeline || other.name === null || other.isEnded)) {
+    throw new BackupError('conflict', `${id} is on the only timeline that has not ended`, {
+      hint: 'first back up the server that replaces it, or take back the mark of another timeline with --remove',
+    })
+  }
+  await writeEndMarks(repository.store, planEndMarks(tree, timeline, isEnded))
+  const marked = await readTimelines(repository)
+  return { timeline: findTimeline(repository, marked, id), latest: findLatest(marked) }
+}
+
+function findTimeline({ store: { location } }: Repository, { timelines }: TimelineTree, id: string): Timeline {
+  const found = timelinesWith(timelines, id).filter(({ name }) => name !== null)
+  if (found.length === 1) return found[0]
+  if (found.length === 0) {
+    const hint = `hyperbyte backup list --repo ${location}`
+    throw new BackupError('missing', `${location} has no timeline with a set ${id}`, { hint })
+  }
+  const hint = ['use the flag of the one that you mean:', ...found.map((each) => `  ${describeChoice(each)}`)]
+  throw new BackupError('usage', `${id} is on ${found.length} timelines`, { hint: hint.join('\n') })
+}
+
+function findLatest(tree: TimelineTree): Timeline | null {
+  try {
+    return chooseTimeline(tree, null)
+  } catch (error) {
+    if (error instanceof BackupError && error.kind === 'usage') return null
+    throw error
+  }
+}

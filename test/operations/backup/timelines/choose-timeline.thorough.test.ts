@@ -1,0 +1,27 @@
+/** The choice of a timeline in generated histories, whose model knows the true timelines. See docs/internals/generated-test.md. */
+
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { RULES } from '../../../../src/operations/backup/timelines/clock-rules.js'
+import { repetitions } from '../../../support/repetitions.js'
+import { checkModelHistory, type Findings } from './check-model-history.js'
+
+const HISTORY_COUNT = 10_000
+
+test('a restore never takes a wrong timeline, and succeeds wherever the manual promises it', () => {
+  const findings: Findings = { faults: [], restoreCount: 0, promisedCount: 0 }
+  const count = repetitions({ short: 1000, long: HISTORY_COUNT })
+  for (let seed = 0; seed < count; seed++) checkModelHistory(seed, findings)
+  expect(findings.faults.slice(0, 3)).toEqual([])
+  expect(findings.promisedCount).toBeGreaterThan(findings.restoreCount / 5)
+}, 300_000)
+
+test.each(Object.keys(RULES) as (keyof typeof RULES)[])('some history needs the rule %s', (name) => {
+  const rule = vi.spyOn(RULES, name).mockReturnValue(false)
+  onTestFinished(() => rule.mockRestore())
+  const findings: Findings = { faults: [], restoreCount: 0, promisedCount: 0 }
+  for (let seed = 0; seed < HISTORY_COUNT && findings.faults.length === 0; seed++) {
+    checkModelHistory(seed, findings)
+    rule.mockClear()
+  }
+  expect(findings.faults).not.toEqual([])
+})
