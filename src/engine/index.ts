@@ -84,7 +84,7 @@ export type {
   StoredPoints,
 } from './engine.js'
 export type { FluxEvent } from './flux/table.js'
-export type { Expr, MeasurementRef, SelectStatement, Statement } from './influxql/ast.js'
+export type { Expr, MeasurementRef, Privilege, SelectStatement, Statement } from './influxql/ast.js'
 export type { BindValue, BindValues } from './influxql/bind-value.js'
 export { formatDuration, formatGoDuration, parseDuration } from './influxql/duration.js'
 export { parseExpr, parseQuery } from './influxql/parse-query.js'

@@ -38,6 +38,34 @@ const HTTP = `
   401 401 401 405 405 405  PUT /api/v2/buckets/db%2Fautogen
   401 401 401 403 403 200  GET /api/v1/influxdb-version
   401 401 401 403 403 400  POST /api/v1/influxdb-version
+  401 401 401 200 200 200  GET /api/v2/authorizations
+  401 401 401 400 400 400  POST /api/v2/authorizations
+  401 401 401 200 200 200  GET /api/v2/users
+  401 401 401 403 403 400  POST /api/v2/users
+  401 401 401 200 200 200  GET /api/v2/me
+  401 401 401 405 405 405  POST /api/v2/me
+  401 401 401 403 403 200  GET /private/legacy/authorizations
+  401 401 401 403 403 400  POST /private/legacy/authorizations
+  401 401 401 404 404 404  GET /api/v2/authorizations/0
+  401 401 401 404 404 404  PATCH /api/v2/authorizations/0
+  401 401 401 404 404 404  DELETE /api/v2/authorizations/0
+  401 401 401 405 405 405  POST /api/v2/authorizations/0
+  401 401 401 405 405 405  PUT /api/v2/authorizations/0
+  401 401 401 404 404 404  GET /api/v2/users/0
+  401 401 401 403 403 404  PATCH /api/v2/users/0
+  401 401 401 403 403 404  DELETE /api/v2/users/0
+  401 401 401 404 404 404  POST /api/v2/users/0000000000000000/password
+  401 401 401 404 404 404  PUT /api/v2/users/0000000000000000/password
+  401 401 401 403 403 400  PUT /api/v2/me/password
+  401 401 401 405 405 405  GET /api/v2/me/password
+  401 401 401 405 405 405  POST /api/v2/me/password
+  401 401 401 405 405 405  PATCH /api/v2/me/password
+  401 401 401 405 405 405  DELETE /api/v2/me/password
+  401 401 401 403 403 404  GET /private/legacy/authorizations/0
+  401 401 401 403 403 404  PATCH /private/legacy/authorizations/0
+  401 401 401 403 403 404  DELETE /private/legacy/authorizations/0
+  401 401 401 403 403 404  POST /private/legacy/authorizations/0000000000000000/password
+  401 401 401 405 405 405  PUT /private/legacy/authorizations/0
   200 200 200 200 200 200  GET /api/v2/setup
   422 422 422 422 422 422  POST /api/v2/setup
   401 401 401 204 204 204  POST /api/v2/signin

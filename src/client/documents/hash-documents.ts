@@ -1,8 +1,10 @@
 /** The document of `/api/v1/hashes`: what another server needs to accept the same passwords and tokens. */
 
+import type { TokenDetails } from './token-documents.js'
+
 export const HASHES_PATH = '/api/v1/hashes'
 
-export interface HashedToken {
+export interface HashedToken extends TokenDetails {
   readonly name: string
   readonly sha256: string
   readonly scopes: readonly string[]

@@ -4,7 +4,25 @@ export const TOKENS_PATH = '/api/v1/tokens'
 /** Of one order. */
 export const NAME_COUNT_MAX = 1000
 
-export interface TokenOrder {
+const LABEL_LENGTH_MAX = 24
+
+/** What a token of InfluxDB 2.x has beside its scopes. */
+export interface TokenDetails {
+  readonly inactive?: boolean | undefined
+  readonly description?: string | undefined
+  /** The name of its user. A server that lacks the user leaves it out. */
+  readonly user?: string | undefined
+  /** On other things than buckets, such as `read:telegrafs/ID`. */
+  readonly permissions?: readonly string[] | undefined
+}
+
+/** The name for a token of InfluxDB 2.x. With the short label, 10,000 tokens fit into the room that a server has for them. */
+export function tokenNameOf(description: string, id: string): string {
+  const words = description.match(/[\p{L}\p{N}]+/gu)?.join('-') ?? 'token'
+  return `${[...words].slice(0, LABEL_LENGTH_MAX).join('')}-${id}`
+}
+
+export interface TokenOrder extends TokenDetails {
   readonly names: readonly string[]
   readonly scopes: readonly string[]
   /** The scope `write` then does not allow creating tasks. */
@@ -24,6 +42,9 @@ export interface TokenDocument {
   readonly created: string
   readonly expires: string | null
   readonly is_expired: boolean
+  readonly is_inactive?: true
+  /** Those that its scopes name by ID. The name of a deleted one is null. */
+  readonly buckets?: readonly { readonly id: string; readonly name: string | null }[]
 }
 
 export interface CreatedTokens {

@@ -5,6 +5,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
 import { withTokens } from '../../cli/with-tokens.js'
+import type { TokenDocument } from '../../client/documents/token-documents.js'
 
 const COLUMNS = ['TOKEN', 'SCOPES', 'EXPIRES', 'NOTE'].map((name) => ({ name, align: 'left' }) as const)
 
@@ -23,13 +24,21 @@ EXIT CODES
   async run() {
     const { flags } = await this.parse(TokenList)
     const { tokens } = await withTokens(flags, (admin) => admin.list())
-    const rows = tokens.map(({ name, scopes, expires, is_expired: isExpired, missing_databases: missing }) => [
-      name,
-      scopes.join(', '),
-      expires?.replace(/\.\d+/, '') ?? 'never',
-      isExpired ? 'expired' : missing.map((database) => `no database ${database}`).join(', '),
+    const rows = tokens.map((token) => [
+      token.name,
+      token.scopes.join(', '),
+      token.expires?.replace(/\.\d+/, '') ?? 'never',
+      noteOf(token),
     ])
     this.log(printTable(COLUMNS, rows, flags))
     return { schema: 'hyperbyte.token.list/1', tokens }
   }
+}
+
+function noteOf({ is_expired, is_inactive, missing_databases, buckets = [] }: TokenDocument): string {
+  if (is_expired || is_inactive) return is_expired ? 'expired' : 'inactive'
+  return [
+    ...missing_databases.map((database) => `no database ${database}`),
+    ...buckets.map(({ id, name }) => (name === null ? `no bucket ${id}` : `bucket ${name}`)),
+  ].join(', ')
 }

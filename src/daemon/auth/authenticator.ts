@@ -22,14 +22,14 @@ import {
 import type { Params } from '../http/parse-target.js'
 import { CheckedPasswords } from './checked-passwords.js'
 import { FailureThrottle } from './failure-throttle.js'
-import { type Identity, isExpired } from './identity.js'
+import { type Identity, isExpired, isSuspended } from './identity.js'
 import { type Credentials, readCredentials } from './read-credentials.js'
 import { hashTokenValue, isShortToken, isTokenValue } from './token-value.js'
 import { SECRET_BYTES_MIN, verifyJwt } from './verify-jwt.js'
 
 export type Authentication =
   | Identity
-  /** `name` is that of an expired token. */
+  /** `name` is that of an expired or inactive token. */
   | { readonly kind: 'refused'; readonly text: string; readonly name?: string }
   /** The password could not be checked in time. */
   | { readonly kind: 'unchecked'; readonly text: string }
@@ -141,7 +141,7 @@ export class Authenticator {
     if (!isShortToken(value) || meta.tokens === undefined) {
       const found = this.#lookUp(value)
       if (found !== null) return found
-      if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value, meta)
+      if (kind === 'bearer' && (value.includes('.') || !isTokenValue(value))) return this.#checkJwt(value)
       if (!isTokenValue(value)) return UNPARSED
     }
     const fingerprint = this.#checked.fingerprintOf('', value, '')
@@ -159,7 +159,7 @@ export class Authenticator {
 
   #lookUp(value: string): Authentication | null {
     const token = findToken(this.#options.meta(), hashTokenValue(value))
-    return token === undefined ? null : admitToken(token)
+    return token === undefined ? null : admitToken(token, this.#options.meta())
   }
 
   /** As in InfluxDB 2.x, a token is a password for any name. A chosen token with a colon looks like a name and a password. */
@@ -167,12 +167,12 @@ export class Authenticator {
     return this.#lookUp(password) ?? this.#lookUp(`${username}:${password}`) ?? FAILED
   }
 
-  #checkJwt(token: string, meta: MetaState): Authentication {
+  #checkJwt(token: string): Authentication {
     const secret = this.#options.sharedSecret
     if (Buffer.byteLength(secret) < SECRET_BYTES_MIN) return { kind: 'refused', text: 'bearer auth disabled' }
     const outcome = verifyJwt(token, secret, Date.now() / 1000)
     if (outcome.kind === 'refused') return outcome
-    const user = meta.users.get(outcome.username)
+    const user = this.#userOf(outcome.username)
     if (user === undefined) return { kind: 'refused', text: 'user not found' }
     const isOlder = outcome.issuedMs !== undefined && outcome.issuedMs <= (user.jwtsAfterMs ?? 0)
     return isOlder ? { kind: 'refused', text: 'token was issued before its user was created' } : { kind: 'user', user }
@@ -228,8 +228,10 @@ export class Authenticator {
     }
   }
 
+  /** An inactive user counts as unknown. */
   #userOf(username: string): User | undefined {
-    return this.#options.meta().users.get(username)
+    const user = this.#options.meta().users.get(username)
+    return user?.isInactive ? undefined : user
   }
 
   async #verify({ username, password }: Password, address: string): Promise<Authentication> {
@@ -254,7 +256,8 @@ export class Authenticator {
   }
 }
 
-function admitToken(token: Token): Authentication {
+function admitToken(token: Token, meta: MetaState): Authentication {
+  if (isSuspended(token, meta)) return { kind: 'refused', text: 'the token is inactive', name: token.name }
   return isExpired(token)
     ? { kind: 'refused', text: 'the token has expired', name: token.name }
     : { kind: 'token', token }

@@ -23,11 +23,16 @@ export function nameOf(identity: Identity): string {
 export function currentIdentity(identity: Identity, meta: MetaState): Identity | null {
   if (identity.kind === 'token') {
     const token = findToken(meta, identity.token.sha256)
-    return token === undefined || isExpired(token) ? null : { kind: 'token', token }
+    return token === undefined || isExpired(token) || isSuspended(token, meta) ? null : { kind: 'token', token }
   }
   if (identity.kind !== 'user') return identity
   const user = meta.users.get(identity.user.name)
-  return user?.passwordHash === identity.user.passwordHash ? { kind: 'user', user } : null
+  return user?.passwordHash === identity.user.passwordHash && !user.isInactive ? { kind: 'user', user } : null
+}
+
+/** The token is inactive, or its user is. */
+export function isSuspended({ isInactive, user }: Token, { users }: MetaState): boolean {
+  return isInactive ?? (user !== undefined && users.get(user)?.isInactive === true)
 }
 
 export function isExpired({ expiresMs }: Token): boolean {

@@ -67,7 +67,14 @@ export async function setUp(engine: Engine, order: SetupOrder): Promise<SetupRes
     alias: alias!,
     organization: org,
     admin: { name: username, passwordHash, jwtsAfterMs: createdMs - JWT_TOLERANCE_MS },
-    token: { name: tokenName, sha256: hashTokenValue(token), scopes: ['admin'], createdMs },
+    token: {
+      name: tokenName,
+      sha256: hashTokenValue(token),
+      scopes: ['admin'],
+      createdMs,
+      user: username,
+      description: `${username}'s Token`,
+    },
   })
   const warning = `the token ${tokenName} is short, so it may be guessed; replace it with hyperbyte token create`
   return { token, tokenName, warnings: isShortToken(token) ? [warning] : [] }

@@ -6,16 +6,30 @@ import {
   type TokenDocument,
   type TokenOrder,
 } from '../../client/documents/token-documents.js'
-import { type Engine, HyperbyteError, hasToken, type MetaState, type Scope, type Token } from '../../engine/index.js'
-import { isExpired } from './identity.js'
+import {
+  bucketOfScope,
+  type Engine,
+  findBucketById,
+  HyperbyteError,
+  hasToken,
+  type MetaState,
+  type Scope,
+  type Token,
+} from '../../engine/index.js'
+import { isExpired, isSuspended } from './identity.js'
 import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
 
 /** A name is also a user name of Basic authentication, so it has no colon. */
 const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
-const SCOPE = /^(?:monitor|backup|admin|read-all|write-all|(?:append|read|write):[^\p{Cc}/]{1,255})$/u
+const SCOPE =
+  /^(?:monitor|backup|admin|read-all|write-all|(?:append|read|write):[^\p{Cc}/]{1,255}|(?:read|write)-bucket:[\da-f]{16})$/u
+const PERMISSION = /^(?:read|write):[a-zA-Z]{1,32}(?:\/[\da-f]{16})?$/
 const SHA256 = /^[A-Za-z0-9+/]{43}=$/
 /** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
 const SCOPES_CHARACTERS_MAX = 1000
+/** For an order of one token that names its buckets by ID, as those of InfluxDB 2.x do. */
+const BUCKET_SCOPES_CHARACTERS_MAX = 64_000
+const DESCRIPTION_LENGTH_MAX = 4096
 const LIFE_S_MAX = 36_500 * 86_400
 
 /** `onChange` gets a description of each change before it is made. */
@@ -38,6 +52,10 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
         createdMs,
         ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }),
         ...(order.without_tasks && { isWithoutTasks: true as const }),
+        ...(order.inactive && { isInactive: true as const }),
+        ...(order.description !== undefined && { description: order.description }),
+        ...(order.user !== undefined && catalog.meta.users.has(order.user) && { user: order.user }),
+        ...(order.permissions && { permissions: order.permissions }),
       }
       const values = names.map(() => value ?? makeTokenValue())
       const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
@@ -61,21 +79,29 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
 
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */
 function checkOrder(order: TokenOrder): string | null {
-  const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: isWithoutTasks = false, ...rest } = order
+  const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: isWithoutTasks = false, ...others } = order
+  const { inactive = false, description = '', user = '', permissions = [], ...rest } = others
   if (Object.keys(rest).length > 0)
-    return 'only the keys names, scopes, expires_in_s, without_tasks, value and hashes are allowed'
+    return 'only the keys names, scopes, expires_in_s, without_tasks, value, hashes, inactive, description, user and permissions are allowed'
   if (typeof isWithoutTasks !== 'boolean') return 'without_tasks must be true or false'
+  if (typeof inactive !== 'boolean') return 'inactive must be true or false'
+  if (typeof user !== 'string' || typeof description !== 'string' || description.length > DESCRIPTION_LENGTH_MAX)
+    return `user and description must be strings, and a description has at most ${DESCRIPTION_LENGTH_MAX} characters`
+  const hasPermissions = isListOf(PERMISSION, permissions)
+  if (!hasPermissions && !isEmptyList(permissions))
+    return 'each permission must be like read:telegrafs or write:tasks/ID'
   if (!isListOf(NAME, names)) {
     return 'each token needs a name of 1 to 64 letters, digits and the characters _ . @ -; it has no spaces, and does not begin with hb_ . @ or -'
   }
   if (names.length > NAME_COUNT_MAX) return `create at most ${NAME_COUNT_MAX} tokens at once`
   if (new Set(names).size < names.length) return 'a name is given twice'
-  if (!isListOf(SCOPE, scopes)) {
+  if (!isListOf(SCOPE, scopes) && !(hasPermissions && isEmptyList(scopes))) {
     return 'each scope must be append:DATABASE, read:DATABASE, write:DATABASE, read-all, write-all, monitor, backup or admin, without a retention policy'
   }
-  if (scopes.join().length > SCOPES_CHARACTERS_MAX) {
-    return `the scopes of a token can have at most ${SCOPES_CHARACTERS_MAX} characters`
-  }
+  const isOfVersion2 = names.length === 1 && (hasPermissions || scopes.some((scope) => bucketOfScope(scope) !== null))
+  const lengthMax = isOfVersion2 ? BUCKET_SCOPES_CHARACTERS_MAX : SCOPES_CHARACTERS_MAX
+  if ([...scopes, ...permissions].join().length > lengthMax)
+    return `the scopes of a token can have at most ${lengthMax} characters`
   if (lifeS !== undefined && !(typeof lifeS === 'number' && lifeS >= 1 && lifeS <= LIFE_S_MAX)) {
     return 'the expiry must be between 1s and 36500d'
   }
@@ -89,19 +115,27 @@ function checkOrder(order: TokenOrder): string | null {
   return 'the value must have 32 to 1024 ASCII characters, without spaces and colons'
 }
 
+function isEmptyList(list: unknown): boolean {
+  return Array.isArray(list) && list.length === 0
+}
+
 function isListOf(pattern: RegExp, list: unknown): boolean {
   return Array.isArray(list) && list.length > 0 && list.every((each) => typeof each === 'string' && pattern.test(each))
 }
 
-function describe(token: Token, { databases }: MetaState): TokenDocument {
+function describe(token: Token, meta: MetaState): TokenDocument {
   const { name, scopes, createdMs, expiresMs } = token
-  const named = new Set(scopes.flatMap((scope) => /:(.+)/s.exec(scope)?.[1] ?? []))
+  const named = new Set(scopes.flatMap((scope) => /^\w+:(.+)/s.exec(scope)?.[1] ?? []))
+  const ids = new Set(scopes.flatMap((scope) => bucketOfScope(scope) ?? []))
+  const buckets = Array.from(ids, (id) => ({ id, name: findBucketById(meta, id)?.policy.alias?.name ?? null }))
   return {
     name,
     scopes,
-    missing_databases: [...named].filter((database) => !databases.has(database)),
+    missing_databases: [...named].filter((database) => !meta.databases.has(database)),
     created: new Date(createdMs).toISOString(),
     expires: expiresMs === undefined ? null : new Date(expiresMs).toISOString(),
     is_expired: isExpired(token),
+    ...(isSuspended(token, meta) && { is_inactive: true }),
+    ...(buckets.length > 0 && { buckets }),
   }
 }

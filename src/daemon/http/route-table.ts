@@ -47,7 +47,6 @@ import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
 import type { ServerContext } from './server-context.js'
 import { logChangeByRoute } from './statement-log.js'
 import { serveDelete } from './v2/delete.js'
-import { serveSetup, serveSignIn, serveSignOut } from './v2/onboarding.js'
 
 export interface Route {
   readonly methods: readonly string[]
@@ -128,21 +127,34 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
   return { methods: [...methods, 'OPTIONS'], access: 'credentials', action: 'query', kind: 'statement', serve }
 }
 
-const serveTasks: Route['serve'] = async (...args) => await (await import('./routes/tasks.js')).serveTasks(...args)
+const serveTasks = lazy(async () => (await import('./routes/tasks.js')).serveTasks)
 
-/** Collections of InfluxDB 2.x, whose items are below their paths. Each loads with its first request. */
-const RESOURCES: Readonly<Record<string, () => Promise<Route['serve']>>> = {
-  '/api/v2/buckets': async () => (await import('./v2/buckets.js')).serveBuckets,
-  '/api/v2/dbrps': async () => (await import('./v2/mappings.js')).serveMappings,
-  '/api/v2/orgs': async () => (await import('./v2/organizations.js')).serveOrganizations,
+/** For a route whose code loads with its first request. */
+function lazy(load: () => Promise<Route['serve']>): Route['serve'] {
+  return async (...args) => await (await load())(...args)
 }
+
+/** Collections of InfluxDB 2.x, whose items are below their paths. */
+const RESOURCES: readonly (readonly [path: string, action: ServerAction, serve: Route['serve']])[] = [
+  ['/api/v2/buckets', 'query', lazy(async () => (await import('./v2/buckets.js')).serveBuckets)],
+  ['/api/v2/dbrps', 'query', lazy(async () => (await import('./v2/mappings.js')).serveMappings)],
+  ['/api/v2/orgs', 'query', lazy(async () => (await import('./v2/organizations.js')).serveOrganizations)],
+  ['/api/v2/authorizations', 'log-in', lazy(async () => (await import('./v2/authorizations.js')).serveAuthorizations)],
+  ['/api/v2/users', 'log-in', lazy(async () => (await import('./v2/users.js')).serveUsers)],
+  ['/api/v2/me', 'log-in', lazy(async () => (await import('./v2/users.js')).serveMe)],
+  [
+    '/private/legacy/authorizations',
+    'log-in',
+    lazy(async () => (await import('./v2/legacy-logins.js')).serveLegacyLogins),
+  ],
+]
 
 function resources(suffix: string, methods: readonly string[]): [string, Route][] {
-  return Object.entries(RESOURCES).map(([path, load]) => [
-    path + suffix,
-    statement(methods, async (...args) => await (await load())(...args)),
-  ])
+  return RESOURCES.map(([path, action, serve]) => [path + suffix, { ...statement(methods, serve), action }])
 }
+
+const onboarding = (name: 'serveSetup' | 'serveSignIn' | 'serveSignOut') =>
+  lazy(async () => (await import('./v2/onboarding.js'))[name])
 
 /** undefined = 404. */
 export function findRoute(path: string): Route | undefined {
@@ -214,9 +226,12 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       },
     },
   ],
-  ['/api/v2/setup', { methods: ['GET', 'POST'], access: 'public', action: 'ping', kind: 'other', serve: serveSetup }],
-  ['/api/v2/signin', statement(['POST'], serveSignIn)],
-  ['/api/v2/signout', statement(['POST'], serveSignOut)],
+  [
+    '/api/v2/setup',
+    { methods: ['GET', 'POST'], access: 'public', action: 'ping', kind: 'other', serve: onboarding('serveSetup') },
+  ],
+  ['/api/v2/signin', statement(['POST'], onboarding('serveSignIn'))],
+  ['/api/v2/signout', statement(['POST'], onboarding('serveSignOut'))],
   [TASKS_PATH, statement(['GET', 'POST'], serveTasks)],
   [
     '/api/v1/changes',
@@ -239,8 +254,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
     VERSION_PATH,
     control(
       ['GET', 'POST'],
-      async (context, exchange) =>
-        await (await import('./routes/influxdb-version.js')).serveInfluxdbVersion(context, exchange),
+      lazy(async () => (await import('./routes/influxdb-version.js')).serveInfluxdbVersion),
     ),
   ],
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],

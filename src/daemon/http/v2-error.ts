@@ -25,14 +25,11 @@ export function errorCodeOf(path: string, status: number): string {
 
 /** By the first part of the path. */
 const COMMANDS: ReadonlyMap<string, string> = new Map([
-  ['authorizations', 'token'],
   ['backup', 'backup'],
   ['config', 'config show'],
-  ['me', 'user'],
   ['remotes', 'changes'],
   ['replications', 'changes'],
   ['restore', 'restore'],
-  ['users', 'user'],
 ])
 
 export function describeMissingRoute(path: string): string {

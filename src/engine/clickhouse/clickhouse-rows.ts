@@ -48,6 +48,8 @@ const USER_COMMANDS: readonly MetaCommand['kind'][] = [
   'grant',
   'revoke',
   'create-tokens',
+  'change-token',
+  'change-user',
   'revoke-token',
 ]
 

@@ -26,7 +26,7 @@ import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals
 import { requireSetupAllowed, stepsOfSetup } from './setup.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
 import { withTaskCommand } from './tasks.js'
-import { hasToken, withTokenCommand } from './tokens.js'
+import { hasToken, withActivity, withoutOwner, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 
 /**
@@ -135,10 +135,15 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       requireSetupAllowed(state)
       return stepsOfSetup(command).reduce(withCommand, state)
     case 'create-tokens':
+    case 'change-token':
     case 'revoke-token':
       return withTokenCommand(state, command)
     case 'drop-user':
-      return { ...state, users: withUserChange(state, command), ...rememberDrop(state, command) }
+      return {
+        ...withoutOwner(state, command.name),
+        users: withUserChange(state, command),
+        ...rememberDrop(state, command),
+      }
     default:
       users = withUserChange(state, command)
   }
@@ -271,11 +276,22 @@ function withUserChange(state: MetaState, command: UserCommand): Users {
   const { users, droppedUsers } = state
   if (command.kind === 'create-user') {
     if (users.has(command.name)) throw new HyperbyteError('conflict', 'user already exists')
-    const { name, passwordHash, scram, isAdmin, jwtsAfterMs } = command
+    const { name, passwordHash, scram, isAdmin, jwtsAfterMs, isInactive, legacy } = command
     if (hasToken(state, name)) throw new HyperbyteError('conflict', `a token already has the name ${name}`)
     const droppedMs = droppedUsers?.find((drop) => drop.name === name)?.atMs ?? 0
     const dated = jwtsAfterMs !== undefined && { jwtsAfterMs: Math.max(jwtsAfterMs, droppedMs) }
-    return withEntry(users, name, { name, passwordHash, ...(scram && { scram }), isAdmin, grants: new Map(), ...dated })
+    const grants = new Map(command.grants)
+    for (const database of grants.keys()) requireDatabase(state.databases, database)
+    const ofVersion2 = { ...(isInactive && { isInactive }), ...(legacy && { legacy }) }
+    return withEntry(users, name, {
+      name,
+      passwordHash,
+      ...(scram && { scram }),
+      isAdmin,
+      grants,
+      ...dated,
+      ...ofVersion2,
+    })
   }
   const name = command.kind === 'grant' || command.kind === 'revoke' ? command.user : command.name
   const user = users.get(name)
@@ -295,6 +311,13 @@ function withUserChange(state: MetaState, command: UserCommand): Users {
       return user.passwordHash === command.passwordHash
         ? withEntry(users, name, { ...user, scram: command.scram })
         : users
+    case 'change-user': {
+      const { isInactive, description } = command
+      return withEntry(users, name, {
+        ...withActivity(user, isInactive),
+        ...(description !== undefined && { legacy: { description } }),
+      })
+    }
     case 'set-admin':
       return withEntry(users, name, { ...user, isAdmin: command.isAdmin })
     case 'grant':

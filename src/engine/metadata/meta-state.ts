@@ -84,6 +84,10 @@ export interface User {
   readonly grants: ReadonlyMap<string, GrantedPrivilege>
   /** A JWT that was issued up to this time was meant for an earlier user of this name. Absent: an earlier version created the user. */
   readonly jwtsAfterMs?: number
+  /** Neither the user nor the user's tokens can log in. */
+  readonly isInactive?: true
+  /** It was made as a login for clients of 1.x, which InfluxDB 2.x does not list among its users. */
+  readonly legacy?: { readonly description: string }
 }
 
 export type Scope =
@@ -106,6 +110,12 @@ export interface Token {
   readonly expiresMs?: number
   /** It comes from InfluxDB 2.x, where it could write points but not create tasks. */
   readonly isWithoutTasks?: true
+  readonly isInactive?: true
+  readonly description?: string
+  /** The name of the user to whom it belongs. That gives it no right. */
+  readonly user?: string
+  /** Its permissions of InfluxDB 2.x on other things than buckets, such as `read:dashboards` or `write:tasks/ID`. */
+  readonly permissions?: readonly string[]
 }
 
 export interface MetaState extends VersionState {
@@ -191,7 +201,7 @@ export const TOKENS_LEVEL = 8
 export const METADATA_PARTS_LEVEL = 9
 /** From this level on, nodes know aliases, the setup, short tokens, and the scopes `read-all`, `write-all` and `admin`. */
 export const ALIASES_LEVEL = 9
-/** From this level on, nodes know version 2, mappings, descriptions, and the scopes for buckets. */
+/** From this level on, nodes know version 2, mappings, descriptions, the scopes for buckets, and inactive logins. */
 export const VERSION_2_LEVEL = 10
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
@@ -286,6 +296,14 @@ export interface SetUp {
 export type TokenCommand =
   | { readonly kind: 'create-tokens'; readonly tokens: readonly Token[] }
   | { readonly kind: 'revoke-token'; readonly name: string }
+  | ({ readonly kind: 'change-token' } & LoginChange)
+
+/** An absent property stays as it is. */
+export interface LoginChange {
+  readonly name: string
+  readonly isInactive?: boolean | undefined
+  readonly description?: string | undefined
+}
 
 export type UserCommand =
   | {
@@ -297,7 +315,11 @@ export type UserCommand =
       /** A client without a login has sent it. That is allowed only while there is no admin. */
       readonly isFirstAdmin?: true
       readonly jwtsAfterMs?: number
+      readonly grants?: readonly (readonly [database: string, Privilege])[]
+      readonly isInactive?: true
+      readonly legacy?: User['legacy']
     }
+  | ({ readonly kind: 'change-user' } & LoginChange)
   | { readonly kind: 'drop-user'; readonly name: string; readonly atMs?: number }
   | { readonly kind: 'set-password'; readonly name: string; readonly passwordHash: string; readonly scram?: string }
   /** Does nothing when the user has got another password than that of `passwordHash` meanwhile. */

@@ -42,13 +42,17 @@ export function levelOf(command: MetaCommand): number {
     case 'become-version-2':
     case 'change-bucket':
     case 'describe-bucket':
+    case 'change-token':
+    case 'change-user':
       return VERSION_2_LEVEL
     case 'create-database':
       return command.policy.alias ? VERSION_2_LEVEL : 0
+    case 'create-user':
+      return (command.grants ?? command.isInactive ?? command.legacy) ? VERSION_2_LEVEL : 0
     case 'set-alias':
       return command.alias.mappings ? VERSION_2_LEVEL : ALIASES_LEVEL
     case 'create-tokens':
-      if (hasBucketScopes(command)) return VERSION_2_LEVEL
+      if (hasBucketScopes(command) || command.tokens.some(hasDetails)) return VERSION_2_LEVEL
       return command.tokens.some(isForVersion2) ? ALIASES_LEVEL : 0
     default:
       return 0
@@ -57,12 +61,17 @@ export function levelOf(command: MetaCommand): number {
 
 /** Whether the directory needs the feature `version-2`. */
 export function needsVersion2Feature(meta: MetaState): boolean {
-  return isVersion2(meta) || hasBucketScopes(meta)
+  if (isVersion2(meta) || hasBucketScopes(meta)) return true
+  return [...meta.users.values(), ...(meta.tokens ?? [])].some(({ isInactive }) => isInactive)
 }
 
 /** Whether the directory needs the feature `influxdb-2`. Short tokens only arrive together with aliases. */
 export function servesVersion2({ hasHadAliases, tokens = [] }: MetaState): boolean {
   return hasHadAliases === true || tokens.some(isForVersion2)
+}
+
+function hasDetails({ isInactive, description, user, permissions }: Token): boolean {
+  return (isInactive ?? description ?? user ?? permissions) !== undefined
 }
 
 function isForVersion2({ scopes, isWithoutTasks }: Token): boolean {

@@ -5,11 +5,12 @@
 
 import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { hasAdmin, type MetaState, type Token, type TokenCommand } from './meta-state.js'
+import { hasAdmin, type LoginChange, type MetaState, type Token, type TokenCommand } from './meta-state.js'
 
 /** Each node applies these limits to an agreed change, so other values need a new level. */
 const TOKEN_COUNT_MAX = 10_000
 const TOKENS_BYTES_MAX = 2 * 2 ** 20
+const TOO_MANY = `there can be at most ${TOKEN_COUNT_MAX} tokens, and 2 MiB of them: revoke unused ones, or let devices share one`
 
 interface TokenIndex {
   readonly byName: ReadonlyMap<string, Token>
@@ -27,8 +28,28 @@ const withAdminToken = new WeakSet<readonly Token[]>()
 /** Throws `conflict` or `invalid`. */
 export function withTokenCommand({ tokens = NO_TOKENS, ...state }: MetaState, command: TokenCommand): MetaState {
   if (command.kind === 'create-tokens') return { ...state, tokens: withTokens(tokens, command.tokens, state.users) }
+  if (command.kind === 'change-token') return { ...state, tokens: withChange(tokens, command) }
   const left = withoutToken(tokens, command.name)
   return left.length === 0 ? state : { ...state, tokens: left }
+}
+
+/** A later user of the same name must not own the tokens of a dropped one. */
+export function withoutOwner(meta: MetaState, name: string): MetaState {
+  if (!meta.tokens?.some(({ user }) => user === name)) return meta
+  const tokens = meta.tokens.map((token) => {
+    const { user, ...rest } = token
+    return user === name ? rest : token
+  })
+  return { ...meta, tokens }
+}
+
+/** Undefined keeps the present state. */
+export function withActivity<Login extends { readonly isInactive?: true }>(
+  login: Login,
+  isInactive: boolean | undefined,
+): Login {
+  const { isInactive: before, ...active } = login
+  return ((isInactive ?? before) ? { ...active, isInactive: true } : active) as Login
 }
 
 export function hasToken({ tokens = NO_TOKENS }: MetaState, name: string): boolean {
@@ -52,8 +73,7 @@ function withTokens(tokens: readonly Token[], added: readonly Token[], users: Me
   const { byName, byHash, byteCount: oldBytes } = indexOf(tokens)
   const byteCount = added.reduce((sum, token) => sum + bytesOf(token), oldBytes)
   if (tokens.length + added.length > TOKEN_COUNT_MAX || byteCount > TOKENS_BYTES_MAX) {
-    const text = `there can be at most ${TOKEN_COUNT_MAX} tokens, and 2 MiB of them: revoke unused ones, or let devices share one`
-    throw new HyperbyteError('invalid', text)
+    throw new HyperbyteError('invalid', TOO_MANY)
   }
   for (const { name, sha256 } of added) {
     if (users.has(name)) throw new HyperbyteError('conflict', `a user already has the name ${name}`)
@@ -68,6 +88,15 @@ function withTokens(tokens: readonly Token[], added: readonly Token[], users: Me
     byteCount,
   })
   return all
+}
+
+function withChange(tokens: readonly Token[], { name, isInactive, description }: LoginChange): readonly Token[] {
+  const { byName, byteCount } = indexOf(tokens)
+  const token = byName.get(name)
+  if (token === undefined) throw new HyperbyteError('database-not-found', 'token not found')
+  const changed = { ...withActivity(token, isInactive), ...(description !== undefined && { description }) }
+  if (byteCount + bytesOf(changed) - bytesOf(token) > TOKENS_BYTES_MAX) throw new HyperbyteError('invalid', TOO_MANY)
+  return tokens.with(tokens.indexOf(token), changed)
 }
 
 function withoutToken(tokens: readonly Token[], name: string): readonly Token[] {
@@ -95,6 +124,7 @@ function indexOf(tokens: readonly Token[]): TokenIndex {
 }
 
 /** As JSON, in which the keys, the hash and the times take 132 bytes. */
-function bytesOf({ name, scopes }: Token): number {
-  return scopes.reduce((sum, scope) => sum + Buffer.byteLength(scope) + 3, 132 + Buffer.byteLength(name))
+function bytesOf({ name, scopes, permissions = [], description = '' }: Token): number {
+  const fixedBytes = 132 + Buffer.byteLength(name + description)
+  return [...scopes, ...permissions].reduce((sum, text) => sum + Buffer.byteLength(text) + 3, fixedBytes)
 }

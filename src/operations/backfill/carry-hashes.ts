@@ -45,8 +45,11 @@ export async function carryTokens(
   for (const token of tokens) {
     const scopes = token.scopes.flatMap((scope) => translateScope(scope, databases))
     const lacking = scopes.filter((scope) => !present.get(token.name)?.includes(scope))
-    if (lacking.length === 0) continue
-    const key = JSON.stringify([scopes, token.expires_in_s, token.without_tasks])
+    const hasOnlyPermissions = token.scopes.length === 0 && token.permissions?.length && !present.has(token.name)
+    if (lacking.length === 0 && !hasOnlyPermissions) continue
+    const { name, sha256: _, ...shared } = token
+    // A token of InfluxDB 2.x may have more scopes than an order of several tokens.
+    const key = token.permissions ? name : JSON.stringify({ ...shared, scopes })
     if (present.has(token.name))
       onWarning(
         `the target's token ${token.name} lacks ${lacking.join(', ')}: revoke it there, and copy all its databases in one run`,
@@ -68,9 +71,9 @@ async function createAlike(
   tokens: readonly HashedToken[],
   onWarning: (text: string) => void,
 ): Promise<void> {
-  const [{ scopes, expires_in_s, without_tasks }] = tokens
+  const [{ name: _name, sha256: _sha256, ...shared }] = tokens
   const names = tokens.map(({ name }) => name)
-  const order = { names, hashes: tokens.map(({ sha256 }) => sha256), scopes, expires_in_s, without_tasks }
+  const order = { names, hashes: tokens.map(({ sha256 }) => sha256), ...shared }
   await warnIfRefused(`token ${names.join(', ')}`, onWarning, () =>
     target.create(order).catch(async (error) => {
       if (tokens.length === 1 || (error.status !== 409 && error.code !== 'conflict')) throw error

@@ -8,6 +8,7 @@ export async function restoreUsers(engine: Engine, { users }: MetaState): Promis
     if (engine.catalog.meta.users.has(name)) {
       await engine.applyMeta({ kind: 'set-password', ...login })
       await engine.applyMeta({ kind: 'set-admin', name, isAdmin })
+      if (login.isInactive) await engine.applyMeta({ kind: 'change-user', name, isInactive: true })
     } else await engine.applyMeta({ kind: 'create-user', isAdmin, ...login })
     for (const [database, privilege] of grants) {
       if (engine.catalog.database(database) === undefined) continue

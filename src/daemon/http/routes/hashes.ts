@@ -1,6 +1,8 @@
 /** `GET /api/v1/hashes`: the hashes of passwords and tokens, for a backfill. A backup has them too, so both need the same privilege. */
 
 import type { Hashes } from '../../../client/documents/hash-documents.js'
+import { DECOY_HASH } from '../../../engine/index.js'
+import { isSuspended } from '../../auth/identity.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
@@ -11,9 +13,20 @@ export async function serveHashes({ engine, settings }: ServerContext, exchange:
   const { users, tokens = [] } = engine.catalog.meta
   const nowMs = Date.now()
   const hashes: Hashes = {
-    users: Array.from(users.values(), ({ name, passwordHash }) => ({ name, password_hash: passwordHash })),
-    tokens: tokens.flatMap(({ name, sha256, scopes, expiresMs, isWithoutTasks }) => {
-      const token = { name, sha256, scopes, ...(isWithoutTasks && { without_tasks: true }) }
+    // InfluxQL cannot make a user inactive, so the copy of one gets a hash that no password matches.
+    users: Array.from(users.values(), ({ name, passwordHash, isInactive }) => ({
+      name,
+      password_hash: isInactive ? DECOY_HASH : passwordHash,
+    })),
+    tokens: tokens.flatMap((stored) => {
+      const { name, sha256, scopes, expiresMs, isWithoutTasks, description, user, permissions } = stored
+      const details = {
+        description,
+        user,
+        permissions,
+        ...(isSuspended(stored, engine.catalog.meta) && { inactive: true }),
+      }
+      const token = { name, sha256, scopes, ...(isWithoutTasks && { without_tasks: true }), ...details }
       if (expiresMs === undefined) return token
       const lifeS = Math.floor((expiresMs - nowMs) / 1000)
       return lifeS < 1 ? [] : { ...token, expires_in_s: lifeS }

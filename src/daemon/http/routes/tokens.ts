@@ -8,7 +8,6 @@ import type { TokenOrder } from '../../../client/documents/token-documents.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
-import type { ClusterControl } from '../http-settings.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { readQueryBody } from './query.js'
@@ -31,7 +30,7 @@ export async function serveTokens(context: ServerContext, exchange: Exchange): P
   if (exchange.req.method === 'GET') return answer({ ...(await admin.list()), ...checking })
   const revoked = await admin.revoke(exchange.param('name'))
   if (revoked === null) return exchange.error(404, 'token not found')
-  answer(cluster?.view ? { unconfirmed_nodes: await waitForNodes(cluster.view) } : revoked)
+  answer({ unconfirmed_nodes: await waitForNodes(context) })
 }
 
 function parseOrder(body: Uint8Array): TokenOrder {
@@ -44,7 +43,9 @@ function parseOrder(body: Uint8Array): TokenOrder {
 }
 
 /** Waits until all nodes have applied the committed changes. Returns the nodes that have not said so in time. */
-async function waitForNodes(view: NonNullable<ClusterControl['view']>): Promise<number[]> {
+export async function waitForNodes({ settings }: ServerContext): Promise<number[]> {
+  const view = settings.cluster?.view
+  if (!view) return []
   const index = view.quickView().raft.commit_index
   const endMs = performance.now() + CONFIRM_MS_MAX
   for (;;) {

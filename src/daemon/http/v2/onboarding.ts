@@ -1,6 +1,6 @@
 /** The routes with which a client of InfluxDB 2.x begins: `setup`, `signin` and `signout`. */
 
-import { findBucket, HyperbyteError, isSetupAllowed, ORGANIZATION_ID, organizationOf } from '../../../engine/index.js'
+import { findBucket, HyperbyteError, isSetupAllowed, organizationOf } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import { setUp } from '../../auth/set-up.js'
 import type { Exchange } from '../exchange.js'
@@ -8,8 +8,10 @@ import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
 import { isFromOtherOrigin } from '../sessions.js'
 import { logChangeByRoute } from '../statement-log.js'
+import { describeToken } from './authorizations.js'
 import { describeBucket } from './bucket-documents.js'
 import { describeOrganization } from './organizations.js'
+import { describeUser } from './users.js'
 
 const COMPLETED = 'onboarding has already been completed'
 
@@ -37,11 +39,12 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   if (outcome === undefined) return exchange.error(422, COMPLETED)
   const { token, warnings } = outcome
   for (const text of warnings) log.warn(text)
+  const { meta } = engine.catalog
   const document = {
-    user: { name: username, status: 'active' },
-    org: describeOrganization(organizationOf(engine.catalog.meta)),
-    bucket: describeBucket(findBucket(engine.catalog.meta, bucket)!, engine.catalog.meta),
-    auth: { token, status: 'active', user: username, org, orgID: ORGANIZATION_ID, permissions: [] },
+    user: describeUser(meta.users.get(username)!),
+    org: describeOrganization(organizationOf(meta)),
+    bucket: describeBucket(findBucket(meta, bucket)!, meta),
+    auth: describeToken(meta.tokens![0], meta, token),
   }
   exchange.body(201, 'application/json', JSON.stringify(document), 'Cache-Control', 'no-store')
 }

@@ -97,6 +97,13 @@ export function booleanIn({ body }: Pick<Call, 'body'>, key: string): boolean | 
   throw new HyperbyteError('invalid', `${key} must be true or false`)
 }
 
+/** Reads the key `status`. */
+export function isInactiveIn(call: Pick<Call, 'body'>): boolean | undefined {
+  const status = stringIn(call, 'status') || undefined
+  if (status === undefined || status === 'active' || status === 'inactive') return status && status === 'inactive'
+  throw new HyperbyteError('invalid', 'status must be active or inactive')
+}
+
 /** On version 1, the ID of a bucket may be `db/rp`, with or without an escaped slash. */
 function splitPath(below: string): { id: string; rest: string } {
   const [first, ...others] = below.replace(/\/$/, '').split('/')

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto'
 import type { HashedToken } from '../../../client/documents/hash-documents.js'
+import { tokenNameOf } from '../../../client/documents/token-documents.js'
 import { DECOY_HASH } from '../../../engine/index.js'
 import type { InfluxUser } from '../influx-files.js'
 import type { LeftBehind } from './left-behind.js'
@@ -26,8 +27,6 @@ interface Context extends Estate {
 
 const HASHED = /^\$influxdb2-sha256\$([\w-]{43})=?$/
 const SAFE_LENGTH_MIN = 32
-/** With this, 10,000 tokens fit into the room that a server has for them. */
-const LABEL_LENGTH_MAX = 24
 
 export function translateLogins(catalog: Catalog, buckets: readonly PlacedBucket[], left: LeftBehind): Logins {
   const context = {
@@ -71,12 +70,7 @@ function nameOf({ id, description, token }: Authorization, sha256: string): stri
   const words = (token ? description.replaceAll(token, ' ') : description)
     .split(/\s+/)
     .filter((word) => !isSecret(word))
-  const label =
-    words
-      .join(' ')
-      .match(/[\p{L}\p{N}]+/gu)
-      ?.join('-') ?? 'token'
-  return `${[...label].slice(0, LABEL_LENGTH_MAX).join('')}-${id}`
+  return tokenNameOf(words.join(' '), id)
 }
 
 function toLegacyUser(stored: Authorization, context: Context): InfluxUser | null {

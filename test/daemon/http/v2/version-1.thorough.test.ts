@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto'
 import { InfluxDB } from '@influxdata/influxdb-client'
 import {
-  AuthorizationsAPI,
   BucketsAPI,
+  ConfigAPI,
   DbrpsAPI,
   DeleteAPI,
   OrgsAPI,
@@ -116,7 +116,7 @@ test('a task belongs to whoever has last set its script', async () => {
 })
 
 test('another route names the command', async () => {
-  await expect(new AuthorizationsAPI(client).getAuthorizations()).rejects.toThrow('hyperbyte token')
+  await expect(new ConfigAPI(client).getConfig()).rejects.toThrow('hyperbyte config show')
 })
 
 test.each(['a sign-out', 'a new password', 'an idle hour'])(

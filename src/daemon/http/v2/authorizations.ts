@@ -1,0 +1,201 @@
+/**
+ * `/api/v2/authorizations`: our tokens, as InfluxDB 2.x shows them. An admin manages all of them. A token with a permission on
+ * authorizations manages those that have no more rights than it has, and any token sees itself.
+ */
+
+import { tokenNameOf } from '../../../client/documents/token-documents.js'
+import {
+  bucketIdOf,
+  bucketsIn,
+  HyperbyteError,
+  idOfBucketName,
+  type MetaState,
+  type NamedBucket,
+  ORGANIZATION_ID,
+  organizationOf,
+  type Token,
+  withMainName,
+} from '../../../engine/index.js'
+import { may } from '../../auth/may.js'
+import { tokenAdminOf } from '../../auth/token-admin.js'
+import { randomId } from '../../auth/token-value.js'
+import { waitForNodes } from '../routes/tokens.js'
+import { logChangeByRoute } from '../statement-log.js'
+import { applyBucketChange } from './change-bucket.js'
+import {
+  describePermission,
+  hasPermission,
+  isWithin,
+  type Permission,
+  parsePermissions,
+  permissionsOf,
+  toRights,
+} from './permissions.js'
+import {
+  type Call,
+  denied,
+  isInactiveIn,
+  metaOf,
+  notFound,
+  type Reply,
+  resourceRoute,
+  stringIn,
+} from './resource-route.js'
+import { userIdOf, userOf } from './user-ids.js'
+import { requireBucket } from './visible-buckets.js'
+
+const PATH = '/api/v2/authorizations'
+
+export const serveAuthorizations = resourceRoute(PATH, {
+  GET: list,
+  POST: create,
+  'GET /ID': (call) => ({ document: describeToken(requireToken(call, 'read'), metaOf(call)) }),
+  'PATCH /ID': change,
+  'DELETE /ID': remove,
+})
+
+/** A token of 2.x has its ID at the end of its name. */
+export function tokenIdOf({ name, sha256 }: Token): string {
+  return /-([\da-f]{16})$/.exec(name)?.[1] ?? idOfBucketName(sha256)
+}
+
+/** Only a new token has a `value`, because the server stores its hash. */
+export function describeToken(token: Token, meta: MetaState, value = '') {
+  const id = tokenIdOf(token)
+  const user = meta.users.get(token.user ?? '')
+  const userID = user ? userIdOf(user) : id
+  const created = new Date(token.createdMs).toISOString()
+  return {
+    id,
+    token: value,
+    status: token.isInactive ? 'inactive' : 'active',
+    description: token.description ?? token.name,
+    orgID: ORGANIZATION_ID,
+    org: organizationOf(meta),
+    userID,
+    user: user?.name ?? token.name,
+    permissions: permissionsOf(token, meta).map((permission) => describePermission(permission, meta)),
+    links: { self: `${PATH}/${id}`, user: `/api/v2/users/${userID}` },
+    createdAt: created,
+    updatedAt: created,
+  }
+}
+
+/** The buckets that the permissions name. Throws unless each action covers whole databases, which is all that a grant or SQL can tell apart. */
+export function requireWholeDatabases(call: Call, permissions: readonly Permission[]): NamedBucket[] {
+  const meta = metaOf(call)
+  const named = permissions.flatMap(({ action, type, id }) => (type === 'buckets' && id ? { action, id } : []))
+  return named.map(({ action, id }) => {
+    const bucket = withMainName(meta, requireBucket(call, id))
+    const ids = bucketsIn(meta, bucket.database).map(bucketIdOf)
+    if (
+      bucketIdOf(bucket) === id &&
+      ids.every((each) => named.some((other) => other.action === action && other.id === each))
+    )
+      return bucket
+    const text = `the bucket ${bucket.name} shares the database ${bucket.database.name}, so a permission to ${action} it needs all of these IDs: ${ids.join(', ')}`
+    throw new HyperbyteError('invalid', text)
+  })
+}
+
+function list(call: Call): Reply {
+  const meta = metaOf(call)
+  const authorizations = (meta.tokens ?? [])
+    .filter((token) => mayManage(call, 'read', token))
+    .map((token) => describeToken(token, meta))
+    .filter((each) =>
+      (['id', 'user', 'userID'] as const).every((key) => ['', each[key]].includes(call.exchange.param(key))),
+    )
+  return { document: { links: { self: PATH }, authorizations } }
+}
+
+async function create(call: Call): Promise<Reply> {
+  const { context, exchange, identity, body } = call
+  const permissions = parsePermissions(body['permissions'])
+  const rights = toRights(permissions)
+  if (!mayManage(call, 'write', rights))
+    throw denied(call, 'creating a token needs an admin, or a token with the same rights that may write authorizations')
+  const user = chooseUser(call)
+  // A scope matches only the ID of an alias.
+  for (const bucket of requireWholeDatabases(call, permissions))
+    if (bucket.policy.alias === undefined) await applyBucketChange(call, bucket, { kind: 'none' })
+  const description = stringIn(call, 'description') ?? ''
+  const name = tokenNameOf(description, randomId())
+  const expiresMs = identity.kind === 'token' && !may(identity, 'admin') ? identity.token.expiresMs : undefined
+  const admin = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
+  const { tokens } = await admin.create({
+    names: [name],
+    ...rights,
+    without_tasks: !rights.scopes.includes('admin') && !hasPermission(rights, 'write:tasks'),
+    expires_in_s: expiresMs && (expiresMs - Date.now()) / 1000,
+    description,
+    user,
+    inactive: isInactiveIn(call),
+  })
+  const meta = metaOf(call)
+  const token = meta.tokens?.findLast((each) => each.name === name) ?? refuseMissing()
+  return { status: 201, document: describeToken(token, meta, tokens[0].value!) }
+}
+
+async function change(call: Call): Promise<Reply> {
+  const { context, exchange } = call
+  const { name } = requireToken(call, 'write')
+  const [isInactive, description] = [isInactiveIn(call), stringIn(call, 'description')]
+  logChangeByRoute(
+    context,
+    exchange,
+    `token change ${name}${isInactive === undefined ? '' : ` ${isInactive ? 'inactive' : 'active'}`}`,
+  )
+  await context.engine.applyMeta({ kind: 'change-token', name, isInactive, description })
+  await waitForNodes(context)
+  const meta = metaOf(call)
+  return { document: describeToken(meta.tokens?.find((each) => each.name === name) ?? refuseMissing(), meta) }
+}
+
+async function remove(call: Call): Promise<undefined> {
+  const { context, exchange } = call
+  await tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text)).revoke(
+    requireToken(call, 'write').name,
+  )
+  await waitForNodes(context)
+}
+
+/** Only an admin can give a token to another user. */
+function chooseUser(call: Call): string | undefined {
+  const meta = metaOf(call)
+  const own = userOf(call.identity, meta)
+  const id = stringIn(call, 'userID')
+  const isOwn =
+    !id || (own ? userIdOf(own) === id : call.identity.kind === 'token' && tokenIdOf(call.identity.token) === id)
+  if (isOwn) return own?.name
+  if (!may(call.identity, 'admin')) throw denied(call, 'only an admin can create a token for another user')
+  const user = [...meta.users.values()].find((each) => userIdOf(each) === id)
+  if (user === undefined) throw notFound('user not found')
+  return user.name
+}
+
+function requireToken(call: Call, action: 'read' | 'write'): Token {
+  const token = metaOf(call).tokens?.find((each) => tokenIdOf(each) === call.id)
+  if (token === undefined || !(mayManage(call, 'read', token) || mayManage(call, action, token))) refuseMissing()
+  if (!mayManage(call, action, token))
+    throw denied(call, 'changing a token needs an admin, or the permission to write authorizations')
+  return token
+}
+
+function mayManage(
+  { identity }: Call,
+  action: 'read' | 'write',
+  other: Pick<Token, 'scopes' | 'permissions'> & { readonly name?: string },
+): boolean {
+  if (may(identity, 'admin')) return true
+  if (identity.kind !== 'token') return false
+  const { token } = identity
+  return (
+    (action === 'read' && other.name === token.name) ||
+    (hasPermission(token, `${action}:authorizations`) && isWithin(other, token))
+  )
+}
+
+function refuseMissing(): never {
+  throw notFound('authorization not found')
+}

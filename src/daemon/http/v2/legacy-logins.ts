@@ -1,0 +1,98 @@
+/**
+ * `/private/legacy/authorizations`: the names and passwords with which clients of 1.x log in to InfluxDB 2.x. Here each is a user with
+ * grants on the databases of its buckets. The key `token` has the name. Only admins use this route.
+ */
+
+import {
+  bucketIdOf,
+  bucketsIn,
+  HyperbyteError,
+  type MetaState,
+  ORGANIZATION_ID,
+  organizationOf,
+  type Privilege,
+  type User,
+} from '../../../engine/index.js'
+import { requireWholeDatabases } from './authorizations.js'
+import { describePermission, type Permission, parsePermissions } from './permissions.js'
+import { type Call, isInactiveIn, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
+import { userIdOf } from './user-ids.js'
+import { changePassword, changeUser, createUser, dropUser, requireAdmin } from './users.js'
+
+const PATH = '/private/legacy/authorizations'
+
+export const serveLegacyLogins = resourceRoute(PATH, {
+  GET: list,
+  POST: create,
+  'GET /ID': (call) => ({ document: describe(requireLogin(call), metaOf(call)) }),
+  'PATCH /ID': async (call) => ({
+    document: describe(await changeUser(call, requireLogin(call), stringIn(call, 'description')), metaOf(call)),
+  }),
+  'DELETE /ID': (call) => dropUser(call, requireLogin(call)),
+  'POST /ID/password': (call) => changePassword(call, requireLogin(call)),
+})
+
+function list(call: Call): Reply {
+  const { exchange } = call
+  const [id, name] = [exchange.param('authID') || exchange.param('id'), exchange.param('token')]
+  const authorizations = listLogins(call)
+    .map((user) => describe(user, metaOf(call)))
+    .filter((each) => ['', each.id].includes(id) && ['', each.token].includes(name))
+  if (authorizations.length === 0 && (id || name)) throw notFound('authorization not found')
+  return { document: { links: { self: PATH }, authorizations } }
+}
+
+async function create(call: Call): Promise<Reply> {
+  const permissions = parsePermissions(requireAdmin(call).body['permissions'])
+  if (permissions.some(({ type, id }) => type !== 'buckets' || id === undefined))
+    throw new HyperbyteError('invalid', 'each permission of a login for 1.x must name a bucket by its id')
+  const buckets = requireWholeDatabases(call, permissions)
+  const grants = new Map<string, Privilege>()
+  for (const [i, { action }] of permissions.entries()) {
+    const [database, privilege] = [buckets[i].database.name, action === 'read' ? 'READ' : 'WRITE'] as const
+    grants.set(database, (grants.get(database) ?? privilege) === privilege ? privilege : 'ALL PRIVILEGES')
+  }
+  const user = await createUser(call, stringIn(call, 'token') ?? '', {
+    grants: [...grants],
+    legacy: { description: stringIn(call, 'description') ?? '' },
+    ...(isInactiveIn(call) && { isInactive: true }),
+  })
+  return { status: 201, document: describe(user, metaOf(call)) }
+}
+
+/** Any user with a grant can log in as clients of 1.x do. */
+function listLogins(call: Call): User[] {
+  return [...metaOf(requireAdmin(call)).users.values()].filter(
+    ({ legacy, isAdmin, grants }) => legacy !== undefined || (!isAdmin && grants.size > 0),
+  )
+}
+
+function requireLogin(call: Call): User {
+  const user = listLogins(call).find((each) => userIdOf(each) === call.id)
+  if (user === undefined) throw notFound('authorization not found')
+  return user
+}
+
+function describe(user: User, meta: MetaState) {
+  const id = userIdOf(user)
+  const permissions = [...user.grants].flatMap(([name, held]) => {
+    const database = meta.databases.get(name)
+    const actions = (['read', 'write'] as const).filter(
+      (each) => held === 'ALL PRIVILEGES' || held === each.toUpperCase(),
+    )
+    const ids = database === undefined ? [] : bucketsIn(meta, database).map(bucketIdOf)
+    return actions.flatMap((action) => ids.map((id): Permission => ({ action, type: 'buckets', id })))
+  })
+  return {
+    id,
+    token: user.name,
+    status: user.isInactive ? 'inactive' : 'active',
+    description: user.legacy?.description ?? '',
+    orgID: ORGANIZATION_ID,
+    org: organizationOf(meta),
+    userID: id,
+    user: user.name,
+    permissions: permissions.map((permission) => describePermission(permission, meta)),
+    links: { self: `${PATH}/${id}` },
+  }
+}

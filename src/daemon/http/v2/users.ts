@@ -1,0 +1,166 @@
+/** `/api/v2/users` and `/api/v2/me`: our users, as InfluxDB 2.x shows them. An admin manages all of them, and each other client sees its own. */
+
+import { quoteName, quoteText } from '../../../engine/client.js'
+import { DECOY_HASH, HyperbyteError, JWT_TOLERANCE_MS, type MetaCommand, type User } from '../../../engine/index.js'
+import { may } from '../../auth/may.js'
+import { tokenAdminOf } from '../../auth/token-admin.js'
+import { waitForNodes } from '../routes/tokens.js'
+import { logChangeByRoute } from '../statement-log.js'
+import { tokenIdOf } from './authorizations.js'
+import { pageOf } from './paging.js'
+import {
+  type Call,
+  denied,
+  isInactiveIn,
+  metaOf,
+  notFound,
+  Refused,
+  type Reply,
+  resourceRoute,
+  stringIn,
+} from './resource-route.js'
+import { runChange } from './run-change.js'
+import { userIdOf, userOf } from './user-ids.js'
+
+const PATH = '/api/v2/users'
+
+export const serveUsers = resourceRoute(PATH, {
+  GET: list,
+  POST: create,
+  'GET /ID': (call) => ({ document: describeUser(requireUser(call)) }),
+  'PATCH /ID': change,
+  'DELETE /ID': (call) => dropUser(call, requireUser(requireAdmin(call))),
+  'POST /ID/password': (call) => changePassword(call, requireUser(call)),
+  'PUT /ID/password': (call) => changePassword(call, requireUser(call)),
+})
+
+export const serveMe = resourceRoute('/api/v2/me', {
+  GET: (call) => ({ document: describeMe(call) }),
+  'PUT /ID': (call) => {
+    const user = call.id === 'password' ? userOf(call.identity, metaOf(call)) : undefined
+    if (user === undefined) throw notFound('user not found')
+    return changePassword(call, user)
+  },
+})
+
+export function describeUser(user: User) {
+  return documentOf(userIdOf(user), user.name, user.isInactive)
+}
+
+/** The user has no password until one is set. Throws 409 for a name that is taken. */
+export async function createUser(
+  call: Call,
+  name: string,
+  more: Pick<Extract<MetaCommand, { kind: 'create-user' }>, 'grants' | 'isInactive' | 'legacy'>,
+): Promise<User> {
+  const { context, exchange } = call
+  if (!/^\P{Cc}{1,255}$/u.test(name)) throw new HyperbyteError('invalid', 'a user needs a name of 1 to 255 characters')
+  if (metaOf(call).users.has(name)) throw new Refused(409, `user with name ${name} already exists`)
+  logChangeByRoute(context, exchange, `CREATE USER ${quoteName(name)}`)
+  const dated = context.engine.catalog.areTokensStored && { jwtsAfterMs: Date.now() - JWT_TOLERANCE_MS }
+  await context.engine.applyMeta({
+    kind: 'create-user',
+    name,
+    passwordHash: DECOY_HASH,
+    isAdmin: false,
+    ...dated,
+    ...more,
+  })
+  return currentUser(call, name)
+}
+
+export async function changeUser(call: Call, { name }: User, description?: string): Promise<User> {
+  const { context, exchange, identity } = call
+  const isInactive = isInactiveIn(call)
+  if (isInactive && userOf(identity, metaOf(call))?.name === name)
+    throw new HyperbyteError('invalid', 'this would end your own login; use that of another admin')
+  logChangeByRoute(context, exchange, `change user ${quoteName(name)}${isInactive ? ' inactive' : ''}`)
+  await context.engine.applyMeta({ kind: 'change-user', name, isInactive, description })
+  await waitForNodes(context)
+  return currentUser(call, name)
+}
+
+/** As in InfluxDB 2.x, the tokens of the user end too. DROP USER keeps them. */
+export async function dropUser(call: Call, { name }: User): Promise<undefined> {
+  const { context, exchange, identity } = call
+  const meta = metaOf(call)
+  if (userOf(identity, meta)?.name === name)
+    throw new HyperbyteError('invalid', 'this would end your own login; use that of another admin')
+  const tokens = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
+  for (const token of meta.tokens ?? []) if (token.user === name) await tokens.revoke(token.name)
+  await runChange(call, { text: `DROP USER ${quoteName(name)}`, database: '' })
+  await waitForNodes(context)
+}
+
+/** A user who is no admin proves the old password with the same request. */
+export async function changePassword(call: Call, { name }: User): Promise<undefined> {
+  const { identity, exchange } = call
+  const hasOldPassword =
+    identity.kind === 'user' && identity.user.name === name && /^Basic /i.test(exchange.req.headers.authorization ?? '')
+  if (!hasOldPassword && !may(identity, 'admin'))
+    throw denied(call, 'setting a password needs an admin, or the old password as Basic authentication')
+  const password = stringIn(call, 'password') ?? ''
+  if (password === '') throw new HyperbyteError('invalid', 'the body must be {"password":"…"}')
+  const text = `SET PASSWORD FOR ${quoteName(name)} = ${quoteText(password)}`
+  await runChange({ ...call, identity: { kind: 'unrestricted' } }, { text, database: '' })
+}
+
+export function requireAdmin(call: Call): Call {
+  if (!may(call.identity, 'admin')) throw denied(call, 'only an admin can manage users')
+  return call
+}
+
+function list(call: Call): Reply {
+  const found = visibleUsers(call)
+    .map(describeUser)
+    .filter((user) => (['id', 'name'] as const).every((key) => ['', user[key]].includes(call.exchange.param(key))))
+  if (found.length === 0 && (call.exchange.param('id') || call.exchange.param('name'))) throw notFound('user not found')
+  const { items, links } = pageOf(call.exchange, found, { idOf: ({ id }) => id })
+  return { document: { links, users: items } }
+}
+
+async function create(call: Call): Promise<Reply> {
+  const more = isInactiveIn(requireAdmin(call)) ? { isInactive: true as const } : {}
+  return { status: 201, document: describeUser(await createUser(call, stringIn(call, 'name') ?? '', more)) }
+}
+
+async function change(call: Call): Promise<Reply> {
+  const user = requireUser(requireAdmin(call))
+  if ((stringIn(call, 'name') || user.name) !== user.name)
+    throw new Refused(405, 'a user cannot be renamed here; create the new one, and delete the old one')
+  return { document: describeUser(await changeUser(call, user)) }
+}
+
+/** A token without a user stands for itself, and so does a server without authentication. */
+function describeMe(call: Call) {
+  const { identity } = call
+  const user = userOf(identity, metaOf(call))
+  if (user !== undefined) return describeUser(user)
+  return identity.kind === 'token'
+    ? documentOf(tokenIdOf(identity.token), identity.token.name)
+    : documentOf('0000000000000001', 'anonymous')
+}
+
+function documentOf(id: string, name: string, isInactive = false) {
+  return { links: { self: `${PATH}/${id}` }, id, name, status: isInactive ? 'inactive' : 'active' }
+}
+
+/** The logins for 1.x have a route of their own. */
+function visibleUsers(call: Call): User[] {
+  const meta = metaOf(call)
+  if (may(call.identity, 'admin')) return [...meta.users.values()].filter(({ legacy }) => legacy === undefined)
+  const own = userOf(call.identity, meta)
+  return own === undefined ? [] : [own]
+}
+
+function requireUser(call: Call): User {
+  const user = visibleUsers(call).find((each) => userIdOf(each) === call.id)
+  if (user === undefined) throw notFound('user not found')
+  return user
+}
+
+function currentUser(call: Call, name: string): User {
+  const user = metaOf(call).users.get(name)
+  if (user === undefined) throw notFound('user not found')
+  return user
+}
