@@ -1,5 +1,6 @@
 /** `/api/v2/dbrps`: the names under which clients of 1.x find a bucket. Version 1 has only stored names, so a new mapping can only confirm one. */
 
+import { randomInt } from 'node:crypto'
 import { quoteName } from '../../../engine/client.js'
 import {
   bucketIdOf,
@@ -15,7 +16,6 @@ import {
   withMainName,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { randomId } from '../../auth/token-value.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { applyBucketChange } from './change-bucket.js'
 import {
@@ -72,7 +72,7 @@ async function create(call: Call): Promise<Reply> {
   // As in InfluxDB, the first stored mapping is the default. But a stored database keeps its own.
   const isFirst = siblings.every(({ isVirtual }) => isVirtual) && !meta.databases.has(database)
   const mapping = {
-    id: randomId(),
+    id: nextId(call, database),
     database,
     retentionPolicy,
     ...((isDefault || isFirst) && { isDefault: true as const }),
@@ -85,7 +85,7 @@ async function change(call: Call): Promise<Reply> {
   const before = requireMapping(call)
   const isDefault = booleanIn(call, 'default') ?? before.isDefault
   const mapping = {
-    id: before.isVirtual ? randomId() : before.id,
+    id: before.isVirtual ? nextId(call, before.database) : before.id,
     database: before.database,
     retentionPolicy: stringIn(call, 'retention_policy') ?? before.retentionPolicy,
     ...(isDefault && { isDefault: true as const }),
@@ -118,6 +118,14 @@ async function store(call: Call, bucket: NamedBucket, mapping: StoredMapping) {
   logChangeByRoute(call.context, call.exchange, `map ${printName(mapping)} to bucket ${quoteName(bucket.name)}`)
   await applyBucketChange(call, bucket, { kind: 'map', mapping })
   return describe(call, requireMapping({ ...call, id: mapping.id }))
+}
+
+/** As in InfluxDB, an ID is a time and 22 further bits. It stays above the others of its database when the clock steps back. */
+function nextId(call: Call, database: string): string {
+  const stored = mappingsIn(metaOf(call), database).filter(({ isVirtual }) => !isVirtual)
+  const now = (BigInt(Date.now()) << 22n) + BigInt(randomInt(2 ** 22))
+  const next = stored.map(({ id }) => BigInt(`0x${id}`) + 1n).reduce((max, id) => (id > max ? id : max), now)
+  return BigInt.asUintN(64, next).toString(16).padStart(16, '0')
 }
 
 function requireAdmin(call: Call): void {

@@ -22,7 +22,7 @@ export interface BucketAlias {
 
 /** A database and a policy that clients of 1.x name to reach a bucket. */
 export interface StoredMapping {
-  /** 16 hexadecimal digits. */
+  /** 16 hexadecimal digits. Within a database, a later mapping has a higher one. */
   readonly id: string
   readonly database: string
   readonly retentionPolicy: string

@@ -6,7 +6,8 @@
  *   2  a stored mapping
  *   3  the alias of a bucket              `x` is `x.autogen`, and `x/y` is `x.y`
  *
- * The default of a database follows the same order. Version 1 has only stored names.
+ * The default of a database follows the same order. If none is marked, it is the oldest one, which a restore does not change.
+ * Version 1 has only stored names.
  */
 
 import type { MetaState } from '../meta-state.js'
@@ -75,7 +76,10 @@ function indexOf(meta: MetaState): MappingIndex {
 }
 
 function buildIndex(meta: MetaState): MappingIndex {
-  const buckets = [...aliasesOf(meta).values()]
+  const createdMsOf = ({ policy }: Bucket) => policy.alias!.createdMs ?? 0
+  const buckets = [...aliasesOf(meta).values()].sort(
+    (a, b) => createdMsOf(a) - createdMsOf(b) || (a.name < b.name ? -1 : 1),
+  )
   const stored = buckets.flatMap((bucket) =>
     (bucket.policy.alias!.mappings ?? []).map((each) => ({ isDefault: false, isVirtual: false, bucket, ...each })),
   )
@@ -84,7 +88,7 @@ function buildIndex(meta: MetaState): MappingIndex {
     return { id: bucketIdOf(bucket), isDefault: name.database === bucket.name, isVirtual: true, bucket, ...name }
   })
   const candidates = new Map<string, Mapping[]>()
-  for (const mapping of [...stored, ...implicit]) {
+  for (const mapping of [...stored.sort((a, b) => (a.id < b.id ? -1 : 1)), ...implicit]) {
     if (!candidates.has(mapping.database)) candidates.set(mapping.database, [])
     candidates.get(mapping.database)!.push(mapping)
   }
