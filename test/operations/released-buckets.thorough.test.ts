@@ -15,7 +15,7 @@
  */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -38,7 +38,8 @@ const BUCKETS = [
   { name: 'sensors', id: '79891e980747ffbd', place: 'trial.autogen', sum: 18 },
 ]
 
-describe.each(['data', 'restored'])('a released server that has replaced InfluxDB 2.x: %s', (dataDir) => {
+describe.each(['data', 'restored', 'opted in'])('a released server that has replaced InfluxDB 2.x: %s', (state) => {
+  const dataDir = state === 'restored' ? state : 'data'
   let folder: string
   let server: ServedBin
   const as = (token: string) => clientFor(server.url, token)
@@ -53,7 +54,22 @@ describe.each(['data', 'restored'])('a released server that has replaced InfluxD
     // A switched directory keeps authentication on by itself, and a backup has no configuration.
     const environment = dataDir === 'restored' ? { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' } : {}
     server = await serveBin(['--data-dir', dataDir], { cwd: folder, environment })
+    if (state === 'opted in') await optIn()
   })
+
+  async function optIn(): Promise<void> {
+    const listFiles = () =>
+      readdirSync(path.join(folder, dataDir), { recursive: true }).filter((name) => /parquet$/.test(`${name}`))
+    const before = listFiles()
+    const run = (...flags: string[]) =>
+      runHere(['influxdb-version', '2', '--host', server.url, ...flags], {
+        environment: { HYPERBYTE_TOKEN: TOKENS.admin },
+      })
+    const asked = await run()
+    expect([asked.exit, asked.stdout]).toEqual([2, expect.stringContaining('no longer listed: house, house/month')])
+    expect((await run('--yes', '--org', 'family')).stdout).toContain('InfluxDB 2.x, with the organization family')
+    expect([before.length > 0, listFiles()]).toEqual([true, expect.arrayContaining(before)])
+  }
 
   afterAll(async () => {
     await stopServed(server)
@@ -66,6 +82,37 @@ describe.each(['data', 'restored'])('a released server that has replaced InfluxD
     expect([await sumOf(`bucket: "${name}"`), await sumOf(`bucketID: "${id}"`)]).toEqual([`${sum}`, `${sum}`])
     const { results } = await (await send(`/query?epoch=s&q=SELECT sum(v) FROM ${place}.m`)).json()
     expect(results[0].series[0].values).toEqual([[0, sum]])
+  })
+
+  test('each name that the release has listed reads and writes the points of its policy', async () => {
+    const { send, sum, write } = as(TOKENS.admin)
+    const buckets = JSON.parse(readFileSync(path.join(folder, 'buckets.json'), 'utf8'))
+    const found = await Promise.all(
+      buckets.map(({ id }: { id: string }) => send(`/api/v2/buckets/${encodeURIComponent(id)}`)),
+    )
+    expect(found.map(({ status }) => status)).toEqual(buckets.map(() => 200))
+    for (const [i, { name }] of buckets.entries()) {
+      const { rp } = await found[i].json()
+      const own = BUCKETS.find((each) => each.name === name || each.place === `${name.split('/')[0]}.${rp}`)!
+      expect([await write(name, 'm v=10 2'), await sum(`bucket: "${name}"`)], name).toEqual([204, `${own.sum}`])
+    }
+    const { buckets: listed } = await (await send('/api/v2/buckets')).json()
+    const namesOf = (list: { name: string }[]) => list.map(({ name }) => name).sort()
+    expect(namesOf(listed)).toEqual(namesOf(state === 'opted in' ? BUCKETS : buckets))
+  })
+
+  test('a delete without a policy spares the second bucket of its database', async () => {
+    const { send, write } = as(TOKENS.admin)
+    for (const name of ['home', 'cellar']) await write(name, 'extra v=1')
+    const text = await (
+      await send('/query?db=house&q=DELETE FROM extra%3B SELECT v FROM month.extra%3B SELECT v FROM year.extra')
+    ).json()
+    expect(text.results.map(({ messages, series }) => [messages?.length, series?.length])).toEqual([
+      [1, undefined],
+      [undefined, undefined],
+      [undefined, 1],
+    ])
+    await send('/query?db=house&q=DELETE FROM year.extra')
   })
 
   test('a renamed bucket takes writes only under its new name', async () => {

@@ -13,8 +13,8 @@ interface Rule {
 }
 
 export const SERVER_ACTIONS = {
-  /** Any client with a login. The route checks the rest. */
-  'log-in': { users: 'all', scopes: [] },
+  /** The routes of 2.x for what is no bucket. They are also open to a token with other permissions, and check the rest themselves. */
+  resources: { users: 'all', scopes: ['read', 'write'] },
   ping: { users: 'all', scopes: ['append', 'read', 'write', 'monitor', 'backup'] },
   /** The requests of a collector. This action and the next are followed by a check of each database. */
   collect: { users: 'all', scopes: ['append', 'read', 'write'] },
@@ -56,7 +56,8 @@ export function may(
   if (identity.kind === 'token' && identity.token.scopes.includes('admin')) return true
   if (isOfServer(action)) {
     const { users, scopes }: Rule = SERVER_ACTIONS[action]
-    if (identity.kind !== 'token' || action === 'log-in') return users === 'all'
+    if (identity.kind !== 'token') return users === 'all'
+    if (action === 'resources' && identity.token.permissions?.length) return true
     return identity.token.scopes.some((scope) => scopes.some((kind) => scope.startsWith(kind)))
   }
   if (action === 'see' && may(identity, 'monitor')) return true

@@ -138,13 +138,17 @@ function lazy(load: () => Promise<Route['serve']>): Route['serve'] {
 const RESOURCES: readonly (readonly [path: string, action: ServerAction, serve: Route['serve']])[] = [
   ['/api/v2/buckets', 'query', lazy(async () => (await import('./v2/buckets.js')).serveBuckets)],
   ['/api/v2/dbrps', 'query', lazy(async () => (await import('./v2/mappings.js')).serveMappings)],
-  ['/api/v2/orgs', 'query', lazy(async () => (await import('./v2/organizations.js')).serveOrganizations)],
-  ['/api/v2/authorizations', 'log-in', lazy(async () => (await import('./v2/authorizations.js')).serveAuthorizations)],
-  ['/api/v2/users', 'log-in', lazy(async () => (await import('./v2/users.js')).serveUsers)],
-  ['/api/v2/me', 'log-in', lazy(async () => (await import('./v2/users.js')).serveMe)],
+  ['/api/v2/orgs', 'resources', lazy(async () => (await import('./v2/organizations.js')).serveOrganizations)],
+  [
+    '/api/v2/authorizations',
+    'resources',
+    lazy(async () => (await import('./v2/authorizations.js')).serveAuthorizations),
+  ],
+  ['/api/v2/users', 'resources', lazy(async () => (await import('./v2/users.js')).serveUsers)],
+  ['/api/v2/me', 'resources', lazy(async () => (await import('./v2/users.js')).serveMe)],
   [
     '/private/legacy/authorizations',
-    'log-in',
+    'resources',
     lazy(async () => (await import('./v2/legacy-logins.js')).serveLegacyLogins),
   ],
 ]

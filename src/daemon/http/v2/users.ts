@@ -38,7 +38,8 @@ export const serveMe = resourceRoute('/api/v2/me', {
   GET: (call) => ({ document: describeMe(call) }),
   'PUT /ID': (call) => {
     const user = call.id === 'password' ? userOf(call.identity, metaOf(call)) : undefined
-    if (user === undefined) throw notFound('user not found')
+    const text = 'only a user has a password; send the old one as Basic authentication'
+    if (user === undefined) throw may(call.identity, 'admin') ? new HyperbyteError('invalid', text) : denied(call, text)
     return changePassword(call, user)
   },
 })
