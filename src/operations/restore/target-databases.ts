@@ -7,7 +7,7 @@ import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
-import { type Database, type Engine, parseQuery, type TableName } from '../../engine/index.js'
+import { type Database, type Engine, parseQuery } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
 import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
@@ -65,19 +65,6 @@ export class TargetDatabases {
   async policiesOf(database: string): Promise<string[]> {
     const isThere = (await this.existing([database])).length > 0
     return isThere ? (await listPolicies(this.#target, database)).map(({ name }) => name) : []
-  }
-
-  /** The part of a database that some of its tables need: their policies, and the rollups whose policies the target lacks. */
-  async partFor(database: Database, tables: readonly TableName[]): Promise<Database> {
-    const used = new Set(tables.flatMap((table) => (table.database === database.name ? table.retentionPolicy : [])))
-    const present = await this.policiesOf(database.name)
-    const views = (database.views ?? []).filter(({ definition: { sourcePolicy, targetPolicy } }) =>
-      [sourcePolicy, targetPolicy].some((name) => used.has(name) && !present.includes(name)),
-    )
-    for (const { definition } of views) used.add(definition.sourcePolicy).add(definition.targetPolicy)
-    if (present.length === 0) used.add(database.defaultRetentionPolicy)
-    const retentionPolicies = database.retentionPolicies.filter(({ name }) => used.has(name))
-    return { ...database, retentionPolicies, views, continuousQueries: [], subscriptions: [] }
   }
 
   async setDuration(database: string, policy: string, durationNs: bigint): Promise<void> {

@@ -71,6 +71,17 @@ test('after a cut at any statement, no raw policy expires without its rollup, an
   expect(policyOf(db)!.alias).toEqual(ALIAS)
 })
 
+test('a resumed restore of a measurement creates the rollup of the policy that it has created', async () => {
+  const { repo, target } = await openBoth()
+  await target.db.ask('DROP DATABASE db')
+  const restore = () => restoreIntoServer(target.db, repo, { measurements: ['cpu'] })
+  const spy = vi.spyOn(HttpClient.prototype, 'writeColumns').mockRejectedValue(new Error('cut off'))
+  await expect(restore().finally(() => spy.mockRestore())).rejects.toThrow('cut off')
+  await restore()
+  expect(target.db.engine.views.list()).toMatchObject([{ name: 'autogen_1h' }])
+  expect(policyOf(target.db)!.durationNs).toBe(policyOf(repo.source)!.durationNs)
+})
+
 test('a restore that is interrupted lists its remaining steps, and its bucket has its name meanwhile', async () => {
   const { repo, target } = await openBoth()
   const controller = new AbortController()

@@ -1,0 +1,189 @@
+/** Writes the slices of a staged set to the target, and checks them there. A journal of the finished slices lets a stopped restore go on. */
+
+import { appendFile, writeFile } from 'node:fs/promises'
+import { formatCount } from '../../client/text/format-number.js'
+import { eachAtOnce } from '../../engine/client.js'
+import type { Database, PointColumns } from '../../engine/index.js'
+import { listViews, parseView, type View } from '../backfill/list-views.js'
+import { BackupError } from '../backup/backup-error.js'
+import { ColumnWriter } from '../column-writer.js'
+import { openJsonLines, printJsonLines } from '../json-lines.js'
+import { checkSlice, compareSlice } from './check-slice.js'
+import { mergeBuckets } from './merge-buckets.js'
+import type { ClosedPolicy } from './reopen-policies.js'
+import type { RestoreRowsOptions } from './restore-rows.js'
+import { RowRefusals } from './row-refusals.js'
+import { keyOf, type Slice, type StagedRows } from './staged-rows.js'
+
+/** The note about a finished slice, one line of `STAGE/written`. */
+export interface WrittenSlice {
+  readonly key: string
+  readonly writtenRows: number
+  readonly expiredRows: number
+  /** Absent in the notes of an earlier version. */
+  readonly keptBuckets?: number
+}
+
+/** The oldest time that a policy will keep, if the target would take older rows at the moment. */
+export type KeptSince = (database: string, retentionPolicy: string) => bigint
+
+export class SliceCopier {
+  readonly #options: RestoreRowsOptions
+  readonly #staged: StagedRows
+  readonly #journal: string
+  readonly #done: Map<string, WrittenSlice>
+  /** The policies whose buckets are merged with the target's, by database. */
+  readonly #mergedRollups = new Map<string, readonly string[]>()
+  /** The materialized views of a target that is merged with. */
+  readonly #targetViews: View[] = []
+
+  constructor(options: RestoreRowsOptions, staged: StagedRows, journal: string) {
+    this.#options = options
+    this.#staged = staged
+    this.#journal = journal
+    this.#done = new Map(openJsonLines<WrittenSlice>(journal).map((written) => [written.key, written]))
+  }
+
+  /** The finished slices, by `keyOf`. */
+  get done(): ReadonlyMap<string, WrittenSlice> {
+    return this.#done
+  }
+
+  /** The work that is left. */
+  describe(slices: readonly Slice[]): string {
+    const unwritten = slices.filter((slice) => !this.#done.has(keyOf(slice)))
+    if (unwritten.length === 0) return 'check the written rows'
+    const rowCount = unwritten.reduce((sum, slice) => sum + slice.rowCount, 0)
+    const databases = [...new Set(unwritten.map(({ database }) => database))]
+    return `write up to ${formatCount(rowCount)} rows into ${databases.join(', ')}`
+  }
+
+  /** A merge calls it before it writes. Either side may have a rollup's policy without its view. */
+  async findViews(databases: readonly Database[], reopened: readonly ClosedPolicy[]): Promise<void> {
+    for (const { name, views = [] } of databases) {
+      const staged = views.flatMap(({ definition }) => (definition.rollup ? [definition.targetPolicy] : []))
+      const dropped = reopened.flatMap((policy) => (policy.database === name ? policy.rollups : []))
+      const own = (await listViews(this.#options.target, name)).map(parseView)
+      const rollups = own.filter(({ statement }) => statement.kind === 'create-rollup')
+      this.#mergedRollups.set(name, [...staged, ...[...dropped, ...rollups].map((rollup) => rollup.name)])
+      this.#targetViews.push(...own)
+    }
+  }
+
+  #isMergedRollup({ database, retentionPolicy }: Slice): boolean {
+    return this.#mergedRollups.get(database)?.includes(retentionPolicy) === true
+  }
+
+  /** Writes the slices that are not done. */
+  async write(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
+    const done = this.#done
+    const { pace } = this.#options
+    const rowCount = slices.reduce((sum, slice) => sum + slice.rowCount, 0)
+    pace.begin('write', rowCount, slices.length, 'rows')
+    const write = async (slice: Slice): Promise<void> => {
+      const key = keyOf(slice)
+      if (done.has(key)) pace.count(slice.rowCount)
+      else {
+        const written = await this.#writeSlice(slice, keptSince(slice.database, slice.retentionPolicy))
+        await appendFile(this.#journal, printJsonLines([written]))
+        done.set(key, written)
+      }
+      pace.endFile()
+    }
+    // Buckets go first, so that none overwrites what the target's rollup computes from the merged raw points.
+    const buckets = slices.filter((slice) => this.#isMergedRollup(slice))
+    const points = slices.filter((slice) => !this.#isMergedRollup(slice))
+    for (const each of [buckets, points]) await eachAtOnce(each, this.#jobCount, write)
+  }
+
+  /**
+   * Runs after all slices are written: by then the target has most of them in files, where it counts faster than in
+   * memory. Throws `damaged`; the same restore run again then writes the slices that differ once more.
+   */
+  async check(slices: readonly Slice[]): Promise<void> {
+    const done = this.#done
+    const { pace } = this.#options
+    const differences: string[] = []
+    pace.begin('verify', slices.length, 0, 'slices')
+    await eachAtOnce([...slices.entries()], this.#jobCount, async ([index, slice]) => {
+      pace.signal.throwIfAborted()
+      const key = keyOf(slice)
+      // The target does not say which expired rows it left out, so a slice with some cannot be compared.
+      const difference = done.get(key)?.expiredRows === 0 ? await this.#checkSlice(slice, index) : null
+      if (difference !== null) {
+        differences.push(difference)
+        done.delete(key)
+      }
+      pace.count(1)
+    })
+    if (differences.length === 0) return
+    await writeFile(this.#journal, printJsonLines([...done.values()]))
+    const more = differences.length > 1 ? `; ${differences.length - 1} more differ` : ''
+    throw new BackupError('damaged', `${differences[0]}${more}`, {
+      hint: 'run the same command again: it writes the slices that differ once more',
+    })
+  }
+
+  async #checkSlice(slice: Slice, index: number): Promise<string | null> {
+    const { target, readShare, pace } = this.#options
+    const staged = this.#staged
+    // Spread evenly: 10 % means every tenth slice, not the first ones.
+    const isRead = Math.floor((index + 1) * readShare) > Math.floor(index * readShare)
+    if (isRead) return await compareSlice(slice, { staged, target, signal: pace.signal })
+    if (!this.#options.isVerified) return null
+    const isOfView = this.#targetViews.some(
+      ({ name, statement, targetPolicy }) =>
+        statement.kind === 'create-view' &&
+        statement.database === slice.database &&
+        targetPolicy === slice.retentionPolicy &&
+        (statement.keepsNames || name === slice.measurement),
+    )
+    const computedBy = this.#isMergedRollup(slice) ? 'rollup' : isOfView ? 'view' : null
+    return await checkSlice(slice, { staged, target, signal: pace.signal, computedBy })
+  }
+
+  get #jobCount(): number {
+    return Math.min(this.#options.jobCount, 4)
+  }
+
+  /** Resolves when the target has stored all rows of the slice. */
+  async #writeSlice(slice: Slice, keptNs: bigint): Promise<WrittenSlice> {
+    const { target, pace } = this.#options
+    const { database, retentionPolicy } = slice
+    const { signal } = pace
+    // The target would take these rows now, and expire them when the policy has its duration.
+    if (slice.maxNs < keptNs) {
+      let expiredRows = 0
+      for await (const { rowCount } of this.#staged.read(slice)) expiredRows += rowCount
+      pace.count(slice.rowCount)
+      return { key: keyOf(slice), writtenRows: 0, expiredRows }
+    }
+    const refusals = new RowRefusals(target.name, slice)
+    const place = { target, database, retentionPolicy }
+    const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, signal })
+    let rowCount = 0
+    const write = async (columns: PointColumns): Promise<void> => {
+      await pace.limit(byteCountOf(columns))
+      await writer.add(columns)
+      rowCount += columns.rowCount
+      pace.count(columns.rowCount)
+    }
+    const staged = this.#staged
+    let keptBuckets = 0
+    if (this.#isMergedRollup(slice)) keptBuckets = await mergeBuckets(slice, { staged, target, signal }, write)
+    else for await (const columns of staged.read(slice)) await write(columns)
+    await writer.drain()
+    const { expiredRows } = refusals
+    return { key: keyOf(slice), writtenRows: rowCount - expiredRows, expiredRows, keptBuckets }
+  }
+}
+
+/** About how many bytes the request for these columns has. */
+function byteCountOf({ rowCount, fields }: PointColumns): number {
+  let byteCount = 8 * rowCount
+  for (const field of fields) {
+    if (field.type === 'string') for (let row = 0; row < rowCount; row++) byteCount += field.values[row].length
+    byteCount += (field.type === 'boolean' ? 1 : 8) * rowCount
+  }
+  return byteCount
+}
