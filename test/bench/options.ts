@@ -22,6 +22,7 @@ const PARTS = [
   'churn',
   'tokens',
   'tenants',
+  'buckets',
   'flux',
   'neighbours',
   'forms',
@@ -122,6 +123,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          churn (memory while a million series come and go; --scale multiplies them);
                          tokens (devices with a token each against one user; --scale multiplies the requests);
                          neighbours (small writes beside each kind of heavy work; --scale multiplies rows and time);
+                         buckets (1000 against ten, each with a mapping and a token; --scale multiplies them);
                          tenants (100 and 1000 with a rollup each, and 10,000 users; --scale multiplies them);
                          flux (the panels of fleet and home beside our InfluxQL; --scale multiplies their days);
                          version (time of --version); backup; import; backfill;

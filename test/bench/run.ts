@@ -14,6 +14,7 @@ import { type LoadFile, writeLoadFile } from './load-file.js'
 import { measureArchive } from './measure-archive.js'
 import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
+import { measureBuckets } from './measure-buckets.js'
 import { measureChurn } from './measure-churn.js'
 import { measureClickHouse } from './measure-clickhouse.js'
 import { measurePanels, measureShards } from './measure-clickhouse-reads.js'
@@ -207,6 +208,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('flux')) {
     announce('panels in Flux')
     measured.flux = await measureFlux(withoutStallProbe(kinds.at(-1)!), run)
+  }
+  if (has('buckets')) {
+    announce('many buckets')
+    measured.buckets = await measureBuckets(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('tenants')) {
     announce('many tenants')

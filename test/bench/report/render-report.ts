@@ -3,6 +3,7 @@
 import type { ArchiveResult } from '../measure-archive.js'
 import type { BackfillResult } from '../measure-backfill.js'
 import type { BackupResult } from '../measure-backup.js'
+import type { BucketsResult } from '../measure-buckets.js'
 import type { ChurnResult } from '../measure-churn.js'
 import type { ClickHouseResult } from '../measure-clickhouse.js'
 import type { PanelCost, ShardCost } from '../measure-clickhouse-reads.js'
@@ -59,7 +60,7 @@ import {
 import { shapeRows } from './shape-rows.js'
 import { sqlRows } from './sql-rows.js'
 import { statementRows } from './statement-rows.js'
-import { tenantRows } from './tenant-rows.js'
+import { bucketRows, tenantRows } from './tenant-rows.js'
 import { tierRows } from './tier-rows.js'
 import { backfillRows, backupRows, importRows, influxFilesRows } from './transfer-rows.js'
 import { ingestRows, queryRows, type VictoriaResult, victoriaRows } from './tsbs-rows.js'
@@ -86,6 +87,7 @@ export type Measurements = {
   neighbours?: NeighbourResult[]
   flux?: FluxResult[]
   tenants?: TenantsResult
+  buckets?: BucketsResult
   churn?: ChurnResult
   shapes?: ShapeResult[]
   forms?: FormResult[]
@@ -133,6 +135,7 @@ export function renderReport(measured: Measurements): string {
     ...neighbourRows(measured.neighbours),
     ...fluxRows(measured.flux),
     ...tenantRows(measured.tenants),
+    ...bucketRows(measured.buckets),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),

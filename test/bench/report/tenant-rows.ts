@@ -1,5 +1,6 @@
+import type { BucketsResult } from '../measure-buckets.js'
 import type { TenantsResult } from '../measure-tenants.js'
-import { atMost, type Row, tenth } from './row.js'
+import { atMost, hundredth, type Row, tenth } from './row.js'
 
 const PHASES = [
   ['creation', 'to create them'],
@@ -28,4 +29,10 @@ export function tenantRows(result: TenantsResult | undefined): Row[] {
   })
   const { count, ratio } = result.logins
   return [...rows, atMost(`${count} users who write in turn: CPU time against one user`, ratio, 1.2, tenth)]
+}
+
+export function bucketRows(result: BucketsResult | undefined): Row[] {
+  return Object.entries(result?.ratios ?? {}).map(([what, ratio]) =>
+    atMost(`${result!.count} buckets: time of ${what} against ten`, ratio, 1.2, hundredth),
+  )
 }

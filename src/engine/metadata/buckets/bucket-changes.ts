@@ -3,7 +3,7 @@
 import { withEntry } from '../../domain/collections/layered-map.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { MetaState, RetentionPolicy } from '../meta-state.js'
-import { scopesWithout } from './bucket-scopes.js'
+import { withScopesMoved } from './bucket-scopes.js'
 import type { BucketAlias, BucketCommand, ChangeBucket, Place, StoredMapping } from './bucket-state.js'
 import { aliasesOf, type Bucket, bucketIdOf, findBucket, findByOwnName, ID, placeOf } from './find-bucket.js'
 import { mappingsIn } from './mappings.js'
@@ -61,7 +61,8 @@ function withAlias(meta: MetaState, place: Place, { mappings = [], ...alias }: B
     if (other.policy === policy ? !mayReplace : isNamesake || hasSameId) throw taken(other)
   }
   const { renamed: _, ...kept } = policy.alias ?? {}
-  const named = withPolicy({ ...meta, hasHadAliases: true }, place, { ...policy, alias: { ...kept, ...alias } })
+  const scoped = policy.alias && policy.alias.id !== alias.id ? withScopesMoved(meta, policy.alias.id, alias.id) : meta
+  const named = withPolicy({ ...scoped, hasHadAliases: true }, place, { ...policy, alias: { ...kept, ...alias } })
   return mappings.reduce((state, mapping) => withMapping(state, place, withoutTakenDefault(state, mapping)), named)
 }
 
@@ -86,7 +87,7 @@ function withChange(before: MetaState, { name, id, change }: ChangeBucket): Meta
   if (bucket === undefined || bucketIdOf(bucket) !== id)
     throw new HyperbyteError('database-not-found', `bucket not found: ${JSON.stringify(name)}`)
   const place = placeOf(bucket)
-  const meta = bucket.policy.alias ? before : withAlias(withoutScopesOf(before, id), place, { name, id })
+  const meta = bucket.policy.alias ? before : withAlias(withScopesMoved(before, id, null), place, { name, id })
   switch (change.kind) {
     case 'none':
       return meta
@@ -97,14 +98,6 @@ function withChange(before: MetaState, { name, id, change }: ChangeBucket): Meta
     case 'unmap':
       return withMappings(meta, place, (mappings) => mappings.filter((each) => each.id !== change.id))
   }
-}
-
-function withoutScopesOf(meta: MetaState, id: string): MetaState {
-  const tokens = meta.tokens?.map((token) => {
-    const scopes = scopesWithout(token.scopes, id)
-    return scopes.length === token.scopes.length ? token : { ...token, scopes }
-  })
-  return tokens === undefined ? meta : { ...meta, tokens }
 }
 
 function withMapping(before: MetaState, place: Place, mapping: StoredMapping): MetaState {

@@ -21,9 +21,18 @@ export function bucketOfScope(scope: string): string | null {
   return /^(?:read|write)-bucket:([0-9a-f]{16})$/.exec(scope)?.[1] ?? null
 }
 
-/** An ID that follows from a name can belong to one bucket after another. The scopes for an earlier one must not reach the next. */
-export function scopesWithout(scopes: readonly Scope[], id: string): Scope[] {
-  return scopes.filter((scope) => bucketOfScope(scope) !== id)
+/**
+ * The scopes for a bucket follow it to a new ID. With null they end: an ID that follows from a name can belong to one bucket after
+ * another, and the scopes for an earlier one must not reach the next.
+ */
+export function withScopesMoved(meta: MetaState, from: string, to: string | null): MetaState {
+  const isMoved = (scope: Scope) => bucketOfScope(scope) === from
+  if (!meta.tokens?.some(({ scopes }) => scopes.some(isMoved))) return meta
+  const move = (scope: Scope) => (isMoved(scope) ? (to === null ? [] : (scope.replace(from, to) as Scope)) : scope)
+  const tokens = meta.tokens.map((token) =>
+    token.scopes.some(isMoved) ? { ...token, scopes: token.scopes.flatMap(move) } : token,
+  )
+  return { ...meta, tokens }
 }
 
 export function hasBucketScopes({ tokens = [] }: Pick<MetaState, 'tokens'>): boolean {

@@ -302,6 +302,12 @@ describe('a scope for one bucket', () => {
     ]).toEqual([404, 404, 403, []])
   })
 
+  test('follows its bucket when a backfill gives that the ID of its source', async () => {
+    const client = await clientWith(`read-bucket:${await filled('a')}`)
+    await admin.send('POST', '/api/v1/aliases?db=a&rp=autogen&name=a&id=00000000000000aa')
+    expect([await client.list(), await client.values('a')]).toMatchObject([[{ id: '00000000000000aa' }], [1, 2, 3]])
+  })
+
   test('keeps its bucket, and gains nothing, when the database gets a second policy', async () => {
     const id = await filled('a')
     const client = await clientWith(`read-bucket:${id}`, `write-bucket:${id}`)
