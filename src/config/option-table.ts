@@ -105,7 +105,7 @@ export const OPTIONS = {
     parser: boolean,
     default: false,
     scope: 'start',
-    text: 'Require a user for every request, and check their privileges.',
+    text: 'Require a user for every request, and check their privileges. If it is not set, a server that stands in for InfluxDB 2 turns it on.',
   }),
   'http.ping-auth-enabled': option<boolean>({
     parser: boolean,

@@ -33,6 +33,8 @@ export interface SourceCall {
   readonly state: StateDirectory | null
   readonly progress: ProgressSink
   readonly signal: AbortSignal
+  /** Asked when the first run finds files of 2.x, because the version of the target decides where their buckets go. */
+  readonly askTarget?: () => Promise<FileChoices['version2Target']>
 }
 
 const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'source-org', 'keep-expired', 'all-shards'] as const
@@ -91,6 +93,7 @@ function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['save
     ...(metaPath !== undefined && { metaPath: resolve(metaPath) }),
     ...(backup !== undefined && { backup }),
     ...(org !== undefined && { org }),
+    ...(saved?.files?.version2Target && { version2Target: saved.files.version2Target }),
     ...((flags['all-shards'] || earlier?.hasAllShards) && { hasAllShards: true }),
     isExpiredKept: flags['keep-expired'] === true || saved?.files?.isExpiredKept === true,
   }
@@ -99,23 +102,27 @@ function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['save
 async function withFiles<T>(
   choices: FileChoices,
   flags: OpenSourceFlags,
-  { state, progress, signal }: SourceCall,
+  call: SourceCall,
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
+  const { saved, state, progress, signal, askTarget } = call
   const { FileSource } = await import('../../operations/backfill/files/file-source.js')
   const parent = state?.scratchFolder ?? tmpdir()
   makeDirectorySync(parent)
   const scratch = mkdtempSync(join(parent, 'hyperbyte-'))
+  let version2Target: FileChoices['version2Target']
   try {
     const jobCount = flags['source-jobs'] ?? DEFAULT_JOB_COUNT
     const surveyFolder = state?.surveyFolder ?? null
     const source = await FileSource.open({ choices, jobCount, surveyFolder, scratch, progress, signal })
     try {
-      return await run(source)
+      if (source.version2 && saved === undefined) version2Target = await askTarget?.()
+      if (version2Target === undefined) return await run(source)
     } finally {
       await source.close()
     }
   } finally {
     rmSync(scratch, { recursive: true, force: true })
   }
+  return await withFiles({ ...choices, version2Target }, flags, { ...call, askTarget: undefined }, run)
 }

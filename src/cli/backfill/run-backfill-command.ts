@@ -18,6 +18,7 @@ import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/r
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import { describeSourceChanges } from '../../operations/backfill/source-changes.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
+import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
 import { OperationError } from '../failure/operation-error.js'
 import { withFreeSpace } from '../failure/with-free-space.js'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
@@ -89,9 +90,13 @@ async function openAndRun(
   // A process that was killed has left its files there.
   rmSync(state.scratchFolder, { recursive: true, force: true })
   const saved = (begun?.readPlan() ?? named)?.source
+  const askTarget = () =>
+    closing(openTarget(rememberedTarget(flags, state), { isCreated: true }), around, async (_, opening) =>
+      readVersion2Target(await opening),
+    )
   return await withBackfillSource(
     flags,
-    { saved, state, progress: around.reporter, signal: around.signal },
+    { saved, state, progress: around.reporter, signal: around.signal, askTarget },
     async (source) => {
       refuseOtherKind(source, flags, begun === undefined || begun.readJournal().length === 0 ? undefined : saved)
       const target = rememberedTarget(flags, state)

@@ -50,7 +50,11 @@ async function findVersion2(
   directories: Directories,
   { boltPath, enginePath }: NonNullable<LoadedConfig['version2']>,
 ): Promise<SwitchSource> {
-  const source = { place: { path: enginePath, metaPath: boltPath }, files: null, isVersion2: true } as const
+  const source = {
+    place: { path: enginePath, metaPath: boltPath, version2Target: { buckets: [] } },
+    files: null,
+    isVersion2: true,
+  } as const
   refuseOverlap(
     directories,
     ['data', 'wal'].map((name) => join(enginePath, name)),

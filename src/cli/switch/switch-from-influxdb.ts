@@ -231,6 +231,8 @@ async function planFill(
     if (files.users.length > 0 && !values['http.auth-enabled']) {
       reporter.warn('InfluxDB has users, but authentication is off here; pass its --config, or set http.auth-enabled')
     }
+    if (files.version2)
+      await target.engine.applyMeta({ kind: 'become-version-2', organization: files.version2.organization ?? '' })
     reporter.note(`${earlier === present ? 'resuming' : 'starting'} the copy of ${place.path} into ${dataDir}`)
     return await copyAndVerify({ place, files, target, stateDir, areLossesAccepted, reporter, signal })
   }

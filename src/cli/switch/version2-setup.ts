@@ -46,7 +46,11 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
 /** Resolves with warnings. */
 export async function runVersion2Setup(engine: Engine, order: SetupOrder | null): Promise<readonly string[]> {
   // The setup is atomic, so a start that was killed after it has left nothing to do.
-  if (order === null || engine.catalog.meta.hasHadAliases) return []
+  if (engine.catalog.meta.hasHadAliases) return []
+  if (order === null) {
+    await engine.applyMeta({ kind: 'become-version-2', organization: '' })
+    return []
+  }
   const { warnings } = await setUp(engine, order)
   return order.token
     ? warnings

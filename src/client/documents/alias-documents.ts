@@ -23,6 +23,7 @@ export interface AliasDocument extends PolicyName, AliasDetails {
 }
 
 export interface AliasList {
+  readonly is_version_2?: true
   readonly aliases?: readonly AliasDocument[]
   readonly descriptions?: readonly (PolicyName & { readonly description: string })[]
 }

@@ -21,6 +21,13 @@ export interface InfluxPlace {
   readonly hasAllShards?: boolean
   /** The only organization of 2.x to read, by name or ID. */
   readonly org?: string
+  /** Present if the files of 2.x go to a server of version 2, where each bucket gets a database of its own. */
+  readonly version2Target?: Version2Target
+}
+
+export interface Version2Target {
+  /** Those that the server has. A bucket of the same name goes there. */
+  readonly buckets: readonly { readonly name: string; readonly database: string; readonly retentionPolicy: string }[]
 }
 
 export interface InfluxFiles {
@@ -37,6 +44,8 @@ export interface InfluxFiles {
     readonly tasks: readonly CarriedTask[]
     /** Those of `warnings` that name something that would stop working. */
     readonly losses: readonly string[]
+    /** Only for a server of version 2. */
+    readonly organization?: string
   }
 }
 
@@ -55,6 +64,7 @@ export interface InfluxDatabase {
 export interface InfluxPolicy {
   readonly name: string
   readonly alias?: BucketAlias
+  readonly description?: string
   /** 0 = forever. */
   readonly durationNs: bigint
   readonly shardDurationNs: bigint

@@ -5,6 +5,7 @@ import { ALIASES_PATH, type AliasList, detailsOf, toAlias } from '../../client/d
 import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import type { BucketAlias, BucketPlace, Engine } from '../../engine/index.js'
+import type { Version2Target } from '../influx-files/influx-files.js'
 import { isRefused } from '../retry.js'
 import type { Refusal } from './carry-definitions.js'
 
@@ -34,6 +35,26 @@ export async function readDescriptions(source: HttpClient, database: string): Pr
   return new Map(
     descriptions.filter((each) => each.database === database).map((each) => [each.retention_policy, each.description]),
   )
+}
+
+/** Undefined for a target of version 1. */
+export async function readVersion2Target(target: Target): Promise<Version2Target | undefined> {
+  if (target instanceof HttpClient) {
+    const { aliases = [], is_version_2 } = await listAliases(target)
+    const buckets = aliases.map(({ name, database, retention_policy }) => ({
+      name,
+      database,
+      retentionPolicy: retention_policy,
+    }))
+    return is_version_2 && { buckets }
+  }
+  const { meta } = (target as Target & { engine: Engine }).engine.catalog
+  const buckets = [...meta.databases.values()].flatMap(({ name: database, retentionPolicies }) =>
+    retentionPolicies.flatMap(({ name, alias }) =>
+      alias ? { name: alias.name, database, retentionPolicy: name } : [],
+    ),
+  )
+  return meta.version2 && { buckets }
 }
 
 /** Running it again changes nothing. `isConflict`: in the target, the name or the policy belongs to another bucket. */

@@ -105,7 +105,7 @@ test('an alias leads to its policy, reserves its name, and ends with the policy'
       .join(),
   ).toBe('home,sensors,work')
   expect(await query('CREATE DATABASE sensors WITH DURATION 1d')).toContain(
-    'the bucket sensors already exists, as home/raw',
+    'sensors.autogen is already mapped to the bucket sensors',
   )
   expect(await query('DROP RETENTION POLICY raw ON home; CREATE DATABASE sensors')).not.toContain('error')
 })

@@ -50,7 +50,7 @@ export class BucketModel {
     const named = this.buckets.filter(({ name }) => name.split('/')[0] === database)
     if (policy === '') {
       const chosen = mapped.find(({ isDefault }) => isDefault) ?? mapped[0]
-      return chosen?.bucket ?? named.find(({ name }) => name === database) ?? named[0]
+      return chosen?.bucket ?? named.find(({ name }) => name === database)
     }
     const isNamed = ({ name }: ModelBucket) =>
       (name.includes('/') ? name : `${name}/autogen`) === `${database}/${policy}`

@@ -45,7 +45,7 @@ export async function runBucketHistory(world: BucketWorld, seed: number, stepCou
       const { aliases } = (await admin().send('GET', '/api/v1/aliases')).json
       const { database } = aliases.find(({ id }: ModelBucket) => id === json.id)
       // The new database must not take a name that leads anywhere.
-      expect(POLICIES.map((policy) => model.resolve(database, policy))).toEqual(POLICIES.map(() => undefined))
+      expect([model.resolve(database, ''), model.resolve(database, 'autogen')]).toEqual([undefined, undefined])
       model.buckets.push({ id: json.id, name, database, isRenamed: false, points: new Set() })
     },
     async rename(bucket) {

@@ -33,6 +33,7 @@ function list({ engine }: ServerContext, identity: Identity): AliasList {
       alias ? { name: alias.name, id: alias.id, renamed: alias.renamed, ...place, ...detailsOf(alias) } : [],
     ),
     ...(descriptions.length > 0 && { descriptions }),
+    ...(isVersion2(meta) && { is_version_2: true }),
   }
 }
 

@@ -34,10 +34,11 @@ export function refuseTakenNames(meta: MetaState, { database, retentionPolicy }:
     const bucket = aliasesOf(meta).get(name)
     if (bucket !== undefined) throw taken(bucket)
   }
-  const mapping = mappingsIn(meta, database).find(
-    (each) => each.bucket.database.name !== database && (isFirst || each.retentionPolicy === retentionPolicy),
-  )
-  if (mapping !== undefined) throw mapped(mapping, mapping.bucket)
+  for (const mapping of mappingsIn(meta, database).filter(({ bucket }) => bucket.database.name !== database)) {
+    // An unmarked default may only stand in for a dropped database, which a restore must be able to create again.
+    const isMarked = mapping.bucket.policy.alias!.mappings?.some(({ id, isDefault }) => id === mapping.id && isDefault)
+    if (mapping.retentionPolicy === retentionPolicy || (isFirst && isMarked)) throw mapped(mapping, mapping.bucket)
+  }
 }
 
 /** An alias can get another ID, or with `renamed` another name, but not both. It keeps the mappings that it has. */
@@ -162,7 +163,7 @@ function taken({ name, database, policy }: Bucket): HyperbyteError {
   return new HyperbyteError('conflict', `the bucket ${name} already exists, as ${database.name}/${policy.name}`)
 }
 
-function mapped({ database, retentionPolicy }: Place, { name }: Bucket): HyperbyteError {
+export function mapped({ database, retentionPolicy }: Place, { name }: Bucket): HyperbyteError {
   return new HyperbyteError('conflict', `${database}.${retentionPolicy} is already mapped to the bucket ${name}`)
 }
 

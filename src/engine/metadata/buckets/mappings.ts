@@ -6,7 +6,8 @@
  *   2  a stored mapping
  *   3  the alias of a bucket              `x` is `x.autogen`, and `x/y` is `x.y`
  *
- * The default of a database follows the same order. If none is marked, it is the oldest one, which a restore does not change.
+ * The default of a database follows the same order. If no stored mapping is marked, it is the oldest one. As in InfluxDB, `x/y` is never
+ * the default of `x`: the deletes of a bucket `x` would reach it once that bucket is gone.
  * Version 1 has only stored names.
  */
 
@@ -108,9 +109,7 @@ function settle(storedNames: readonly Mapping[], candidates: readonly Mapping[])
   const defaultOf = (group: readonly Mapping[]) => group.find(({ isDefault }) => isDefault)
   const stored = mappings.filter(({ isVirtual }) => !isVirtual)
   const chosen =
-    storedNames.length > 0
-      ? defaultOf(storedNames)
-      : (defaultOf(stored) ?? stored[0] ?? defaultOf(mappings) ?? mappings[0])
+    storedNames.length > 0 ? defaultOf(storedNames) : (defaultOf(stored) ?? stored[0] ?? defaultOf(mappings))
   return mappings.map((mapping) => ({ ...mapping, isDefault: mapping.retentionPolicy === chosen?.retentionPolicy }))
 }
 

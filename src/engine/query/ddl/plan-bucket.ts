@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import { findBucket, findRenamed, withMainName } from '../../metadata/buckets/find-bucket.js'
-import { mappingsIn } from '../../metadata/buckets/mappings.js'
+import { type Mapping, mappingsIn } from '../../metadata/buckets/mappings.js'
 import { freeDatabaseName } from '../../metadata/buckets/place-bucket.js'
 import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
 import { checkCompatible, checkDuration, shardGroupDurationNs } from './policy-durations.js'
@@ -52,7 +52,9 @@ export function checkBucketName(name: string, meta: MetaState, own?: object): vo
 }
 
 function isTaken(database: string, bucket: string, meta: MetaState): boolean {
-  if (meta.databases.has(database) || mappingsIn(meta, database).length > 0) return true
+  const isHidden = ({ isDefault, retentionPolicy }: Mapping) =>
+    database !== bucket || isDefault || retentionPolicy === 'autogen'
+  if (meta.databases.has(database) || mappingsIn(meta, database).some(isHidden)) return true
   // A scope outlives its database, and was not meant for a bucket of another name.
   return (
     database !== bucket &&

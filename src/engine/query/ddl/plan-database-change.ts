@@ -6,6 +6,7 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
+import { mapped } from '../../metadata/buckets/bucket-changes.js'
 import { mappingsIn } from '../../metadata/buckets/mappings.js'
 import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
 import { checkName } from './check-name.js'
@@ -17,7 +18,7 @@ type AskedPolicy = NonNullable<CreateDatabase['policy']>
 
 const DEFAULT_POLICY_NAME = 'autogen'
 
-/** Collectors repeat their CREATE. So unless `isStoredOnly`, a database that only mappings name exists too. */
+/** Collectors repeat their CREATE. So unless `isStoredOnly`, a database with a default mapping exists too. */
 export function planCreateDatabase(
   statement: CreateDatabase,
   state: MetaState,
@@ -26,11 +27,13 @@ export function planCreateDatabase(
   checkName(statement.name)
   const existing = state.databases.get(statement.name)
   const asked = statement.policy
+  const mapping =
+    existing || isStoredOnly ? undefined : mappingsIn(state, statement.name).find(({ isDefault }) => isDefault)
   if (asked === null) {
-    const isMapped = !isStoredOnly && mappingsIn(state, statement.name).length > 0
-    if (existing !== undefined || isMapped) return null
+    if (existing !== undefined || mapping !== undefined) return null
     return { kind: 'create-database', name: statement.name, policy: newPolicy(ANY_POLICY) }
   }
+  if (mapping !== undefined) throw mapped(mapping, mapping.bucket)
   if (asked.name !== '') checkName(asked.name)
   checkDuration(asked.durationNs)
   if (existing === undefined || existing.retentionPolicies.length === 0) {

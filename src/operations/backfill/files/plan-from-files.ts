@@ -66,6 +66,7 @@ export function planFromFiles(surveyed: SurveyedDatabase, options: DiscoverOptio
     ...plannedLimits(formatGoDuration(policy.futureLimitNs ?? 0n), formatGoDuration(policy.pastLimitNs ?? 0n)),
     isDefault: policy.name === database.defaultPolicy,
     ...(policy.alias && { alias: policy.alias }),
+    ...(policy.description && { description: policy.description }),
     ranges: joinOverlapping(shardsOf(policy).map(({ range }) => range)).map(({ startNs, endNs }) => ({
       startNs: `${startNs}`,
       endNs: `${endNs}`,

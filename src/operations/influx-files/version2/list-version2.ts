@@ -13,7 +13,8 @@ import { foldersIn, statOf } from '../source-disk.js'
 import type { SourceFile } from '../walk-source.js'
 import { LeftBehind } from './left-behind.js'
 import { type Listing, listBackups } from './list-backups.js'
-import { chooseOrganizations, placeBuckets, toDatabases } from './place-buckets.js'
+import { placeApart } from './place-apart.js'
+import { chooseBuckets, chooseOrganizations, placeBuckets, toDatabases } from './place-buckets.js'
 import { readCatalog } from './read-catalog.js'
 import { translateLogins } from './translate-logins.js'
 import { translateTasks } from './translate-tasks.js'
@@ -53,7 +54,9 @@ async function translate(
   left: LeftBehind,
 ): Promise<InfluxFiles> {
   const orgIds = chooseOrganizations(catalog, place.org)
-  const buckets = placeBuckets(catalog, orgIds, left)
+  const chosen = chooseBuckets(catalog, orgIds, left)
+  const target = place.version2Target
+  const buckets = target ? placeApart(chosen, catalog, target) : placeBuckets(chosen, catalog, left)
   const copied = new Map(buckets.filter(({ id }) => !unsavedIds.has(id)).map((bucket) => [bucket.id, bucket]))
   const skippedIds = new Set(catalog.buckets.map(({ id }) => id).filter((id) => !copied.has(id)))
   const stored = account({
@@ -61,7 +64,7 @@ async function translate(
     meta: { ...found.meta!, databases: found.meta!.databases.filter(({ name }) => copied.has(name)) },
     shards: found.shards.filter(({ database }) => !skippedIds.has(database)),
   })
-  const logins = translateLogins(catalog, buckets, left)
+  const logins = translateLogins(catalog, buckets, left, target !== undefined)
   const tasks = await translateTasks(
     catalog.tasks.filter(({ orgID }) => place.org === undefined || orgIds.includes(orgID)),
     logins,
@@ -79,6 +82,11 @@ async function translate(
       ...damage,
       database: copied.get(damage.database ?? '')?.database ?? damage.database,
     })),
-    version2: { tokens: logins.tokens, tasks, losses: left.losses },
+    version2: {
+      tokens: logins.tokens,
+      tasks,
+      losses: left.losses,
+      ...(target && { organization: catalog.organizations.find(({ id }) => orgIds.includes(id))?.name ?? '' }),
+    },
   }
 }

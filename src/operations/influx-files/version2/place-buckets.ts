@@ -1,6 +1,6 @@
-/** Gives each bucket a database and a policy: those of its DBRP mapping, or those that its name gives. */
+/** Gives each bucket a database and a policy: on version 1, those of its DBRP mapping, or those that its name gives. */
 
-import { placeOfBucket } from '../../../engine/index.js'
+import { placeOfBucket, type StoredMapping } from '../../../engine/index.js'
 import { BackupError } from '../../backup/backup-error.js'
 import { upsert } from '../../upsert.js'
 import type { InfluxDatabase, InfluxPolicy } from '../influx-files.js'
@@ -12,6 +12,8 @@ export type PlacedBucket = Catalog['buckets'][number] & {
   readonly database: string
   readonly retentionPolicy: string
   readonly isDefault: boolean
+  /** Only for a server of version 2. */
+  readonly mappings?: readonly StoredMapping[]
 }
 
 /** `_tasks` and `_monitoring`. */
@@ -27,26 +29,32 @@ export function chooseOrganizations({ organizations }: Catalog, wanted: string |
   })
 }
 
-/** Throws if a name would have two meanings. */
-export function placeBuckets(catalog: Catalog, orgIds: readonly string[], left: LeftBehind): PlacedBucket[] {
+export function chooseBuckets({ buckets }: Catalog, orgIds: readonly string[], left: LeftBehind): Catalog['buckets'] {
+  const ofUsers = buckets.filter(({ type }) => type !== SYSTEM_TYPE)
+  for (const { name, orgID } of ofUsers)
+    if (!orgIds.includes(orgID)) left.lose('buckets of other organizations stay behind', name)
+  return ofUsers.filter(({ orgID }) => orgIds.includes(orgID))
+}
+
+/** For a server of version 1. Throws if a name would have two meanings. */
+export function placeBuckets(buckets: Catalog['buckets'], catalog: Catalog, left: LeftBehind): PlacedBucket[] {
   const isDefault = ({ id }: { id: string }) => catalog.defaultMappingIds.has(id)
   const mappings = catalog.mappings.toSorted((a, b) => Number(isDefault(b)) - Number(isDefault(a)))
-  const placed: PlacedBucket[] = []
-  for (const bucket of catalog.buckets.filter(({ type }) => type !== SYSTEM_TYPE)) {
-    if (!orgIds.includes(bucket.orgID)) {
-      left.lose('buckets of other organizations stay behind', bucket.name)
-      continue
-    }
+  const placed = buckets.map((bucket) => {
     const own = mappings.filter(({ bucketID }) => bucketID === bucket.id)
     const [name = bucket.name, ...others] = own.map((mapping) => `${mapping.database}/${mapping.retention_policy}`)
     for (const other of others) left.lose('a bucket keeps one mapping, so these stay behind', `${other} (now ${name})`)
-    placed.push({ isDefault: own.some(isDefault), ...placeOfBucket(name), ...bucket })
-  }
+    return { isDefault: own.some(isDefault), ...placeOfBucket(name), ...bucket }
+  })
   refuseClashes(placed, catalog)
   return placed
 }
 
-function refuseClashes(buckets: readonly PlacedBucket[], { organizations }: Catalog): void {
+export function adviseOneOrganization({ organizations }: Catalog): string {
+  return `copy one organization at a time with hyperbyte backfill run --source-org NAME; there are ${listSome(organizations.map(({ name }) => name))}`
+}
+
+function refuseClashes(buckets: readonly PlacedBucket[], catalog: Catalog): void {
   const clashes = new Set<string>()
   const hints = new Set<string>()
   const report = (name: string, a: PlacedBucket, b: PlacedBucket): void => {
@@ -54,7 +62,7 @@ function refuseClashes(buckets: readonly PlacedBucket[], { organizations }: Cata
     hints.add(
       a.orgID === b.orgID
         ? 'in InfluxDB, rename one with influx bucket update, or change its mapping with influx v1 dbrp'
-        : `copy one organization at a time with hyperbyte backfill run --source-org NAME; there are ${listSome(organizations.map((each) => each.name))}`,
+        : adviseOneOrganization(catalog),
     )
   }
   const byDatabase = new Map(buckets.map((bucket) => [bucket.database, bucket]))
@@ -90,6 +98,20 @@ export function groupByDatabase(buckets: readonly PlacedBucket[]): Map<string, P
   return groups
 }
 
+/** The record of a switch has a hash of this listing, so that for version 1 must keep its keys. */
+function describeBucket({
+  name,
+  id,
+  mappings,
+  description,
+  createdAt,
+}: PlacedBucket): Pick<InfluxPolicy, 'alias' | 'description'> {
+  if (mappings === undefined) return { alias: { name, id } }
+  const createdMs = Date.parse(createdAt)
+  const alias = { name, id, ...(createdMs > 0 && { createdMs }), ...(mappings.length > 0 && { mappings }) }
+  return { alias, ...(description && { description }) }
+}
+
 /** influxd enforces the durations of the stored policy, so they win over those of the bucket. */
 function toPolicy(bucket: PlacedBucket, stored: readonly InfluxPolicy[]): InfluxPolicy {
   const known = stored.find(({ isGuessed }) => !isGuessed)
@@ -97,7 +119,7 @@ function toPolicy(bucket: PlacedBucket, stored: readonly InfluxPolicy[]): Influx
   const shardNs = known?.shardDurationNs || BigInt(bucket.shardGroupDuration) || WEEK_NS
   return {
     name: bucket.retentionPolicy,
-    alias: { name: bucket.name, id: bucket.id },
+    ...describeBucket(bucket),
     durationNs,
     shardDurationNs: durationNs > 0n && durationNs < shardNs ? durationNs : shardNs,
     subscriptions: [],

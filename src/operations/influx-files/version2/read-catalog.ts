@@ -67,6 +67,8 @@ export function decodeCatalog(bytes: Buffer) {
       type: 0,
       retentionPeriod: 0,
       shardGroupDuration: 0,
+      description: '',
+      createdAt: '',
     }),
     mappings: readRecords(file, 'dbrpv1', { database: '', retention_policy: '', bucketID: '' }),
     defaultMappingIds: new Set(texts('dbrpdefaultv1').values()),

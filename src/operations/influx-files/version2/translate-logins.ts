@@ -27,8 +27,14 @@ interface Context extends Estate {
 
 const HASHED = /^\$influxdb2-sha256\$([\w-]{43})=?$/
 const SAFE_LENGTH_MIN = 32
+const DESCRIPTION_LENGTH_MAX = 1000
 
-export function translateLogins(catalog: Catalog, buckets: readonly PlacedBucket[], left: LeftBehind): Logins {
+export function translateLogins(
+  catalog: Catalog,
+  buckets: readonly PlacedBucket[],
+  left: LeftBehind,
+  isForVersion2 = false,
+): Logins {
   const context = {
     catalog,
     left,
@@ -38,24 +44,17 @@ export function translateLogins(catalog: Catalog, buckets: readonly PlacedBucket
   }
   const legacyUsers = catalog.legacyUsers.flatMap((each) => toLegacyUser(each, context) ?? [])
   const owners = toOwners(new Set(legacyUsers.map(({ name }) => name)), context)
-  const tokens = catalog.tokens.flatMap((each) => toToken(each, context) ?? [])
+  const tokens = catalog.tokens.flatMap(
+    (each) => (isForVersion2 ? toAuthorization(each, owners, context) : toToken(each, context)) ?? [],
+  )
   return { tokens, users: [...owners.values(), ...legacyUsers], owners }
 }
 
+/** For version 1, whose scopes name databases. */
 function toToken(stored: Authorization, context: Context): HashedToken | null {
-  const { token: value, hashedToken } = stored
-  const sha256 = value
-    ? hash('sha256', value, 'base64')
-    : Buffer.from(HASHED.exec(hashedToken)?.[1] ?? '', 'base64url').toString('base64')
-  const name = nameOf(stored, sha256)
+  const { name, sha256 } = identify(stored)
   const rights = rightsOf(stored, { kind: 'tokens', name }, context)
-  if (rights === null) return null
-  if (sha256 === '') {
-    context.left.lose('tokens with a hash other than SHA-256, such as SHA-512, stay behind', name)
-    return null
-  }
-  if (value !== '' && value.length < SAFE_LENGTH_MIN)
-    context.left.note('short tokens may be guessed, so replace them', name)
+  if (rights === null || !isUsable(stored, context)) return null
   const scopes = (['read', 'write'] as const).flatMap((action) => {
     const databases = rights[action]
     return databases === 'all' ? `${action}-all` : databases.map((database) => `${action}:${database}`)
@@ -64,13 +63,42 @@ function toToken(stored: Authorization, context: Context): HashedToken | null {
   return { name, sha256, scopes, ...(!rights.mayCreateTasks && { without_tasks: true }) }
 }
 
-/** The ID makes the name unique, and the same in each run. Some people paste the value into the description. */
-function nameOf({ id, description, token }: Authorization, sha256: string): string {
+/** For version 2, which also keeps inactive tokens, and permissions on other things than buckets. */
+function toAuthorization(stored: Authorization, owners: Logins['owners'], context: Context): HashedToken | null {
+  const { left, activeUserIds } = context
+  const { name, sha256, description } = identify(stored)
+  const inactive = stored.status !== 'active' || !activeUserIds.has(stored.userID)
+  const { isAdmin, mayCreateTasks, hasUnknown, bucketScopes, others } = translatePermissions(
+    stored.permissions,
+    context,
+  )
+  if (hasUnknown && !inactive) left.lose('permissions of an unknown form are left out of these tokens', name)
+  if (bucketScopes.length + others.length === 0 || (inactive && sha256 === '')) {
+    left.note(`${inactive ? 'inactive tokens' : 'tokens without a permission on a copied bucket'} stay behind`, name)
+    return null
+  }
+  if (!inactive && !isUsable(stored, context)) return null
+  const rights = isAdmin ? { scopes: ['admin'] } : { scopes: bucketScopes, without_tasks: !mayCreateTasks }
+  return { name, sha256, ...rights, permissions: others, description, user: owners.get(stored.userID)?.name, inactive }
+}
+
+function isUsable(stored: Authorization, { left }: Context): boolean {
+  const { name, sha256 } = identify(stored)
+  if (sha256 === '') left.lose('tokens with a hash other than SHA-256, such as SHA-512, stay behind', name)
+  else if (stored.token !== '' && stored.token.length < SAFE_LENGTH_MIN)
+    left.note('short tokens may be guessed, so replace them', name)
+  return sha256 !== ''
+}
+
+/** The ID makes the name unique, and the same in each run. Some people paste the value into the description. `sha256` '' = unknown. */
+function identify({ id, description: given, token, hashedToken }: Authorization) {
+  const sha256 = token
+    ? hash('sha256', token, 'base64')
+    : Buffer.from(HASHED.exec(hashedToken)?.[1] ?? '', 'base64url').toString('base64')
   const isSecret = (word: string) => word.length >= SAFE_LENGTH_MIN || hash('sha256', word, 'base64') === sha256
-  const words = (token ? description.replaceAll(token, ' ') : description)
-    .split(/\s+/)
-    .filter((word) => !isSecret(word))
-  return tokenNameOf(words.join(' '), id)
+  const words = (token ? given.replaceAll(token, ' ') : given).split(/\s+/).filter((word) => !isSecret(word))
+  const description = words.join(' ').trim().slice(0, DESCRIPTION_LENGTH_MAX)
+  return { name: tokenNameOf(description, id), sha256, description }
 }
 
 function toLegacyUser(stored: Authorization, context: Context): InfluxUser | null {

@@ -11,6 +11,10 @@ export interface Rights {
   /** The permissions cover only some buckets of a database, which no right can express. */
   readonly isPartial: boolean
   readonly hasUnknown: boolean
+  /** The same rights for version 2, whose scopes name buckets by ID. */
+  readonly bucketScopes: readonly string[]
+  /** Those on other things, as a token stores them. */
+  readonly others: readonly string[]
 }
 
 export interface Estate {
@@ -34,13 +38,18 @@ export function translatePermissions(stored: readonly unknown[], { databases, or
   const isUnlimited = ({ id, orgID }: Permission['resource']) =>
     id == null && (orgID == null || (orgIds.length === 1 && orgID === orgIds[0]))
   let isPartial = false
+  const bucketScopes: string[] = []
   const [read, write] = ['read', 'write'].map((action) => {
     const resources = resourcesOf(action, 'buckets')
-    if (resources.some(isUnlimited)) return 'all' as const
+    if (resources.some(isUnlimited)) {
+      bucketScopes.push(`${action}-all`)
+      return 'all' as const
+    }
     const isCovered = (bucket: PlacedBucket) =>
       resources.some(({ id, orgID }) => (id ?? bucket.id) === bucket.id && (orgID ?? bucket.orgID) === bucket.orgID)
     const names: string[] = []
     for (const [name, buckets] of databases) {
+      for (const { id } of buckets.filter(isCovered)) bucketScopes.push(`${action}-bucket:${id}`)
       if (buckets.every(isCovered)) names.push(name)
       else isPartial ||= buckets.some(isCovered)
     }
@@ -48,7 +57,16 @@ export function translatePermissions(stored: readonly unknown[], { databases, or
   })
   const isAdmin = read === 'all' && write === 'all' && resourcesOf('write', 'authorizations').some(isUnlimited)
   const mayCreateTasks = resourcesOf('write', 'tasks').some(({ id }) => id == null)
-  return { read, write, isAdmin, mayCreateTasks, isPartial, hasUnknown: permissions.length < stored.length }
+  // With several organizations, a permission for one of them must not become one for all.
+  const others = permissions
+    .filter(
+      ({ resource }) =>
+        resource.type !== 'buckets' && (resource.id != null || isUnlimited(resource) || resource.type === 'tasks'),
+    )
+    .map(({ action, resource: { type, id } }) => `${action}:${type}${id ? `/${id}` : ''}`)
+    .filter((text) => /^\w+:[a-zA-Z]{1,32}(\/[\da-f]{16})?$/.test(text))
+  const hasUnknown = permissions.length < stored.length
+  return { read, write, isAdmin, mayCreateTasks, isPartial, hasUnknown, bucketScopes, others: [...new Set(others)] }
 }
 
 /** An unknown key may narrow the permission. */
