@@ -9,9 +9,10 @@ import type { Repository } from '../backup/repository/repository.js'
 import { contentOf } from '../backup/set-content.js'
 import { formatTimeNs } from '../backup/set-id.js'
 import { buildTimelines } from '../backup/timelines/build-timelines.js'
-import { chooseRoutes, type LogGoal, type MomentChoice, type Route } from '../backup/timelines/choose-routes.js'
+import { chooseRoutes, type MomentChoice } from '../backup/timelines/choose-routes.js'
 import { describeTimeline } from '../backup/timelines/describe-timeline.js'
 import { readTimelines } from '../backup/timelines/read-timelines.js'
+import type { LogGoal, Route } from '../backup/timelines/route.js'
 import { RouteChecker } from '../backup/timelines/route-checker.js'
 import {
   ancestorsOf,

@@ -12,7 +12,7 @@ import type { Repository } from '../backup/repository/repository.js'
 import { readSegments } from '../backup/repository/segments.js'
 import { isLogCovering } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
-import type { LogGoal } from '../backup/timelines/choose-routes.js'
+import type { LogGoal } from '../backup/timelines/route.js'
 
 export interface LogPiece {
   /** Its first record follows this one. */

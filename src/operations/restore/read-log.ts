@@ -23,7 +23,7 @@ import type { Manifest, Selection } from '../backup/repository/manifest.js'
 import type { Repository } from '../backup/repository/repository.js'
 import { isRecordIn } from '../backup/selection.js'
 import { parseTimeNs } from '../backup/set-id.js'
-import type { LogGoal } from '../backup/timelines/choose-routes.js'
+import type { LogGoal } from '../backup/timelines/route.js'
 import { type LogPiece, readMetadata } from './log-pieces.js'
 
 /** A place at which a restore can end. */

@@ -110,7 +110,7 @@ function askForTimeline(reason: string, timelines: readonly Timeline[]): BackupE
   const hint = [
     'add the flag of the one that you mean; without --at, it restores only that set:',
     ...choices,
-    'to settle this for good, run hyperbyte backup end-timeline with the flag of each one that you no longer use',
+    '  To settle this for good, run hyperbyte backup end-timeline with the flag of each one that you no longer use.',
   ]
   return new BackupError('usage', reason, { hint: hint.join('\n') })
 }

@@ -7,7 +7,7 @@ import { isBehind, TRANSIT_NS_MAX } from '../archive/is-behind.js'
 import { findLateRecords } from '../archive/late-records.js'
 import { ownerOf } from '../history.js'
 import type { Repository } from '../repository/repository.js'
-import type { LogGoal, Route } from './choose-routes.js'
+import type { LogGoal, Route } from './route.js'
 import type { RepositoryContent } from './timeline.js'
 import { mayShareFolder, OVERWRITTEN } from './version-0-6.js'
 

@@ -3,11 +3,8 @@
 import { endNsOf } from '../../../../src/operations/backup/archive/chain.js'
 import { BackupError } from '../../../../src/operations/backup/backup-error.js'
 import { isFrom, isLogContinued, isSameHistory, lastSharedSequence } from '../../../../src/operations/backup/history.js'
-import {
-  chooseRoutes,
-  type MomentChoice,
-  type Route,
-} from '../../../../src/operations/backup/timelines/choose-routes.js'
+import { chooseRoutes, type MomentChoice } from '../../../../src/operations/backup/timelines/choose-routes.js'
+import type { Route } from '../../../../src/operations/backup/timelines/route.js'
 import type { TimelineTree } from '../../../../src/operations/backup/timelines/timeline.js'
 import { type ModelWorld, stateOf } from './model-world.js'
 

@@ -1,0 +1,124 @@
+/**
+ * Finds the routes to a time on one timeline. It takes the first of these that exists. Pure.
+ *
+ * 1. The chains that have the time, one for each node.
+ * 2. The chain of a copy, up to the last record that the timeline shares with it.
+ * 3. The chain or set that ends closest before the time. Later sets may lead on from there.
+ */
+
+import type { LogPosition } from '../../../engine/index.js'
+import { type Chain, endNsOf, endOf, type PlacedSet, setsIn } from '../archive/chain.js'
+import { findMoment, type Moment } from '../archive/find-moment.js'
+import { isSameHistory, isSetIn } from '../history.js'
+import type { SetOrigin } from '../made-order.js'
+import { sourceOf } from './build-timelines.js'
+import { RULES } from './clock-rules.js'
+import { chooseBaseSet, goalOn, type LogGoal, type Route, withUnreadable } from './route.js'
+import { positionIn } from './run-tree.js'
+import { type Fork, isOn, type RepositoryContent, type Timeline, type TimelineTree } from './timeline.js'
+
+interface Start {
+  readonly set: SetOrigin
+  readonly goal: LogGoal
+}
+
+export function routesToTime(tree: TimelineTree, timeline: Timeline, atNs: bigint): Route[] {
+  const places = withInherited(tree, timeline)
+  return findStarts(tree, timeline, places, atNs).map(({ set, goal }) => {
+    const foreignSets = findForeignSets(tree, timeline, places, set)
+    return { timeline, set, goal: { ...goal, atNs, ...(foreignSets.length > 0 && { foreignSets }) } }
+  })
+}
+
+function findStarts(tree: TimelineTree, timeline: Timeline, places: RepositoryContent, atNs: bigint): Start[] {
+  const startsOf = (moment: Moment): Start[] => startFor(timeline, moment, atNs)
+  const own = ownMoments(timeline, atNs)
+  const shared = sharedMoments(timeline, atNs)
+  const covering = own.some((moment) => hasTime(moment, atNs))
+    ? own.filter((moment) => hasTime(moment, atNs)).flatMap(startsOf)
+    : shared.filter(({ fork }) => RULES.layStillTogether(fork, atNs)).flatMap(startsOf)
+  if (covering.length > 0) return covering
+
+  const sets = places.sets.filter((set) => isSetIn(timeline.history, set))
+  const lastSet = withUnreadable(tree, sets)
+    .filter(({ timeNs }) => timeNs <= atNs)
+    .sort((a, b) => Number(a.timeNs - b.timeNs))
+    .at(-1)
+  for (const moment of shared.toSorted((a, b) => Number(b.fork.younger.after - a.fork.younger.after))) {
+    const [start, lastShared] = [startsOf(moment).at(0), moment.fork.younger.after]
+    if (start === undefined || start.set !== lastSet || moment.span.after > lastShared) continue
+    return [{ set: start.set, goal: { ...start.goal, through: null, lastShared } }]
+  }
+
+  const ended = own.filter(({ span }) => (lastSet?.timeNs ?? 0n) <= span.toNs)
+  const closest = ended.sort((a, b) => Number(endNsOf(b.chain) - endNsOf(a.chain))).flatMap(startsOf)
+  if (closest.length > 0 || lastSet === undefined) return closest.slice(0, 1)
+  const chain = places.chains.findLast((each) => setsIn(each, [lastSet]).length > 0) ?? null
+  return [{ set: lastSet, goal: goalOn(timeline, chain) }]
+}
+
+/** One for each node. Its chain may end before the time. */
+function ownMoments({ chains }: Timeline, atNs: bigint): Moment[] {
+  const nodes = [...new Set(chains.map(({ node }) => node))].sort((a, b) => a - b)
+  const chainsOf = (node: number): Chain[] => chains.filter((chain) => chain.node === node)
+  return nodes.flatMap((node) => findMoment(chainsOf(node), atNs) ?? [])
+}
+
+/** In the chains of the copies that have started after the time. */
+function sharedMoments({ sharedChains }: Timeline, atNs: bigint): (Moment & { readonly fork: Fork })[] {
+  return sharedChains.flatMap(({ chain, fork }) => {
+    const moment = atNs < fork.younger.startNs ? findMoment([chain], atNs) : null
+    return moment !== null && hasTime(moment, atNs) ? { fork, ...moment } : []
+  })
+}
+
+function hasTime({ through, span }: Moment, atNs: bigint): boolean {
+  return through !== null || atNs <= span.toNs
+}
+
+/** Empty when the timeline has no set of that chain from before the moment. */
+function startFor(timeline: Timeline, { chain, span, through, isAmbiguous }: Moment, atNs: bigint): Start[] {
+  const isEarlier = ({ position: { sequence }, timeNs }: PlacedSet): boolean =>
+    (span !== chain.spans[0] && sequence <= span.after) || (timeNs <= atNs && sequence <= (through ?? sequence))
+  const set = chooseBaseSet(setsIn(chain, timeline.sets).filter(isEarlier))
+  const doubt = isAmbiguous ? { cause: 'the clock of the server has shown that time again later' } : null
+  return set === undefined ? [] : [{ set, goal: { ...goalOn(timeline, chain), after: span.after, through, doubt } }]
+}
+
+/** Until its first set, a restored server depends on the places from which it was restored. */
+function withInherited(tree: TimelineTree, timeline: Timeline): RepositoryContent {
+  const { timelines, runs } = tree
+  const { instance, history } = timeline
+  const { parents } = timelines.find((each) => each.instance === instance && isSameHistory(each.history, history))!
+  if (parents.length === 0) return timeline
+  const source = sourceOf(history.at(-1)!)
+  const isUsable = (end: LogPosition | null): boolean =>
+    end === null || source === null || !runs.haveParted(end, source)
+  const isCommon = (place: SetOrigin | Chain): boolean =>
+    place.restores.length < history.length - 1 || parents.slice(1).every((parent) => isOn(parent, place.id))
+  const { sets, chains } = withInherited(tree, parents[0])
+  return {
+    sets: [...sets.filter((set) => isCommon(set) && isUsable(set.position)), ...timeline.sets],
+    chains: [...chains.filter((chain) => isCommon(chain) && isUsable(endOf(chain))), ...timeline.chains],
+  }
+}
+
+/** Beside an archive, a set counts only if it certainly continues the base. The set of a node does not show when that node was behind. */
+function findForeignSets(
+  { sets, chains, runs }: TimelineTree,
+  { ends }: Timeline,
+  places: RepositoryContent,
+  base: SetOrigin,
+): string[] {
+  const own = new Set(places.sets)
+  const isForeign = (set: SetOrigin): boolean => {
+    const position = set.position ?? positionIn(set.runs, set.sequence)
+    if (set.isSafety ? ends.some((end) => position === null || runs.haveParted(position, end)) : !own.has(set))
+      return true
+    if (chains.length === 0) return false
+    if (set.node !== 0) return true
+    if (base.position === null || position === null || !isSameHistory(set.restores, base.restores)) return false
+    return !runs.leadsTo(base.position, position)
+  }
+  return sets.filter((set) => set.id > base.id && isForeign(set)).map(({ id }) => id)
+}
