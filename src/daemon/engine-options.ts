@@ -12,6 +12,7 @@ import type { Age } from '../config/tier-parsers.js'
 import { METADATA_SHARE, PROGRAM_BYTES } from '../engine/client.js'
 import type { ClickHouseOptions, EngineFaults, EngineLog, EngineOptions, TierOptions } from '../engine/index.js'
 import { openTierStore } from '../object-store/tier-store.js'
+import { releaseNearLimit } from './release-memory.js'
 import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */
@@ -60,6 +61,8 @@ export function toEngineOptions(
     metadataHeapBytesMax: Math.floor(getHeapStatistics().heap_size_limit * METADATA_SHARE),
     systemMemory: {
       totalBytes: thisMachine().memoryBytes,
+      limitBytes: values['memory.limit'],
+      release: () => releaseNearLimit(values['memory.limit']),
       usedBytes: ownMemoryBytes,
       availableBytes: availableMemoryBytes,
     },

@@ -9,6 +9,7 @@ import type { FaultBoard } from './faults/fault-board.js'
 import { InputList } from './inputs/input-counters.js'
 import { BodyBudget } from './limits/body-budget.js'
 import { RateLimits, type Rates } from './limits/rate-limits.js'
+import { SlowClients } from './limits/slow-clients.js'
 import { WriteThrottle } from './limits/write-throttle.js'
 import { POSTGRES_COUNTERS, type PostgresCounts } from './metrics/postgres-counters.js'
 import { zeroCounts } from './metrics/zero-counts.js'
@@ -26,6 +27,8 @@ export interface ServiceSettings {
   readonly enqueuedWriteCountMax: number
   readonly enqueuedWriteTimeoutMs: number
   readonly rates: Rates
+  /** A client that reads nothing for this time is dropped. */
+  readonly stallMs: number
 }
 
 interface ServerParts {
@@ -36,6 +39,8 @@ interface ServerParts {
   readonly clients: ClientRecords
   /** Null unless fault injection is enabled. */
   readonly faults: FaultBoard | null
+  /** Called when a slow client was dropped. */
+  readonly releaseMemory?: () => void
 }
 
 export interface ListenerServices extends ServerParts {
@@ -43,6 +48,7 @@ export interface ListenerServices extends ServerParts {
   readonly bodyBudget: BodyBudget
   readonly writeThrottle: WriteThrottle
   readonly rateLimits: RateLimits
+  readonly slowClients: SlowClients
   readonly postgresCounts: PostgresCounts
   readonly inputs: InputList
   /** Says which listeners are not bound. While it has a text, the server is not ready. The texts are public, so they have no addresses. */
@@ -65,6 +71,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
     unbound: new Set(),
     bodyBudget: new BodyBudget(settings.bodiesInFlightBytesMax),
     rateLimits: new RateLimits(settings.rates, () => performance.now()),
+    slowClients: new SlowClients(parts, settings.stallMs),
     writeThrottle: new WriteThrottle({
       concurrentCountMax: settings.concurrentWriteCountMax,
       enqueuedCountMax: settings.enqueuedWriteCountMax,

@@ -18,6 +18,10 @@ const GAP_MS_MAX = 600_000
 const HEAP_BYTES_MAX = 128 * 2 ** 20
 /** V8 frees buffers on another thread. */
 const SWEEP_MS = 100
+/** Above this share of `memory.limit`, an urgent release is worth its time. Two of them are this far apart. */
+const NEAR_SHARE = 0.7
+const URGENT_GAP_MS = 200
+const URGENT_HEAP_BYTES_MAX = 512 * 2 ** 20
 
 export interface ProcessUse {
   readonly atMs: number
@@ -58,6 +62,23 @@ export function releaseUnusedMemory(): () => Promise<void> {
     clearInterval(timer)
     return looking
   }
+}
+
+let isReleasePending = false
+
+/** Near the limit, garbage cannot wait for a quiet moment. Calls that follow each other closely share one release. */
+export function releaseNearLimit(limitBytes: number): void {
+  if (isReleasePending) return
+  isReleasePending = true
+  const release = async (): Promise<void> => {
+    try {
+      if (process.memoryUsage.rss() > limitBytes * NEAR_SHARE) await releaseMemory(URGENT_HEAP_BYTES_MAX)
+    } finally {
+      isReleasePending = false
+    }
+  }
+  // Without a free file descriptor it fails. The next call tries again.
+  setTimeout(() => release().catch(() => {}), URGENT_GAP_MS).unref()
 }
 
 export async function releaseMemory(heapBytesMax = HEAP_BYTES_MAX): Promise<void> {

@@ -35,7 +35,7 @@ import { notifyStarted } from './notify-systemd.js'
 import { type DaemonLog, openLog } from './open-log.js'
 import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
-import { releaseMemory, releaseUnusedMemory } from './release-memory.js'
+import { releaseMemory, releaseNearLimit, releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 import { limitYoungGeneration, paceCompiler, paceGarbage } from './tune-v8.js'
@@ -180,7 +180,14 @@ async function serve(
     const stopReleasing = releaseUnusedMemory()
     try {
       const services = makeListenerServices(
-        { engine, log, activity, clients: new ClientRecords(log), faults },
+        {
+          engine,
+          log,
+          activity,
+          clients: new ClientRecords(log),
+          faults,
+          releaseMemory: () => releaseNearLimit(values['memory.limit']),
+        },
         context.http,
       )
       await serveClients(services, cluster, values, options, parts, context)

@@ -12,12 +12,14 @@ import type { TableBackups } from './clickhouse/back-up-tables.js'
 import type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 import type { Damage } from './damage/damage.js'
 import type { FailedCheck } from './domain/safety-checks.js'
+import type { MemoryBudget } from './domain/work/memory-budget.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
 import type { MetadataShortage } from './metadata/metadata-room.js'
 import type { AcceptedDamage } from './mutations/accept-damages.js'
 import type { EngineInsight } from './observe/engine-insight.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
+import type { QueryStarts } from './query/query-starts.js'
 import type { QueryEvent } from './query/result.js'
 import type { QueryInfo } from './query/running-queries.js'
 import type { ViewStatus } from './query/show/show-views.js'
@@ -122,6 +124,10 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly repairs: JobRunner<RepairStatus>
   /** Calls `resume` at once, or when the engine is no longer idle. An idle engine has no continuous query, view, repair or task. */
   whenAwake(resume: () => void): void
+  /** For what queries and their responses hold. */
+  readonly queryMemory: MemoryBudget
+  /** Other large responses start like queries. Absent when the engine does not know the memory of its process. */
+  readonly queryStarts?: QueryStarts | undefined
   /** In order of their start. */
   runningQueries(): readonly QueryInfo[]
   /** Clears the statistics of statements. */

@@ -10,6 +10,7 @@ import { HyperbyteError } from './domain/errors.js'
 import type { PointBatch } from './domain/points/point-batch.js'
 import type { FailedCheck } from './domain/safety-checks.js'
 import { EventLoopTurns } from './domain/work/event-loop-turns.js'
+import type { MemoryBudget } from './domain/work/memory-budget.js'
 import type { Damages, Engine, StoredListener, StoredPoints } from './engine.js'
 import { QueryShapes } from './influxql/query-shapes.js'
 import { isNoSpace } from './leveldb/open-leveldb.js'
@@ -28,6 +29,7 @@ import type { EngineOptions } from './ports/engine-options.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { MemoryGuard } from './query/memory-guard.js'
+import { QueryStarts } from './query/query-starts.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
@@ -94,6 +96,8 @@ export class LocalEngine implements Engine, WritePath {
   readonly #queries: RunningQueries
   readonly #shapes = new QueryShapes()
   readonly #statistics: StatementStatistics
+  readonly queryMemory: MemoryBudget
+  readonly queryStarts: QueryStarts | undefined
   readonly catalog: Catalog
   readonly sql: SqlRunner
   readonly tasks: TaskRunner
@@ -137,7 +141,10 @@ export class LocalEngine implements Engine, WritePath {
     const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
     const { systemMemory } = state.options
     const guard = systemMemory && new MemoryGuard(systemMemory)
-    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard)
+    const starts = systemMemory && new QueryStarts(systemMemory, monotonicMs)
+    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard, starts)
+    this.queryStarts = starts
+    this.queryMemory = state.queryMemory
     this.#housekeeping = housekeeping
     this.#queries = queries
     this.files = this.rows.refusals === null ? new LocalFiles({ state, changes, flusher, housekeeping, queries }) : null

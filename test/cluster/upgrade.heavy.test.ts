@@ -181,7 +181,7 @@ test.for(BINS_WITH_VIEWS)(
   'a view follows writes and deletes, and keeps its frozen buckets, during an upgrade from %s',
   { timeout: 900_000 },
   async (bin) => {
-    const older = { bin, environment: {} }
+    const older = { bin }
     const cluster = await TestCluster.start({}, undefined, older)
     await cluster.ask(1, 'CREATE DATABASE db; CREATE RETENTION POLICY years ON db DURATION INF REPLICATION 1')
     await change(
@@ -225,7 +225,7 @@ test.for(BINS_WITH_VIEWS.slice(1, 2))(
   'a rollup and repairs go on during an upgrade from %s, and their new forms wait for the last node',
   { timeout: 900_000 },
   async (bin) => {
-    const older = { bin, environment: {} }
+    const older = { bin }
     const cluster = await TestCluster.start({}, undefined, older)
     const expectSum = (sum: number) =>
       expectEverywhere(cluster, 'SELECT sum(sum_v) FROM autogen_1h.m', [['1970-01-01T00:00:00Z', sum]])
@@ -268,7 +268,7 @@ test.for(BINS_WITH_VIEWS.slice(2, 3))(
   'a repair of overlapping buckets waits for the last node of %s',
   { timeout: 900_000 },
   async (bin) => {
-    const cluster = await TestCluster.start({}, undefined, { bin, environment: {} })
+    const cluster = await TestCluster.start({}, undefined, { bin })
     const expectSum = (sum: number) =>
       expectEverywhere(cluster, 'SELECT sum(v) FROM m', [['1970-01-01T00:00:00Z', sum]])
     const old = `${Date.parse('1960-01-01')}000000`
@@ -293,7 +293,7 @@ test.for(BINS_WITH_VIEWS.slice(2, 3))(
 test.for(RELEASED_BIN === undefined ? [] : [RELEASED_BIN, ...BINS_WITH_VIEWS])(
   'a node that goes back to %s reads and merges files with small pages',
   async (bin) => {
-    const older = { bin, environment: {} }
+    const older = { bin }
     const cluster = await TestCluster.start({}, undefined, older)
     await cluster.ask(1, 'CREATE DATABASE db')
     await restart(cluster, 2, NEWER)

@@ -88,7 +88,7 @@ const HINT_OF_TOKEN =
   'issue a new token with hyperbyte user token NAME; it needs the http.shared-secret that the server has'
 
 const HINT_OF_TIMEOUT =
-  'query a shorter time range (export: --partition day), or raise coordinator.query-timeout on the server; the time spent reading counts too'
+  'query a shorter time range (export: --partition day), or raise coordinator.query-timeout on the server'
 
 const HINT_OF_ENGINE_ERROR: Partial<Record<ErrorCode, string>> = {
   'database-not-found': HINT_OF_MISSING_DATABASE,

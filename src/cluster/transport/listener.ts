@@ -7,6 +7,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { constants, createGzip } from 'node:zlib'
 import type { Cancellation } from '../../client/documents/cluster-documents.js'
+import { StallWatch } from '../../client/stall-watch.js'
 import { HyperbyteError, parseJson, printJson } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfListener } from './node-tls.js'
@@ -75,6 +76,11 @@ export async function listenForNodes(
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })
+  const stalls = new StallWatch((socket, message) => {
+    refusals.add({ code: 'stalled', message }, clientOf(socket))
+    socket.destroy()
+  })
+  server.on('secureConnection', (socket) => stalls.watch(socket))
   server.listen(bindAddress.port, bindAddress.host)
   await once(server, 'listening').catch((cause: NodeJS.ErrnoException) => {
     const isTaken = cause.code === 'EADDRINUSE'

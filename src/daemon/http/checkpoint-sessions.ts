@@ -16,6 +16,8 @@ const OPEN_COUNT_MAX = 16
  */
 const SILENT_MS_MAX = 15_000
 const SWEEP_MS = 15_000
+/** A backup reads one stream at a time. The rest is for streams that it has given up. */
+const PATIENT_STREAM_COUNT_MAX = 4
 
 interface Session {
   readonly checkpoint: Checkpoint
@@ -67,6 +69,16 @@ export class CheckpointSessions {
     const session = this.#sessions.get(id)
     if (session !== undefined) session.heardAtMs = performance.now()
     return session?.checkpoint
+  }
+
+  /**
+   * A backup reads nothing while it uploads a part, which may take minutes. So a stream may wait as long as its client sends other
+   * requests for the checkpoint. The result tells whether that holds for the stream that begins now.
+   */
+  patienceFor(id: string, silentMsMax: number): () => boolean {
+    const session = this.#sessions.get(id)
+    if (session === undefined || session.streamCount >= PATIENT_STREAM_COUNT_MAX) return () => false
+    return () => performance.now() - session.heardAtMs < silentMsMax
   }
 
   /** Keeps the checkpoint open while `send` runs. */

@@ -149,6 +149,21 @@ export class Exchange {
     else this.res.end(this.req.method === 'HEAD' ? undefined : body)
   }
 
+  /** A body with status 200, without a copy that joins its pieces. */
+  pieces(contentType: string, pieces: readonly Uint8Array[], ...extraHeaders: string[]): void {
+    const length = pieces.reduce((sum, piece) => sum + piece.length, 0)
+    this.res.writeHead(200, [
+      ...this.headers(),
+      'Content-Type',
+      contentType,
+      ...extraHeaders,
+      'Content-Length',
+      String(length),
+    ])
+    for (const piece of pieces) this.res.write(piece)
+    this.res.end()
+  }
+
   /** Shows the client that the answer is not complete. */
   breakOff(): void {
     breakOff(this.res)

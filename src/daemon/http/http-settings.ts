@@ -13,6 +13,7 @@ import type {
   RepairOutcome,
 } from '../../client/documents/cluster-documents.js'
 import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
+import { STALL_MS } from '../../client/stall-watch.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
 import type { ServiceSettings } from '../listener-services.js'
@@ -144,5 +145,6 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   keepAliveTimeoutMs: 75_000,
   headersTimeoutMs: 10_000,
   bodySilenceMsMax: 60_000,
+  stallMs: STALL_MS,
   closeTimeoutMs: 10_000,
 }

@@ -1,23 +1,34 @@
 /** Streams a binary response with backpressure. */
 
+import { Ending } from '../../engine/index.js'
 import type { Exchange } from './exchange.js'
+import type { ServerContext } from './server-context.js'
+import { waitForClient } from './wait-for-client.js'
 
 /**
  * Sends the pieces as fast as the client reads. An error in the middle closes the connection, so that the client does
  * not take the answer for complete.
  */
-export async function sendBytes(exchange: Exchange, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+export async function sendBytes(
+  { engine, slowClients }: ServerContext,
+  exchange: Exchange,
+  pieces: AsyncIterable<Uint8Array>,
+): Promise<void> {
   const { res } = exchange
-  let wake: () => void = () => undefined
-  for (const event of ['drain', 'close']) res.on(event, () => wake())
-  for await (const piece of pieces) {
-    if (res.closed || res.destroyed) return
-    // Send the head with the first piece: an error before that can still get its own status.
-    if (!res.headersSent) writeHead(exchange)
-    if (res.write(piece) || res.closed) continue
-    await new Promise<void>((resolve) => {
-      wake = resolve
-    })
+  const reader = slowClients.openReader()
+  const response = new Ending()
+  try {
+    await engine.queryStarts?.enter(response)
+    for await (const piece of pieces) {
+      if (res.closed || res.destroyed) return
+      // Send the head with the first piece: an error before that can still get its own status.
+      if (!res.headersSent) writeHead(exchange)
+      res.write(piece)
+      reader.encodedBytes += piece.length
+      await waitForClient(slowClients, res, reader)
+    }
+  } finally {
+    engine.queryStarts?.leave(response)
   }
   if (!res.headersSent) writeHead(exchange)
   res.end()

@@ -1,6 +1,13 @@
 /** What the routes of all query languages share: the request for the engine, and sending its events until they or the client end. */
 
-import { type Consistency, Ending, HyperbyteError, type QueryRequest, SqlError } from '../../engine/index.js'
+import {
+  type Consistency,
+  Ending,
+  HyperbyteError,
+  type QueryRequest,
+  type ResultReader,
+  SqlError,
+} from '../../engine/index.js'
 import { refusalOfBug, refusalOfError } from '../clients/refusal.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
@@ -23,11 +30,14 @@ const READ_CONSISTENCIES: ReadonlyMap<string, Consistency | undefined> = new Map
 const FRESH_MS_MAX = 3000
 
 /** What queries of all languages take from the request and the settings. */
-export type CommonRequest = Omit<QueryRequest, 'params' | 'isReadOnlyContext' | 'authorizer'>
+export type CommonRequest = Omit<QueryRequest, 'params' | 'isReadOnlyContext' | 'authorizer'> & {
+  readonly reader: ResultReader
+}
 
 export interface Answer<Event> {
   readonly events: AsyncIterable<Event>
   readonly ending: Ending
+  readonly reader: ResultReader
   readonly consistency: string
   readonly openEncoder: (first: IteratorResult<Event>) => ResultEncoder<Event> | Promise<ResultEncoder<Event>>
   /** See `refuseQuery`. */
@@ -59,6 +69,7 @@ export async function withRequest(
       onSilentNodes: (nodes) => {
         exchange.silentNodes = nodes.join(', ')
       },
+      reader: context.slowClients.openReader(),
       signal: ending,
     }
     await run(common, ending)
@@ -70,7 +81,7 @@ export async function withRequest(
 export async function sendEvents<Event extends { readonly kind: string }>(
   context: ServerContext,
   exchange: Exchange,
-  { events, ending, consistency, openEncoder, isEndFinal }: Answer<Event>,
+  { events, ending, reader, consistency, openEncoder, isEndFinal }: Answer<Event>,
 ): Promise<void> {
   const { res } = exchange
   // The client left before the query began, so no event will report it.
@@ -90,7 +101,7 @@ export async function sendEvents<Event extends { readonly kind: string }>(
     tellAge(context, exchange, consistency)
     const encoder = await openEncoder(first)
     // In two lines, because `+=` with `await` would add to an outdated count.
-    const byteCount = await sendPieces(exchange, encoder, first, iterator)
+    const byteCount = await sendPieces({ exchange, reader, slowClients: context.slowClients }, encoder, first, iterator)
     context.metrics.counts.queryBytes += byteCount
   } catch (error) {
     if (!res.headersSent && !res.closed) refuseQuery(exchange, error, isEndFinal)

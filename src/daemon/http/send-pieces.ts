@@ -8,11 +8,13 @@ import type { Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
-import { POOL_SHARES, type QueryEvent } from '../../engine/index.js'
+import { type FluxEvent, POOL_SHARES, type QueryEvent, type ResultReader } from '../../engine/index.js'
 import { refusalOfStatement } from '../clients/refusal.js'
+import type { SlowClients } from '../limits/slow-clients.js'
 import { reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
+import { waitForClient } from './wait-for-client.js'
 
 const pack = promisify<Buffer, { level: number }, Buffer>(gzip)
 
@@ -22,13 +24,20 @@ const GZIP = { level: zlibConstants.Z_BEST_SPEED }
 /** Packing so much takes less time than a trip to the thread pool. */
 const SYNC_BYTES_MAX = 16 * 1024
 
+export interface Recipient {
+  readonly exchange: Exchange
+  readonly reader: ResultReader
+  readonly slowClients: SlowClients
+}
+
 /** Resolves with the number of bytes before packing; rejects when the client has left. */
 export async function sendPieces<Event extends { readonly kind: string }>(
-  exchange: Exchange,
+  recipient: Recipient,
   encoder: ResultEncoder<Event>,
   first: IteratorResult<Event>,
   events: AsyncIterator<Event>,
 ): Promise<number> {
+  const { exchange, reader } = recipient
   let sink: Sink | null = null
   let byteCount = 0
   for (let next = first; !next.done && !encoder.isFinished; next = await events.next()) {
@@ -37,9 +46,10 @@ export async function sendPieces<Event extends { readonly kind: string }>(
     if (isStatementEnd(event) && event.errorCode !== undefined) {
       exchange.refusal = refusalOfStatement(event.errorCode, event.error ?? '')
     }
+    reader.columns = columnsOf(event)
     for (const piece of encoder.encode(event)) {
       byteCount += piece.length
-      sink ??= openSink(exchange, encoder.contentType)
+      sink ??= openSink(recipient, encoder.contentType)
       await sink.write(piece)
     }
   }
@@ -48,18 +58,24 @@ export async function sendPieces<Event extends { readonly kind: string }>(
   for (const piece of encoder.end()) {
     byteCount += piece.length
     if (last.length > 0) {
-      sink ??= openSink(exchange, encoder.contentType)
+      sink ??= openSink(recipient, encoder.contentType)
       await sink.write(last)
     }
     last = piece
   }
   if (sink === null) await sendWhole(exchange, encoder.contentType, last)
-  else sink.end(last)
+  else await sink.end(last)
   return byteCount
 }
 
 function isStatementEnd(event: { readonly kind: string }): event is Extract<QueryEvent, { kind: 'statement-end' }> {
   return event.kind === 'statement-end'
+}
+
+function columnsOf(event: { readonly kind: string }): ResultReader['columns'] {
+  const known = event as QueryEvent | FluxEvent
+  if (known.kind === 'frame') return known.frame.columns.map(({ column }) => column)
+  return known.kind === 'chunk' ? known.chunk.columns : []
 }
 
 function isGzipWanted({ req }: Exchange): boolean {
@@ -79,10 +95,11 @@ async function sendWhole(exchange: Exchange, contentType: string, body: Buffer):
 interface Sink {
   /** Resolves when the next piece may be written; rejects when the client has left. */
   write(piece: Buffer): Promise<void>
-  end(last: Buffer): void
+  /** Resolves when all bytes have been given to the connection. */
+  end(last: Buffer): unknown
 }
 
-function openSink(exchange: Exchange, contentType: string): Sink {
+function openSink({ exchange, reader, slowClients }: Recipient, contentType: string): Sink {
   const { res } = exchange
   const headers = exchange.headers()
   headers.push('Content-Type', contentType)
@@ -90,16 +107,10 @@ function openSink(exchange: Exchange, contentType: string): Sink {
   if (isPacked) headers.push('Content-Encoding', 'gzip')
   res.writeHead(200, headers)
   const { put, end } = isPacked ? packedOutput(res) : plainOutput(res)
-  let wake: () => void = () => undefined
-  res.on('drain', () => wake())
-  res.on('close', () => wake())
   const write = async (piece: Buffer): Promise<void> => {
     if (!res.closed) await put(piece)
-    if (!res.closed && res.writableNeedDrain) {
-      await new Promise<void>((resolve) => {
-        wake = resolve
-      })
-    }
+    reader.encodedBytes += piece.length
+    await waitForClient(slowClients, res, reader)
     // For a fast reader `drain` comes at once, so other requests would not get a turn of the event loop.
     await nextTurn()
     if (res.closed) throw new Error('client went away')
@@ -135,5 +146,11 @@ function packedOutput(res: Writable): Output {
         resolve()
       })
     })
-  return { put: (piece) => POOL_SHARES.gzip.run(() => packPiece(piece)), end: (last) => packer.end(last) }
+  const end = (last: Buffer) =>
+    new Promise<void>((resolve) => {
+      settle = resolve
+      if (packer.destroyed) resolve()
+      else packer.end(last)
+    })
+  return { put: (piece) => POOL_SHARES.gzip.run(() => packPiece(piece)), end }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import { Ending, type EngineLog } from '../../engine/index.js'
@@ -32,6 +32,7 @@ import { recordConnection } from './record-client.js'
 import type { ServerContext } from './server-context.js'
 import { Sessions } from './sessions.js'
 import { PROGRAM_VERSION } from './versions.js'
+import { waitForClient } from './wait-for-client.js'
 
 export interface RunningHttpServer {
   /** With the port that was really bound. */
@@ -111,9 +112,17 @@ function makeServer(context: ServerContext, certificate: ServerCertificate | nul
     certificate,
   )
   serveConnections(server, {
-    serve: (req, res) => handleRequest(context, req, res, isClosing()),
+    serve: async (req, res) => {
+      await handleRequest(context, req, res, isClosing())
+      // The rest of the response stays in memory until it is sent.
+      if (res.writableLength > 0) void waitForClient(context.slowClients, res)
+    },
     isWrite: isWriteRequest,
     onRefusal: (socket, refusal) => recordConnection(context.clients, clientOf(socket), refusal),
+  })
+  server.on(certificate === null ? 'connection' : 'secureConnection', (socket) => {
+    // A normalised connection writes to a socket that is watched already.
+    if (socket instanceof Socket) context.slowClients.watch(socket)
   })
   server.maxRequestsPerSocket = 0
   if (settings.connectionCountMax > 0) server.maxConnections = settings.connectionCountMax

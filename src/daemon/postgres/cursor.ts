@@ -1,9 +1,17 @@
 /**
  * The rows of one SELECT on their way to the client. The statement starts when its columns or rows are first needed, and makes rows
  * only as fast as the client takes them. Between two calls it stays suspended, with the rest of a chunk.
+ * Such a pause is the reader's time, like a wait for the socket. The query timeout applies to each pause by itself.
  */
 
-import { Ending, type SqlChunk, type SqlResult } from '../../engine/index.js'
+import {
+  Ending,
+  type HyperbyteError,
+  type ResultReader,
+  type SqlChunk,
+  SqlError,
+  type SqlResult,
+} from '../../engine/index.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
 import type { Wire } from './protocol/wire.js'
 import { writeReport } from './protocol/write-message.js'
@@ -13,6 +21,9 @@ import type { ResultColumn } from './values/types.js'
 
 export interface SessionResult extends Omit<SqlResult, 'columns'> {
   readonly columns: readonly ResultColumn[]
+  readonly reader: ResultReader
+  /** 0 = no limit. */
+  readonly pauseMsMax: number
 }
 
 export class Cursor {
@@ -23,6 +34,8 @@ export class Cursor {
   #chunk: SqlChunk | null = null
   #row = 0
   #isAtEnd = false
+  /** Ends the current pause; null = there is none. */
+  #resume: (() => Promise<void>) | null = null
 
   constructor(wire: Wire, start: (ending: Ending) => Promise<SessionResult>) {
     this.#wire = wire
@@ -36,6 +49,7 @@ export class Cursor {
   /** Returns the number of rows, which is below `rowCountMax` only at the end. A `writer` of null skips them. */
   async send(rowCountMax: number, writer: RowWriter | null): Promise<number> {
     const result = await this.#open()
+    await this.#resume?.()
     try {
       result.checkPrivileges()
     } catch (error) {
@@ -58,8 +72,11 @@ export class Cursor {
       rowCount += row - from
       this.#row = row < chunk.rowCount ? row : 0
       this.#chunk = row < chunk.rowCount ? chunk : null
-      if (out.length >= PIECE_BYTES) await this.#wire.flush()
+      if (out.length < PIECE_BYTES) continue
+      result.reader.encodedBytes += out.length
+      await this.#wire.flush(result.reader)
     }
+    this.#pause(result)
     return rowCount
   }
 
@@ -67,6 +84,7 @@ export class Cursor {
   async close(): Promise<void> {
     this.#ending.abort(cancellation())
     this.#chunk = null
+    void this.#resume?.()
     await this.#result?.then(
       (result) => result.close(),
       () => {},
@@ -83,7 +101,31 @@ export class Cursor {
     const result = await this.#start(this.#ending).catch(this.#fail)
     for (const { text } of result.warnings)
       writeReport(this.#wire.out, 'WARNING', { sqlState: SQL_STATE.warning, message: text })
+    this.#pause(result)
     return result
+  }
+
+  #pause({ reader, pauseMsMax }: SessionResult): void {
+    if (this.#ending.aborted) return
+    const end = (error: SqlError): void => {
+      this.#ending.abort(error)
+      void this.close()
+    }
+    const timeOut = () => end(new SqlError('query-timeout', SQL_STATE.cancelled, 'query-timeout limit exceeded'))
+    const timer = pauseMsMax > 0 ? setTimeout(timeOut, pauseMsMax).unref() : undefined
+    let wake = (): void => {}
+    const resumed = new Promise<void>((resolve) => {
+      wake = resolve
+    })
+    const waited = reader.wait(resumed, 0, ({ code, message }: HyperbyteError) =>
+      end(new SqlError(code, SQL_STATE.configuredLimit, message)),
+    )
+    this.#resume = () => {
+      this.#resume = null
+      clearTimeout(timer)
+      wake()
+      return waited
+    }
   }
 
   async #next(result: SessionResult): Promise<SqlChunk | null> {
@@ -91,6 +133,7 @@ export class Cursor {
     // A closed result ends like a complete one.
     this.#throwIfEnded()
     this.#isAtEnd = chunk === null
+    result.reader.columns = chunk?.columns ?? []
     if (chunk === null) await this.close()
     return chunk
   }

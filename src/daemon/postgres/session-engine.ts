@@ -59,7 +59,7 @@ export class SessionEngine {
   }
 
   async run(select: Select, parameters: readonly SqlParameter[], ending: Ending): Promise<SessionResult> {
-    const { engine, clients, rateLimits } = this.#context
+    const { engine, clients, rateLimits, slowClients } = this.#context
     // Without authentication a client may claim any name.
     const user = this.#identity.kind === 'user' ? this.#startup.user : ''
     const refusal = rateLimits.admitQuery({ user, address: this.#startup.address })
@@ -71,11 +71,14 @@ export class SessionEngine {
         `the statement has ${plan.parameterCount} parameters, and got ${parameters.length}`,
       )
     }
-    const result = await engine.sql.run(request).catch(locate(select, plan))
+    const reader = slowClients.openReader()
+    const result = await engine.sql.run({ reader, ...request }).catch(locate(select, plan))
     clients.countQuery(this.#startup)
     return {
       columns: checkWidth(plan.columnsOf(result.columns)),
       warnings: [...plan.warnings.map((text) => ({ level: 'warning' as const, text })), ...result.warnings],
+      reader,
+      pauseMsMax: request.limits.timeoutMs,
       next: () => result.next().then((chunk) => chunk && plan.finish(chunk)),
       checkPrivileges: () => result.checkPrivileges(),
       close: () => result.close(),

@@ -49,7 +49,7 @@ export async function startPostgresServer(
   if (settings.certificate !== null) setCertificate(settings.certificate)
   const connections = new Map<Wire, Promise<void>>()
   const accept = (socket: Socket): void => {
-    const wire = new Wire(socket, (byteCount) => {
+    const wire = new Wire(socket, context.slowClients, (byteCount) => {
       counts.sentBytes += byteCount
     })
     const served = serveConnection(wire, plainAddress(socket.remoteAddress), context)

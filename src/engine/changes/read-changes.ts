@@ -6,6 +6,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { Semaphore } from '../domain/work/semaphore.js'
 import { COPIES_DATABASE } from '../metadata/repair.js'
 import { hasCopies } from '../metadata/repair-changes.js'
 import type { FeedState } from '../state/feed/feed-history.js'
@@ -19,7 +20,7 @@ import { type ChangeFilter, printRecord } from './print-record.js'
 export interface ChangesRequest extends ChangeFilter {
   /** A position, `oldest` or `now`. */
   readonly from: string
-  /** The text ends after the first piece that reaches this size. */
+  /** The text ends after the first piece that reaches this size, or sooner on a server with little memory. */
   readonly byteCountMax: number
   readonly signal: EndSignal
 }
@@ -42,6 +43,12 @@ const SCANNED_BYTES_MAX = 64 * 2 ** 20
 const READ_MS_MAX = 2000
 /** Other requests get a turn after so much work. */
 const TURN_MS = 5
+/** A page is in memory as a whole. So only a few are made at once, each with a share of the memory of queries. */
+const PAGE_COUNT_MAX = 3
+const PAGE_MEMORY_SHARE = 1 / 8
+
+/** Like memory, it belongs to the process. */
+const making = new Semaphore(PAGE_COUNT_MAX)
 
 /** Throws `unsupported` when there is no feed, `invalid`, `database-not-found` and `unavailable`. */
 export async function readChanges(state: FeedState, request: ChangesRequest): Promise<ChangesPage> {
@@ -49,7 +56,11 @@ export async function readChanges(state: FeedState, request: ChangesRequest): Pr
   const { feed, wal } = state
   const from = await startOf(state, request)
   await wal.syncAcknowledged()
-  const page = feed.check(from) === null ? await readPage(state, from, request) : null
+  const byteCountMax = Math.min(request.byteCountMax, state.queryMemory.byteCountMax * PAGE_MEMORY_SHARE)
+  const read = async () =>
+    feed.check(from) === null ? await readPage(state, from, { ...request, byteCountMax }) : null
+  // An idle consumer asks often, and needs no memory.
+  const page = from.sequence >= wal.syncedSequence ? await read() : await making.run(read)
   // Also afterwards: the read may have found a gap, and files may have been copied meanwhile.
   const cause = feed.check(page?.next ?? from)
   if (cause !== null) {
@@ -94,8 +105,7 @@ async function readPage(state: FeedState, from: Position, request: ChangesReques
   const pieces: Buffer[] = []
   let next = { ...from, run: feed.run }
   const page = () => ({ pieces, next, hasMore: next.sequence < end })
-  // An idle consumer asks often.
-  if (from.sequence >= end) return page()
+  if (from.sequence >= end || request.signal.aborted) return page()
   const correct = async (rows: RowsOfRecord) =>
     options.agreement === undefined ? rows.batch : await currentValues(state, rows, request.signal)
   const startedMs = options.monotonicMs()

@@ -3,7 +3,7 @@
  * So only their drivers are asynchronous.
  */
 
-import type { MemoryBudget, MemoryShare } from '../domain/work/memory-budget.js'
+import type { MemoryShare, QueryMemory } from '../domain/work/memory-budget.js'
 import type { Pace } from '../query/pace.js'
 
 export type Wait = null | Promise<void>
@@ -35,10 +35,10 @@ export function isYieldDue(round: number): boolean {
 
 /** The shares of the memory budget that end together, with a step or a script. */
 export class Memory {
-  readonly #budget: MemoryBudget
+  readonly #budget: QueryMemory
   readonly #shares: MemoryShare[] = []
 
-  constructor(budget: MemoryBudget) {
+  constructor(budget: QueryMemory) {
     this.#budget = budget
   }
 

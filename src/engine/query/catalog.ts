@@ -15,6 +15,7 @@ import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { ResultColumn } from './result.js'
+import type { ResultReader } from './result-reader.js'
 import type { Rollup } from './rollups/rollup.js'
 import type { OnPlan, Scanner, TableName } from './scan.js'
 
@@ -192,6 +193,8 @@ export interface QueryRequest {
   /** The user's name, for the list of running queries. */
   readonly user?: string
   readonly observer?: QueryObserver
+  /** Absent when the server itself reads the result. */
+  readonly reader?: ResultReader | undefined
   /**
    * Called with each SQL statement that DuckDB begins for this query. Call the returned function with the number of
    * rows when the statement ends.

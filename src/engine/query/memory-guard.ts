@@ -9,6 +9,10 @@ import type { Ending } from '../domain/work/ending.js'
 export interface SystemMemory {
   /** Of the machine, or of the control group. */
   readonly totalBytes: number
+  /** What the operator allows the process. */
+  readonly limitBytes: number
+  /** Begins to return garbage and free pages to the system. */
+  readonly release: () => void
   /** What the process has, without the pages that the system can take back. */
   readonly usedBytes: () => number
   /** The memory that the machine has left. Other programs use it up too. */

@@ -7,7 +7,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import type { MemoryBudget } from '../domain/work/memory-budget.js'
+import type { MemoryBudget, QueryMemory } from '../domain/work/memory-budget.js'
 import type { Pieces, Steps } from '../domain/work/steps.js'
 
 /** Numbers that a query updates while it runs. */
@@ -40,14 +40,14 @@ export interface PaceOptions {
 
 export class Pace {
   readonly signal: EndSignal
-  readonly memory: MemoryBudget
+  readonly memory: QueryMemory
   readonly #options: PaceOptions
   #pointCount = 0
   #resumedMs: number
 
   constructor(options: PaceOptions) {
     this.signal = options.signal
-    this.memory = options.resources.memory
+    this.memory = options.resources.memory.of(options.signal)
     this.#options = options
     this.#resumedMs = options.resources.nowMs()
   }

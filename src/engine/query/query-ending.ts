@@ -9,16 +9,33 @@ export interface EndWatch {
   stop(): void
 }
 
-/** Aborts `ending` with the reason of the first event. `timeoutMs` 0 = no limit. */
-export function watchForEnd(ending: Ending, client: EndSignal, timeoutMs: number): EndWatch {
+/** A query with less time left would wake the server too often while it waits for its client. */
+const EXTENSION_MS_MIN = 100
+
+/**
+ * Aborts `ending` with the reason of the first event. `timeoutMs` 0 = no limit. `excusedMs` returns the time so far that does not count
+ * against the limit.
+ */
+export function watchForEnd(ending: Ending, client: EndSignal, timeoutMs: number, excusedMs = () => 0): EndWatch {
   const forward = (): void => ending.abort(client.reason)
   if (client.aborted) forward()
   client.addEventListener('abort', forward)
-  const end = (): void => ending.abort(new HyperbyteError('query-timeout', 'query-timeout limit exceeded'))
   let timer: NodeJS.Timeout | undefined
+  let grantedMs = 0
+  const extendOrEnd = (): void => {
+    const owedMs = excusedMs() - grantedMs
+    if (owedMs <= 0) {
+      ending.abort(new HyperbyteError('query-timeout', 'query-timeout limit exceeded'))
+      return
+    }
+    const extensionMs = Math.max(owedMs, EXTENSION_MS_MIN)
+    grantedMs += extensionMs
+    timer = setTimeout(extendOrEnd, extensionMs).unref()
+  }
   const limit = (ms: number): void => {
     clearTimeout(timer)
-    timer = ms > 0 ? setTimeout(end, ms).unref() : undefined
+    grantedMs = excusedMs()
+    timer = ms > 0 ? setTimeout(extendOrEnd, ms).unref() : undefined
   }
   limit(timeoutMs)
   return {

@@ -10,6 +10,7 @@ import { MemoryBudget } from '../domain/work/memory-budget.js'
 import { Holds } from '../metadata/series/series-holds.js'
 import type { MemoryGuard } from './memory-guard.js'
 import type { QueryProgress, QueryResources } from './pace.js'
+import type { QueryStarts } from './query-starts.js'
 
 const BURST_GAP_MS = 100
 
@@ -54,6 +55,7 @@ interface Entry extends QueryStart {
 
 export class RunningQueries implements QueryResources {
   readonly memory: MemoryBudget
+  readonly starts: QueryStarts | undefined
   readonly turns = new EventLoopTurns()
   readonly #monotonicMs: () => number
   readonly #holds: Holds
@@ -68,7 +70,9 @@ export class RunningQueries implements QueryResources {
     memory = new MemoryBudget(Number.POSITIVE_INFINITY),
     holds = new Holds(),
     guard?: MemoryGuard,
+    starts?: QueryStarts,
   ) {
+    this.starts = starts
     this.#guard = guard
     this.#holds = holds
     this.#monotonicMs = monotonicMs
@@ -90,6 +94,7 @@ export class RunningQueries implements QueryResources {
     this.#guard?.watch(ending)
     const finish = (): void => {
       this.#guard?.forget(ending)
+      this.starts?.leave(ending)
       this.#entries.delete(id)
       release()
     }

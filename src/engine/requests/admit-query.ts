@@ -15,12 +15,14 @@ import type { ResultMessage } from '../query/result.js'
 import type { RunningQueries, RunningQuery } from '../query/running-queries.js'
 import type { StatementStatistics } from '../query/statement-statistics.js'
 import type { RowStore } from '../state/row-store.js'
+import type { SliceLocks } from '../state/slice-locks.js'
 
 export interface AdmissionParts {
   /** Absent on a single node. */
   readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
   readonly rows?: Pick<RowStore, 'checkReadable'>
   readonly queries: RunningQueries
+  readonly locks?: Pick<SliceLocks, 'isAwaited'> | undefined
   /** Absent: the engine keeps no statistics of statements. */
   readonly statistics?: StatementStatistics
 }
@@ -44,7 +46,7 @@ export interface QueryDemands {
 
 type Asked = Pick<
   QueryRequest,
-  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes'
+  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes' | 'reader'
 >
 
 interface CaughtUp {
@@ -70,7 +72,7 @@ const SCOPE_OF_READ = {
 /** Throws `unavailable`, `forbidden`, and `limit-exceeded` when too many queries run. The caller must call `finish`. */
 export async function admitQuery(demands: QueryDemands, asked: Asked, parts: AdmissionParts): Promise<AdmittedQuery> {
   const { agreement, queries, statistics } = parts
-  const { database, user = '' } = asked
+  const { database, user = '', reader } = asked
   agreement?.checkQuery({ needsRows: demands.needsRows })
   try {
     demands.checkPrivileges()
@@ -85,7 +87,10 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
     throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)
   }
   const { id, ending, progress, finish: unlist } = queries.start({ printText: demands.printText, database, user })
-  const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs)
+  if (reader !== undefined) reader.query = ending
+  // Writes wait behind a repair that waits for this query, so the reader's time counts then.
+  const excusedMs = (): number => (reader === undefined || parts.locks?.isAwaited(ending) ? 0 : reader.waitedMs)
+  const { limit, stop } = watchForEnd(ending, asked.signal, asked.limits.timeoutMs, excusedMs)
   const onEnd = asked.observer?.onQuery(id, demands.printText)
   const finish = (): void => {
     onEnd?.()
@@ -103,6 +108,8 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   }
   try {
     const { doubt, warnings } = agreement === undefined ? CAUGHT_UP : await catchUp(agreement, demands, asked, ending)
+    const start = reader !== undefined && (demands.readsRows ?? demands.hasRead) ? queries.starts?.enter(ending) : null
+    if (start) await start
     return { id, ending, progress, doubt, warnings, limit, measure, finish }
   } catch (error) {
     finish()

@@ -195,7 +195,7 @@ async function* runStatement(
     if (touches)
       leave = isDrop(statement)
         ? locks.force(touches)
-        : (locks.tryEnter(touches) ?? (await locks.enter(touches, request.signal)))
+        : (locks.tryEnter(touches, request.signal) ?? (await locks.enter(touches, request.signal)))
     if (isAlwaysReported(statement)) beforeChange()
     stage.onStatement?.(statement, request.database)
     const delivery = deliveryOf(statement)

@@ -19,7 +19,7 @@ export interface SqlAuthorizer {
 export interface SqlRequest
   extends Pick<
     QueryRequest,
-    'database' | 'retentionPolicy' | 'nowNs' | 'limits' | 'consistency' | 'user' | 'onSilentNodes' | 'signal'
+    'database' | 'retentionPolicy' | 'nowNs' | 'limits' | 'consistency' | 'user' | 'onSilentNodes' | 'reader' | 'signal'
   > {
   /** One statement. A semicolon may follow it. */
   readonly text: string

@@ -21,10 +21,12 @@ export interface ClosedSlice {
 
 interface Hold {
   readonly touches: Touches
+  readonly query: EndSignal | undefined
   onLeave: (() => void)[] | null
 }
 
 interface Waiter {
+  readonly query: EndSignal
   readonly touches: Touches
   readonly admit: (leave: Leave) => void
 }
@@ -38,13 +40,13 @@ export class SliceLocks {
   readonly #waiters = new Set<Waiter>()
 
   /** Returns null while a closed slice touches the work. */
-  tryEnter(touches: Touches): Leave | null {
-    return this.closed.size > 0 && this.#blockerOf(touches) !== undefined ? null : this.force(touches)
+  tryEnter(touches: Touches, query?: EndSignal): Leave | null {
+    return this.closed.size > 0 && this.#blockerOf(touches) !== undefined ? null : this.force(touches, query)
   }
 
   /** Throws the reason of the signal, with the id of the repair. */
   async enter(touches: Touches, signal: EndSignal): Promise<Leave> {
-    return this.tryEnter(touches) ?? (await this.#wait(touches, signal))
+    return this.tryEnter(touches, signal) ?? (await this.#wait(touches, signal))
   }
 
   /** Throws `unavailable` when the time is over. */
@@ -55,8 +57,8 @@ export class SliceLocks {
   }
 
   /** Takes a hold without waiting. */
-  force(touches: Touches): Leave {
-    const hold: Hold = { touches, onLeave: null }
+  force(touches: Touches, query?: EndSignal): Leave {
+    const hold: Hold = { touches, query, onLeave: null }
     this.#holds.add(hold)
     return () => {
       if (this.#holds.delete(hold) && hold.onLeave !== null) for (const tell of hold.onLeave) tell()
@@ -69,11 +71,16 @@ export class SliceLocks {
     await Promise.all(holds.map((hold) => new Promise<void>((resolve) => (hold.onLeave ??= []).push(resolve))))
   }
 
+  /** Whether a slice waits for a hold of this query. */
+  isAwaited(query: EndSignal): boolean {
+    return this.closed.size > 0 && [...this.#holds].some((hold) => hold.query === query && hold.onLeave !== null)
+  }
+
   /** Those who have waited get their holds at once, so the next slice cannot overtake them. */
   open(sliceId: string): void {
     this.closed.delete(sliceId)
     for (const waiter of this.#waiters) {
-      const leave = this.tryEnter(waiter.touches)
+      const leave = this.tryEnter(waiter.touches, waiter.query)
       if (leave !== null) waiter.admit(leave)
     }
   }
@@ -96,6 +103,7 @@ export class SliceLocks {
         )
       }
       const waiter: Waiter = {
+        query: signal,
         touches,
         admit: (leave) => {
           end()

@@ -394,7 +394,7 @@ export class TableReader implements Scanner {
       case 'peaks':
         return scanPeaks(context, set, request, plan.peak)
       case 'blocks':
-        return scanBlocks(context, set, request, plan, queryMemory)
+        return scanBlocks(context, set, request, plan, queryMemory.of(signal))
       case 'sql': {
         const staged = await this.#stage(request, read)
         if (request.fields.some(({ type }) => type === 'string'))
@@ -421,7 +421,7 @@ export class TableReader implements Scanner {
     )
     switch (plan.kind) {
       case 'sparse':
-        return aggregateSparse(context, set, request, plan, this.#parts.options.queryMemory)
+        return aggregateSparse(context, set, request, plan, this.#parts.options.queryMemory.of(signal))
       case 'ends':
         return aggregateEnds(context, set, request)
       case 'kernel':

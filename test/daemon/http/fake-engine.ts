@@ -21,7 +21,7 @@ import type {
   WriteOutcome,
   WriteRequest,
 } from '../../../src/engine/index.js'
-import { EMPTY_META_STATE, type Inspection, SelfReports } from '../../../src/engine/index.js'
+import { EMPTY_META_STATE, type Inspection, MemoryBudget, SelfReports } from '../../../src/engine/index.js'
 import type { SeriesIndex } from '../../../src/engine/metadata/tag-index/series-index.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 
@@ -29,6 +29,7 @@ const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
 
 export class FakeEngine implements Engine {
   readonly clickhouse = null
+  readonly queryMemory = new MemoryBudget(Number.POSITIVE_INFINITY)
   readonly files: FileStore = {
     tier: null,
     checkpoint: () => Promise.reject(new Error('nothing to copy')),

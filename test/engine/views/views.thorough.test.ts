@@ -305,6 +305,6 @@ test('CREATE says where INTO belongs, and warns of a source without points', asy
   const create = (rest: string) => `CREATE MATERIALIZED VIEW other ON db AS SELECT sum(v) ${rest} GROUP BY time(1h)`
   await expect(db.ask(create('INTO years.n FROM m'))).rejects.toThrow('INTO stands before AS')
   const events = []
-  for await (const event of db.engine.query(queryRequestOf(create('FROM typo')))) events.push(event)
+  for await (const event of db.engine.query(queryRequestOf(create('FROM typo'), 'db'))) events.push(event)
   expect(JSON.stringify(events)).toContain('autogen.typo has no points')
 })

@@ -29,10 +29,10 @@ export async function serveChanges(context: ServerContext, exchange: Exchange, i
       exchange.refusal = { cause: 'unavailable', reason: text }
       return exchange.error(410, text, 'X-Hyperbyte-Oldest', page.oldest)
     }
-    const body = Buffer.concat([...page.pieces, Buffer.from(printHeader(page.next, { kind: 'end' }))])
+    const pieces = [...page.pieces, Buffer.from(printHeader(page.next, { kind: 'end' }))]
     const headers = ['X-Hyperbyte-Next', page.next, 'X-Hyperbyte-More', String(page.hasMore)]
     if (page.hasExpired && exchange.param('from') === 'oldest') headers.push('X-Hyperbyte-Expired', 'true')
-    exchange.body(200, 'text/plain; charset=utf-8', body, 'Cache-Control', 'no-store', ...headers)
+    exchange.pieces('text/plain; charset=utf-8', pieces, 'Cache-Control', 'no-store', ...headers)
   } finally {
     context.runningQueries.delete(ending)
   }

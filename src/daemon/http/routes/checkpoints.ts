@@ -40,7 +40,8 @@ export async function serveCheckpoints(context: ServerContext, exchange: Exchang
   if (part === undefined) return exchange.json(200, describe(id, checkpoint))
   const pieces = piecesOf(checkpoint, part, fileId)
   if (pieces === null) return exchange.error(404, `the checkpoint has no file ${fileId}`)
-  await context.checkpoints.whileSending(id, () => sendBytes(exchange, pieces))
+  context.slowClients.excuse(exchange.res, context.checkpoints.patienceFor(id, context.settings.stallMs))
+  await context.checkpoints.whileSending(id, () => sendBytes(context, exchange, pieces))
 }
 
 async function openCheckpoint({ checkpoints, settings }: ServerContext, exchange: Exchange): Promise<void> {

@@ -39,6 +39,7 @@ export async function serveFlux(context: ServerContext, exchange: Exchange, iden
       await sendEvents(context, exchange, {
         events,
         ending,
+        reader: common.reader,
         consistency,
         openEncoder: () => openEncoder(dialect),
         isEndFinal: true,

@@ -13,7 +13,8 @@ import type { Exchange } from '../exchange.js'
 import { sendBytes } from '../send-bytes.js'
 import type { ServerContext } from '../server-context.js'
 
-export async function serveLog({ engine, settings }: ServerContext, exchange: Exchange): Promise<void> {
+export async function serveLog(context: ServerContext, exchange: Exchange): Promise<void> {
+  const { engine, settings } = context
   const { log } = engine.requireFiles('archive')
   if (exchange.req.method === 'DELETE') {
     await log.fork()
@@ -32,7 +33,11 @@ export async function serveLog({ engine, settings }: ServerContext, exchange: Ex
   }
   const through = exchange.param('through')
   if (!/^\d{0,19}$/.test(through)) return exchange.error(400, 'through is no sequence number')
-  await sendBytes(exchange, log.read(from, through === '' ? (await log.state()).lastSequence : BigInt(through)))
+  await sendBytes(
+    context,
+    exchange,
+    log.read(from, through === '' ? (await log.state()).lastSequence : BigInt(through)),
+  )
 }
 
 /** Throws `invalid`. The registry stores the id, so it is bounded. */

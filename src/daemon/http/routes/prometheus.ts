@@ -63,20 +63,19 @@ async function writeSamples(context: ServerContext, request: WriteRequest): Prom
 }
 
 export async function servePromRead(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const { engine, settings, runningQueries, bodyBudget, metrics } = context
+  const { engine, settings, runningQueries, slowClients, metrics } = context
   metrics.promReadCount++
   if (exchange.database === '') return refuseUnread(exchange, 400, 'database is required')
   const body = await readQueryBody(context, exchange)
   if (body === null) return
   const ending = new Ending()
   const abort = () => ending.abort(new Error('client went away'))
-  let heldBytes = 0
+  const memory = engine.queryMemory.open()
   const hold = (byteCount: number): void => {
-    if (heldBytes + byteCount > RESPONSE_BYTES_MAX) {
+    if (memory.heldBytes + byteCount > RESPONSE_BYTES_MAX) {
       throw new HyperbyteError('invalid', 'the response is larger than 64 MiB: ask for less time or fewer series')
     }
-    if (!bodyBudget.take(byteCount)) throw noMemory()
-    heldBytes += byteCount
+    memory.take(byteCount)
   }
   runningQueries.add(ending)
   exchange.res.once('close', abort)
@@ -92,6 +91,7 @@ export async function servePromRead(context: ServerContext, exchange: Exchange, 
         limits: settings.limits,
         authorizer: authorizerOf(identity, engine.catalog),
         user: exchange.user,
+        reader: slowClients.openReader(),
         signal: ending,
         ...select,
       })
@@ -108,7 +108,7 @@ export async function servePromRead(context: ServerContext, exchange: Exchange, 
   } finally {
     exchange.res.off('close', abort)
     runningQueries.delete(ending)
-    bodyBudget.give(heldBytes)
+    memory.release()
   }
 }
 

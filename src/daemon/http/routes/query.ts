@@ -61,7 +61,13 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
       const format = formatFor(exchange, first)
       return format === ARROW ? openArrowEncoder() : encoderOf(format, parameters)
     }
-    await sendEvents(context, exchange, { events, ending, consistency: parameters.consistency, openEncoder })
+    await sendEvents(context, exchange, {
+      events,
+      ending,
+      reader: common.reader,
+      consistency: parameters.consistency,
+      openEncoder,
+    })
   })
 }
 

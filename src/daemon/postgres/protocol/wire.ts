@@ -6,7 +6,9 @@
 
 import type { Socket } from 'node:net'
 import { type SecureContext, TLSSocket } from 'node:tls'
+import type { ResultReader } from '../../../engine/index.js'
 import { ByteWriter, reuse } from '../../http/encode/byte-writer.js'
+import type { SlowClients } from '../../limits/slow-clients.js'
 import { FatalError, protocolViolation } from '../sql-state.js'
 import { MessageBody } from './message-body.js'
 
@@ -27,6 +29,7 @@ export class Wire {
   /** Resolves when the connection is closed, with the socket's error if it had one. */
   readonly closed: Promise<Error | null>
   #socket: Socket
+  readonly #slowClients: SlowClients
   readonly #onSent: (byteCount: number) => void
   /** Received bytes begin at `#readAt`. */
   #in = new ByteWriter()
@@ -35,7 +38,8 @@ export class Wire {
   #wake = (): void => {}
   #onClosed = (_error: Error | null): void => {}
 
-  constructor(socket: Socket, onSent: (byteCount: number) => void) {
+  constructor(socket: Socket, slowClients: SlowClients, onSent: (byteCount: number) => void) {
+    this.#slowClients = slowClients
     this.#socket = socket
     this.#onSent = onSent
     this.closed = new Promise((resolve) => {
@@ -71,12 +75,14 @@ export class Wire {
     return bytes === null ? null : new MessageBody(bytes)
   }
 
-  /** Also resolves when the connection closes. */
-  async flush(): Promise<void> {
+  /** Also resolves when the connection closes. `reader` is that of the statement whose rows are in `out`. */
+  async flush(reader?: ResultReader): Promise<void> {
     if (this.out.length === 0) return
     const piece = this.out.take()
-    const error = await new Promise((resolve) => this.#socket.write(piece, resolve))
-    if (error) return
+    const sent = new Promise((resolve) => this.#socket.write(piece, resolve))
+    if (this.#socket.writableLength > 0)
+      await this.#slowClients.wait(reader ?? this.#slowClients.openReader(), this.#socket, sent)
+    if (await sent) return
     this.#onSent(piece.length)
     reuse(piece)
     // A write that ends at once gives no other client a turn.
@@ -115,6 +121,7 @@ export class Wire {
   }
 
   #listen(): void {
+    this.#slowClients.watch(this.#socket)
     this.#socket.on('data', this.#receive).on('close', this.#noteClose)
     this.#socket.on('error', this.#onClosed).on('end', () => this.destroy())
   }

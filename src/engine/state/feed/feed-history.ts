@@ -9,6 +9,7 @@
 import type { DamageBook } from '../../damage/damage-book.js'
 import { sharedTableOf, tableKey } from '../../domain/table-name.js'
 import { earlier, later } from '../../domain/time-range.js'
+import type { MemoryBudget } from '../../domain/work/memory-budget.js'
 import { isNoSpace } from '../../leveldb/open-leveldb.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
 import type { ShardGroup } from '../../metadata/shard-groups.js'
@@ -28,6 +29,7 @@ export interface FeedState extends Metadata {
   readonly commits: FileCommits
   readonly damages: Pick<DamageBook, 'list'>
   readonly storage: { readonly reader: Scanner }
+  readonly queryMemory: Pick<MemoryBudget, 'byteCountMax'>
   readonly feed: FeedHistory
 }
 

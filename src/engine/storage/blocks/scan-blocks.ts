@@ -1,6 +1,6 @@
 /** Scans from decoded blocks and memtables, without SQL: all rows of each group, or only the first ones. */
 
-import type { MemoryBudget } from '../../domain/work/memory-budget.js'
+import type { QueryMemory } from '../../domain/work/memory-budget.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
 import { decidingFieldCount, type GroupRows, type ScanRequest } from '../../query/scan.js'
 import type { BlocksPlan } from '../plan/plan-read.js'
@@ -24,7 +24,7 @@ export async function* scanBlocks(
   set: SourceSet,
   request: ScanRequest,
   { reservedBytes, heldBytes, spans }: BlocksPlan,
-  memory: MemoryBudget,
+  memory: QueryMemory,
 ): AsyncGenerator<GroupRows> {
   const reader = new SeriesReader({ ...context, heldBytes }, set, request)
   const share = memory.open()

@@ -6,7 +6,7 @@
 
 import { groupBy } from '../../../domain/collections/group-by.js'
 import type { TimeRange } from '../../../domain/time-range.js'
-import type { MemoryBudget } from '../../../domain/work/memory-budget.js'
+import type { QueryMemory } from '../../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../../domain/work/sort-in-steps.js'
 import { finishWith, mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../../domain/work/steps.js'
 import type { AggregateRequest, GroupAggregates } from '../../../query/scan.js'
@@ -27,7 +27,7 @@ export async function* aggregateSparse(
   set: SourceSet,
   request: AggregateRequest,
   plan: SparsePlan,
-  memory: MemoryBudget,
+  memory: QueryMemory,
 ): AsyncGenerator<GroupAggregates> {
   const { pause } = context
   const { calls, fields, groups } = request

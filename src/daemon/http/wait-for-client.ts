@@ -1,0 +1,21 @@
+/** Where a response waits for its client. Meanwhile its memory counts, and the client may be dropped: see slow-clients.ts. */
+
+import type { ServerResponse } from 'node:http'
+import type { ResultReader } from '../../engine/index.js'
+import type { SlowClients } from '../limits/slow-clients.js'
+
+/** Resolves when more may be written, when an ended response has been sent, or when the connection has closed. */
+export async function waitForClient(
+  slowClients: SlowClients,
+  res: ServerResponse,
+  reader?: ResultReader,
+): Promise<void> {
+  if (res.closed || !(res.writableEnded ? res.writableLength > 0 : res.writableNeedDrain)) return
+  let wake = (): void => {}
+  const sent = new Promise<void>((resolve) => {
+    wake = resolve
+  })
+  res.on('drain', wake).on('close', wake)
+  await slowClients.wait(reader ?? slowClients.openReader(), res.req.socket, sent)
+  res.off('drain', wake).off('close', wake)
+}
