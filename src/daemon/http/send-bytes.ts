@@ -18,7 +18,7 @@ export async function sendBytes(
   const reader = slowClients.openReader()
   const response = new Ending()
   try {
-    await engine.queryStarts?.enter(response)
+    await engine.queryStarts?.enter(response, reader)
     for await (const piece of pieces) {
       if (res.closed || res.destroyed) return
       // Send the head with the first piece: an error before that can still get its own status.

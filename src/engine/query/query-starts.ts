@@ -7,18 +7,20 @@
 import type { EndSignal } from '../domain/work/ending.js'
 import type { SystemMemory } from './memory-guard.js'
 import { reasonOfEnd } from './pace.js'
+import type { ResultReader } from './result-reader.js'
 
+type Reader = Pick<ResultReader, 'isSending'>
 type ProcessMemory = Pick<SystemMemory, 'limitBytes' | 'release' | 'usedBytes'>
 
 /** The rest of the limit is for the program's code, for writes, and for queries that have started. */
 const FULL_SHARE = 0.7
 /** The start of a SQL query of strings of 5 kB takes this much, with its garbage. */
 const START_BYTES = 64 * 2 ** 20
-/** After this time, the memory of a query is part of what the process uses. */
+/** After this time, the memory of a query is part of what the process uses, unless it keeps sending rows. */
 const START_MS = 1000
 /** Without any room, one query starts in this time. */
 const TRIAL_MS = 250
-/** Above this share of the limit, queries start one after the other. */
+/** Above this share of the limit, that time is `START_MS`. */
 const CLOSE_SHARE = 0.8
 /** Asking the system takes as long as a short query. */
 const LOOK_MS = 25
@@ -26,8 +28,8 @@ const LOOK_MS = 25
 export class QueryStarts {
   readonly #memory: ProcessMemory
   readonly #nowMs: () => number
-  /** The time of each start, oldest first. */
-  readonly #starting = new Map<EndSignal, number>()
+  /** Oldest first. */
+  readonly #started = new Map<EndSignal, { readonly atMs: number; readonly reader: Reader }>()
   readonly #waiting: (() => void)[] = []
   #look = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 }
   #isNewestNext = false
@@ -39,16 +41,16 @@ export class QueryStarts {
   }
 
   /** Returns null when the query may start at once. Rejects with the reason of the signal. The caller must call `leave`. */
-  enter(query: EndSignal): Promise<void> | null {
+  enter(query: EndSignal, reader: Reader): Promise<void> | null {
     if (this.#waiting.length === 0 && this.#mayStart()) {
-      this.#starting.set(query, this.#nowMs())
+      this.#started.set(query, { atMs: this.#nowMs(), reader })
       return null
     }
     return new Promise((resolve, reject) => {
       if (query.aborted) return reject(reasonOfEnd(query))
       const start = (): void => {
         query.removeEventListener('abort', giveUp)
-        this.#starting.set(query, this.#nowMs())
+        this.#started.set(query, { atMs: this.#nowMs(), reader })
         resolve()
       }
       const giveUp = (): void => {
@@ -63,7 +65,7 @@ export class QueryStarts {
 
   /** Idempotent. */
   leave(query: EndSignal): void {
-    if (this.#starting.delete(query) && this.#waiting.length > 0) this.#startWaiting()
+    if (this.#started.delete(query) && this.#waiting.length > 0) this.#startWaiting()
   }
 
   /** The oldest and the newest query take turns. So a dashboard does not wait for a whole burst, and no query waits for ever. */
@@ -81,19 +83,21 @@ export class QueryStarts {
   }
 
   #mayStart(): boolean {
-    if (this.#starting.size === 0) return true
+    if (this.#started.size === 0) return true
     const nowMs = this.#nowMs()
-    let newestMs = Number.NEGATIVE_INFINITY
-    for (const [query, startedMs] of this.#starting) {
-      if (nowMs - startedMs >= START_MS) this.#starting.delete(query)
-      else newestMs = startedMs
+    let [newestMs, startingCount, sendingCount] = [Number.NEGATIVE_INFINITY, 0, 0]
+    for (const { atMs, reader } of this.#started.values()) {
+      newestMs = atMs
+      if (reader.isSending) sendingCount++
+      if (reader.isSending || nowMs - atMs < START_MS) startingCount++
     }
     const { limitBytes, usedBytes, release } = this.#memory
     if (nowMs - this.#look.atMs >= LOOK_MS) this.#look = { atMs: nowMs, usedBytes: usedBytes() }
     const used = this.#look.usedBytes
-    if (used + (this.#starting.size + 1) * START_BYTES <= limitBytes * FULL_SHARE) return true
-    if (used < limitBytes * CLOSE_SHARE) return nowMs - newestMs >= TRIAL_MS
-    release()
-    return this.#starting.size === 0
+    if (used + (startingCount + 1) * START_BYTES <= limitBytes * FULL_SHARE) return true
+    const isClose = used >= limitBytes * CLOSE_SHARE
+    if (isClose) release()
+    // Responses that share the CPU take longer to fill the buffers of their connections.
+    return nowMs - newestMs >= (isClose ? START_MS : TRIAL_MS) * Math.max(1, sendingCount)
   }
 }

@@ -38,6 +38,11 @@ export class ResultReader {
     this.#parts = parts
   }
 
+  /** The response is large, and does not wait for the client now. */
+  get isSending(): boolean {
+    return this.encodedBytes > 0 && this.#waitingSinceMs === null
+  }
+
   /** The sum of all waits, with the current one. */
   get waitedMs(): number {
     return this.#waitedMs + (this.#waitingSinceMs === null ? 0 : this.#parts.nowMs() - this.#waitingSinceMs)

@@ -108,7 +108,8 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   }
   try {
     const { doubt, warnings } = agreement === undefined ? CAUGHT_UP : await catchUp(agreement, demands, asked, ending)
-    const start = reader !== undefined && (demands.readsRows ?? demands.hasRead) ? queries.starts?.enter(ending) : null
+    const start =
+      reader !== undefined && (demands.readsRows ?? demands.hasRead) ? queries.starts?.enter(ending, reader) : null
     if (start) await start
     return { id, ending, progress, doubt, warnings, limit, measure, finish }
   } catch (error) {

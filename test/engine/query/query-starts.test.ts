@@ -6,13 +6,13 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Six queries come at once to a process with a limit of 1,000 MiB. */
-function burst(usedMib: number) {
+function burst(usedMib: number, isSending = false) {
   const release = vi.fn()
   const starts = new QueryStarts({ limitBytes: 1000 * 2 ** 20, usedBytes: () => usedMib * 2 ** 20, release }, Date.now)
   const queries = Array.from({ length: 6 }, () => new Ending())
   const started: (number | string)[] = []
   for (const [i, query] of queries.entries()) {
-    Promise.resolve(starts.enter(query)).then(
+    Promise.resolve(starts.enter(query, { isSending })).then(
       () => started.push(i),
       ({ code }) => started.push(code),
     )
@@ -43,4 +43,9 @@ test('a waiting query can be ended', async () => {
   const { queries, after } = burst(750)
   queries[5].abort(new Error('client went away'))
   expect(await after(250)).toBe('0 query-interrupted 4')
+})
+
+test('each response that keeps sending makes the next trial longer', async () => {
+  const { after } = burst(750, true)
+  expect([await after(250), await after(475), await after(25)]).toEqual(['0 5', '0 5', '0 5 1'])
 })
