@@ -20,7 +20,7 @@ const START_BYTES = 64 * 2 ** 20
 const START_MS = 1000
 /** Without any room, one query starts in this time. */
 const TRIAL_MS = 250
-/** Above this share of the limit, that time is `START_MS`. */
+/** When one start would pass this share of the limit, that time is `START_MS`. */
 const CLOSE_SHARE = 0.8
 /** Asking the system takes as long as a short query. */
 const LOOK_MS = 25
@@ -95,7 +95,7 @@ export class QueryStarts {
     if (nowMs - this.#look.atMs >= LOOK_MS) this.#look = { atMs: nowMs, usedBytes: usedBytes() }
     const used = this.#look.usedBytes
     if (used + (startingCount + 1) * START_BYTES <= limitBytes * FULL_SHARE) return true
-    const isClose = used >= limitBytes * CLOSE_SHARE
+    const isClose = used + START_BYTES >= limitBytes * CLOSE_SHARE
     if (isClose) release()
     // Responses that share the CPU take longer to fill the buffers of their connections.
     return nowMs - newestMs >= (isClose ? START_MS : TRIAL_MS) * Math.max(1, sendingCount)

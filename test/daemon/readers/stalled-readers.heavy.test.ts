@@ -95,8 +95,7 @@ const KINDS = {
   Arrow: () => http('/query?db=db&q=SELECT * FROM cpu', { header: 'Accept: application/vnd.apache.arrow.stream' }),
   Flux: () => http('/api/v2/query', { body: JSON.stringify({ query: FLUX }) }),
   SQL: () => http('/sql?db=db&q=SELECT * FROM cpu'),
-  // It comes close to the limit, because DuckDB's chunks are freed only by the garbage collector.
-  ...(isLongTest && { 'SQL with long strings': () => http('/sql?db=db&q=SELECT * FROM log') }),
+  'SQL with long strings': () => http('/sql?db=db&q=SELECT * FROM log'),
   PostgreSQL: () => postgres('SELECT * FROM cpu'),
   'PostgreSQL cursor': () => postgres('BEGIN; DECLARE c CURSOR FOR SELECT * FROM cpu; FETCH 1 FROM c'),
   'change feed': () => http('/api/v1/changes?db=db&from=oldest&limit=32m'),
@@ -108,6 +107,9 @@ const KINDS = {
     return { port, bytes: Buffer.concat(Array(3).fill(bytes)) }
   },
 }
+
+/** The variants take long, and those with long strings come close to the limit. */
+const CASES = Object.entries(KINDS).filter(([kind]) => isLongTest || !/with|Arrow|cursor|metrics/.test(kind))
 
 const proc = (name: string) => `/proc/${server.child.pid}/${name}`
 const peakMib = () => Math.round(Number(/VmHWM:\s*(\d+)/.exec(readFileSync(proc('status'), 'utf8'))![1]) / 1024)
@@ -130,20 +132,15 @@ async function writeUntilQuiet(sockets: readonly Socket[]): Promise<Set<number>>
   return statuses
 }
 
-test.each(Object.entries(KINDS))(
-  '%s: the server stays within its limit, and writes get 204',
-  async (kind, requestOf) => {
-    await serve()
-    onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
-    const { port, bytes } = await requestOf()
-    const sockets: Socket[] = Array.from({ length: READER_COUNT }, () =>
-      connect(port, '127.0.0.1').on('error', () => {}),
-    )
-    onTestFinished(() => sockets.forEach((socket) => void socket.destroy()))
-    for (const socket of sockets) socket.write(bytes)
-    const statuses = await writeUntilQuiet(sockets)
-    if (isLongTest) console.log(`${kind}: ${peakMib()} MiB`)
-    expect([...statuses]).toEqual([204])
-    expect(peakMib()).toBeLessThan(LIMIT_MIB)
-  },
-)
+test.each(CASES)('%s: the server stays within its limit, and writes get 204', async (kind, requestOf) => {
+  await serve()
+  onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
+  const { port, bytes } = await requestOf()
+  const sockets: Socket[] = Array.from({ length: READER_COUNT }, () => connect(port, '127.0.0.1').on('error', () => {}))
+  onTestFinished(() => sockets.forEach((socket) => void socket.destroy()))
+  for (const socket of sockets) socket.write(bytes)
+  const statuses = await writeUntilQuiet(sockets)
+  if (isLongTest) console.log(`${kind}: ${peakMib()} MiB`)
+  expect([...statuses]).toEqual([204])
+  expect(peakMib()).toBeLessThan(LIMIT_MIB)
+})

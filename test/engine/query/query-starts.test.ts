@@ -26,7 +26,7 @@ test('as many queries start at once as the process has room for', async () => {
 })
 
 test('without room, a query starts when another ends or has had its trial, the newest and the oldest in turn', async () => {
-  const { starts, queries, after, release } = burst(750)
+  const { starts, queries, after, release } = burst(700)
   expect(await after(0)).toBe('0')
   starts.leave(queries[0])
   expect([await after(0), await after(250), await after(250)]).toEqual(['0 5', '0 5 1', '0 5 1 4'])
@@ -40,12 +40,12 @@ test('above the limit, queries still start, and memory is released', async () =>
 })
 
 test('a waiting query can be ended', async () => {
-  const { queries, after } = burst(750)
+  const { queries, after } = burst(700)
   queries[5].abort(new Error('client went away'))
   expect(await after(250)).toBe('0 query-interrupted 4')
 })
 
 test('each response that keeps sending makes the next trial longer', async () => {
-  const { after } = burst(750, true)
+  const { after } = burst(700, true)
   expect([await after(250), await after(475), await after(25)]).toEqual(['0 5', '0 5', '0 5 1'])
 })
