@@ -35,7 +35,10 @@ async function open(settings: Partial<HttpSettings>) {
   const reasons = () => both.services.clients.refused().map(({ reason }) => reason)
   /** Resolves when the head has arrived. Nothing reads the body yet. */
   const ask = async (target: string): Promise<IncomingMessage> => {
-    const [response] = await once(get(both.httpUrl + target, { agent: false }), 'response')
+    const [response] = await once(
+      get(both.httpUrl + target, { agent: false }).on('error', () => {}),
+      'response',
+    )
     return response.on('error', () => {})
   }
   return { ...both, reasons, ask }
