@@ -43,8 +43,8 @@ export class SlowClients {
   }
 
   /** Waits until the socket has `sent` its bytes, or is closed. */
-  wait(reader: ResultReader, socket: Socket, sent: Promise<unknown>): Promise<unknown> {
-    if (this.#excuses.get(socket)?.()) return sent
+  wait(reader: ResultReader, socket: Socket, sent: Promise<unknown>): Promise<void> {
+    if (this.#excuses.get(socket)?.()) return reader.waitPatiently(sent)
     return reader.wait(sent, socket.writableLength, ({ message }) => this.#drop(socket, message))
   }
 

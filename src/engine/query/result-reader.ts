@@ -53,7 +53,7 @@ export class ResultReader {
    * `end` must end the response.
    */
   async wait(read: Promise<unknown>, bufferedBytes: number, end: (reason: HyperbyteError) => void): Promise<void> {
-    const { memory, nowMs } = this.#parts
+    const { memory } = this.#parts
     let slow: SlowReader | undefined
     let immediate: NodeJS.Immediate | undefined
     const becomeSlow = (): void => {
@@ -62,15 +62,23 @@ export class ResultReader {
     }
     // After a busy turn of the event loop, timers run before sockets. The client may have read long ago.
     const timer = setTimeout(() => (immediate = setImmediate(becomeSlow)), SLOW_MS)
-    this.#waitingSinceMs = nowMs()
+    try {
+      await this.waitPatiently(read)
+    } finally {
+      clearTimeout(timer)
+      clearImmediate(immediate)
+      if (slow !== undefined) memory.removeSlowReader(slow)
+    }
+  }
+
+  /** As `wait`, but the client never becomes a slow reader. */
+  async waitPatiently(read: Promise<unknown>): Promise<void> {
+    this.#waitingSinceMs = this.#parts.nowMs()
     try {
       await read
     } finally {
       this.#waitedMs = this.waitedMs
       this.#waitingSinceMs = null
-      clearTimeout(timer)
-      clearImmediate(immediate)
-      if (slow !== undefined) memory.removeSlowReader(slow)
     }
   }
 
