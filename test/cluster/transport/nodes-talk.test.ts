@@ -214,12 +214,12 @@ test('a node speaks all versions since the first release, and refuses others', a
   // A node of the first release asks like this until it has the state of its cluster.
   expect(await refusalOf(address, 'leave', { protocol: '3', version: '4' })).toBe('')
   expect(await refusalOf(address, 'leave', { protocol: '4', version: '4' })).toBe('')
-  expect(await refusalOf(address, 'leave', { protocol: '9', version: '10' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
   heard.length = 0
-  for (const protocol of ['3', '10']) {
+  for (const protocol of ['3', '11']) {
     const reason = await refusalOf(address, 'leave', { protocol })
     expect(reason).toMatch(
-      `the receiving node supports versions 4 to 9 of the cluster's protocol, the sending one uses ${protocol}`,
+      `the receiving node supports versions 4 to 10 of the cluster's protocol, the sending one uses ${protocol}`,
     )
     expect(refused.pop()).toBe(reason)
   }

@@ -50,7 +50,9 @@ export class BucketModel {
     const named = this.buckets.filter(({ name }) => name.split('/')[0] === database)
     if (policy === '') {
       const chosen = mapped.find(({ isDefault }) => isDefault) ?? mapped[0]
-      return chosen?.bucket ?? named.find(({ name }) => name === database)
+      // An older bucket `x/autogen` keeps the name of `x`.
+      const plain = this.resolve(database, 'autogen')
+      return chosen?.bucket ?? (plain?.name === database ? plain : undefined)
     }
     const isNamed = ({ name }: ModelBucket) =>
       (name.includes('/') ? name : `${name}/autogen`) === `${database}/${policy}`
