@@ -136,10 +136,10 @@ EXIT CODES
     const { runDaemon } = await import('../daemon/run-daemon.js')
     const { loadDaemonParts } = await import('../daemon/daemon-parts.js')
     const stopped = new AbortController()
-    const switchTroubles = await watch?.watchSwitch(config, influxDir, stopped.signal)
+    const switchWatch = await watch?.watchSwitch(config, influxDir, stopped.signal)
     await runDaemon(
       config,
-      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, switchTroubles, ...options },
+      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, switchWatch, ...options },
       await loadDaemonParts(),
     ).finally(() => stopped.abort())
     return undefined

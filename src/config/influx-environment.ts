@@ -2,7 +2,7 @@
  * Checks InfluxDB's environment variables. A user who sets `INFLUXDB_HTTP_AUTH_ENABLED=true` must not get a server without
  * authentication. So the server refuses variables that decide who can reach which data, until the user sets our option.
  * The variables of inputs are options (inputs/load-inputs.ts). One warning lists all other variables.
- * With `--from-influxdb`, the variables of all options and of InfluxDB's image apply.
+ * With `--from-influxdb`, the variables of all options and of InfluxDB's image apply, unless the server takes the place of 2.x.
  */
 
 import { IGNORED_KEYS } from './ignored-keys.js'
@@ -47,6 +47,7 @@ export function checkInfluxEnvironment(
   config: LoadedConfig,
   { environment, isFileNamed }: InfluxEnvironment,
 ): LoadedConfig {
+  if (config.version2?.ignoresVersion1) return config
   const names = Object.keys(environment).filter((name) => /^INFLUXDB_[A-Z]/.test(name) && environment[name] !== '')
   const isFromInfluxdb = config.influxFolders !== undefined
   const faults: string[] = []

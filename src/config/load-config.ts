@@ -70,7 +70,7 @@ export interface LoadedConfig {
   /** See `findOpenBackupPort`. */
   readonly openBackupPort?: string
   /** Present if this server takes the place of InfluxDB 2.x. The paths are absolute. */
-  readonly version2?: { readonly boltPath: string; readonly enginePath: string }
+  readonly version2?: { readonly boltPath: string; readonly enginePath: string; readonly ignoresVersion1: boolean }
   /** Present with `isFromInfluxdb`. */
   readonly influxFolders?: InfluxFolders
 }
@@ -452,9 +452,10 @@ function checkTogether(
   origins: Record<ConfigKey, Origin>,
   { faults, influxFolders }: Findings,
 ): void {
+  // This check comes before the metadata, so it cannot know that version 2 would turn authentication on.
   const ways =
     influxFolders === undefined
-      ? 'turn authentication on, or set --insecure (http.insecure = true)'
+      ? 'turn authentication on (http.auth-enabled = true, also on a server that stands in for InfluxDB 2), or set --insecure (http.insecure = true)'
       : 'add INFLUXDB_HTTP_AUTH_ENABLED=true with INFLUXDB_ADMIN_USER and INFLUXDB_ADMIN_PASSWORD to the environment, or HYPERBYTE_HTTP_INSECURE=true'
   for (const key of ['http.bind-address', 'postgres.bind-address'] as const) {
     const address = values[key]

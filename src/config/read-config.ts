@@ -26,6 +26,8 @@ export interface ReadConfigOptions {
   /** See `ConfigSources`. */
   readonly isFromInfluxdb?: boolean
   readonly ofVersion2?: Layer
+  /** Absent: that of this process. */
+  readonly environment?: NodeJS.ProcessEnv
   readonly isAuthDefault?: (dataDir: string) => boolean
   readonly faults?: string[] | undefined
 }
@@ -36,6 +38,7 @@ export function readConfig({
   profile,
   isFromInfluxdb = false,
   ofVersion2,
+  environment = process.env,
   isAuthDefault,
   faults,
 }: ReadConfigOptions): LoadedConfig {
@@ -46,7 +49,7 @@ export function readConfig({
     ofVersion2,
     isAuthDefault,
     faults,
-    environment: process.env,
+    environment,
     files: readConfigFiles(configFile),
     profile,
     machine,

@@ -37,6 +37,7 @@ import type { PostgresSettings } from './postgres/postgres-context.js'
 import { toPostgresSettings } from './postgres-options.js'
 import { releaseMemory, releaseNearLimit, releaseUnusedMemory } from './release-memory.js'
 import type { RunningService } from './services/continuous-query-service.js'
+import { switchTroublesOf } from './status/switch-troubles.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 import { limitYoungGeneration, paceCompiler, paceGarbage } from './tune-v8.js'
 
@@ -73,7 +74,7 @@ export interface DaemonOptions {
   readonly demo?: Demo
   /** An empty data directory takes its metadata from ClickHouse. */
   readonly isAdopting?: boolean
-  readonly switchTroubles?: HttpSettings['switchTroubles']
+  readonly switchWatch?: HttpSettings['switchWatch']
   readonly isTerminal: boolean
   readonly isColored: boolean
   /** Reads the configuration again, for SIGHUP. */
@@ -110,7 +111,7 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
     const http = {
       ...toHttpSettings({ ...config, values }, isDatabaseCreatedOnWrite),
       configurationText,
-      switchTroubles: options.switchTroubles,
+      switchWatch: options.switchWatch,
     }
     const context = { log, activity, signals, reloads, http, inputs: config.inputs, isBannerShown }
     await serve(values, options, parts, context)
@@ -165,8 +166,7 @@ async function serve(
   )
   try {
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
-    const troubles = options.switchTroubles?.(engine.backups.list().length > 0) ?? []
-    for (const { text, hint } of troubles) log.warn(`${text}; ${hint}`)
+    for (const { text, hint } of switchTroublesOf(engine, options.switchWatch)) log.warn(`${text}; ${hint}`)
     if (signals.received() !== null) return
     paceCompiler()
     limitYoungGeneration(values['memory.limit'])

@@ -164,6 +164,7 @@ export {
 export { decodeSeriesKey } from './metadata/series/series-key.js'
 export { isSetupAllowed, requireSetupAllowed } from './metadata/setup.js'
 export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.js'
+export { checkTelegrafRoom, type TelegrafConfig } from './metadata/telegraf-configs.js'
 export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'

@@ -222,6 +222,7 @@ const STEPS: readonly Step[] = [
   [() => inCluster('debug', 'replication'), 'debug.replication'],
   [() => inCluster('debug', 'raft', '--log', '9'), 'debug.raft'],
   [() => ['debug', 'diff', nodes[0].url, '--nodes', '1,2'], 'cluster.diff'],
+  [() => on('influxdb-version'), 'influxdb-version'],
   [() => on('tier', 'status'), 'tier.status'],
   [() => on('tier', 'recall'), 'tier.recall'],
   [() => on('tier', 'purge'), 'tier.purge'],

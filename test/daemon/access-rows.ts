@@ -40,6 +40,13 @@ const HTTP = `
   401 401 401 403 403 400  POST /api/v1/influxdb-version
   401 401 401 200 200 200  GET /api/v2/authorizations
   401 401 401 400 400 400  POST /api/v2/authorizations
+  401 401 401 200 200 200  GET /api/v2/telegrafs
+  401 401 401 403 403 400  POST /api/v2/telegrafs
+  401 401 401 404 404 404  GET /api/v2/telegrafs/0
+  401 401 401 404 404 404  PUT /api/v2/telegrafs/0
+  401 401 401 404 404 404  DELETE /api/v2/telegrafs/0
+  401 401 401 405 405 405  PATCH /api/v2/telegrafs/0
+  401 401 401 405 405 405  POST /api/v2/telegrafs/0
   401 401 401 200 200 200  GET /api/v2/users
   401 401 401 403 403 400  POST /api/v2/users
   401 401 401 200 200 200  GET /api/v2/me

@@ -20,7 +20,7 @@ function openStack(init: Record<string, string> = INIT) {
   const variables = Object.fromEntries(
     Object.entries(init).map(([word, value]) => [`DOCKER_INFLUXDB_INIT_${word}`, value]),
   )
-  const image = openImage(variables, 'influxdb')
+  const image = openImage({ HYPERBYTE_HTTP_BIND_ADDRESS: '127.0.0.1:0', ...variables }, 'influxdb')
   const mount = `${image.volume}2`
   mkdirSync(mount)
   folderWith({ token: 'chosen-token\n' }, image.cwd)
@@ -29,6 +29,7 @@ function openStack(init: Record<string, string> = INIT) {
 
 test('the variables set up a new volume once', async () => {
   const image = openStack({ RETENTION: '1w', ...INIT })
+  delete image.env['HYPERBYTE_HTTP_BIND_ADDRESS']
   for (const sum of ['1', '2']) {
     const server = await image.serve('run --reporting-disabled --http-bind-address 127.0.0.1:0')
     expect(await image.succeed('influx ping')).toBe('OK\n')
@@ -87,4 +88,48 @@ test('a server that began as 1.x keeps its volume beside a stray mount and varia
   await image.succeed('rmdir influxdb2; DOCKER_INFLUXDB_INIT_MODE= INFLUXDB_DB=old influxd init; mkdir influxdb2')
   expect(await (await image.serve()).ask('SHOW DATABASES')).toEqual(['old'])
   expect(readdirSync(image.mount)).toEqual([])
+})
+
+test('leftover settings of 1.x are named, and have no effect at any start', async () => {
+  const image = openStack({})
+  folderWith(directoryOf(), image.mount)
+  folderWith({ 'old.conf': '[[graphite]]\nenabled = true\nbind-address = "127.0.0.1:0"\n' }, image.cwd)
+  Object.assign(image.env, { INFLUXDB_HTTP_FLUX_ENABLED: 'false', INFLUXDB_CONFIG_PATH: 'old.conf' })
+  for (const _start of ['first', 'later']) {
+    const server = await image.serve()
+    expect(await clientFor(server.url, TOKENS.reader).sum()).toBe('1')
+    expect(server.log().match(/INFLUXDB_CONFIG_PATH \(old.conf\), .*INFLUXDB_HTTP_FLUX_ENABLED/g)).toHaveLength(1)
+    expect(server.log()).not.toContain('graphite')
+    await server.stop('SIGKILL')
+  }
+  // The record of 0.7.0 lacks this key.
+  await image.succeed(`sed -i 's/"ignoresVersion1":true,//' influxdb2/hyperbyte/from-influxdb.json`)
+  expect(await image.succeed('entry hyperbyte config show')).toMatch(/flux-enabled\W+false/)
+})
+
+test('a stack of 1.x starts beside an incomplete setup of 2.x, and a variable of influxd 2.x means version 2', async () => {
+  const image = openStack({ MODE: 'setup', USERNAME: 'ada', PASSWORD: 'secret' })
+  await image.succeed('rmdir influxdb2')
+  await image.fail('INFLUXD_LOG_LEVEL=info entry influxd', 2, 'BUCKET is not set')
+  image.env['INFLUXDB_DB'] = 'net'
+  const server = await image.serve()
+  expect(await server.ask('SHOW DATABASES')).toEqual(['net'])
+  expect(server.log()).toContain('ignores these settings of the other version: DOCKER_INFLUXDB_INIT_MODE')
+})
+
+test('a scraper of other metrics stops the start, and dashboards keep influxd.bolt', async () => {
+  const image = openStack({})
+  const own = { [idOf(70)]: { name: 'new target', url: 'http://nas:8086/metrics' } }
+  const other = { [idOf(71)]: { name: 'node', url: 'http://u:secret@nas:9100/metrics' } }
+  folderWith(directoryOf({ scraperv2: { ...own, ...other } }), image.mount)
+  await image.fail('entry influxd', 3, 'scrapers would stop: node (http://nas:9100/metrics)\n')
+  folderWith(directoryOf({ scraperv2: own, dashboardsv2: { [idOf(72)]: { name: 'Küche' } } }), image.mount)
+  const server = await image.serve()
+  expect(server.log()).toContain('own metrics stay behind (1): new target (http://nas:8086/metrics)')
+  await server.stop('SIGKILL')
+  const check = 'entry hyperbyte serve --check-influxdb'
+  const { exit, stderr } = await image.run(check)
+  expect([exit, stderr]).toEqual([8, expect.stringMatching(/influxd.bolt has the only copy .*dashboards \(1\): Küche/)])
+  const settled = await image.succeed(`${check} ${/--settle \w+/.exec(stderr)![0]}`)
+  expect(settled).toMatch(/you can delete data and wal of .*\n.*has the only copy/)
 })

@@ -115,6 +115,15 @@ describe.each(['data', 'restored', 'opted in'])('a released server that has repl
     await send('/query?db=house&q=DELETE FROM year.extra')
   })
 
+  test('the status has the version, and a switched directory suggests version 2 until it opts in', async () => {
+    const { exit, stdout } = await runHere(['debug', 'status', '--check', '--host', server.url], {
+      environment: { HYPERBYTE_TOKEN: TOKENS.admin },
+    })
+    expect([exit, stdout]).toEqual([0, expect.stringContaining(`version ${state === 'opted in' ? 2 : 1} of InfluxDB`)])
+    expect(stdout.includes('hyperbyte influxdb-version 2')).toBe(state === 'data')
+    expect(server.log().split('hyperbyte influxdb-version 2')).toHaveLength(state === 'restored' ? 1 : 2)
+  })
+
   test('a renamed bucket takes writes only under its new name', async () => {
     const write = (name: string) => as(TOKENS.admin).write(name, 'm v=10 2')
     expect(await Promise.all(['stable', 'barn', 'sensors', 'trial'].map(write))).toEqual([204, 404, 204, 404])

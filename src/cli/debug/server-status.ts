@@ -16,6 +16,8 @@ export interface StatusDocument extends Verdict {
   readonly time: string
   readonly cluster: string | null
   readonly state: 'healthy' | 'degraded' | 'recovering' | 'unknown'
+  /** The version of InfluxDB that the server stands in for; null when it does not answer. */
+  readonly influxdb_version: 1 | 2 | null
   readonly leader: { readonly node: number; readonly term: number | null; readonly since: string | null }
   readonly nodes: readonly StatusNode[]
   /** In the order of their numbers; empty on a single node. */
@@ -64,6 +66,7 @@ export function statusOf(
     state: reasons.length === 0 ? 'healthy' : 'degraded',
     reasons,
     notices,
+    influxdb_version: server.influxdb_version ?? 1,
     leader: { node: cluster?.leader ?? 0, term: cluster?.term ?? null, since: null },
     nodes: [nodeOf(server, name)],
     members: cluster === null ? [] : membersOf(cluster),
@@ -128,6 +131,7 @@ export function unknownStatus(message: string, time: string): StatusDocument {
     state: 'unknown',
     reasons: [{ code: 'unreachable', severity: 'critical', node: 0, text: message, hint: 'is the server running?' }],
     notices: [],
+    influxdb_version: null,
     leader: { node: 0, term: null, since: null },
     nodes: [],
     members: [],

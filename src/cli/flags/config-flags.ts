@@ -48,7 +48,7 @@ export async function readConfigFromFlags(flags: ConfigFlagValues, faults?: stri
   const options = {
     faults,
     flags: givenOptions(flags),
-    configFile: namedFile(flags),
+    configFile: flags.config ?? null,
     isFromInfluxdb: Boolean(influxDir),
     isAuthDefault: flags['dev'] ? undefined : replacesVersion2,
     profile: flags.profile ?? null,
@@ -93,7 +93,7 @@ export async function readStartConfig(flags: ConfigFlagValues, collected?: strin
   let config = checkInputFiles(await readConfigFromFlags(flags, collected))
   attempt(() => checkFirstAdmin(config))
   attempt(() => readSubscriberCa(config.values))
-  const isFileNamed = namedFile(flags) !== null
+  const isFileNamed = flags.config !== undefined || Boolean(flags['from-influxdb'])
   config = attempt(() => checkInfluxEnvironment(config, { environment: process.env, isFileNamed })) ?? config
   config = attempt(() => checkCertificate(config, Date.now())) ?? config
   if (collected === undefined && faults.length > 0) throw new ConfigError(faults)
@@ -107,10 +107,6 @@ export function givenOptions(flags: ConfigFlagValues): Map<ConfigKey, string> {
     if (flag !== undefined && flags[flag] !== undefined) given.set(key, String(flags[flag]))
   }
   return given
-}
-
-function namedFile(flags: ConfigFlagValues): string | null {
-  return flags.config ?? (flags['from-influxdb'] ? process.env['INFLUXDB_CONFIG_PATH'] || null : null)
 }
 
 function optionFlag(key: ConfigKey, helpValue: string) {

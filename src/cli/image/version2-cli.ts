@@ -16,11 +16,12 @@ const COUNTERPARTS: ReadonlyMap<string, string | null> = new Map([
   ['server-config', 'hyperbyte config show'],
   ['setup', 'the variables DOCKER_INFLUXDB_INIT_*, or POST /api/v2/setup'],
   ['task', 'hyperbyte task'],
+  ['telegrafs', 'the routes at /api/v2/telegrafs'],
   ['user', 'hyperbyte user'],
   ['v1', 'hyperbyte user and hyperbyte shell; a database needs no mapping'],
   ['version', 'hyperbyte --version'],
   ['write', 'hyperbyte write, or hyperbyte import for a file'],
-  ...'apply dashboards export org remote replication secret stacks telegrafs template'
+  ...'apply dashboards export org remote replication secret stacks template'
     .split(' ')
     .map((name) => [name, null] as const),
 ])

@@ -9,6 +9,8 @@ import type { LoadedConfig } from '../../config/load-config.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
+import { readCatalog } from '../../operations/influx-files/version2/read-catalog.js'
+import { listUnsupported } from '../../operations/influx-files/version2/unsupported-parts.js'
 import { findUserChanges, metaChangedAtMs } from '../../operations/switch/find-source-changes.js'
 import { stateIdOf, userStates, writtenShards } from '../../operations/switch/source-state.js'
 import { isSwitched, readRecord, type SwitchRecord, saveRecord } from '../../operations/switch/switch-record.js'
@@ -43,11 +45,10 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
   const files = await findInfluxFiles(record.place)
   const id = stateIdOf(files)
   const checked = { ...record, users: userStates(files), finishedAtMs: Date.now() }
-  const verdict = record.isVersion2
-    ? `you can delete ${record.place.metaPath}, and data and wal of ${record.place.path}`
-    : `you can delete InfluxDB's data, wal and meta of ${record.place.path}`
+  const onlyCopies = describeOnlyCopies(record)
+  const verdict = verdictOf(record, onlyCopies)
   const isSettled = id === settle || id === record.settled
-  const findings = isSettled ? [] : await listFindings(files, record, config)
+  const findings = isSettled ? [] : [...(await listFindings(files, record, config)), ...onlyCopies]
   if (findings.length === 0) {
     // A service that may not read InfluxDB's files compares only this time.
     const isStale = (await metaChangedAtMs(record.place)) > record.finishedAtMs
@@ -64,6 +65,19 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
     exit: 'mismatch',
     hint: `when this server has all that you want to keep, repeat this check with --settle ${id}`,
   })
+}
+
+/** Names the records that only `influxd.bolt` has. Empty if there are none. */
+function describeOnlyCopies({ isVersion2, place }: SwitchRecord): string[] {
+  const parts = isVersion2 && place.metaPath ? listUnsupported(readCatalog(place.metaPath), place) : []
+  if (parts.length === 0) return []
+  return [`${place.metaPath} has the only copy of these, so keep it if you need them: ${parts.join('; ')}`]
+}
+
+function verdictOf({ isVersion2, place }: SwitchRecord, onlyCopies: readonly string[]): string {
+  if (!isVersion2) return `you can delete InfluxDB's data, wal and meta of ${place.path}`
+  if (onlyCopies.length === 0) return `you can delete ${place.metaPath}, and data and wal of ${place.path}`
+  return [`you can delete data and wal of ${place.path}`, ...onlyCopies].join('\n')
 }
 
 async function listFindings(files: InfluxFiles, record: Awaited<ReturnType<typeof readRecord>>, config: LoadedConfig) {

@@ -51,7 +51,7 @@ async function findVersion2(
   { boltPath, enginePath }: NonNullable<LoadedConfig['version2']>,
 ): Promise<SwitchSource> {
   const source = {
-    place: { path: enginePath, metaPath: boltPath, version2Target: { buckets: [] } },
+    place: { path: enginePath, metaPath: boltPath, version2Target: { buckets: [], isSwitch: true } },
     files: null,
     isVersion2: true,
   } as const

@@ -1,39 +1,80 @@
 /**
  * Reads the configuration of `--from-influxdb`, which depends on InfluxDB's major version. The first start tells it from the files and
  * variables. Later starts take it from the record, so authentication stays on when InfluxDB's files are gone.
+ * Each version of InfluxDB ignores the settings of the other one. So does this server, which names them in one warning.
  */
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { readInfluxdSettings, toOptions } from '../../config/influxd-settings.js'
+import { type InfluxdSettings, readInfluxdSettings, toOptions } from '../../config/influxd-settings.js'
 import { ConfigError, type LoadedConfig } from '../../config/load-config.js'
 import { type ReadConfigOptions, readConfig } from '../../config/read-config.js'
 import { BOLT_NAME, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { isFirstStart, readRecord } from '../../operations/switch/switch-record.js'
+import { INIT } from './init-variables.js'
 
+const OF_VERSION_1 = /^INFLUXDB_/
+const OF_VERSION_2 = new RegExp(`^(INFLUXD_|${INIT})`)
+const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
+
+/** Without `options.configFile`, the settings of 1.x include the file in `INFLUXDB_CONFIG_PATH`. */
 export async function readSwitchConfig(influxDir: string, options: ReadConfigOptions): Promise<LoadedConfig> {
   const faults: string[] = []
   const settings = readInfluxdSettings(process.env, faults)
-  const version2 = {
+  const version2 = await findVersion2(influxDir, options, settings, faults.length > 0)
+  const withVersion1 = { ...options, configFile: options.configFile ?? (process.env[CONFIG_PATH] || null) }
+  if (version2 === null) return namingIgnored(readConfig(withVersion1), OF_VERSION_2, '1.x')
+  const { layer, warnings } = toOptions(settings)
+  const environment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_VERSION_1.test(name)))
+  const sources = version2.ignoresVersion1 ? { ...options, environment } : withVersion1
+  const loaded = readConfig({ ofVersion2: layer, ...sources, faults })
+  if (options.faults === undefined && faults.length > 0) throw new ConfigError(faults)
+  options.faults?.push(...faults)
+  const config = { version2, ...loaded, warnings: [...loaded.warnings, ...warnings] }
+  return version2.ignoresVersion1 ? namingIgnored(config, OF_VERSION_1, '2.x') : config
+}
+
+/** Null if the server takes the place of 1.x. */
+async function findVersion2(
+  influxDir: string,
+  options: ReadConfigOptions,
+  settings: InfluxdSettings,
+  hasUnreadSettings: boolean,
+): Promise<NonNullable<LoadedConfig['version2']> | null> {
+  const paths = {
     boltPath: resolve(settings.get('bolt-path')?.raw ?? join(influxDir, BOLT_NAME)),
     enginePath: resolve(settings.get('engine-path')?.raw ?? join(influxDir, 'engine')),
   }
-  const { values, influxFolders } = readConfig({ ...options, faults: [] })
-  const isVersion2 = async (): Promise<boolean> => {
-    // `findSourceChanges` reports a record that cannot be read.
-    const record = await readRecord(values['data.dir']).catch(() => null)
-    if (record !== null) return record.isVersion2 === true
-    const hasFiles = existsSync(version2.boltPath) || existsSync(join(version2.enginePath, 'data'))
-    const isNamed = settings.has('bolt-path') || settings.has('engine-path') || faults.length > 0
-    // A package may have left both versions in one directory.
-    if (recogniseInfluxFiles(influxFolders?.['data.dir'] ?? influxDir) === 'directory') return isNamed && hasFiles
-    if (hasFiles || isNamed || basename(resolve(influxDir)) === 'influxdb2') return true
-    return Boolean(process.env['DOCKER_INFLUXDB_INIT_MODE']) && (await isFirstStart(values['data.dir']))
-  }
-  if (!(await isVersion2())) return readConfig(options)
-  const { layer, warnings } = toOptions(settings)
-  const config = readConfig({ ofVersion2: layer, ...options, faults })
-  if (options.faults === undefined && faults.length > 0) throw new ConfigError(faults)
-  options.faults?.push(...faults)
-  return { version2, ...config, warnings: [...config.warnings, ...warnings] }
+  const configFile = options.configFile ?? fileOfVersion1()
+  const { values, influxFolders } = readConfig({ ...options, configFile, faults: [] })
+  // `findSourceChanges` reports a record that cannot be read.
+  const record = await readRecord(values['data.dir']).catch(() => null)
+  if (record !== null) return record.isVersion2 ? { ...paths, ignoresVersion1: record.ignoresVersion1 === true } : null
+  // A directory with data may depend on the settings of 1.x, which 0.7.0 applied to both versions.
+  const isNew = await isFirstStart(values['data.dir'])
+  const found = { ...paths, ignoresVersion1: isNew }
+  const hasFiles = existsSync(paths.boltPath) || existsSync(join(paths.enginePath, 'data'))
+  const isNamed = settings.has('bolt-path') || settings.has('engine-path') || hasUnreadSettings
+  // A package may have left both versions in one directory.
+  if (recogniseInfluxFiles(influxFolders?.['data.dir'] ?? influxDir) === 'directory')
+    return isNamed && hasFiles ? found : null
+  if (hasFiles || isNamed || basename(resolve(influxDir)) === 'influxdb2') return found
+  // Stacks of 1.x have some of these variables by mistake, but the image of 2.x needs all three.
+  const hasSetup = ['MODE', 'ORG', 'BUCKET'].every((word) => process.env[INIT + word])
+  return isNew && (hasSetup || settings.size > 0) ? found : null
+}
+
+/** A stack of 2.x may name a file that is long gone. */
+function fileOfVersion1(): string | null {
+  const path = process.env[CONFIG_PATH]
+  return path && existsSync(path) && statSync(path).isFile() ? path : null
+}
+
+function namingIgnored(config: LoadedConfig, pattern: RegExp, version: '1.x' | '2.x'): LoadedConfig {
+  const names = Object.keys(process.env)
+    .filter((name) => pattern.test(name) && process.env[name])
+    .map((name) => (name.endsWith('_CONFIG_PATH') ? `${name} (${process.env[name]})` : name))
+  if (names.length === 0) return config
+  const warning = `this server takes the place of InfluxDB ${version}, so it ignores these settings of the other version: ${names.sort().join(', ')}`
+  return { ...config, warnings: [...config.warnings, warning] }
 }

@@ -27,6 +27,7 @@ import {
   progressFolderOf,
   readFingerprint,
   readRecord,
+  type SwitchRecord,
   saveFingerprint,
   saveRecord,
 } from '../../operations/switch/switch-record.js'
@@ -106,7 +107,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
 async function checkLaterStart(dataDir: string, source: SwitchSource | null, call: SwitchCall): Promise<string[]> {
   // `checkSwitch` reports a record that cannot be read.
   const record = await readRecord(dataDir).catch(() => null)
-  if (source?.files && record?.hadNoFiles) return await keepExisting(dataDir, source, call, record.openInputs)
+  if (source?.files && record?.hadNoFiles) return await keepExisting(dataDir, source, call, record)
   if (!source?.files || !record?.shards || record.place.path === source.place.path) return []
   return [
     `nothing is copied from ${source.place.path}, because ${dataDir} is a copy of ${record.place.path}; if these are other files, name a new directory with --data-dir`,
@@ -117,7 +118,7 @@ async function keepExisting(
   dataDir: string,
   { place, files, isVersion2 }: SwitchSource,
   call: SwitchCall,
-  openInputs: readonly string[] = [],
+  { openInputs = [], ignoresVersion1 }: Partial<SwitchRecord> = {},
 ): Promise<string[]> {
   if (files === null) return []
   if (call.accepted !== 'existing-data') {
@@ -129,7 +130,7 @@ async function keepExisting(
       },
     )
   }
-  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs, isVersion2 })
+  if (!call.isCheck) await saveRecord(dataDir, { place, shards: null, openInputs, isVersion2, ignoresVersion1 })
   return [`nothing is copied from ${place.path}, because ${dataDir} already has a database`]
 }
 
@@ -231,17 +232,27 @@ async function planFill(
     if (files.users.length > 0 && !values['http.auth-enabled']) {
       reporter.warn('InfluxDB has users, but authentication is off here; pass its --config, or set http.auth-enabled')
     }
-    if (files.version2)
-      await target.engine.applyMeta({ kind: 'become-version-2', organization: files.version2.organization ?? '' })
+    if (files.version2) await becomeVersion2(target, files.version2)
     reporter.note(`${earlier === present ? 'resuming' : 'starting'} the copy of ${place.path} into ${dataDir}`)
     return await copyAndVerify({ place, files, target, stateDir, areLossesAccepted, reporter, signal })
   }
 }
 
+/** A resumed copy repeats this step. */
+async function becomeVersion2(
+  { engine }: DirectoryTarget,
+  { organization = '', telegrafs = [] }: NonNullable<InfluxFiles['version2']>,
+): Promise<void> {
+  await engine.applyMeta({ kind: 'become-version-2', organization })
+  const present = new Set(engine.catalog.meta.telegrafs?.map(({ id }) => id))
+  for (const telegraf of telegrafs)
+    if (!present.has(telegraf.id)) await engine.applyMeta({ kind: 'create-telegraf', telegraf })
+}
+
 async function fillDirectory(
   dataDir: string,
   { place, files, isVersion2 }: SwitchSource,
-  { values, openInputs = [], openBackupPort }: LoadedConfig,
+  { values, openInputs = [], openBackupPort, version2 }: LoadedConfig,
   fill: Fill,
   { accepted }: SwitchCall,
 ): Promise<void> {
@@ -259,6 +270,7 @@ async function fillDirectory(
       await saveRecord(dataDir, {
         place,
         isVersion2,
+        ignoresVersion1: version2?.ignoresVersion1,
         hadNoFiles: files === null,
         users: files === null ? {} : userStates(files),
         openInputs,
@@ -285,6 +297,7 @@ function openForCopy(values: ConfigValues): Promise<DirectoryTarget> {
 async function dropEverything(target: DirectoryTarget): Promise<void> {
   const { engine } = target
   for (const { id } of engine.catalog.meta.tasks ?? []) await engine.applyMeta({ kind: 'drop-task', id })
+  for (const { id } of engine.catalog.meta.telegrafs ?? []) await engine.applyMeta({ kind: 'drop-telegraf', id })
   for (const { name } of engine.catalog.meta.tokens ?? []) await engine.applyMeta({ kind: 'revoke-token', name })
   for (const name of columnOf(await runStatement(target, 'SHOW DATABASES'), 'name')) {
     await runStatement(target, `DROP DATABASE ${quoteName(String(name))}`)

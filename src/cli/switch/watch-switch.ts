@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
 import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import type { LoadedConfig } from '../../config/load-config.js'
+import type { SwitchWatch } from '../../daemon/status/switch-troubles.js'
 import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'
 import { checkLifetime } from '../../operations/switch/check-lifetime.js'
 import { findSourceChanges } from '../../operations/switch/find-source-changes.js'
@@ -49,22 +50,24 @@ export async function checkOnce(config: LoadedConfig, influxDir: string | undefi
   ]
 }
 
-/** Resolves with a function that returns the present troubles. The signal ends the comparisons. */
+/** The signal ends the comparisons. */
 export async function watchSwitch(
   config: LoadedConfig,
   influxDir: string | undefined,
   signal: AbortSignal,
-): Promise<(hasBackup: boolean) => SwitchTrouble[]> {
+): Promise<SwitchWatch> {
   const { 'data.dir': dataDir, 'status.accept-influxdb-changes': accepted } = config.values
   const ofDirectory = directoryTroubles(config, influxDir)
   // `findSourceChanges` reports a record that cannot be read.
-  const ofPort = await readRecord(dataDir).then(backupPortTroubles, () => [])
+  const record = await readRecord(dataDir).catch(() => null)
+  const ofPort = backupPortTroubles(record ?? {})
+  const isFromVersion2 = record?.isVersion2 === true
   const ownTroubles = (hasBackup: boolean) => [
     ...ofDirectory,
     ...(hasBackup ? [] : ofPort),
     ...findUnfinishedRestores(dataDir, 'online'),
   ]
-  if (accepted === 'all') return ownTroubles
+  if (accepted === 'all') return { isFromVersion2, troubles: ownTroubles }
   let ofSource = [COMPARING]
   const compare = async (): Promise<void> => {
     if (signal.aborted) return
@@ -80,7 +83,7 @@ export async function watchSwitch(
     setTimeout(compare, INTERVAL_MS).unref()
   }
   await Promise.race([compare(), sleep(START_DELAY_MS_MAX, null, { ref: false })])
-  return (hasBackup) => [...ownTroubles(hasBackup), ...ofSource]
+  return { isFromVersion2, troubles: (hasBackup) => [...ownTroubles(hasBackup), ...ofSource] }
 }
 
 /** A new mount would hide the data that the directory has by now. */

@@ -315,6 +315,8 @@ export interface VerdictFacts {
 
 export interface DebugServer extends VerdictFacts {
   readonly version: string
+  /** The version of InfluxDB that the server stands in for. Absent from servers before 0.8.0, which have version 1. */
+  readonly influxdb_version?: 1 | 2
   /** `v20.18.1`, `linux x64` and `6.1.0` of the machine that answers. */
   readonly node_version: string
   readonly platform: string

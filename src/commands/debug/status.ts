@@ -96,7 +96,7 @@ function now(): string {
 }
 
 function renderStatus(status: StatusDocument): string {
-  const { state, reasons, notices, nodes, members, scrub, last_backup } = status
+  const { state, reasons, notices, nodes, members, scrub, last_backup, influxdb_version } = status
   const sections = readSections(status)
   const hasFiles = sections.every(({ scope }) => scope !== 'store')
   const ofFiles = (text: string): string => (hasFiles ? text : '–')
@@ -139,6 +139,7 @@ function renderStatus(status: StatusDocument): string {
     textColumns(heading, rows),
     '',
     ...sections.flatMap((section) => section.describe?.(section.state, textColumns) ?? []),
+    ...(influxdb_version === null ? [] : [`stands in    for version ${influxdb_version} of InfluxDB`]),
     renderBackup(last_backup),
   ]
   return [...lines, ...renderScrub(hasFiles ? scrub : null)].join('\n')

@@ -17,6 +17,7 @@ import {
   type FileFacts,
   formatTime,
   type HeldShardGroup,
+  isVersion2,
   readDiskSpace,
   shownHeadOf,
   splitRecords,
@@ -111,6 +112,7 @@ async function makeServer({ engine, startedAtMs, nowNs, server }: DocumentContex
   const files = inspection.files()
   return {
     version: PROGRAM_VERSION,
+    influxdb_version: isVersion2(engine.catalog.meta) ? 2 : 1,
     node_version: process.version,
     platform: `${process.platform} ${process.arch}`,
     kernel: release(),

@@ -12,11 +12,11 @@ import type {
   RaftEntryDocument,
   RepairOutcome,
 } from '../../client/documents/cluster-documents.js'
-import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
 import { STALL_MS } from '../../client/stall-watch.js'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { Consistency, QueryLimits } from '../../engine/index.js'
 import type { ServiceSettings } from '../listener-services.js'
+import type { SwitchWatch } from '../status/switch-troubles.js'
 import type { AccessLog } from './access-log.js'
 import type { UnixSocketSettings } from './listen-on-socket.js'
 
@@ -65,7 +65,7 @@ export interface HttpSettings extends ServiceSettings {
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
   /** Absent unless the server has replaced an InfluxDB. */
-  readonly switchTroubles?: ((hasBackup: boolean) => readonly SwitchTrouble[]) | undefined
+  readonly switchWatch?: SwitchWatch | undefined
   /** When the last backup of everything is older than this, or there is none, a backup is overdue; null = never. */
   readonly backupAgeMsMax: number | null
   /** 0 = any free port. */

@@ -145,6 +145,7 @@ const RESOURCES: readonly (readonly [path: string, action: ServerAction, serve: 
     lazy(async () => (await import('./v2/authorizations.js')).serveAuthorizations),
   ],
   ['/api/v2/users', 'resources', lazy(async () => (await import('./v2/users.js')).serveUsers)],
+  ['/api/v2/telegrafs', 'resources', lazy(async () => (await import('./v2/telegrafs.js')).serveTelegrafs)],
   ['/api/v2/me', 'resources', lazy(async () => (await import('./v2/users.js')).serveMe)],
   [
     '/private/legacy/authorizations',

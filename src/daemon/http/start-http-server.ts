@@ -190,7 +190,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
       engine,
       requests: metrics,
       inputs: services.inputs.all,
-      switchTroubles: settings.switchTroubles,
+      switchWatch: settings.switchWatch,
       activity,
       clients,
       version: PROGRAM_VERSION,

@@ -11,6 +11,7 @@ import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
 import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
+import { switchTroublesOf } from './switch-troubles.js'
 import { type RunningFacts, verdictFactsOf } from './verdict-facts.js'
 
 const SAMPLE_AGE_MS_MAX = 1000
@@ -18,7 +19,7 @@ const WATCH_INTERVAL_MS = 60_000
 
 export interface StatusSources extends SampleSources {
   readonly inputs: RunningFacts['inputs']
-  readonly switchTroubles?: HttpSettings['switchTroubles']
+  readonly switchWatch?: HttpSettings['switchWatch']
   readonly nowMs: () => number
   /** Absent on a single node. */
   readonly cluster?: ClusterControl | undefined
@@ -96,7 +97,7 @@ export class ServerStatus implements NodeServer {
       backupAgeMsMax,
       requestCounts: requests.counts,
       inputs: this.#sources.inputs,
-      switchTroubles: this.#sources.switchTroubles?.(this.#sources.engine.backups.list().length > 0) ?? [],
+      switchTroubles: switchTroublesOf(this.#sources.engine, this.#sources.switchWatch),
       clients,
       cluster,
       refusal: this.#sources.cluster?.refusalOf('writes') ?? null,

@@ -51,6 +51,9 @@ const USER_COMMANDS: readonly MetaCommand['kind'][] = [
   'change-token',
   'change-user',
   'revoke-token',
+  'create-telegraf',
+  'replace-telegraf',
+  'drop-telegraf',
 ]
 
 const REFUSALS: StoreRefusals = {

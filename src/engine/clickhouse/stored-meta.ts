@@ -79,12 +79,16 @@ export class StoredMeta {
     const [row] = await this.#servers.use(FIRST_SHARD, (server) => server.rows<{ state: string }>(sql))
     if (row === undefined)
       throw new HyperbyteError('conflict', `${table} in ClickHouse is empty: there is nothing to adopt`)
-    const { databases, users, droppedUsers, tokens, clickhouse, instance } = parseJson(row.state) as MetaState
+    const stored = parseJson(row.state) as MetaState
+    const { databases, users, droppedUsers, tokens, clickhouse, instance, version2, hasHadAliases, telegrafs } = stored
     const revision = clickhouse!.revision + ADOPTION_REVISIONS
     const logins = { users, ...(droppedUsers && { droppedUsers }), ...(tokens && { tokens }) }
     const meta = {
       databases,
       ...logins,
+      ...(version2 && { version2 }),
+      ...(hasHadAliases && { hasHadAliases }),
+      ...(telegrafs && { telegrafs }),
       ...(instance && { instance }),
       clickhouse: { ...clickhouse!, owner, revision },
     }

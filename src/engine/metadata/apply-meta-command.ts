@@ -26,6 +26,7 @@ import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals
 import { requireSetupAllowed, stepsOfSetup } from './setup.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
 import { withTaskCommand } from './tasks.js'
+import { withTelegrafCommand } from './telegraf-configs.js'
 import { hasToken, withActivity, withoutOwner, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 
@@ -131,6 +132,13 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'change-bucket':
     case 'become-version-2':
       return withBucketCommand(state, command)
+    case 'create-telegraf':
+    case 'replace-telegraf':
+    case 'drop-telegraf': {
+      const { telegrafs: before = [], ...rest } = state
+      const telegrafs = withTelegrafCommand(before, command)
+      return telegrafs.length === 0 ? rest : { telegrafs, ...rest }
+    }
     case 'set-up':
       requireSetupAllowed(state)
       return stepsOfSetup(command).reduce(withCommand, state)

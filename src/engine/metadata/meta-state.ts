@@ -18,6 +18,7 @@ import type { ForgetRemovals, RemovalBounds, RowRemoval } from './row-removals.j
 import type { ShardDurations } from './shard-durations.js'
 import type { NumberShardGroups, ShardNumbers } from './shard-numbers.js'
 import type { Task, TaskCommand } from './tasks.js'
+import type { TelegrafCommand, TelegrafConfig } from './telegraf-configs.js'
 import type { ClaimCommand } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
@@ -151,6 +152,8 @@ export interface MetaState extends VersionState {
   readonly repairs?: RepairList
   /** In order of creation; absent: none. */
   readonly tasks?: readonly Task[]
+  /** Absent: none. */
+  readonly telegrafs?: readonly TelegrafConfig[]
 }
 
 /** Nodes that speak only this version do not know the command `raise-level`. */
@@ -201,7 +204,7 @@ export const TOKENS_LEVEL = 8
 export const METADATA_PARTS_LEVEL = 9
 /** From this level on, nodes know aliases, the setup, short tokens, and the scopes `read-all`, `write-all` and `admin`. */
 export const ALIASES_LEVEL = 9
-/** From this level on, nodes know version 2, mappings, descriptions, the scopes for buckets, and inactive logins. */
+/** From this level on, nodes know version 2, mappings, descriptions, the scopes for buckets, inactive logins, and Telegraf's configurations. */
 export const VERSION_2_LEVEL = 10
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
@@ -275,6 +278,7 @@ type Change =
     }
   | ViewCommand
   | TaskCommand
+  | TelegrafCommand
   | RepairCommand
   | BucketCommand
   | SetUp

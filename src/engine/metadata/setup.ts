@@ -44,6 +44,9 @@ export function levelOf(command: MetaCommand): number {
     case 'describe-bucket':
     case 'change-token':
     case 'change-user':
+    case 'create-telegraf':
+    case 'replace-telegraf':
+    case 'drop-telegraf':
       return VERSION_2_LEVEL
     case 'create-database':
       return command.policy.alias ? VERSION_2_LEVEL : 0
@@ -61,7 +64,7 @@ export function levelOf(command: MetaCommand): number {
 
 /** Whether the directory needs the feature `version-2`. */
 export function needsVersion2Feature(meta: MetaState): boolean {
-  if (isVersion2(meta) || hasBucketScopes(meta)) return true
+  if (isVersion2(meta) || hasBucketScopes(meta) || meta.telegrafs) return true
   return [...meta.users.values(), ...(meta.tokens ?? [])].some(({ isInactive }) => isInactive)
 }
 

@@ -40,7 +40,7 @@ const FEATURES = [
   'tokens',
   /** There are aliases of buckets, or scopes for all databases. A program that does not know them would refuse their writes. */
   'influxdb-2',
-  /** The server stands in for version 2, or has tokens of that version. A program that does not know this would not ask for a login, or give a token other rights. */
+  /** The server stands in for version 2, or has tokens or Telegraf configurations of that version. A program that does not know this would not ask for a login, or give a token other rights. */
   'version-2',
   /** Parts of the metadata have their own keys. A program that does not know them would miss recent changes. Backups do not have this feature. */
   'metadata-parts',

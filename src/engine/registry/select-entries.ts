@@ -168,7 +168,13 @@ function selectMeta({ backups: _, ...meta }: MetaShape, selection: RegistrySelec
   }
   const logins = hasUsers
     ? {}
-    : { users: new Map<string, unknown>(), droppedUsers: undefined, tokens: undefined, tasks: undefined }
+    : {
+        users: new Map<string, unknown>(),
+        droppedUsers: undefined,
+        tokens: undefined,
+        tasks: undefined,
+        telegrafs: undefined,
+      }
   // The text of a repair has the name of its database.
   const repairs = meta.repairs && {
     repairs: { ...meta.repairs, list: meta.repairs.list.filter(({ database }) => databaseName(database) === database) },

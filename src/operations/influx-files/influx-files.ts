@@ -1,7 +1,7 @@
 /** What a data directory and a backup of InfluxDB have in common. */
 
 import type { HashedToken } from '../../client/documents/hash-documents.js'
-import type { BucketAlias, TimeRange } from '../../engine/index.js'
+import type { BucketAlias, TelegrafConfig, TimeRange } from '../../engine/index.js'
 import type { CarriedTask } from '../metadata/carry-tasks.js'
 import type { ShardFiles, SourceDamage } from './shard.js'
 
@@ -28,6 +28,8 @@ export interface InfluxPlace {
 export interface Version2Target {
   /** Those that the server has. A bucket of the same name goes there. */
   readonly buckets: readonly { readonly name: string; readonly database: string; readonly retentionPolicy: string }[]
+  /** Only a switch carries the configurations of Telegraf. */
+  readonly isSwitch?: true
 }
 
 export interface InfluxFiles {
@@ -46,6 +48,8 @@ export interface InfluxFiles {
     readonly losses: readonly string[]
     /** Only for a server of version 2. */
     readonly organization?: string
+    /** Only for a switch. */
+    readonly telegrafs?: readonly TelegrafConfig[]
   }
 }
 

@@ -241,9 +241,12 @@ export class RowRestore {
     for (const user of await this.#target.missingUsers(users)) {
       this.#leaveOut(`user ${user}: a restore into a running server creates no users; --into restores them`)
     }
-    const { tokens = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
+    const { tokens = [], telegrafs = [] } = this.#options.measurements ? {} : this.#engine.catalog.meta
     for (const token of await this.#target.missingTokens(tokens.map(({ name }) => name))) {
       this.#leaveOut(`token ${token}: a restore into a running server creates no tokens; --into restores them`)
+    }
+    for (const { id, name } of await this.#target.missingTelegrafs(telegrafs)) {
+      this.#leaveOut(`Telegraf configuration ${name} (${id}); --into restores it`)
     }
   }
 

@@ -7,7 +7,7 @@ import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { quoteName } from '../../engine/client.js'
-import { type Database, type Engine, parseQuery } from '../../engine/index.js'
+import { type Database, type Engine, parseQuery, type TelegrafConfig } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
 import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
@@ -160,13 +160,27 @@ export class TargetDatabases {
   /** The names of tokens that the target does not have. InfluxDB and earlier versions have none. */
   async missingTokens(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return []
+    const { tokens } = await this.#readListing<{ tokens: { name: string }[] }>(TOKENS_PATH)
+    const known = new Set(tokens?.map(({ name }) => name))
+    return names.filter((name) => !known.has(name))
+  }
+
+  /** Those whose ID the target does not have. */
+  async missingTelegrafs(saved: readonly TelegrafConfig[]): Promise<TelegrafConfig[]> {
+    if (saved.length === 0) return []
+    type Listing = Record<'configurations' | 'telegrafs', { id: string }[]>
+    const { configurations, telegrafs = configurations } = await this.#readListing<Listing>('/api/v2/telegrafs')
+    return saved.filter(({ id }) => !telegrafs?.some((each) => each.id === id))
+  }
+
+  /** The document of a server, or the metadata of a data directory. Empty if the server lacks the route. */
+  async #readListing<Listing>(path: string): Promise<Partial<Listing>> {
     const target: Target & { readonly engine?: Engine } = this.#target
     const listed =
       target instanceof HttpClient
-        ? await target.getJson(TOKENS_PATH).catch((error) => (error.status === 404 ? {} : Promise.reject(error)))
+        ? await target.getJson(path).catch((error) => (error.status === 404 ? {} : Promise.reject(error)))
         : (target.engine?.catalog.meta ?? {})
-    const known = new Set((listed as { tokens?: { name: string }[] }).tokens?.map(({ name }) => name))
-    return names.filter((name) => !known.has(name))
+    return listed as Partial<Listing>
   }
 
   async #checkNewView(text: string, source: Ask): Promise<string | null> {

@@ -82,7 +82,7 @@ export async function findUserChanges(
     ? `users, passwords or rights have changed in InfluxDB since the switch: ${listSome(names)}`
     : "InfluxDB's meta.db has changed since the switch, so its users or passwords may differ"
   const hint = files.version2
-    ? 'repeat these changes with hyperbyte user, token and task'
+    ? 'repeat these changes with hyperbyte user, token and task, or at /api/v2/telegrafs'
     : 'repeat each CREATE USER, SET PASSWORD, GRANT, REVOKE and DROP USER on this server'
   return [{ code: 'influxdb_users', text, hint }]
 }

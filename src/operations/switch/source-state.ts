@@ -44,12 +44,13 @@ export function stateIdOf(files: InfluxFiles): string {
   return fingerprintOf(files).slice(0, 12)
 }
 
-/** A hash of each user's password and rights, by name. The tokens and tasks of 2.x count too. */
+/** A hash of each user's password and rights, by name. The tokens, tasks and Telegraf configurations of 2.x count too. */
 export function userStates({ users, version2 }: InfluxFiles): Record<string, string> {
   return Object.fromEntries([
     ...users.map(({ name, passwordHash, isAdmin, privileges }) => [name, hashOf([passwordHash, isAdmin, privileges])]),
     ...(version2?.tokens ?? []).map((token) => [`token ${token.name}`, hashOf(token)]),
     ...(version2?.tasks ?? []).map(({ id, name, flux }) => [`task ${name} (${id})`, hashOf(flux)]),
+    ...(version2?.telegrafs ?? []).map(({ id, name, text }) => [`Telegraf's ${name} (${id})`, hashOf(text)]),
   ])
 }
 

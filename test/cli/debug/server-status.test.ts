@@ -82,6 +82,7 @@ test('the status document keeps its keys', () => {
     state: 'healthy',
     reasons: [],
     notices: [],
+    influxdb_version: 1,
     leader: { node: 0, term: null, since: null },
     nodes: [
       {

@@ -8,6 +8,7 @@ import type { Exchange } from '../exchange.js'
 import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
+import { linkWith } from '../v2/paging.js'
 
 export async function serveTasks(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine, settings } = context
@@ -34,7 +35,7 @@ async function answer(
   const links = { self: exchange.path }
   switch ([exchange.req.method, ...parts.map((part, index) => (index % 2 === 0 ? 'ID' : part))].join(' ')) {
     case 'GET':
-      return { links, tasks: await listTasks(admin, exchange) }
+      return await listTasks(admin, exchange)
     case 'POST':
       return await admin.create(order)
     case 'GET ID':
@@ -57,8 +58,10 @@ async function answer(
 /** Without `limit`, it has all tasks. */
 async function listTasks(admin: TaskAdmin, exchange: Exchange) {
   const [name, status, after, limit] = ['name', 'status', 'after', 'limit'].map((key) => exchange.param(key))
-  return (await admin.list())
+  const all = (await admin.list())
     .filter((task) => task.name === (name || task.name) && task.status === (status || task.status) && task.id > after)
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .slice(0, Number(limit) > 0 ? Number(limit) : undefined)
+  const tasks = all.slice(0, Number(limit) >= 1 ? Number(limit) : undefined)
+  const next = tasks.length < all.length && { next: linkWith(exchange, { after: tasks.at(-1)!.id }) }
+  return { links: { self: exchange.path, ...next }, tasks }
 }

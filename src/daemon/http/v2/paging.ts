@@ -28,20 +28,21 @@ export function pageOf<T>(exchange: Exchange, all: readonly T[], paging: Paging<
   if (after !== '' && skippedCount === 0) throw notFound(`after names nothing in this list: ${JSON.stringify(after)}`)
   const [offset, limit] = [countOf(exchange, 'offset', 0), countOf(exchange, 'limit', limitDefault)]
   const start = skippedCount + offset
-  const linkTo = (at: number): string => {
-    const query = new URLSearchParams([...exchange.params].filter(([name]) => !CREDENTIALS.includes(name)))
-    query.set('descending', String(isDescending))
-    query.set('limit', String(limit))
-    query.set('offset', String(at))
-    query.sort()
-    return `${exchange.path}?${query}`
-  }
+  const linkTo = (at: number) => linkWith(exchange, { descending: isDescending, limit, offset: at })
   const links = {
     ...(offset > 0 && { prev: linkTo(Math.max(0, offset - limit)) }),
     self: linkTo(offset),
     ...(limit > 0 && start + limit < list.length && { next: linkTo(offset + limit) }),
   }
   return { items: list.slice(start, start + limit), links }
+}
+
+/** The address of the request, with these parameters changed. */
+export function linkWith(exchange: Exchange, changes: Readonly<Record<string, string | number | boolean>>): string {
+  const query = new URLSearchParams([...exchange.params].filter(([name]) => !CREDENTIALS.includes(name)))
+  for (const [name, value] of Object.entries(changes)) query.set(name, String(value))
+  query.sort()
+  return `${exchange.path}?${query}`
 }
 
 function countOf(exchange: Exchange, name: string, fallback: number): number {

@@ -21,8 +21,11 @@ export interface Call {
   readonly body: Readonly<Record<string, unknown>>
 }
 
-/** Without a document, the status is 204. */
-export type Reply = { readonly status?: 200 | 201; readonly document: object } | undefined
+/** Undefined has the status 204. `fileName` makes a text a download. */
+export type Reply =
+  | { readonly status?: 200 | 201; readonly document: object }
+  | { readonly text: string; readonly contentType: string; readonly fileName?: string }
+  | undefined
 
 type Handler = (call: Call) => Reply | Promise<Reply>
 
@@ -56,18 +59,22 @@ export function resourceRoute(path: string, operations: Operations) {
     if (doubt) return exchange.error(503, doubt)
     try {
       const reply = await handler({ context, exchange, identity, id, body: parseJsonBody(bytes) })
-      if (reply === undefined) return exchange.noContent()
-      exchange.body(
-        reply.status ?? 200,
-        'application/json',
-        JSON.stringify(reply.document),
-        'Cache-Control',
-        'no-store',
-      )
+      send(exchange, reply)
     } catch (error) {
       if (!(error instanceof Refused)) throw error
       exchange.error(error.status, error.message)
     }
+  }
+}
+
+function send(exchange: Exchange, reply: Reply): void {
+  const headers = ['Cache-Control', 'no-store']
+  if (reply === undefined) exchange.noContent()
+  else if ('document' in reply)
+    exchange.body(reply.status ?? 200, 'application/json', JSON.stringify(reply.document), ...headers)
+  else {
+    if (reply.fileName) headers.push('Content-Disposition', `attachment; filename="${reply.fileName}"`)
+    exchange.body(200, reply.contentType, reply.text, ...headers)
   }
 }
 

@@ -26,6 +26,7 @@ const META = object({
   droppedUsers: list(by('name')),
   tokens: list(by('name')),
   tasks: list(by('id'), object()),
+  telegrafs: list(by('id')),
   removals: list(by('index')),
   typeClaims: list(by('id')),
   shardNumbers: object({ groups: list(by('id')) }),

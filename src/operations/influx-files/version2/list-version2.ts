@@ -18,6 +18,8 @@ import { chooseBuckets, chooseOrganizations, placeBuckets, toDatabases } from '.
 import { readCatalog } from './read-catalog.js'
 import { translateLogins } from './translate-logins.js'
 import { translateTasks } from './translate-tasks.js'
+import { translateTelegrafs } from './translate-telegrafs.js'
+import { reportUnsupported } from './unsupported-parts.js'
 
 /** `files`: the walk of the source. */
 export async function listVersion2(place: InfluxPlace, files: readonly SourceFile[]): Promise<InfluxFiles> {
@@ -71,8 +73,8 @@ async function translate(
     left,
   )
   for (const { id, name } of buckets) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
-  for (const name of catalog.scrapers) left.lose('scrapers would stop', name)
-  for (const { kind, names } of catalog.unsupported) for (const name of names) left.note(`${kind} stay behind`, name)
+  reportUnsupported(catalog, place, left)
+  const telegrafs = target?.isSwitch && translateTelegrafs(catalog, left)
   return {
     kind: stored.kind,
     databases: toDatabases([...copied.values()], stored.databases),
@@ -87,6 +89,7 @@ async function translate(
       tasks,
       losses: left.losses,
       ...(target && { organization: catalog.organizations.find(({ id }) => orgIds.includes(id))?.name ?? '' }),
+      ...(telegrafs && { telegrafs }),
     },
   }
 }

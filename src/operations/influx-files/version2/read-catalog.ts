@@ -8,6 +8,8 @@ import { BoltFile, DamagedBolt } from './bolt-file.js'
 
 export type Catalog = ReturnType<typeof decodeCatalog>
 
+export const TELEGRAFS = 'Telegraf configurations'
+
 /** Every version has these. */
 const REQUIRED_TABLES = ['organizationsv1', 'bucketsv1', 'authorizationsv1', 'usersv1', 'tasksv1']
 const UNSUPPORTED_TABLES = {
@@ -16,7 +18,7 @@ const UNSUPPORTED_TABLES = {
   checks: 'checksv1',
   'notification rules': 'notificationRulev1',
   'notification endpoints': 'notificationEndpointv1',
-  'Telegraf configurations': 'telegrafv1',
+  [TELEGRAFS]: 'telegrafv1',
 }
 const NO_SHARDS: Meta = { serverId: 0n, version: 0n, shardIdMax: 0, databases: [], users: [] }
 const AUTHORIZATION = {
@@ -89,7 +91,15 @@ export function decodeCatalog(bytes: Buffer) {
       ownerID: '',
       latestCompleted: '',
     }),
-    scrapers: names('scraperv2'),
+    telegrafs: readRecords(file, 'telegrafv1', {
+      name: '',
+      description: '',
+      orgID: '',
+      config: '',
+      metadata: {} as { buckets?: unknown },
+      plugins: [] as unknown[],
+    }),
+    scrapers: readRecords(file, 'scraperv2', { name: '', url: '' }),
     unsupported: [
       ...Object.entries(UNSUPPORTED_TABLES).map(([kind, table]) => ({ kind, names: names(table) })),
       { kind: 'secrets', names: Array.from(file.table('secretsv1').keys(), (key) => key.slice(ID_LENGTH)) },

@@ -40,6 +40,7 @@ export function translateLogins(
     left,
     databases: groupByDatabase(buckets),
     orgIds: catalog.organizations.map(({ id }) => id),
+    telegrafs: catalog.telegrafs,
     activeUserIds: new Set(catalog.users.filter(({ status }) => status !== 'inactive').map(({ id }) => id)),
   }
   const legacyUsers = catalog.legacyUsers.flatMap((each) => toLegacyUser(each, context) ?? [])

@@ -21,6 +21,7 @@ export interface Estate {
   readonly databases: ReadonlyMap<string, readonly PlacedBucket[]>
   /** All of the source, also those that are not copied. */
   readonly orgIds: readonly string[]
+  readonly telegrafs: readonly { readonly id: string; readonly orgID: string }[]
 }
 
 interface Permission {
@@ -31,7 +32,7 @@ interface Permission {
 /** `name` and `org` only label the IDs. */
 const RESOURCE_KEYS = ['type', 'id', 'orgID', 'name', 'org']
 
-export function translatePermissions(stored: readonly unknown[], { databases, orgIds }: Estate): Rights {
+export function translatePermissions(stored: readonly unknown[], { databases, orgIds, telegrafs }: Estate): Rights {
   const permissions = stored.filter(isKnown)
   const resourcesOf = (action: string, type: string) =>
     permissions.filter((each) => each.action === action && each.resource.type === type).map(({ resource }) => resource)
@@ -59,6 +60,11 @@ export function translatePermissions(stored: readonly unknown[], { databases, or
   const mayCreateTasks = resourcesOf('write', 'tasks').some(({ id }) => id == null)
   // With several organizations, a permission for one of them must not become one for all.
   const others = permissions
+    .flatMap(({ action, resource }) => {
+      if (resource.type !== 'telegrafs' || resource.id != null || isUnlimited(resource)) return { action, resource }
+      const own = telegrafs.filter(({ orgID }) => orgID === resource.orgID)
+      return own.map(({ id }) => ({ action, resource: { ...resource, id } }))
+    })
     .filter(
       ({ resource }) =>
         resource.type !== 'buckets' && (resource.id != null || isUnlimited(resource) || resource.type === 'tasks'),

@@ -1,0 +1,28 @@
+/** The troubles of a server that has taken the place of InfluxDB, for the log of its start and for its status. */
+
+import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
+import { type Engine, isVersion2, type MetaState } from '../../engine/index.js'
+
+/** What `serve` knows about the switch of a data directory. */
+export interface SwitchWatch {
+  readonly isFromVersion2: boolean
+  readonly troubles: (hasBackup: boolean) => readonly SwitchTrouble[]
+}
+
+const OPT_IN: SwitchTrouble = {
+  code: 'influxdb_version',
+  severity: 'notice',
+  text: 'this server has taken the place of InfluxDB 2.x, but still follows the rules of version 1',
+  hint: 'run hyperbyte influxdb-version 2, which first lists what would change',
+}
+
+/** `watch` is absent without a switch. */
+export function switchTroublesOf({ catalog: { meta }, backups }: Engine, watch?: SwitchWatch): SwitchTrouble[] {
+  const isBehind = !isVersion2(meta) && (watch?.isFromVersion2 || isSetUpAsVersion2(meta))
+  return [...(watch?.troubles(backups.list().length > 0) ?? []), ...(isBehind ? [OPT_IN] : [])]
+}
+
+/** The setup of 0.7.0 has left no other trace than its bucket and the first token. */
+function isSetUpAsVersion2({ hasHadAliases, tokens: [first] = [] }: MetaState): boolean {
+  return hasHadAliases === true && first?.name === 'setup' && first.scopes.includes('admin')
+}
