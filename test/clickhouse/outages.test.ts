@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { version2Client } from '../daemon/http/v2/version-2-client.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { runBin } from '../support/built-bin.js'
 import { listen } from '../support/listen.js'
@@ -161,12 +162,15 @@ test('an old ClickHouse is refused at the start', async () => {
   expect(await refusalOf(environment)).toContain('has version 24.8.1.1; 25.8 or newer is needed')
 })
 
-test('a new node adopts databases, users, tokens and rows, and the former one is locked out', async () => {
+test('a new node adopts databases, users, tokens, tasks and rows, and the former one is locked out', async () => {
   const { node, database } = await serveWithPoints()
   await node.ask("CREATE USER u WITH PASSWORD 'p'; DROP SERIES FROM m WHERE h = '0'")
   await fetch(`${node.url}/api/v1/tokens`, { method: 'POST', body: '{"names":["kept","lost"],"scopes":["backup"]}' })
   await fetch(`${node.url}/api/v1/tokens?name=lost`, { method: 'DELETE' })
+  const flux = 'option task = {name: "daily", every: 1d}\nfrom(bucket: "db") |> range(start: -1d)'
+  await fetch(`${node.url}/api/v2/tasks`, { method: 'POST', body: JSON.stringify({ flux }) })
   const heir = await serve(database, newDirectory(), '--adopt', '--cluster', '127.0.0.1:0')
+  expect(await (await fetch(`${heir.url}/api/v2/tasks`)).json()).toMatchObject({ tasks: [{ flux }] })
   await expect.poll(() => heir.write('m,h=0 v=1 2')).toBe('204')
   expect(await (await fetch(`${heir.url}/api/v1/tokens`)).json()).toMatchObject({ tokens: [{ name: 'kept' }] })
   expect(await heir.ask('SHOW USERS')).toContain('["u",false]')
@@ -178,6 +182,20 @@ test('a new node adopts databases, users, tokens and rows, and the former one is
   expect(
     await (await serve(database, heir.directory, '--adopt')).ask("SELECT count(v) FROM m WHERE h != ''"),
   ).toContain('[[0,20]]')
+})
+
+test('a bucket of version 2 has its mapping and its points, also after an adoption', async () => {
+  const { node, database } = await serveWithPoints()
+  const login = 'ada:secret'
+  const before = version2Client(node.url, login)
+  await before.show("CREATE USER ada WITH PASSWORD 'secret' WITH ALL PRIVILEGES")
+  await before.send('POST', '/api/v1/influxdb-version', { version: 2 })
+  await before.map((await before.create('boat/engine')).json.id, 'plant', 'week')
+  expect(await before.writeTo('plant', '', 'm v=7 1')).toBe(204)
+  const heir = await serve(database, newDirectory(), '--adopt')
+  const after = version2Client(heir.url, login)
+  await expect.poll(() => Promise.all([after.values('boat/engine'), after.valuesAt('plant')])).toEqual([[7], [7]])
+  expect((await fetch(`${heir.url}/api/v2/buckets`)).status).toBe(401)
 })
 
 test('SQL is refused by name, and the view that the refusal names has the points', async () => {

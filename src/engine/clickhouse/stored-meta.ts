@@ -19,6 +19,17 @@ export interface MetaHead {
 
 /** An adoption skips so many revisions, so that no save of a former node overtakes it. */
 const ADOPTION_REVISIONS = 2 ** 20
+/** These parts of the metadata describe the log and the disks of the nodes that are lost. An adoption keeps all others. */
+const OF_FORMER_NODES: readonly (keyof MetaState)[] = [
+  'removals',
+  'forgottenIndex',
+  'typeClaims',
+  'shardNumbers',
+  'backups',
+  'level',
+  'restores',
+  'repairs',
+]
 
 export class StoredMeta {
   readonly #servers: Servers
@@ -80,18 +91,9 @@ export class StoredMeta {
     if (row === undefined)
       throw new HyperbyteError('conflict', `${table} in ClickHouse is empty: there is nothing to adopt`)
     const stored = parseJson(row.state) as MetaState
-    const { databases, users, droppedUsers, tokens, clickhouse, instance, version2, hasHadAliases, telegrafs } = stored
-    const revision = clickhouse!.revision + ADOPTION_REVISIONS
-    const logins = { users, ...(droppedUsers && { droppedUsers }), ...(tokens && { tokens }) }
-    const meta = {
-      databases,
-      ...logins,
-      ...(version2 && { version2 }),
-      ...(hasHadAliases && { hasHadAliases }),
-      ...(telegrafs && { telegrafs }),
-      ...(instance && { instance }),
-      clickhouse: { ...clickhouse!, owner, revision },
-    }
+    const kept = Object.entries(stored).filter(([key]) => !OF_FORMER_NODES.includes(key as keyof MetaState))
+    const revision = stored.clickhouse!.revision + ADOPTION_REVISIONS
+    const meta = { ...Object.fromEntries(kept), clickhouse: { ...stored.clickhouse!, owner, revision } } as MetaState
     await this.#insert(meta)
     return meta
   }
