@@ -6,6 +6,7 @@ import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
 import { listDatabases, listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
+import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
 
 const COLUMNS = [
   { name: 'DATABASE', align: 'left' },
@@ -14,6 +15,7 @@ const COLUMNS = [
   { name: 'SHARD', align: 'right' },
   { name: 'DEFAULT', align: 'left' },
 ] as const
+const BUCKET = { name: 'BUCKET', align: 'left' } as const
 
 export default class DbList extends BaseCommand {
   static override summary = 'List databases and their retention policies'
@@ -25,30 +27,37 @@ export default class DbList extends BaseCommand {
   async run() {
     const { flags } = await this.parse(DbList)
     const databases = await withTarget(flags, readDatabases)
+    const hasBuckets = databases.some(({ policies }) => policies.some(({ bucket }) => bucket !== undefined))
     const rows = databases.flatMap(({ name, policies }) =>
-      policies.map(({ name: policy, duration, shard_duration, default: isDefault }) => [
+      policies.map(({ name: policy, duration, shard_duration, default: isDefault, bucket = '' }) => [
         name,
         policy,
         duration === '0s' ? 'forever' : duration,
         shard_duration,
         isDefault ? 'yes' : '',
+        ...(hasBuckets ? [bucket] : []),
       ]),
     )
-    this.log(printTable(COLUMNS, rows, flags))
+    this.log(printTable(hasBuckets ? [...COLUMNS, BUCKET] : COLUMNS, rows, flags))
     return { schema: 'hyperbyte.db.list/1', databases }
   }
 }
 
 async function readDatabases(target: Target) {
   const names = await listDatabases(target)
-  return await Promise.all(names.map(async (name) => ({ name, policies: await readPolicies(target, name) })))
+  const { buckets = [] } = (await readVersion2Target(target)) ?? {}
+  const bucketNames = new Map(buckets.map((each) => [`${each.database}/${each.retentionPolicy}`, each.name]))
+  return await Promise.all(
+    names.map(async (name) => ({ name, policies: await readPolicies(target, name, bucketNames) })),
+  )
 }
 
-async function readPolicies(target: Target, database: string) {
+async function readPolicies(target: Target, database: string, bucketNames: ReadonlyMap<string, string>) {
   return (await listPolicies(target, database)).map(({ name, duration, shardGroupDuration, isDefault }) => ({
     name,
     duration,
     shard_duration: shardGroupDuration,
     default: isDefault,
+    bucket: bucketNames.get(`${database}/${name}`),
   }))
 }

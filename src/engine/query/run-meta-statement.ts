@@ -143,7 +143,7 @@ export async function* runMetaStatement(
     case 'create-database':
       return await applyPlan((meta) => planCreateDatabase(statement, meta, context.isStoredOnly), context)
     case 'drop-database':
-      return await applyPlan((meta) => planDropDatabase(statement, meta), context)
+      return await applyPlan((meta) => planDropDatabase(statement, meta, context.isStoredOnly), context)
     case 'create-retention-policy':
       return await applyPlan((meta) => planCreatePolicy(inDatabase(statement, context), meta), context)
     case 'alter-retention-policy':

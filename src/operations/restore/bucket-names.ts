@@ -3,6 +3,7 @@
 import { listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import type { BucketAlias, Database } from '../../engine/index.js'
+import { BackupError } from '../backup/backup-error.js'
 import { type AliasedPolicy, carryAliases, readAliases } from '../metadata/carry-aliases.js'
 
 export interface NamedBucket extends AliasedPolicy {
@@ -29,6 +30,23 @@ export async function readBuckets(target: Target, database: string): Promise<Nam
   })
 }
 
+/** A later bucket may be stored under the names of a deleted one. A restore must neither mix their points, nor open one to the clients of the other. */
+export async function refuseOtherBuckets(
+  target: Target,
+  database: string,
+  policies: readonly AliasedPolicy[],
+): Promise<void> {
+  const present = policies.some(({ alias }) => alias) ? await readAliases(target, database) : null
+  for (const { name, alias: saved } of policies) {
+    const other = present?.get(name)
+    if (!saved || !other || other.name === saved.name || other.id === saved.id) continue
+    const text = `${database}/${name} is the bucket ${saved.name} in the backup, but the target has the bucket ${other.name} there`
+    throw new BackupError('conflict', text, {
+      hint: `restore it beside that one: --database ${database} --to-database NAME`,
+    })
+  }
+}
+
 /** Whether the alias or one of its mappings has the name of another of these databases. A server then refuses to create that database. */
 export function namesOtherDatabase({ database, alias }: NamedBucket, databases: ReadonlySet<string>): boolean {
   const names = alias ? [alias.name.split('/', 1)[0], ...(alias.mappings ?? []).map((each) => each.database)] : []
@@ -44,7 +62,7 @@ export async function nameBuckets(
   const before = options.before.filter((bucket) => bucket.database === database)
   if (![...before, ...retentionPolicies].some(({ alias, description }) => alias || description)) return []
   const present = await readAliases(target, database)
-  const [kept, others]: AliasedPolicy[][] = [[], []]
+  const [kept, others, recreated]: AliasedPolicy[][] = [[], [], []]
   for (const { name, alias: saved, description } of retentionPolicies) {
     const old = before.find((bucket) => bucket.name === name)
     const wanted = chooseAlias(old, saved, options)
@@ -52,12 +70,19 @@ export async function nameBuckets(
     const alias = present.has(name) ? withMappingsOf(wanted, present.get(name)!) : wanted
     if (saved !== undefined && alias?.name !== saved.name)
       warn(`the bucket ${alias?.name ?? `${database}/${name}`} keeps its name; in the backup, it is ${saved.name}`)
+    // The bucket was deleted and created again. With its former ID, the tokens of both reach it.
+    if (alias && saved && alias.name === saved.name && alias.id !== saved.id) {
+      warn(
+        `the bucket ${alias.name} gets back the ID ${saved.id}, in place of ${alias.id}; the tokens for both IDs reach it`,
+      )
+      recreated.push({ name, alias: withMappingsOf(saved, { ...alias, id: saved.id }) })
+    }
     if (old?.alias && !isReplaced) continue
     const list = old?.alias ? kept : others
     list.push({ name, ...(alias && { alias }), ...(description && { description }) })
   }
   // The set may give another policy a name that a kept one has.
-  const refusals = await carryAliases(target, database, [...kept, ...others])
+  const refusals = await carryAliases(target, database, [...kept, ...others, ...recreated])
   return refusals.map(({ subject, reason }) => `${subject} of ${database}: ${reason}`)
 }
 

@@ -4,6 +4,7 @@ import { listMeasurements } from '../../client/list-schema.js'
 import { COPIES_DATABASE } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { isPolicyIn } from '../backup/selection.js'
+import { refuseOtherBuckets } from './bucket-names.js'
 import { guardReplace } from './guard-replace.js'
 import { type RollupName, rollupsOf } from './lost-rollups.js'
 import { warnOfLostTasks } from './lost-tasks.js'
@@ -27,6 +28,15 @@ export async function checkTarget(plan: RestorePlan, options: RestoreRowsOptions
   const existing = await new TargetDatabases(target).existing(databases)
   const replaced = ifExists === 'replace' && existing.length > 0
   if (ifExists === 'fail') await refuseExisting(existing, options)
+  // A copy under another name has no alias.
+  if (!renames.database && !renames.retentionPolicy) {
+    for (const { name, retentionPolicies } of plan.databases.filter((each) => existing.includes(each.name)))
+      await refuseOtherBuckets(
+        target,
+        name,
+        retentionPolicies.filter((policy) => replaced || isPolicyIn(selection, name, policy.name)),
+      )
+  }
   if (replaced) await guardReplace(plan, options, { name: target.name, databases: existing, open })
   await warnOfLostTasks(plan, options, target)
   const rollups = plan.databases

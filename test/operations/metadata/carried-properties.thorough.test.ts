@@ -22,7 +22,12 @@ async function openSource() {
   const mappings = [{ id: 'fedcba9876543210', database: 'plant', retentionPolicy: 'week', isDefault: true }] as const
   const alias = { name: 'sensors', id: '0123456789abcdef', renamed: true, createdMs: 1, mappings } as const
   await source.db.engine.applyMeta({ kind: 'become-version-2', organization: '' })
-  await source.db.engine.applyMeta({ kind: 'describe-bucket', database: 'db', retentionPolicy: 'autogen', description: '°C' })
+  await source.db.engine.applyMeta({
+    kind: 'describe-bucket',
+    database: 'db',
+    retentionPolicy: 'autogen',
+    description: '°C',
+  })
   await source.db.engine.applyMeta({ kind: 'set-alias', database: 'db', retentionPolicy: 'autogen', alias })
   await source.save()
   return source

@@ -43,7 +43,11 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
       text: deleteStatement({ retentionPolicy, includesStop: bucket.isOfVersion2, ...orderOf(body) }),
       database,
     },
-  )
+  ).catch((error) => {
+    if (!bucket.isOfVersion2 || !error.message.includes('cuts a bucket')) throw error
+    const advice = 'This route includes stop, so end one nanosecond earlier, as in 23:59:59.999999999Z'
+    throw new HyperbyteError('invalid', `${error.message}. ${advice}`, { cause: error })
+  })
   if (isVersion2(catalog.meta)) exchange.noContent()
   else exchange.json(200, '')
 }

@@ -14,6 +14,7 @@ import { describeOrganization } from './organizations.js'
 import { describeUser } from './users.js'
 
 const COMPLETED = 'onboarding has already been completed'
+const NEEDS_LOGINS = `${COMPLETED}, because this server checks no logins; start it with http.auth-enabled = true to set it up`
 
 /** Without authentication, the admin and the token of a setup would protect nothing. */
 export async function serveSetup(context: ServerContext, exchange: Exchange): Promise<void> {
@@ -23,7 +24,7 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   const order = isAllowed() ? await readJsonBody(context, exchange) : {}
   if (order === null) return
   if (exchange.req.method === 'GET') return exchange.json(200, JSON.stringify({ allowed: isAllowed() }))
-  if (!isAllowed()) return exchange.error(422, COMPLETED)
+  if (!isAllowed()) return exchange.error(422, isSetupAllowed(engine.catalog.meta) ? NEEDS_LOGINS : COMPLETED)
   if (isFromOtherOrigin(exchange)) return exchange.error(403, 'a page of another origin cannot set up this server')
   const [username, password, org, bucket, chosen] = ['username', 'password', 'org', 'bucket', 'token'].map((key) =>
     stringOf(order, key),

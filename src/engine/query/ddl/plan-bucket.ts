@@ -1,6 +1,7 @@
 /** Plans a new bucket of version 2: a database of its own with one policy, whose alias is the name of the bucket. */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import { quoteIdent } from '../../influxql/print-expr.js'
 import { findBucket, findRenamed, withMainName } from '../../metadata/buckets/find-bucket.js'
 import { type Mapping, mappingsIn } from '../../metadata/buckets/mappings.js'
 import { freeDatabaseName } from '../../metadata/buckets/place-bucket.js'
@@ -44,6 +45,12 @@ export function checkBucketName(name: string, meta: MetaState, own?: object): vo
   if (name.startsWith('_')) throw refuse('Buckets may not start with underscore')
   if (name.includes('"')) throw refuse('Bucket names may not include quotation marks')
   const found = findBucket(meta, name) ?? findRenamed(meta, name)
+  const database = meta.databases.get(name)
+  if (found === undefined && database?.retentionPolicies.length) {
+    const remedy = `CREATE RETENTION POLICY autogen ON ${quoteIdent(name)} DURATION INF REPLICATION 1 DEFAULT`
+    const text = `other buckets are stored in the database ${name}. Choose another name, or add this one to them: ${remedy}`
+    if (database.retentionPolicies.every((policy) => policy !== own)) throw new HyperbyteError('conflict', text)
+  }
   if (found === undefined || found.policy === own) return
   const holder = withMainName(meta, found).name
   // Clients of 1.x would go on reaching the points of the other bucket under this name.

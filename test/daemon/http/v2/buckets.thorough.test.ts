@@ -259,6 +259,7 @@ describe('a mapping', () => {
 
     test('no database takes its name, and a collector may repeat its CREATE', async () => {
       await admin.show('CREATE DATABASE plant')
+      await expect(admin.show('DROP DATABASE plant')).rejects.toThrow('which is stored in the database raw')
       await expect(admin.show('CREATE DATABASE plant WITH DURATION 1d')).rejects.toThrow(
         'already mapped to the bucket raw',
       )
