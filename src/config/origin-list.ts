@@ -11,7 +11,8 @@ export const originList: OptionParser<readonly string[]> = {
       .filter((entry) => entry !== '')
       .map(originOf)
     if (origins.every((origin) => origin !== null)) return { kind: 'value', value: origins }
-    const expected = 'an array such as ["https://app.example.com", "http://nas:3000"], without paths and wildcards'
+    const expected =
+      'list of origins such as ["https://app.example.com", "http://nas:3000"], without paths and wildcards'
     return { kind: 'fault', expected, excess: null }
   },
   print: (origins) => JSON.stringify(origins.join(',')),

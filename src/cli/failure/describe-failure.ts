@@ -120,6 +120,8 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (message.includes('check tier.url'))
     return 'hyperbyte tier status shows the tier.url in use; a change needs a restart'
   if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
+  if (kind === 'unreachable' && message.endsWith('the connection was closed'))
+    return `is the server running? It also drops a client that reads nothing for 30 s. Try hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null
 }

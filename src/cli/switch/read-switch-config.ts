@@ -9,6 +9,7 @@ import { basename, join, resolve } from 'node:path'
 import { type InfluxdSettings, readInfluxdSettings, toOptions } from '../../config/influxd-settings.js'
 import { ConfigError, type LoadedConfig } from '../../config/load-config.js'
 import { type ReadConfigOptions, readConfig } from '../../config/read-config.js'
+import { storesVersion2 } from '../../engine/index.js'
 import { BOLT_NAME, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { isFirstStart, readRecord } from '../../operations/switch/switch-record.js'
 import { INIT } from './init-variables.js'
@@ -52,6 +53,8 @@ async function findVersion2(
   if (record !== null) return record.isVersion2 ? { ...paths, ignoresVersion1: record.ignoresVersion1 === true } : null
   // A directory with data may depend on the settings of 1.x, which 0.7.0 applied to both versions.
   const isNew = await isFirstStart(values['data.dir'])
+  // A restored directory has no record.
+  if (!isNew && (await storesVersion2(values['data.dir']))) return { ...paths, ignoresVersion1: true }
   const found = { ...paths, ignoresVersion1: isNew }
   const hasFiles = existsSync(paths.boltPath) || existsSync(join(paths.enginePath, 'data'))
   const isNamed = settings.has('bolt-path') || settings.has('engine-path') || hasUnreadSettings

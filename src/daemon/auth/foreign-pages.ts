@@ -41,6 +41,14 @@ function isForeign(headers: IncomingHttpHeaders): boolean {
   const { origin, host } = headers
   // An image, a link and a form with GET send no origin.
   if (origin ? !isOnLoopback(origin) : headers['sec-fetch-site'] === 'cross-site') return true
+  // A browser sends `Sec-Fetch-Site` to every loopback name. Without it, a proxy has replaced the name that the browser asked for.
+  if (
+    !origin &&
+    !headers['sec-fetch-site'] &&
+    headers['accept-language'] &&
+    headers['user-agent']?.startsWith('Mozilla/')
+  )
+    return true
   // After DNS rebinding, only the name of the host shows the page.
   return isFromBrowser(headers) && !isOnLoopback(`http://${host}`)
 }
@@ -64,7 +72,10 @@ function isOnLoopback(origin: string): boolean {
 function possibleOrigins(headers: IncomingHttpHeaders): string[] {
   const { origin, 'sec-fetch-site': site = 'none' } = headers
   if (origin) return [origin]
-  return site === 'none' || site === 'same-origin' ? ownOrigins(headers) : []
+  if (site !== 'none' && site !== 'same-origin') return []
+  // Behind a proxy, `Host` may not be what the browser asked for. A page can omit `Referer`, but not forge it.
+  const { referer = '' } = headers
+  return URL.canParse(referer) ? [new URL(referer).origin] : ownOrigins(headers)
 }
 
 /** A proxy may have ended TLS, so the scheme is not known. */

@@ -9,6 +9,7 @@ import { ROWS } from '../access-rows.js'
 import { openServerFor, type TestServer } from '../http/open-test-server.js'
 
 const LISTED = 'https://app.example'
+const BROWSER = { 'user-agent': 'Mozilla/5.0', 'accept-language': 'en' }
 const OPEN = { allowedOrigins: [], bindHost: '127.0.0.1', isAuthEnabled: false }
 const SERVERS = [
   OPEN,
@@ -36,6 +37,14 @@ test.each([
   ['a sandboxed frame', { origin: 'null' }, 'points all all none none'],
   ['an image', { 'sec-fetch-site': 'cross-site' }, 'points all all none none'],
   ['an image of a listed proxy', { host: 'app.example', 'sec-fetch-site': 'cross-site' }, 'points all all none none'],
+  ['an image through a proxy that replaces the host', BROWSER, 'points all all none all'],
+  ['the same from a page', { ...BROWSER, referer: 'http://other.example/' }, 'points all all none none'],
+  [
+    'a listed proxy that replaces the host',
+    { ...BROWSER, host: 'upstream', referer: `${LISTED}/a` },
+    'points all all all all',
+  ],
+  ['PowerShell', { 'user-agent': 'Mozilla/5.0 WindowsPowerShell/5.1' }, 'all all all all all'],
   ['a rebound name', { host: 'other.example:8086', 'user-agent': 'Mozilla/5.0' }, 'points all all none all'],
   [
     'a rebound name, as curl',

@@ -50,6 +50,19 @@ test('a switch survives an early kill, names expired points, and keeps authentic
   expect(await copy('b')).toContain('tasks are inactive')
 })
 
+test('a restored server of version 2 keeps its logins, and ignores the settings of 1.x', async () => {
+  const [source, volume] = [folderWith(directoryOf()), folderWith({})]
+  const cwd = folderWith({})
+  await stopServed(await serveBin(['--from-influxdb', source, '--data-dir', 'a'], { cwd }))
+  await succeed(cwd, 'backup --data-dir a --repo repo')
+  await succeed(cwd, 'restore --repo repo --into b')
+  const environment = { INFLUXDB_HTTP_AUTH_ENABLED: 'false', INFLUXDB_HTTP_FLUX_ENABLED: 'false' }
+  for (const _ of ['first', 'again']) {
+    const server = await serveBin(['--from-influxdb', volume, '--data-dir', 'b'], { cwd, environment })
+    await expectMigrated(server.url, 'active').finally(() => stopServed(server))
+  }
+})
+
 test('a plan suggests --users, and a start and a backfill warn when no token is checked', async () => {
   const [source, cwd] = [folderWith(directoryOf()), folderWith({})]
   expect(await succeed(cwd, `backfill plan --source ${source}`)).toContain('--to URL --users')
