@@ -1,7 +1,7 @@
 /** Sets up an empty volume as the image influxdb:2 does. Without its variables, the setup is left to the first client. */
 
 import { join } from 'node:path'
-import { checkSetup, type SetupOrder, setUp } from '../../daemon/auth/set-up.js'
+import { checkSetup, type SetupRequest, setUp } from '../../daemon/auth/set-up.js'
 import { type Engine, parseDuration } from '../../engine/index.js'
 import { namesIn } from '../../operations/influx-files/source-disk.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -9,7 +9,7 @@ import { INIT_DIR } from './first-setup.js'
 import { INIT, inlineInitFiles } from './init-variables.js'
 
 /** Throws one error with all faults. */
-export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR): SetupOrder | null {
+export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR): SetupRequest | null {
   const environment = { ...given }
   const read = (word: string): string => environment[INIT + word] ?? ''
   if (read('MODE') === '') return null
@@ -18,7 +18,7 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
   for (const word of ['USERNAME', 'PASSWORD', 'BUCKET']) if (read(word) === '') faults.push(`${INIT}${word} is not set`)
   const retention = /^0?$/.test(read('RETENTION')) ? 0n : parseDuration(read('RETENTION'))
   if (typeof retention !== 'bigint') faults.push(`${INIT}RETENTION must be a duration such as 30d or 1w, or 0`)
-  const order = {
+  const request = {
     username: read('USERNAME'),
     password: read('PASSWORD'),
     org: read('ORG'),
@@ -27,7 +27,7 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
     retentionNs: typeof retention === 'bigint' ? retention : 0n,
   }
   try {
-    if (order.username && order.bucket) checkSetup(order)
+    if (request.username && request.bucket) checkSetup(request)
   } catch (error) {
     faults.push(`${INIT}*: ${(error as Error).message}`)
   }
@@ -36,7 +36,7 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
       `${join(initDir, name)} needs the CLI of InfluxDB 2.x; remove it, and do its work with hyperbyte after the start`,
     )
   }
-  if (faults.length === 0) return order
+  if (faults.length === 0) return request
   throw new OperationError(['the volume cannot be set up:', ...faults].join('\n  '), {
     exit: 'usage',
     hint: 'correct this, and start again',
@@ -44,15 +44,15 @@ export function planVersion2Setup(given: NodeJS.ProcessEnv, initDir = INIT_DIR):
 }
 
 /** Resolves with warnings. */
-export async function runVersion2Setup(engine: Engine, order: SetupOrder | null): Promise<readonly string[]> {
+export async function runVersion2Setup(engine: Engine, request: SetupRequest | null): Promise<readonly string[]> {
   // The setup is atomic, so a start that was killed after it has left nothing to do.
   if (engine.catalog.meta.hasHadAliases) return []
-  if (order === null) {
+  if (request === null) {
     await engine.applyMeta({ kind: 'become-version-2', organization: '' })
     return []
   }
-  const { warnings } = await setUp(engine, order)
-  return order.token
+  const { warnings } = await setUp(engine, request)
+  return request.token
     ? warnings
-    : [`${INIT}ADMIN_TOKEN is not set; log in as ${order.username}, and run hyperbyte token create`]
+    : [`${INIT}ADMIN_TOKEN is not set; log in as ${request.username}, and run hyperbyte token create`]
 }

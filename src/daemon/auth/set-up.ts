@@ -13,7 +13,7 @@ import {
 } from '../../engine/index.js'
 import { hashTokenValue, isShortToken, makeTokenValue, randomId } from './token-value.js'
 
-export interface SetupOrder {
+export interface SetupRequest {
   readonly username: string
   /** '' gives the admin a random one, so that only the token works. */
   readonly password: string
@@ -33,7 +33,7 @@ export interface SetupResult {
 }
 
 /** Throws `invalid`. No message quotes a secret. */
-export function checkSetup({ username, bucket, retentionNs, token }: SetupOrder): void {
+export function checkSetup({ username, bucket, retentionNs, token }: SetupRequest): void {
   if (!/^\P{Cc}{1,255}$/u.test(username))
     throw new HyperbyteError('invalid', 'the username must have 1 to 255 characters')
   if (!/^\P{Cc}{0,1024}$/u.test(token) || token !== token.trim()) {
@@ -47,11 +47,11 @@ export function checkSetup({ username, bucket, retentionNs, token }: SetupOrder)
 }
 
 /** Throws `conflict` unless `isSetupAllowed`. Of several concurrent setups, one succeeds. */
-export async function setUp(engine: Engine, order: SetupOrder): Promise<SetupResult> {
+export async function setUp(engine: Engine, request: SetupRequest): Promise<SetupResult> {
   requireSetupAllowed(engine.catalog.meta)
-  checkSetup(order)
-  const { username, password, org = '', bucket, retentionNs } = order
-  const token = order.token || makeTokenValue()
+  checkSetup(request)
+  const { username, password, org = '', bucket, retentionNs } = request
+  const token = request.token || makeTokenValue()
   // Users and tokens share one namespace.
   const tokenName = username === 'setup' ? 'setup-token' : 'setup'
   const passwordHash = await hashPassword(password || makeTokenValue(), randomBytes(SALT_BYTES))

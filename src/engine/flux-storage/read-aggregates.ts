@@ -17,12 +17,12 @@ export type Aggregate = Extract<Operation, { kind: 'aggregate' | 'window' }>
 /** One SELECT computes several fields, but their tables follow each other. So many points may wait for that. */
 const WAITING_POINTS_MAX = 500_000
 
-export async function* readAggregates(read: Read, aggregate: Aggregate, mayBeCoarser: boolean): Chunks {
+export async function* readAggregates(read: Read, aggregate: Aggregate, allowsWiderWindows: boolean): Chunks {
   const { pace, request } = read.context
   const { groupColumns, range } = read.selection
   const hasWindows = aggregate.kind === 'window'
   const kind = hasWindows || isSelector(aggregate.function) ? 'points' : 'totals'
-  const parts = computeFields(read, aggregate, mayBeCoarser)
+  const parts = computeFields(read, aggregate, allowsWiderWindows)
   const groups =
     groupColumns === null ? parts : foldGroups(parts, { function: aggregate.function, hasWindows, groupColumns }, pace)
   const tables = new TableMaker(read.selection)
@@ -51,7 +51,11 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, mayBeCoa
   }
 }
 
-async function* computeFields(read: Read, aggregate: Aggregate, mayBeCoarser: boolean): AsyncGenerator<GroupPoints> {
+async function* computeFields(
+  read: Read,
+  aggregate: Aggregate,
+  allowsWiderWindows: boolean,
+): AsyncGenerator<GroupPoints> {
   const { selection, context } = read
   const window = aggregate.kind === 'window' ? aggregate : undefined
   const groupColumns = isSelector(aggregate.function) ? null : selection.groupColumns
@@ -67,7 +71,7 @@ async function* computeFields(read: Read, aggregate: Aggregate, mayBeCoarser: bo
       }
       const plan = await planRouted(selectOf(fields, selection.range, clauses), context)
       const intervalNs = plan.window !== null && 'intervalNs' in plan.window ? plan.window.intervalNs : 0n
-      if (window !== undefined && intervalNs !== window.everyNs && !mayBeCoarser) {
+      if (window !== undefined && intervalNs !== window.everyNs && !allowsWiderWindows) {
         const [asked, possible] = [window.everyNs, intervalNs].map(formatDuration)
         throw new HyperbyteError(
           'invalid',

@@ -46,7 +46,7 @@ export class StoredSource implements Source {
     return [`from(bucket: ${JSON.stringify(this.#bucket.name)})`, ...this.#operations.map(describeOperation)]
   }
 
-  async *read({ mayBeCoarser }: { readonly mayBeCoarser: boolean }): Chunks {
+  async *read({ allowsWiderWindows }: { readonly allowsWiderWindows: boolean }): Chunks {
     const context = this.#context
     const { catalog, pace } = context
     const selection = this.#selection()
@@ -58,12 +58,12 @@ export class StoredSource implements Source {
     const last = this.#operations.at(-1)!
     const fields = await pace.run(selectFields(selection, catalog))
     if (last.kind !== 'keys') checkTypes(fields)
-    if (!suits(last, selection, () => fields))
+    if (!canPushDown(last, selection, () => fields))
       throw new HyperbyteError(
         'unavailable',
         'the fields of this bucket have changed while the script began; try again',
       )
-    for await (const chunk of readLast({ selection, fields, context }, last, mayBeCoarser)) {
+    for await (const chunk of readLast({ selection, fields, context }, last, allowsWiderWindows)) {
       yield chunk
       if (pace.isPauseDue) await pace.pause()
     }
@@ -79,7 +79,7 @@ export class StoredSource implements Source {
     if (operation.kind === 'group') return !operation.columns.includes('_time') && !operation.columns.includes('_value')
     if (operation.kind === 'limit') return operation.count > 0
     if (operation.kind === 'window' && !hasSameWindows(operation, selection.range)) return false
-    return suits(operation, selection, () => finish(selectFields(selection, this.#context.catalog)))
+    return canPushDown(operation, selection, () => finish(selectFields(selection, this.#context.catalog)))
   }
 
   /** Null before `range`. */
@@ -101,7 +101,7 @@ export class StoredSource implements Source {
 }
 
 /** Whether SELECTs give the operation's result for these fields. Where they do not, the step of the language also words the error. */
-function suits(
+function canPushDown(
   operation: Operation,
   { predicate, groupColumns }: Selection,
   list: () => readonly SelectedField[],
@@ -118,7 +118,7 @@ function suits(
   return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), groupColumns))).size === fields.length
 }
 
-function readLast(read: Read, last: Operation, mayBeCoarser: boolean): Chunks {
+function readLast(read: Read, last: Operation, allowsWiderWindows: boolean): Chunks {
   switch (last.kind) {
     case 'range':
     case 'filter':
@@ -133,6 +133,6 @@ function readLast(read: Read, last: Operation, mayBeCoarser: boolean): Chunks {
       return readKeys(read, last.needsFields)
     case 'aggregate':
     case 'window':
-      return readAggregates(read, last, mayBeCoarser)
+      return readAggregates(read, last, allowsWiderWindows)
   }
 }

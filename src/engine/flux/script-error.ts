@@ -1,5 +1,5 @@
 /**
- * A fault of the script. Most code that finds one does not know its position. The innermost expression or step with a position
+ * A fault of the script. Most code that finds one does not know its position. The innermost expression or transformation with a position
  * adds it, and the entry turns it into line and column.
  */
 

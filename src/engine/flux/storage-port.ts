@@ -1,6 +1,6 @@
 /**
- * All that the language knows of stored data. `from()` returns a source. While the script is evaluated, each following step offers itself
- * to that source (pushdown), and becomes a step of its own only if the source declines.
+ * All that the language knows of stored data. `from()` returns a source. While the script is evaluated, each following transformation offers itself
+ * to that source (pushdown), and becomes a transformation of its own only if the source declines.
  */
 
 import type { ColumnType } from '../domain/columns/column.js'
@@ -34,10 +34,10 @@ export interface Source {
   /** Returns the source whose tables are the result of the operation, or null. */
   pushDown(operation: Operation): Source | null
   /**
-   * Throws without a range. `mayBeCoarser`: the rows only get labels or new values on their way to the client, so that a rollup may answer
-   * with longer windows. A step that counts, combines or stores rows must get the windows that the script names.
+   * Throws without a range. `allowsWiderWindows`: the rows only get labels or new values on their way to the client, so that a rollup may answer
+   * with longer windows. A transformation that counts, combines or stores rows must get the windows that the script names.
    */
-  read(use: { readonly mayBeCoarser: boolean }): Chunks
+  read(use: { readonly allowsWiderWindows: boolean }): Chunks
   /** One line for `from`, and one for each operation. */
   describe(): readonly string[]
 }

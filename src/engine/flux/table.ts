@@ -1,5 +1,5 @@
 /**
- * A stream of tables, as every step of Flux takes and returns it: a flat sequence of chunks. The chunks of one table follow each other,
+ * A stream of tables, as every transformation of Flux takes and returns it: a flat sequence of chunks. The chunks of one table follow each other,
  * and have the same `table` object. An empty table is one chunk without rows. No two tables of a stream have the same group key.
  */
 
@@ -14,7 +14,7 @@ export interface TableColumn {
   readonly isKey: boolean
 }
 
-/** Tables with equal columns should share this array, because steps prepare their work once for each. */
+/** Tables with equal columns should share this array, because transformations prepare their work once for each. */
 export type Schema = readonly TableColumn[]
 
 export interface Table {

@@ -1,5 +1,5 @@
 /**
- * Expressions and steps are synchronous generators. They yield null where the query may pause, and a promise where it must wait.
+ * Expressions and transformations are synchronous generators. They yield null where the query may pause, and a promise where it must wait.
  * So only their drivers are asynchronous.
  */
 
@@ -33,7 +33,7 @@ export function isYieldDue(round: number): boolean {
   return (round & 255) === 255
 }
 
-/** The shares of the memory budget that end together, with a step or a script. */
+/** The shares of the memory budget that end together, with a transformation or a script. */
 export class Memory {
   readonly #budget: QueryMemory
   readonly #shares: MemoryShare[] = []

@@ -9,7 +9,7 @@ import { PACKAGES } from '../../../src/engine/flux/packages/library.js'
 import type { Operation, Source } from '../../../src/engine/flux/storage-port.js'
 import type { Chunk, FluxEvent, Table } from '../../../src/engine/flux/table.js'
 import { cellAt, chunkOf, sliceChunk } from '../../../src/engine/flux/tables/chunks.js'
-import { dataHeading, keyHeading, keyId, tableOf } from '../../../src/engine/flux/tables/schemas.js'
+import { dataColumn, keyColumn, keyId, tableOf } from '../../../src/engine/flux/tables/schemas.js'
 import { Pace } from '../../../src/engine/query/pace.js'
 
 export const SECOND = 1_000_000_000n
@@ -27,9 +27,9 @@ const VARIABLES = {
 
 export function series(type, tags: Record<string, string>, points: Record<number, unknown>): Chunk {
   const table = tableOf([
-    dataHeading('_time', 'time'),
-    dataHeading('_value', type),
-    ...Object.entries(tags).map(([name, value]) => keyHeading(name, 'string', value)),
+    dataColumn('_time', 'time'),
+    dataColumn('_value', type),
+    ...Object.entries(tags).map(([name, value]) => keyColumn(name, 'string', value)),
   ])
   return chunkOf(
     table,
@@ -74,8 +74,8 @@ export function testContext({
     pushDown: (operation) =>
       accepts(operation) && seen.pushed.push(operation) ? source(name, [...kinds, operation.kind]) : null,
     describe: () => kinds,
-    async *read({ mayBeCoarser }) {
-      seen.uses.push(mayBeCoarser)
+    async *read({ allowsWiderWindows }) {
+      seen.uses.push(allowsWiderWindows)
       seen.openCount++
       try {
         for (const chunk of chunks?.() ?? BUCKETS[name] ?? [])

@@ -59,10 +59,10 @@ test.each([
   ['toInt()', true],
   ['cumulativeSum()', false],
   ['to(bucket: "x")', false],
-])('before %s, windows may be coarser: %s', async (step, mayBeCoarser) => {
+])('before %s, windows may be coarser: %s', async (step, allowsWiderWindows) => {
   const context = accepting()
   await run(`raw |> ${step}`, context)
-  expect(context.seen.uses).toEqual([mayBeCoarser])
+  expect(context.seen.uses).toEqual([allowsWiderWindows])
 })
 
 test('to runs once, makes tags of strings, and skips null and NaN', async () => {

@@ -7,7 +7,7 @@ import { fail } from '../script-error.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { COLUMN_TYPES } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
-import { dataHeading, keyHeading, tableOf } from '../tables/schemas.js'
+import { dataColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import { DATATYPES } from './datatypes.js'
 
 /** Annotations, a header and rows. */
@@ -31,7 +31,7 @@ export function* decodeRawCsv(text: string): Pieces<Chunk> {
   const [names, ...rows] = lines
   if (names !== undefined)
     yield chunkOf(
-      tableOf(names.map((name) => dataHeading(name, 'string'))),
+      tableOf(names.map((name) => dataColumn(name, 'string'))),
       rows.map((row) => row.map((cell) => cell || null)),
     )
 }
@@ -67,7 +67,7 @@ function* decodeBlock({ annotations, lines: [names, ...lines] }: Block): Pieces<
   const tableFor = (line: readonly string[]): Table =>
     tableOf(
       columns.map(({ name, type, isKey, read }) =>
-        isKey ? keyHeading(name, type, read(line)) : dataHeading(name, type),
+        isKey ? keyColumn(name, type, read(line)) : dataColumn(name, type),
       ),
     )
   const data = columns.filter(({ isKey }) => !isKey)

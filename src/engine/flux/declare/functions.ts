@@ -4,7 +4,7 @@
  */
 
 import { evaluate } from '../evaluate/evaluate.js'
-import type { Evaluation, Run } from '../evaluate/evaluation.js'
+import type { Evaluation, ScriptState } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
 import {
   type BasicType,
@@ -19,7 +19,7 @@ import {
 } from '../evaluate/value.js'
 import { compute, NEEDS_SINGLE_ROWS, readerOf, requireScalar } from '../evaluate/vectors.js'
 import { ScriptError } from '../script-error.js'
-import type { Start, Step, Stream } from '../streams/stream.js'
+import type { OperatorFactory, Stream, Transformation } from '../streams/stream.js'
 import type { Expression } from '../syntax/ast.js'
 import { parseLibraryExpression } from '../syntax/parse-script.js'
 import type { Work } from '../work.js'
@@ -49,7 +49,7 @@ export function pure<P extends Parameters>(text: string, parameters: P, type: Ba
     const args: Record<string, unknown> = {}
     const bind = (name: string, value: Value): boolean => {
       if (value.type === 'null' && parameters[name].spreadsNull) return false
-      args[name] = read(name, parameters[name], value, evaluation.run)
+      args[name] = read(name, parameters[name], value, evaluation.state)
       return true
     }
     const binders = [...values].map(([name, value]): ((row: number) => boolean) => {
@@ -68,16 +68,16 @@ export function pure<P extends Parameters>(text: string, parameters: P, type: Ba
   })
 }
 
-/** Takes `tables` from the pipe, and adds one step. */
-export function step<P extends Parameters>(
+/** Takes `tables` from the pipe, and adds one transformation. */
+export function transformation<P extends Parameters>(
   text: string,
   parameters: P,
-  body: (args: Arguments<P>, run: Run, input: Stream) => Step | Start,
+  body: (args: Arguments<P>, state: ScriptState, input: Stream) => Transformation | OperatorFactory,
 ): Declared {
   return builtin(text, { tables, ...parameters }, (args, evaluation) => {
     const input = args.tables as Stream
-    const made = body(args as Arguments<P>, evaluation.run, input)
-    return streamValue(evaluation.addStep([input], typeof made === 'function' ? { start: made } : made))
+    const made = body(args as Arguments<P>, evaluation.state, input)
+    return streamValue(evaluation.addTransformation([input], typeof made === 'function' ? { start: made } : made))
   })
 }
 
@@ -105,7 +105,7 @@ export function evaluateText(
   evaluation: Evaluation,
 ): Work<Value> {
   if (!parsed.has(text)) parsed.set(text, parseLibraryExpression(text))
-  const scope = new Scope(evaluation.run.library)
+  const scope = new Scope(evaluation.state.library)
   for (const [name, value] of variables) scope.define(name, value)
   return evaluate(parsed.get(text)!, scope, evaluation)
 }
@@ -129,16 +129,16 @@ function readAll<P extends Parameters>(parameters: P, values: Properties, evalua
     // A function may have captured a vector.
     if (evaluation.selection !== null && (varies(value) || value.type === 'function')) throw NEEDS_SINGLE_ROWS
     evaluation.work += 4 * weightOf(value)
-    args[name] = read(name, parameters[name], value, evaluation.run)
-    // A step keeps its copy of a list, often as a set.
+    args[name] = read(name, parameters[name], value, evaluation.state)
+    // A transformation keeps its copy of a list, often as a set.
     if (value.type === 'array' && args[name] !== value.raw) evaluation.memory.take(48 * value.raw.length)
   }
   return args as Arguments<P>
 }
 
-function read<T>(name: string, parameter: Parameter<T>, value: Value, run: Run): T {
+function read<T>(name: string, parameter: Parameter<T>, value: Value, state: ScriptState): T {
   try {
-    return parameter.read(value, run)
+    return parameter.read(value, state)
   } catch (error) {
     if (error instanceof ScriptError) error.message += ` (argument ${name})`
     throw error

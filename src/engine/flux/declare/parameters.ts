@@ -4,7 +4,7 @@
  */
 
 import { checkArguments, type Formal, type Signature } from '../evaluate/check-arguments.js'
-import type { Run } from '../evaluate/evaluation.js'
+import type { ScriptState } from '../evaluate/evaluation.js'
 import { type Callable, type Entries, failType, type Properties, type Type, type Value } from '../evaluate/value.js'
 import { didYouMean, fail } from '../script-error.js'
 import type { Stream } from '../streams/stream.js'
@@ -19,7 +19,7 @@ export interface Parameter<T> extends Formal {
   readonly defaultText?: string
   /** With a null here, a pure function returns null. */
   readonly spreadsNull?: boolean
-  read(value: Value, run: Run): T
+  read(value: Value, state: ScriptState): T
 }
 
 export type Parameters = Readonly<Record<string, Parameter<unknown>>>
@@ -31,9 +31,9 @@ function parameter<T>(label: string, types: readonly Type[], read: Parameter<T>[
     label,
     isPipe: false,
     isRequired: true,
-    read(value, run) {
+    read(value, state) {
       require(value.type)
-      return read(value, run)
+      return read(value, state)
     },
     inspect(node) {
       if (node.kind === 'literal') require(node.value.type)
@@ -44,9 +44,9 @@ function parameter<T>(label: string, types: readonly Type[], read: Parameter<T>[
 
 const plain = <T>(type: Type) => parameter(typeName(type), [type], ({ raw }) => raw as T)
 
-export const refined = <T, R>(base: Parameter<T>, refine: (value: T, run: Run) => R): Parameter<R> => ({
+export const refined = <T, R>(base: Parameter<T>, refine: (value: T, state: ScriptState) => R): Parameter<R> => ({
   ...base,
-  read: (value, run) => refine(base.read(value, run), run),
+  read: (value, state) => refine(base.read(value, state), state),
 })
 export const optional = <T>(base: Parameter<T>): Parameter<T | undefined> => ({ ...base, isRequired: false })
 export const or = <T>(base: Parameter<T>, defaultText: string): Parameter<T> => ({
@@ -73,7 +73,9 @@ export const dictionary = plain<Entries>('dictionary')
 export const stream = plain<Stream>('stream')
 
 export const listOf = <T>(item: Parameter<T>) =>
-  parameter(`[${item.label}]`, ['array'], (value, run) => array.read(value, run).map((each) => item.read(each, run)))
+  parameter(`[${item.label}]`, ['array'], (value, state) =>
+    array.read(value, state).map((each) => item.read(each, state)),
+  )
 export const between = (base: Parameter<number>, least: number, most: number) =>
   refined(base, (n) => (n >= least && n <= most ? n : fail(`must be between ${least} and ${most}`)))
 export const named = (name: string) => or(string, `"${name}"`)
@@ -93,21 +95,21 @@ export const length = refined(duration, (value) =>
 export const unit = or(length, '1s')
 
 /** A duration counts from now. */
-export const moment = parameter('time or duration', ['time', 'duration'], (value, run) =>
-  value.type === 'duration' ? addDuration(run.nowNs, value.raw) : time.read(value, run),
+export const moment = parameter('time or duration', ['time', 'duration'], (value, state) =>
+  value.type === 'duration' ? addDuration(state.nowNs, value.raw) : time.read(value, state),
 )
 
 /** An integer counts seconds since 1970. */
-export const bound = parameter('time, duration or int', ['time', 'duration', 'integer'], (value, run) =>
-  value.type === 'integer' ? clampTime(value.raw * SECOND_NS) : moment.read(value, run),
+export const bound = parameter('time, duration or int', ['time', 'duration', 'integer'], (value, state) =>
+  value.type === 'integer' ? clampTime(value.raw * SECOND_NS) : moment.read(value, state),
 )
 
 export const location = or(
-  refined(record, (properties, run) => {
+  refined(record, (properties, state) => {
     const [zone, offset] = ['zone', 'offset'].map(
       (name) => properties.get(name) ?? fail(`record is missing label ${name}`),
     )
-    return locationOf(string.read(zone, run), approximateNs(duration.read(offset, run)))
+    return locationOf(string.read(zone, state), approximateNs(duration.read(offset, state)))
   }),
   'location',
 )

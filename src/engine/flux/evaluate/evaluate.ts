@@ -109,9 +109,9 @@ function* runBody(
   given: ReadonlyMap<string, Value>,
   evaluation: Evaluation,
 ): Work<Value> {
-  const { memory, run } = evaluation
+  const { memory, state } = evaluation
   const { heldBytes } = memory
-  const { rootCount } = run.graph
+  const { rootCount } = state.graph
   memory.take(BINDING_BYTES * (2 + node.parameters.size + node.body.length))
   const scope = new Scope(outer)
   for (const [name, { fallback }] of node.parameters)
@@ -124,7 +124,7 @@ function* runBody(
   // A short string can be a view that keeps a long one alive.
   const keepsNothing =
     result.type !== 'vector' && result.type !== 'string' && result.type !== 'regexp' && isBasic(result.type)
-  if (keepsNothing && run.graph.rootCount === rootCount) memory.hold(heldBytes + ownBytes(result))
+  if (keepsNothing && state.graph.rootCount === rootCount) memory.hold(heldBytes + ownBytes(result))
   return result
 }
 
@@ -144,9 +144,9 @@ function* assign(
   return target
 }
 
-function memberOf(object: Value, name: string, { run }: Evaluation): Value {
+function memberOf(object: Value, name: string, { state }: Evaluation): Value {
   if (object.type === 'package')
-    return run.library.find(`${object.raw.path}.${name}`) ?? requireMember(object.raw, name)
+    return state.library.find(`${object.raw.path}.${name}`) ?? requireMember(object.raw, name)
   if (object.type !== 'record') failType('record', typeOf(object))
   return (
     object.raw.get(name) ??

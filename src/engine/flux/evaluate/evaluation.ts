@@ -1,11 +1,11 @@
-/** The state of a run, and of one evaluation in it: that of the script's statements, or of the function of one step. */
+/** The state of a run, and of one evaluation in it: that of the script's statements, or of the function of one transformation. */
 
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Pace } from '../../query/pace.js'
 import { requireWithin } from '../limits.js'
 import type { FluxStorage } from '../storage-port.js'
 import type { Graph } from '../streams/graph.js'
-import type { Site, Step, Stream } from '../streams/stream.js'
+import type { Site, Stream, Transformation } from '../streams/stream.js'
 import type { Scope } from './scope.js'
 import { type Value, weightOf } from './value.js'
 
@@ -19,7 +19,7 @@ export interface ScriptContext {
   readonly lastSuccessNs?: bigint
 }
 
-export interface Run {
+export interface ScriptState {
   readonly context: ScriptContext
   readonly graph: Graph
   /** The library, with the options that the script has set for it. */
@@ -35,7 +35,7 @@ const WORK_PER_YIELD = 2048
 const VALUE_BYTES = 96
 
 export class Evaluation {
-  readonly run: Run
+  readonly state: ScriptState
   /** Grows with each new value. A call that returns a basic value gives the rest back. */
   readonly memory: MemoryShare
   readonly subject: 'statements' | 'rows'
@@ -48,8 +48,8 @@ export class Evaluation {
   rowCount = 0
   work = 0
 
-  constructor(run: Run, memory: MemoryShare, subject: Evaluation['subject']) {
-    this.run = run
+  constructor(state: ScriptState, memory: MemoryShare, subject: Evaluation['subject']) {
+    this.state = state
     this.memory = memory
     this.subject = subject
   }
@@ -70,9 +70,9 @@ export class Evaluation {
     return value
   }
 
-  addStep(inputs: readonly Stream[], step: Step): Stream {
+  addTransformation(inputs: readonly Stream[], transformation: Transformation): Stream {
     this.memory.take(1024)
-    return this.run.graph.addStep(inputs, step, this.site)
+    return this.state.graph.addTransformation(inputs, transformation, this.site)
   }
 }
 

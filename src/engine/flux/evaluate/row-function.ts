@@ -6,9 +6,9 @@ import { fail } from '../script-error.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { columnOf, constantColumn, isColumnType } from '../tables/cells.js'
 import { cellAt } from '../tables/chunks.js'
-import { dataHeading, type Heading, indexOf, isInKey, keyHeading, tableOf } from '../tables/schemas.js'
+import { dataColumn, indexOf, isInKey, type KeyedColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import type { Memory, Work } from '../work.js'
-import { Evaluation, type Run } from './evaluation.js'
+import { Evaluation, type ScriptState } from './evaluation.js'
 import {
   type Callable,
   cellOfValue,
@@ -33,9 +33,9 @@ export class RowFunction {
   #isVectorized = true
 
   /** The memory of a result stays charged until the next call. */
-  constructor(callable: Callable, run: Run, memory: Memory) {
+  constructor(callable: Callable, state: ScriptState, memory: Memory) {
     this.#callable = callable
-    this.#evaluation = new Evaluation(run, memory.open(), 'rows')
+    this.#evaluation = new Evaluation(state, memory.open(), 'rows')
   }
 
   /** Calls the function once, without vectors. */
@@ -59,17 +59,20 @@ export class RowFunction {
   *map(inputs: Inputs, keyed: Table): Work<{ rows: Chunk; isComplete: boolean }> {
     const [{ rowCount }] = Object.values(inputs)
     const properties = requireRecord(yield* this.#apply(inputs, rowCount))
-    const headings: Heading[] = []
+    const keyedColumns: KeyedColumn[] = []
     const columns: (Column | null)[] = []
     for (const [name, value] of properties) {
       const isKey = value.type !== 'vector' && isInKey(keyed, name)
       if (typeOf(value) === 'null' && !isKey) continue
       const type = typeOf(value) === 'null' ? keyed.schema[indexOf(keyed, name)].type : requireColumnType(name, value)
-      headings.push(isKey ? keyHeading(name, type, cellOfValue(value)) : dataHeading(name, type))
+      keyedColumns.push(isKey ? keyColumn(name, type, cellOfValue(value)) : dataColumn(name, type))
       columns.push(isKey ? null : this.#columnOf(value, type, rowCount))
       if (this.#evaluation.spend(rowCount >>> 3)) yield null
     }
-    return { rows: { table: tableOf(headings), rowCount, columns }, isComplete: headings.length === properties.size }
+    return {
+      rows: { table: tableOf(keyedColumns), rowCount, columns },
+      isComplete: keyedColumns.length === properties.size,
+    }
   }
 
   #columnOf(value: Value, type: ColumnType, rowCount: number): Column {

@@ -32,7 +32,7 @@ import { generating, merging } from '../streams/operators.js'
 import type { Output } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { chunkOf } from '../tables/chunks.js'
-import { dataHeading, tableOf } from '../tables/schemas.js'
+import { dataColumn, tableOf } from '../tables/schemas.js'
 
 const arr = piped(array)
 const fn = callback('x')
@@ -41,7 +41,7 @@ export const ARRAY = {
   from: builtin('A table with these rows.', { rows: piped(listOf(record)) }, ({ rows }, evaluation) =>
     rows.length === 0
       ? fail('rows must be non-empty')
-      : streamValue(evaluation.addStep([], { start: generating(() => chunksOf(rows)) })),
+      : streamValue(evaluation.addTransformation([], { start: generating(() => chunksOf(rows)) })),
   ),
   concat: builtin('Appends the elements of `v`.', { arr, v: array }, ({ arr, v }) => arrayOf(arr.concat(v))),
   map: builtin('Applies `fn` to each element.', { arr, fn }, function* ({ arr, fn }, evaluation) {
@@ -98,13 +98,15 @@ export const CSV = {
         memory.take(32 * csv.length)
         return mode === 'raw' ? decodeRawCsv(csv) : decodeAnnotatedCsv(csv)
       })
-      return streamValue(evaluation.addStep([], { start: merging(decode), mixesBounds: /_start|_stop/.test(csv) }))
+      return streamValue(
+        evaluation.addTransformation([], { start: merging(decode), mixesBounds: /_start|_stop/.test(csv) }),
+      )
     },
   ),
 }
 
 function* chunksOf(records: readonly Properties[]): Output {
-  const table = tableOf([...records[0]].map(([name, value]) => dataHeading(name, requireColumnType(name, value))))
+  const table = tableOf([...records[0]].map(([name, value]) => dataColumn(name, requireColumnType(name, value))))
   const rowOf = (properties: Properties): Cell[] => {
     if (properties.size !== table.schema.length) fail('all rows must have the same properties')
     return table.schema.map(({ name, type }) => {

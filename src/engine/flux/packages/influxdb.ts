@@ -3,8 +3,8 @@
 import { builtin, composed, evaluateText, pure } from '../declare/functions.js'
 import { bound, callback, moment, or, string, tables } from '../declare/parameters.js'
 import { cellOfValue, scalar, type Value } from '../evaluate/value.js'
-import { BUCKET, bucketOf, buckets, from } from '../steps/from.js'
-import { to, wideTo } from '../steps/to.js'
+import { BUCKET, bucketOf, buckets, from } from '../transformations/from.js'
+import { to, wideTo } from '../transformations/to.js'
 
 /** Its name in the scope of a run. */
 export const LAST_SUCCESS_OPTION = 'influxdata/influxdb/tasks.lastSuccessTime'
@@ -86,6 +86,6 @@ export const TASKS = {
     "The time of the task's last successful run, or `orTime`.",
     { orTime: moment },
     'time',
-    ({ orTime }, { run }) => cellOfValue(run.library.find(LAST_SUCCESS_OPTION)!) ?? orTime,
+    ({ orTime }, { state }) => cellOfValue(state.library.find(LAST_SUCCESS_OPTION)!) ?? orTime,
   ),
 }

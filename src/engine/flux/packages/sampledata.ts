@@ -7,7 +7,7 @@ import { scalar } from '../evaluate/value.js'
 import { generating } from '../streams/operators.js'
 import type { Cell } from '../table.js'
 import { chunkOf } from '../tables/chunks.js'
-import { dataHeading, keyHeading, tableOf } from '../tables/schemas.js'
+import { dataColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import { parseTime } from '../time/calendar.js'
 import { SECOND_NS } from '../time/duration.js'
 
@@ -24,12 +24,12 @@ const sample = (type: ColumnType, cells: readonly Cell[]) =>
       includeNull && NULL_PLACES.includes(place) ? null : cell,
     ])
     const tableFor = (tag: string) =>
-      tableOf([dataHeading('_time', 'time'), keyHeading('tag', 'string', tag), dataHeading('_value', type)])
+      tableOf([dataColumn('_time', 'time'), keyColumn('tag', 'string', tag), dataColumn('_value', type)])
     const start = generating(() => [
       chunkOf(tableFor('t1'), rows.slice(0, ROW_COUNT)),
       chunkOf(tableFor('t2'), rows.slice(ROW_COUNT)),
     ])
-    return streamValue(evaluation.addStep([], { start }))
+    return streamValue(evaluation.addTransformation([], { start }))
   })
 
 const converted = (name: string, cast: string) =>

@@ -43,7 +43,7 @@ export const VALUE_FUNCTIONS = {
     return scalar('string', yield* display(v))
   }),
   die: builtin('Ends the script with an error.', { msg: string }, ({ msg }) => fail(msg)),
-  now: pure('The time of the query, or `option now`.', {}, 'time', (_, { run }) => run.nowNs),
+  now: pure('The time of the query, or `option now`.', {}, 'time', (_, { state }) => state.nowNs),
   today: composed('The start of the day in `location`.', {}, 'date.truncate(t: now(), unit: 1d)'),
 }
 
@@ -68,7 +68,7 @@ export const RUNTIME = {
 }
 
 export const SYSTEM = {
-  time: pure('The time of the query, whatever `option now` says.', {}, 'time', (_, { run }) => run.context.nowNs),
+  time: pure('The time of the query, whatever `option now` says.', {}, 'time', (_, { state }) => state.context.nowNs),
 }
 
 const NULL_TYPES: readonly BasicType[] = [...COLUMN_TYPES, 'duration', 'bytes', 'regexp']

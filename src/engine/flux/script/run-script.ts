@@ -2,15 +2,15 @@
 
 import { callback, location, moment, time } from '../declare/parameters.js'
 import { evaluate } from '../evaluate/evaluate.js'
-import { Evaluation, type Run, type ScriptContext } from '../evaluate/evaluation.js'
+import { Evaluation, type ScriptContext, type ScriptState } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
 import { scalar, type Value } from '../evaluate/value.js'
 import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
 import { LIBRARY_SCOPE, requirePackage } from '../packages/library.js'
 import { locate, withPosition } from '../script-error.js'
 import { describeResults } from '../streams/describe-results.js'
+import { Execution } from '../streams/execution.js'
 import { Graph } from '../streams/graph.js'
-import { Reading } from '../streams/reading.js'
 import type { Stream } from '../streams/stream.js'
 import type { Program, Statement } from '../syntax/ast.js'
 import type { FluxEvent } from '../table.js'
@@ -21,14 +21,14 @@ import type { Script } from './compile-script.js'
 export async function* runScript({ program, text }: Script, context: ScriptContext): AsyncGenerator<FluxEvent> {
   const { pace } = context
   const evaluation = startEvaluation(context, false)
-  let reading: Reading | undefined
+  let execution: Execution | undefined
   try {
     const results = await perform(evaluateProgram(program, evaluation), pace)
-    reading = new Reading(results.values(), pace)
-    evaluation.run.graph.readDepth++
+    execution = new Execution(results.values(), pace)
+    evaluation.state.graph.readDepth++
     for (const [name, stream] of results) {
       yield { kind: 'result', name }
-      for await (const chunk of reading.read(stream, true)) {
+      for await (const chunk of execution.read(stream, true)) {
         yield { kind: 'chunk', chunk }
         if (pace.isPauseDue) await pace.pause()
       }
@@ -36,7 +36,7 @@ export async function* runScript({ program, text }: Script, context: ScriptConte
   } catch (error) {
     throw withPosition(error, text)
   } finally {
-    reading?.close()
+    execution?.close()
     evaluation.memory.release()
   }
 }
@@ -56,12 +56,12 @@ export async function explainScript({ program, text }: Script, context: ScriptCo
 function startEvaluation(context: ScriptContext, isDry: boolean): Evaluation {
   const { nowNs, lastSuccessNs = null } = context
   const library = new Scope(LIBRARY_SCOPE).define(LAST_SUCCESS_OPTION, scalar('time', lastSuccessNs))
-  const run: Run = { context, graph: new Graph(), library, isDry, nowNs }
-  return new Evaluation(run, context.pace.memory.open(), 'statements')
+  const state: ScriptState = { context, graph: new Graph(), library, isDry, nowNs }
+  return new Evaluation(state, context.pace.memory.open(), 'statements')
 }
 
 function* evaluateProgram({ imports, body }: Program, evaluation: Evaluation): Work<ReadonlyMap<string, Stream>> {
-  const { library, graph } = evaluation.run
+  const { library, graph } = evaluation.state
   const imported = new Scope(library)
   for (const { name, path } of imports) imported.define(name, { type: 'package', raw: requirePackage(path) })
   const scope = new Scope(imported)
@@ -88,17 +88,17 @@ function isFixedNow(statement: Statement): boolean {
 }
 
 function* execute(statement: Statement, scope: Scope<Value>, evaluation: Evaluation): Work<void> {
-  const { run } = evaluation
+  const { state } = evaluation
   const value = yield* evaluate(statement.value, scope, evaluation)
   if (statement.kind === 'expression') {
-    if (value.type === 'stream') run.graph.addStatement(value.raw)
+    if (value.type === 'stream') state.graph.addStatement(value.raw)
   } else if (statement.kind === 'assignment') scope.define(statement.name, value)
   else if (statement.packageName !== null)
-    run.library.define(LAST_SUCCESS_OPTION, scalar('time', moment.read(value, run)))
+    state.library.define(LAST_SUCCESS_OPTION, scalar('time', moment.read(value, state)))
   else if (statement.name === 'now')
-    run.nowNs = time.read(yield* callback().read(value, run).call(new Map(), evaluation), run)
+    state.nowNs = time.read(yield* callback().read(value, state).call(new Map(), evaluation), state)
   else if (statement.name === 'location') {
-    location.read(value, run)
-    run.library.define('location', value)
+    location.read(value, state)
+    state.library.define('location', value)
   } else scope.define(statement.name, value)
 }

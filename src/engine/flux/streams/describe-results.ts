@@ -1,4 +1,4 @@
-/** The plan of a script as text: for each result, the work of storage and then the steps. */
+/** The plan of a script as text: for each result, the work of storage and then the transformations. */
 
 import { countReaders } from './graph.js'
 import type { Stream } from './stream.js'
@@ -17,7 +17,7 @@ export function describeResults(results: ReadonlyMap<string, Stream>): string[] 
         if (inputs.length > 1) lines.push(`${indent}input ${index + 1}`)
         describe(input, inputs.length > 1 ? `${indent}  ` : indent)
       }
-      // One call can make several steps.
+      // One call can make several transformations.
       if (inputs.length !== 1 || inputs[0].site !== site || inputs[0].source !== null)
         lines.push(`${indent}step: ${site.name}`)
       if (readerCounts.get(stream) === 1) return

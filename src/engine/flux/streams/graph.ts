@@ -1,17 +1,17 @@
-/** The streams and results of one run of a script. Each new step is first offered to the source before it. */
+/** The streams and results of one run of a script. Each new transformation is first offered to the source before it. */
 
 import { rangeAround, type TimeRange } from '../../domain/time-range.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
 import type { Operation, Source } from '../storage-port.js'
-import type { Site, Step, Stream } from './stream.js'
+import type { Site, Stream, Transformation } from './stream.js'
 
 const DEFAULT_NAME = '_result'
 
 export class Graph {
   /** Grows with each stream that outlives the expression that made it. */
   rootCount = 0
-  /** How many readings are in progress, each inside a function of the one before. */
+  /** How many executions are in progress, each inside a function of the one before. */
   readDepth = 0
   readonly #results = new Map<string, Stream>()
   readonly #yielded = new Set<Stream>()
@@ -19,7 +19,7 @@ export class Graph {
   #streamCount = 0
 
   addSource(source: Source, site: Site, bounds: TimeRange | null): Stream {
-    return this.#count({ site, inputs: [], source, step: null, bounds, mixesBounds: false, depth: 0 })
+    return this.#count({ site, inputs: [], source, transformation: null, bounds, mixesBounds: false, depth: 0 })
   }
 
   /** Returns null if the stream is no source, or declines. */
@@ -28,14 +28,14 @@ export class Graph {
     return source && this.#count({ ...input, source, bounds, depth: input.depth + 1 })
   }
 
-  addStep(inputs: readonly Stream[], step: Step, site: Site): Stream {
+  addTransformation(inputs: readonly Stream[], transformation: Transformation, site: Site): Stream {
     const ranges = inputs.map(({ bounds }) => bounds).filter((range) => range !== null)
-    const bounds = step.bounds ?? (ranges.length === 0 ? null : ranges.reduce(rangeAround))
-    const pushed = step.offer ? this.pushDown(inputs[0], step.offer, bounds) : null
+    const bounds = transformation.bounds ?? (ranges.length === 0 ? null : ranges.reduce(rangeAround))
+    const pushed = transformation.pushdown ? this.pushDown(inputs[0], transformation.pushdown, bounds) : null
     if (pushed !== null) return pushed
-    const mixesBounds = step.mixesBounds ?? (inputs.length > 1 || inputs.some((input) => input.mixesBounds))
+    const mixesBounds = transformation.mixesBounds ?? (inputs.length > 1 || inputs.some((input) => input.mixesBounds))
     const depth = 1 + inputs.reduce((deepest, input) => Math.max(deepest, input.depth), 0)
-    return this.#count({ site, inputs, source: null, step, bounds, mixesBounds, depth })
+    return this.#count({ site, inputs, source: null, transformation, bounds, mixesBounds, depth })
   }
 
   addResult(stream: Stream, name: string): void {

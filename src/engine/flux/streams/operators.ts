@@ -5,17 +5,17 @@ import type { Chunk, Table } from '../table.js'
 import { chunkBytes } from '../tables/chunks.js'
 import { Regrouper } from '../tables/regrouper.js'
 import { concatenate } from '../tables/whole-table.js'
-import { isChunk, type Operator, type Output, type Start } from './stream.js'
+import { isChunk, type Operator, type OperatorFactory, type Output } from './stream.js'
 
-export const passOn: Start = () => ({ add: (chunk) => [chunk] })
+export const passOn: OperatorFactory = () => ({ add: (chunk) => [chunk] })
 
-/** For a step without inputs. */
-export function generating(generate: (memory: MemoryShare) => Output): Start {
+/** For a transformation without inputs. */
+export function generating(generate: (memory: MemoryShare) => Output): OperatorFactory {
   return (memory) => ({ add: () => [], end: () => generate(memory.open()) })
 }
 
 /** Starts an operator for each table. Its memory is released at the end of the table. */
-export function perTable(start: (table: Table, memory: MemoryShare) => Operator): Start {
+export function perTable(start: (table: Table, memory: MemoryShare) => Operator): OperatorFactory {
   return (memory) => {
     const share = memory.open()
     let table: Table | undefined
@@ -37,7 +37,7 @@ export function perTable(start: (table: Table, memory: MemoryShare) => Operator)
 }
 
 /** Turns each chunk into one other chunk. */
-export function perChunk(prepare: (table: Table, memory: MemoryShare) => (chunk: Chunk) => Chunk): Start {
+export function perChunk(prepare: (table: Table, memory: MemoryShare) => (chunk: Chunk) => Chunk): OperatorFactory {
   return perTable((table, memory) => {
     const change = prepare(table, memory)
     return { add: (chunk) => [change(chunk)] }
@@ -45,7 +45,7 @@ export function perChunk(prepare: (table: Table, memory: MemoryShare) => (chunk:
 }
 
 /** Holds one table at a time. */
-export function perWholeTable(finish: (rows: Chunk, memory: MemoryShare) => Output): Start {
+export function perWholeTable(finish: (rows: Chunk, memory: MemoryShare) => Output): OperatorFactory {
   return perTable((_, memory) => {
     const chunks: Chunk[] = []
     return {
@@ -62,7 +62,7 @@ export function perWholeTable(finish: (rows: Chunk, memory: MemoryShare) => Outp
 }
 
 /** Merges the operator's tables that have equal keys. It streams until the first input table for which `mayMerge` holds. */
-export function merging(start: Start, mayMerge?: (table: Table) => boolean): Start {
+export function merging(start: OperatorFactory, mayMerge?: (table: Table) => boolean): OperatorFactory {
   return (memory) => {
     const operator = start(memory)
     const regrouper = new Regrouper(memory)

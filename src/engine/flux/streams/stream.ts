@@ -1,4 +1,4 @@
-/** A stream is a node in the graph that a script evaluates to: a source in storage, or a step over other streams. Making one reads nothing. */
+/** A stream is a node in the graph that a script evaluates to: a source in storage, or a transformation over other streams. Making one reads nothing. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
@@ -10,22 +10,22 @@ import type { Memory, Wait } from '../work.js'
 /** The chunks may have any length. An empty one only ensures that its table exists. */
 export type Output = Iterable<Chunk | Wait>
 
-/** One run of a step. It gets all chunks of its first input, then those of the next one. */
+/** One run of a transformation. It gets all chunks of its first input, then those of the next one. */
 export interface Operator {
   add(chunk: Chunk, inputIndex: number): Output
   end?(): Output
 }
 
-export type Start = (memory: Memory) => Operator
+export type OperatorFactory = (memory: Memory) => Operator
 
-export interface Step {
-  readonly start: Start
-  /** Replaces the step, if its input is a source that accepts it. */
-  readonly offer?: Operation | null
+export interface Transformation {
+  readonly start: OperatorFactory
+  /** Replaces the transformation, if its input is a source that accepts it. */
+  readonly pushdown?: Operation | null
   /** The bounds of later windows. By default they cover those of the inputs. */
   readonly bounds?: TimeRange | null
   /** It only gives rows new labels or values. See `Source.read`. */
-  readonly isCosmetic?: boolean
+  readonly keepsRows?: boolean
   /** Two of its tables may differ only in their bounds. */
   readonly mixesBounds?: boolean
   readonly reduction?: Reduction
@@ -58,7 +58,7 @@ export interface Stream {
   readonly inputs: readonly Stream[]
   /** Exactly one of these two is null. */
   readonly source: Source | null
-  readonly step: Step | null
+  readonly transformation: Transformation | null
   readonly bounds: TimeRange | null
   readonly mixesBounds: boolean
   readonly depth: number

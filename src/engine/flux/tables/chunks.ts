@@ -1,4 +1,4 @@
-/** Reads, cuts and builds chunks. Inside a step a chunk may have any length: its driver cuts the output. */
+/** Reads, cuts and builds chunks. Inside a transformation a chunk may have any length: its driver cuts the output. */
 
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'

@@ -17,11 +17,11 @@ import { columnOf } from './cells.js'
 import { cellAt, chunkBytes, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
 import {
   compareTuples,
-  dataHeading,
-  type Heading,
+  dataColumn,
   haveSameColumns,
   indexOf,
-  keyHeading,
+  type KeyedColumn,
+  keyColumn,
   keyTuple,
   tableBytes,
   tableOf,
@@ -44,7 +44,7 @@ interface Group {
   parts: Part[]
 }
 
-/** Shorter parts are copied together, because each chunk has a fixed cost in each later step. */
+/** Shorter parts are copied together, because each chunk has a fixed cost in each later transformation. */
 const PASSED_ROWS_MIN = 32
 
 export class Regrouper {
@@ -68,16 +68,16 @@ export class Regrouper {
     if (!haveSameColumns(chunk.table.schema, this.#schema)) this.#schema = chunk.table.schema
     const schema = this.#schema
     const { key } = chunk.table
-    const headings = schema.map((column, i) =>
-      isKey(column) ? keyHeading(column.name, column.type, key[i]) : dataHeading(column.name, column.type),
+    const keyedColumns = schema.map((column, i) =>
+      isKey(column) ? keyColumn(column.name, column.type, key[i]) : dataColumn(column.name, column.type),
     )
-    const varying = [...schema.keys()].filter((index) => headings[index].isKey && !schema[index].isKey)
+    const varying = [...schema.keys()].filter((index) => keyedColumns[index].isKey && !schema[index].isKey)
     const byteCount = chunkBytes(chunk) + tableBytes(chunk.table)
     if (varying.length === 0) {
-      if (this.#hold(this.#groupFor(headings), { chunk, schema, rows: null, byteCount })) yield* this.#passOn()
+      if (this.#hold(this.#groupFor(keyedColumns), { chunk, schema, rows: null, byteCount })) yield* this.#passOn()
       return yield null
     }
-    const known = this.#knownGroups(tupleId([...keyTuple(headings), ...varying.map((index) => schema[index].name)]))
+    const known = this.#knownGroups(tupleId([...keyTuple(keyedColumns), ...varying.map((index) => schema[index].name)]))
     const rowBytes = 8 + Math.ceil(byteCount / chunk.rowCount)
     let partCount = 0
     for (const rows of partitionRows(chunk, varying)) {
@@ -85,8 +85,8 @@ export class Regrouper {
       let group = known.get(id)
       if (group === undefined) {
         for (const index of varying)
-          headings[index] = keyHeading(schema[index].name, schema[index].type, cellAt(chunk, index, rows[0]))
-        group = this.#groupFor(headings)
+          keyedColumns[index] = keyColumn(schema[index].name, schema[index].type, cellAt(chunk, index, rows[0]))
+        group = this.#groupFor(keyedColumns)
         known.set(id, group)
         yield null
       }
@@ -122,11 +122,11 @@ export class Regrouper {
     for (const group of held) yield* this.#drain(group)
   }
 
-  #groupFor(headings: readonly Heading[]): Group {
-    const tuple = keyTuple(headings)
+  #groupFor(keyedColumns: readonly KeyedColumn[]): Group {
+    const tuple = keyTuple(keyedColumns)
     const number = this.#numbers.add(tupleId(tuple))
     if (number === this.#groups.length) {
-      const table = tableOf([...headings])
+      const table = tableOf([...keyedColumns])
       this.#share.take(256 + tableBytes(table))
       this.#groups.push({ tuple, table, lastSchema: this.#schema, parts: [] })
     }

@@ -9,7 +9,7 @@ import { tupleId } from './cell-index.js'
 import { COLUMN_TYPES, cellBytes, compareCells, typeName } from './cells.js'
 
 /** A column of a table, with its value if it is in the key. */
-export interface Heading extends TableColumn {
+export interface KeyedColumn extends TableColumn {
   readonly value: Cell
 }
 
@@ -50,41 +50,45 @@ export function namesOf({ schema }: Table): string[] {
   return schema.map(({ name }) => name)
 }
 
-export function dataHeading(name: string, type: ColumnType): Heading {
+export function dataColumn(name: string, type: ColumnType): KeyedColumn {
   return { name, type, isKey: false, value: null }
 }
 
-export function keyHeading(name: string, type: ColumnType, value: Cell): Heading {
+export function keyColumn(name: string, type: ColumnType, value: Cell): KeyedColumn {
   return { name, type, isKey: true, value }
 }
 
-export function boundHeadings({ startNs, endNs }: TimeRange, startColumn = '_start', stopColumn = '_stop'): Heading[] {
-  return [keyHeading(startColumn, 'time', startNs), keyHeading(stopColumn, 'time', endNs)]
+export function boundColumns(
+  { startNs, endNs }: TimeRange,
+  startColumn = '_start',
+  stopColumn = '_stop',
+): KeyedColumn[] {
+  return [keyColumn(startColumn, 'time', startNs), keyColumn(stopColumn, 'time', endNs)]
 }
 
-export function headingsOf({ schema, key }: Table): Heading[] {
+export function keyedColumnsOf({ schema, key }: Table): KeyedColumn[] {
   return schema.map(({ name, type, isKey }, index) => ({ name, type, isKey, value: key[index] }))
 }
 
-export function keyOf(table: Table): Heading[] {
-  return headingsOf(table).filter(({ isKey }) => isKey)
+export function keyOf(table: Table): KeyedColumn[] {
+  return keyedColumnsOf(table).filter(({ isKey }) => isKey)
 }
 
-export function tableOf(headings: readonly Heading[]): Table {
-  requireWithin('columns', headings.length)
-  const table = { schema: headings, key: headings.map(({ value }) => value) }
-  const twin = headings.find(({ name }, index) => indexOf(table, name) !== index)
+export function tableOf(keyedColumns: readonly KeyedColumn[]): Table {
+  requireWithin('columns', keyedColumns.length)
+  const table = { schema: keyedColumns, key: keyedColumns.map(({ value }) => value) }
+  const twin = keyedColumns.find(({ name }, index) => indexOf(table, name) !== index)
   return twin === undefined ? table : fail(`the table already has a column "${twin.name}"`)
 }
 
 /** Replaces the columns that exist, and appends the others. */
-export function withHeadings(table: Table, changed: readonly Heading[]): Table {
-  const headings = headingsOf(table)
-  for (const heading of changed) {
-    const index = indexOf(table, heading.name)
-    headings[index < 0 ? headings.length : index] = heading
+export function withKeyedColumns(table: Table, changed: readonly KeyedColumn[]): Table {
+  const keyedColumns = keyedColumnsOf(table)
+  for (const keyedColumn of changed) {
+    const index = indexOf(table, keyedColumn.name)
+    keyedColumns[index < 0 ? keyedColumns.length : index] = keyedColumn
   }
-  return tableOf(headings)
+  return tableOf(keyedColumns)
 }
 
 /** Returns the table, with the columns of `other` that it lacks. */
@@ -96,9 +100,9 @@ export function unite(table: Table, other: Schema): Table {
   })
   return added.length === 0
     ? table
-    : withHeadings(
+    : withKeyedColumns(
         table,
-        added.map(({ name, type }) => dataHeading(name, type)),
+        added.map(({ name, type }) => dataColumn(name, type)),
       )
 }
 
@@ -108,16 +112,16 @@ export function requireSameType(name: string, first: string, second: string): vo
 }
 
 /** Name, type and value of each key column, in the order of the names. */
-export function keyTuple(headings: readonly Heading[]): Cell[] {
+export function keyTuple(keyedColumns: readonly KeyedColumn[]): Cell[] {
   const tuple: Cell[] = []
-  const key = headings.filter(({ isKey }) => isKey).sort((a, b) => (a.name < b.name ? -1 : 1))
+  const key = keyedColumns.filter(({ isKey }) => isKey).sort((a, b) => (a.name < b.name ? -1 : 1))
   for (const { name, type, value } of key) tuple.push(name, type, value)
   return tuple
 }
 
 /** Equal for equal group keys. */
 export function keyId(table: Table): string {
-  return tupleId(keyTuple(headingsOf(table)))
+  return tupleId(keyTuple(keyedColumnsOf(table)))
 }
 
 export function compareTuples(a: readonly Cell[], b: readonly Cell[]): number {

@@ -1,4 +1,4 @@
-/** All rows of a table in one long chunk, for steps that sort them or pick among them. */
+/** All rows of a table in one long chunk, for transformations that sort them or pick among them. */
 
 import { type Column, validityWordCount } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'

@@ -8,7 +8,7 @@ import type { InfluxUser } from '../influx-files.js'
 import type { LeftBehind } from './left-behind.js'
 import { groupByDatabase, type PlacedBucket } from './place-buckets.js'
 import type { Catalog } from './read-catalog.js'
-import { type Estate, type Rights, translatePermissions } from './translate-permissions.js'
+import { type Organizations, type Rights, translatePermissions } from './translate-permissions.js'
 
 export interface Logins {
   readonly tokens: readonly HashedToken[]
@@ -19,7 +19,7 @@ export interface Logins {
 
 type Authorization = Catalog['tokens'][number]
 
-interface Context extends Estate {
+interface Context extends Organizations {
   readonly catalog: Catalog
   readonly activeUserIds: ReadonlySet<string>
   readonly left: LeftBehind
@@ -156,7 +156,7 @@ function toOwners(legacyNames: ReadonlySet<string>, context: Context): Map<strin
   return owners
 }
 
-function toPrivileges({ read, write }: Rights, { databases }: Estate): InfluxUser['privileges'] {
+function toPrivileges({ read, write }: Rights, { databases }: Organizations): InfluxUser['privileges'] {
   const privileges = new Map<string, 'READ' | 'WRITE' | 'ALL PRIVILEGES'>()
   for (const name of read === 'all' ? databases.keys() : read) privileges.set(name, 'READ')
   for (const name of write === 'all' ? databases.keys() : write)

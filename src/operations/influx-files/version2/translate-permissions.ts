@@ -17,7 +17,7 @@ export interface Rights {
   readonly others: readonly string[]
 }
 
-export interface Estate {
+export interface Organizations {
   readonly databases: ReadonlyMap<string, readonly PlacedBucket[]>
   /** All of the source, also those that are not copied. */
   readonly orgIds: readonly string[]
@@ -32,7 +32,10 @@ interface Permission {
 /** `name` and `org` only label the IDs. */
 const RESOURCE_KEYS = ['type', 'id', 'orgID', 'name', 'org']
 
-export function translatePermissions(stored: readonly unknown[], { databases, orgIds, telegrafs }: Estate): Rights {
+export function translatePermissions(
+  stored: readonly unknown[],
+  { databases, orgIds, telegrafs }: Organizations,
+): Rights {
   const permissions = stored.filter(isKnown)
   const resourcesOf = (action: string, type: string) =>
     permissions.filter((each) => each.action === action && each.resource.type === type).map(({ resource }) => resource)

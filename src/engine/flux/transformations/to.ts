@@ -9,7 +9,7 @@ import type { Evaluation } from '../evaluate/evaluation.js'
 import { RowFunction } from '../evaluate/row-function.js'
 import type { Callable, Value } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
-import type { Output, Start } from '../streams/stream.js'
+import type { OperatorFactory, Output } from '../streams/stream.js'
 import { childrenOf, type Expression, propertyOf } from '../syntax/ast.js'
 import type { Chunk } from '../table.js'
 import { cellOf, columnOf } from '../tables/cells.js'
@@ -44,7 +44,7 @@ export const to = writing(
       const { timeColumn, measurementColumn, fieldFn } = args
       const notTags = new Set([measurementColumn, '_field', '_value', ...columnsUsedBy(fieldFn)])
       return addWrite(args, evaluation, (memory) => {
-        const fn = fieldFn && new RowFunction(fieldFn, evaluation.run, memory)
+        const fn = fieldFn && new RowFunction(fieldFn, evaluation.state, memory)
         return function* (r) {
           const tagColumns =
             args.tagColumns?.filter((name) => indexOf(r.table, name) >= 0) ??
@@ -81,10 +81,10 @@ function addWrite(
   evaluation: Evaluation,
   prepare: (memory: Memory) => (chunk: Chunk) => Work<SeriesRows[]>,
 ): Value {
-  const { context, graph, isDry } = evaluation.run
+  const { context, graph, isDry } = evaluation.state
   const bucket = bucketOf(args)
   const store = isDry ? null : context.storage.to(bucket)
-  const start: Start = (memory) => {
+  const start: OperatorFactory = (memory) => {
     const convert = prepare(memory)
     const share = memory.open()
     const chunks: Chunk[] = []
@@ -108,7 +108,7 @@ function addWrite(
       end: flush,
     }
   }
-  const stream = evaluation.addStep([args.tables], { start })
+  const stream = evaluation.addTransformation([args.tables], { start })
   graph.addWrite(stream)
   return streamValue(stream)
 }

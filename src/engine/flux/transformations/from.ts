@@ -8,23 +8,25 @@ import type { BucketInfo, BucketRef } from '../storage-port.js'
 import { generating } from '../streams/operators.js'
 import type { Output } from '../streams/stream.js'
 import { chunkOf } from '../tables/chunks.js'
-import { dataHeading, keyHeading, tableOf } from '../tables/schemas.js'
+import { dataColumn, keyColumn, tableOf } from '../tables/schemas.js'
 
 const remote = refused('a script cannot reach another server')
 const SERVER = { org: optional(string), orgID: optional(string), host: remote, token: remote }
 
 export const BUCKET = { bucket: optional(string), bucketID: optional(string), ...SERVER }
 
-export const from = builtin('A table for each series and field. `range` must follow.', BUCKET, (args, { run, site }) =>
-  streamValue(run.graph.addSource(run.context.storage.from(bucketOf(args)), site, null)),
+export const from = builtin(
+  'A table for each series and field. `range` must follow.',
+  BUCKET,
+  (args, { state, site }) => streamValue(state.graph.addSource(state.context.storage.from(bucketOf(args)), site, null)),
 )
 
 /** Only the library calls it. */
 export const onlyKeys = builtin(
   'Tells storage that only the group keys are needed.',
   { tables, needsFields: flag },
-  ({ tables, needsFields }, { run }) =>
-    streamValue(run.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
+  ({ tables, needsFields }, { state }) =>
+    streamValue(state.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
 )
 
 export const buckets = listing('The buckets that the user may read.', 'buckets', ({ name }) => name, {
@@ -64,15 +66,15 @@ function listing(
   const types: Partial<Record<keyof BucketInfo, ColumnType>> = { durationNs: 'integer', isDefault: 'boolean' }
   function list(all: readonly BucketInfo[]): Output {
     if (all.length === 0) return []
-    const headings = Object.entries(columns).map(([name, property]) =>
+    const keyedColumns = Object.entries(columns).map(([name, property]) =>
       property === 'organizationId'
-        ? keyHeading(name, 'string', all[0][property])
-        : dataHeading(name, types[property] ?? 'string'),
+        ? keyColumn(name, 'string', all[0][property])
+        : dataColumn(name, types[property] ?? 'string'),
     )
     const properties = Object.values(columns).filter((property) => property !== 'organizationId')
     return [
       chunkOf(
-        tableOf(headings),
+        tableOf(keyedColumns),
         [...new Map(all.map((bucket) => [keyOf(bucket), bucket])).values()].map((bucket) =>
           properties.map((property) => bucket[property]),
         ),
@@ -80,6 +82,8 @@ function listing(
     ]
   }
   return builtin(text, SERVER, (_, evaluation) =>
-    streamValue(evaluation.addStep([], { start: generating(() => list(evaluation.run.context.storage[source]())) })),
+    streamValue(
+      evaluation.addTransformation([], { start: generating(() => list(evaluation.state.context.storage[source]())) }),
+    ),
   )
 }

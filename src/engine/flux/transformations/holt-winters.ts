@@ -1,14 +1,14 @@
 /** `holtWinters`, with the model of InfluxQL. Each time is rounded to the interval, and the first value there counts. */
 
 import { floorToInterval } from '../../domain/time-range.js'
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { column, count, flag, length, or, timeColumn } from '../declare/parameters.js'
 import { requireWithin } from '../limits.js'
 import { perTable } from '../streams/operators.js'
 import type { Cell } from '../table.js'
 import { NUMERIC_TYPES } from '../tables/cells.js'
 import { cellAt, chunkOf } from '../tables/chunks.js'
-import { dataHeading, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
+import { dataColumn, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { clampTime } from '../time/calendar.js'
 import { isYieldDue } from '../work.js'
 import { fitForecast } from './fit-forecast.js'
@@ -24,7 +24,7 @@ const PARAMETERS = {
   timeColumn,
 }
 
-export const holtWinters = step('Forecasts `n` values.', PARAMETERS, (args) =>
+export const holtWinters = transformation('Forecasts `n` values.', PARAMETERS, (args) =>
   perTable((table, memory) => {
     const { n, interval, withFit } = args
     const season = args.seasonality < 2 ? 0 : args.seasonality
@@ -33,8 +33,8 @@ export const holtWinters = step('Forecasts `n` values.', PARAMETERS, (args) =>
     const floats = args.withMinSSE ? ['_value', 'minSSE'] : ['_value']
     const output = tableOf([
       ...keyOf(table),
-      dataHeading('_time', 'time'),
-      ...floats.map((name) => dataHeading(name, 'float')),
+      dataColumn('_time', 'time'),
+      ...floats.map((name) => dataColumn(name, 'float')),
     ])
     const rounded = (timeNs: bigint) => floorToInterval(timeNs + interval / 2n, interval)
     const values: number[] = []

@@ -1,4 +1,4 @@
-/** The frame of the steps that compute columns row by row, each cell from the rows up to it. */
+/** The frame of the transformations that compute columns row by row, each cell from the rows up to it. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import { fail } from '../script-error.js'
@@ -6,7 +6,7 @@ import type { Operator } from '../streams/stream.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { columnOf } from '../tables/cells.js'
 import { cellAt, conform, keepRows, takeRows } from '../tables/chunks.js'
-import { dataHeading, indexOf, isInKey, withHeadings } from '../tables/schemas.js'
+import { dataColumn, indexOf, isInKey, withKeyedColumns } from '../tables/schemas.js'
 
 export interface Scan {
   /** The column to replace or to add. */
@@ -26,9 +26,9 @@ export function scanRows(
 ): Operator {
   for (const { name } of scans)
     if (isInKey(table, name)) fail(`cannot change column "${name}", which is part of the group key`)
-  const output = withHeadings(
+  const output = withKeyedColumns(
     table,
-    scans.map(({ name, type }) => dataHeading(name, type)),
+    scans.map(({ name, type }) => dataColumn(name, type)),
   )
   const indexes = scans.map(({ name }) => indexOf(table, name))
   const replace = (rows: Chunk, cells: Cell[][]) =>

@@ -133,7 +133,7 @@ export class PredicateTranslator {
     return operands.every((operand) => operand !== null) ? { kind: 'or', operands } : null
   }
 
-  /** Returns null also if the expression fails. The step then reports that, if a row ever gets so far. */
+  /** Returns null also if the expression fails. The transformation then reports that, if a row ever gets so far. */
   *#constant(node: Expression, scope: Names): Work<Value | null> {
     try {
       return this.#usesRow(node) ? null : yield* evaluate(node, scope, this.#evaluation)

@@ -1,6 +1,6 @@
 /** Cumulative histograms: a row for each upper bound, with the number of values up to it. */
 
-import { builtin, step } from '../declare/functions.js'
+import { builtin, transformation } from '../declare/functions.js'
 import { between, bool, choice, column, count, flag, float, listOf, named, or } from '../declare/parameters.js'
 import { arrayOf, scalar, type Value } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
@@ -8,7 +8,7 @@ import { fail } from '../script-error.js'
 import { perTable, perWholeTable } from '../streams/operators.js'
 import { NUMERIC_TYPES } from '../tables/cells.js'
 import { cellAt, chunkOf } from '../tables/chunks.js'
-import { dataHeading, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
+import { dataColumn, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue, type Work } from '../work.js'
 import { summaryTable } from './aggregates.js'
@@ -24,7 +24,7 @@ export const HISTOGRAMS = {
   logarithmicBins: builtin('Bounds that grow by a factor.', { factor: float, ...BINS }, (args) =>
     bins(args, (bound) => bound * args.factor),
   ),
-  histogram: step(
+  histogram: transformation(
     'Counts the values up to each bound.',
     { bins: listOf(float), column, ...COLUMNS, normalize: flag },
     (args) => {
@@ -33,8 +33,8 @@ export const HISTOGRAMS = {
         const index = requireColumn(table, args.column, NUMERIC_TYPES)
         const output = tableOf([
           ...keyOf(table),
-          dataHeading(args.upperBoundColumn, 'float'),
-          dataHeading(args.countColumn, 'float'),
+          dataColumn(args.upperBoundColumn, 'float'),
+          dataColumn(args.countColumn, 'float'),
         ])
         memory.take(8 * bounds.length)
         const counts = new Float64Array(bounds.length)
@@ -53,7 +53,7 @@ export const HISTOGRAMS = {
       })
     },
   ),
-  histogramQuantile: step(
+  histogramQuantile: transformation(
     'Interpolates a quantile in a histogram.',
     {
       quantile: or(between(float, 0, 1), '0.0'),

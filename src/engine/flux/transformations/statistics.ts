@@ -1,11 +1,11 @@
 /** Aggregates that need all values of a table, or two columns. */
 
 import { sortInSteps, sortListInSteps } from '../../domain/work/sort-in-steps.js'
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { between, choice, column, flag, float, named, or, stream, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perTable, perWholeTable } from '../streams/operators.js'
-import type { Start } from '../streams/stream.js'
+import type { OperatorFactory } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { compareCells, NUMERIC_TYPES } from '../tables/cells.js'
@@ -25,7 +25,7 @@ const QUANTILE = {
 const TWO_STREAMS = { x: stream, y: stream, on: strings }
 
 export const STATISTICS = {
-  quantile: step(
+  quantile: transformation(
     'A quantile. The t-digest keeps every value, so `compression` has no effect.',
     { q: between(float, 0, 1), ...QUANTILE },
     ({ column, q, method }) =>
@@ -36,10 +36,10 @@ export const STATISTICS = {
     { tables, ...QUANTILE },
     'tables |> quantile(q: 0.5, column: column, method: method)',
   ),
-  mode: step('The most frequent values, or null if all are equally frequent.', { column }, ({ column }) =>
+  mode: transformation('The most frequent values, or null if all are equally frequent.', { column }, ({ column }) =>
     mode(column),
   ),
-  covariance: step(
+  covariance: transformation(
     "The covariance of two columns, or Pearson's r.",
     { columns: strings, pearsonr: flag, valueDst: named('_value') },
     ({ columns, pearsonr, valueDst }) =>
@@ -53,7 +53,7 @@ export const STATISTICS = {
   pearsonr: composed("Pearson's r of two joined streams.", TWO_STREAMS, 'cov(x: x, y: y, on: on, pearsonr: true)'),
 }
 
-function selectQuantile(name: string, q: number): Start {
+function selectQuantile(name: string, q: number): OperatorFactory {
   return perWholeTable(function* (rows, memory) {
     const index = requireColumn(rows.table, name)
     const order = yield* sortedOrder(rows, [index], memory)
@@ -67,7 +67,7 @@ function selectQuantile(name: string, q: number): Start {
 }
 
 /** A t-digest puts each value at the middle of its share of the ranks. The exact method puts the first at 0 and the last at 1. */
-function interpolateQuantile(name: string, q: number, isExact: boolean): Start {
+function interpolateQuantile(name: string, q: number, isExact: boolean): OperatorFactory {
   return perTable((table, memory) => {
     const index = requireColumn(table, name, isExact ? ['float'] : NUMERIC_TYPES)
     const builder = new ColumnBuilder('float', memory)
@@ -89,7 +89,7 @@ function interpolateQuantile(name: string, q: number, isExact: boolean): Start {
   })
 }
 
-function mode(name: string): Start {
+function mode(name: string): OperatorFactory {
   return perTable((table, memory) => {
     const index = requireColumn(table, name)
     const numbers = new CellIndex(memory)
@@ -126,7 +126,7 @@ function mode(name: string): Start {
   })
 }
 
-function covariance(names: readonly string[], isNormalized: boolean, target: string): Start {
+function covariance(names: readonly string[], isNormalized: boolean, target: string): OperatorFactory {
   return perTable((table) => {
     const [xIndex, yIndex] = names.map((name) => requireColumn(table, name, NUMERIC_TYPES))
     let [count, xMean, yMean, xx, yy, xy] = [0, 0, 0, 0, 0, 0]

@@ -1,6 +1,6 @@
-/** Steps that replace the rows of each table by a list: of its distinct values, or of its columns. */
+/** Transformations that replace the rows of each table by a list: of its distinct values, or of its columns. */
 
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { column, or, strings } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perChunk, perTable } from '../streams/operators.js'
@@ -8,11 +8,11 @@ import type { Operator } from '../streams/stream.js'
 import type { Cell, Schema, Table } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkOf } from '../tables/chunks.js'
-import { dataHeading, indexOf, keyOf, requireSameType, tableOf } from '../tables/schemas.js'
+import { dataColumn, indexOf, keyOf, requireSameType, tableOf } from '../tables/schemas.js'
 import { summaryTable } from './aggregates.js'
 
 const listing = (text: string, choose: (table: Table) => Schema) =>
-  step(text, { column }, ({ column }) =>
+  transformation(text, { column }, ({ column }) =>
     perTable((table) =>
       fixedList(
         summaryTable(table, column, 'string'),
@@ -24,7 +24,7 @@ const listing = (text: string, choose: (table: Table) => Schema) =>
 export const LISTINGS = {
   columns: listing('The names of the columns.', ({ schema }) => schema),
   keys: listing('The names of the key columns.', keyOf),
-  distinct: step('The distinct values of a column, as `_value`.', { column }, ({ column }) =>
+  distinct: transformation('The distinct values of a column, as `_value`.', { column }, ({ column }) =>
     perTable((table, memory) => {
       const index = indexOf(table, column)
       const output = summaryTable(table, '_value', table.schema[index]?.type ?? 'string')
@@ -43,7 +43,7 @@ export const LISTINGS = {
       }
     }),
   ),
-  keyValues: step(
+  keyValues: transformation(
     'The distinct values of several columns, as `_key` and `_value`.',
     { keyColumns: or(strings, '[]') },
     ({ keyColumns }) =>
@@ -51,7 +51,7 @@ export const LISTINGS = {
         const indexes = [...new Set(keyColumns)].map((name) => indexOf(table, name)).filter((index) => index >= 0)
         const { type } = table.schema[indexes[0]] ?? fail('the table has none of the keyColumns')
         for (const index of indexes) requireSameType('_value', type, table.schema[index].type)
-        const output = tableOf([...keyOf(table), dataHeading('_key', 'string'), dataHeading('_value', type)])
+        const output = tableOf([...keyOf(table), dataColumn('_key', 'string'), dataColumn('_value', type)])
         const seen = indexes.map(() => new CellIndex(memory))
         return (chunk) => {
           const rows: Cell[][] = []

@@ -14,7 +14,7 @@ import type { Chunk } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
 import { compareCells } from '../tables/cells.js'
 import { cellAt, rowId, takeRows } from '../tables/chunks.js'
-import { type Heading, headingsOf, indexOf, isInKey, tableOf } from '../tables/schemas.js'
+import { indexOf, isInKey, type KeyedColumn, keyedColumnsOf, tableOf } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue } from '../work.js'
 import { holdingSides, type Sides } from './join-sides.js'
@@ -28,11 +28,11 @@ export const join = builtin(
     if (tables.size !== 2) fail('tables must have exactly two streams')
     if (on.length === 0) fail('at least one column in on is required')
     const labels = [...tables.keys()].sort()
-    const inputs = labels.map((label) => stream.read(tables.get(label)!, evaluation.run))
+    const inputs = labels.map((label) => stream.read(tables.get(label)!, evaluation.state))
     const start = merging((memory) =>
       holdingSides(memory.open(), (sides, share) => joinSides(sides, new Set(on), labels, share)),
     )
-    return streamValue(evaluation.addStep(inputs, { start }))
+    return streamValue(evaluation.addTransformation(inputs, { start }))
   },
 )
 
@@ -79,9 +79,9 @@ function* survey(
   const varying = new Set<string>()
   for (const side of [0, 1]) {
     for (const rows of sides[side]) {
-      const headings = headingsOf(rows.table)
-      for (const { name } of headings) names[side].add(name)
-      const compared = headings.filter(({ name, isKey, value }) => on.has(name) && !(isKey && value === null))
+      const keyedColumns = keyedColumnsOf(rows.table)
+      for (const { name } of keyedColumns) names[side].add(name)
+      const compared = keyedColumns.filter(({ name, isKey, value }) => on.has(name) && !(isKey && value === null))
       if (compared.length === on.size) joinable[side].push(rows)
       for (const { name, isKey } of compared) if (!isKey) varying.add(name)
       yield null
@@ -145,15 +145,16 @@ class RowLists {
 }
 
 function* combine(pair: readonly Chunk[], rows: readonly number[][], on: ReadonlySet<string>, rename: Rename): Output {
-  const origins: { heading: Heading; side: number; index: number }[] = []
+  const origins: { keyedColumn: KeyedColumn; side: number; index: number }[] = []
   for (const side of [0, 1]) {
-    for (const [index, heading] of headingsOf(pair[side].table).entries()) {
-      const isFromOtherSide = on.has(heading.name) && isInKey(pair[1].table, heading.name) !== (side === 1)
-      if (!isFromOtherSide) origins.push({ heading: { ...heading, name: rename(heading.name, side) }, side, index })
+    for (const [index, keyedColumn] of keyedColumnsOf(pair[side].table).entries()) {
+      const isFromOtherSide = on.has(keyedColumn.name) && isInKey(pair[1].table, keyedColumn.name) !== (side === 1)
+      if (!isFromOtherSide)
+        origins.push({ keyedColumn: { ...keyedColumn, name: rename(keyedColumn.name, side) }, side, index })
     }
   }
-  origins.sort((a, b) => compareCells(a.heading.name, b.heading.name))
-  const table = tableOf(origins.map(({ heading }) => heading))
+  origins.sort((a, b) => compareCells(a.keyedColumn.name, b.keyedColumn.name))
+  const table = tableOf(origins.map(({ keyedColumn }) => keyedColumn))
   const length = pieceRows(origins.length)
   for (let from = 0; from < rows[0].length; from += length) {
     const taken = pair.map((chunk, side) => takeRows(chunk, rows[side].slice(from, from + length)))

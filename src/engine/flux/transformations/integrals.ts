@@ -1,7 +1,7 @@
 /** The area under the values of a table, by the trapezoidal rule, and the points on the lines between them. */
 
 import { PIECE_ROWS } from '../../domain/work/steps.js'
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { choice, column, duration, length, tables, timeColumn, unit } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perTable } from '../streams/operators.js'
@@ -23,7 +23,7 @@ interface Point {
 }
 
 export const INTEGRALS = {
-  integral: step(
+  integral: transformation(
     'The area under the values. `"linear"` extrapolates to the bounds.',
     { unit, column, timeColumn, interpolate: choice('', 'linear') },
     (args) =>
@@ -69,10 +69,10 @@ export const INTEGRALS = {
   ),
 }
 
-export const interpolateLinear = step(
+export const interpolateLinear = transformation(
   'Inserts rows at regular times, on the line between their neighbours.',
   { every: duration },
-  ({ every }, run) => {
+  ({ every }, state) => {
     const windows = new Windows({ every, period: every, offset: NO_DURATION, location: UTC })
     return perTable((table) => {
       const timeIndex = requireColumn(table, '_time', ['time'])
@@ -91,7 +91,7 @@ export const interpolateLinear = step(
             }
             last ??= point
             const gap = { startNs: last.timeNs, endNs: point.timeNs }
-            requireWindowCount(windows.countIn(gap), run)
+            requireWindowCount(windows.countIn(gap), state)
             for (const { startNs } of windows.within(gap)) {
               if (startNs > gap.startNs) rows.push(rowOf(onLine([last, point], startNs)))
               yield rows.length >= PIECE_ROWS ? chunkOf(table, rows.splice(0)) : null

@@ -1,6 +1,6 @@
-/** Steps that measure the time between rows, and how long a condition has held. */
+/** Transformations that measure the time between rows, and how long a condition has held. */
 
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { callback, named, optional, tables, time, timeColumn, unit } from '../declare/parameters.js'
 import { RowFunction } from '../evaluate/row-function.js'
 import { perTable } from '../streams/operators.js'
@@ -12,23 +12,26 @@ import { requireAscending, type Scan, scanRows, timeAt } from './scan-rows.js'
 const fn = callback('r')
 
 export const STATES = {
-  elapsed: step('The time since the row before.', { unit, timeColumn, columnName: named('elapsed') }, (args) =>
-    perTable((table) => {
-      const index = requireColumn(table, args.timeColumn, ['time'])
-      let lastNs: bigint | undefined
-      const next: Scan['next'] = (_, chunk, row) => {
-        const beforeNs = lastNs
-        lastNs = (cellAt(chunk, index, row) as bigint | null) ?? 0n
-        return beforeNs === undefined ? undefined : (lastNs - beforeNs) / args.unit
-      }
-      return scanRows(table, [{ name: args.columnName, type: 'integer', next }])
-    }),
+  elapsed: transformation(
+    'The time since the row before.',
+    { unit, timeColumn, columnName: named('elapsed') },
+    (args) =>
+      perTable((table) => {
+        const index = requireColumn(table, args.timeColumn, ['time'])
+        let lastNs: bigint | undefined
+        const next: Scan['next'] = (_, chunk, row) => {
+          const beforeNs = lastNs
+          lastNs = (cellAt(chunk, index, row) as bigint | null) ?? 0n
+          return beforeNs === undefined ? undefined : (lastNs - beforeNs) / args.unit
+        }
+        return scanRows(table, [{ name: args.columnName, type: 'integer', next }])
+      }),
   ),
-  stateTracking: step(
+  stateTracking: transformation(
     '`stateCount` and `stateDuration` in one step.',
     { fn, countColumn: named(''), durationColumn: named(''), durationUnit: unit, timeColumn },
-    (args, run) => (memory) => {
-      const predicate = new RowFunction(args.fn, run, memory)
+    (args, state) => (memory) => {
+      const predicate = new RowFunction(args.fn, state, memory)
       return perTable((table) => {
         let holds: (row: number) => boolean
         const scans = []
@@ -57,7 +60,7 @@ export const STATES = {
 }
 
 /** Holds back one chunk, until it knows the time after its last row. */
-export const eventDuration = step(
+export const eventDuration = transformation(
   'The time until the next row, or until the stop.',
   { unit, columnName: named('duration'), timeColumn, stopColumn: named('_stop'), stop: optional(time) },
   (args) =>

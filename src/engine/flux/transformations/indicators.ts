@@ -1,10 +1,10 @@
 /** Moving averages and the indicators of technical analysis. Each drops the rows that it needs to warm up. */
 
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { column, columns, positive, tables } from '../declare/parameters.js'
 import { perTable } from '../streams/operators.js'
-import type { Start } from '../streams/stream.js'
+import type { OperatorFactory } from '../streams/stream.js'
 import { requireColumn } from '../tables/schemas.js'
 import { numericColumns } from './differences.js'
 import { scanRows } from './scan-rows.js'
@@ -21,9 +21,9 @@ interface Indicator {
 type Create = (n: number, memory: MemoryShare) => Indicator
 
 const ofValue = (text: string, create: Create) =>
-  step(text, { n: positive }, ({ n }) => indicating(['_value'], n, create))
+  transformation(text, { n: positive }, ({ n }) => indicating(['_value'], n, create))
 const ofColumns = (text: string, create: Create) =>
-  step(text, { n: positive, columns }, ({ n, columns }) => indicating(columns, n, create))
+  transformation(text, { n: positive, columns }, ({ n, columns }) => indicating(columns, n, create))
 const smoothed = (copy: string) => `duplicate(column: "_value", as: "${copy}") |> exponentialMovingAverage(n: n)`
 
 export const INDICATORS = {
@@ -54,12 +54,12 @@ export const INDICATORS = {
     { tables, n: positive },
     'tables |> chandeMomentumOscillator(n: n) |> map(fn: (r) => ({r with _value: math.abs(x: r._value) / 100.0}))',
   ),
-  kaufmansAMA: step("Kaufman's adaptive moving average.", { n: positive, column }, ({ n, column }) =>
+  kaufmansAMA: transformation("Kaufman's adaptive moving average.", { n: positive, column }, ({ n, column }) =>
     indicating([column], n, adaptiveAverage),
   ),
 }
 
-function indicating(names: readonly string[], n: number, create: Create): Start {
+function indicating(names: readonly string[], n: number, create: Create): OperatorFactory {
   return perTable((table, memory) => {
     for (const name of names) requireColumn(table, name)
     return scanRows(

@@ -1,23 +1,23 @@
-/** Steps that put unchanged rows into other tables or results. */
+/** Transformations that put unchanged rows into other tables or results. */
 
-import { builtin, step, streamValue } from '../declare/functions.js'
+import { builtin, streamValue, transformation } from '../declare/functions.js'
 import { choice, listOf, named, oneOf, or, stream, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { merging, passOn } from '../streams/operators.js'
-import type { Start } from '../streams/stream.js'
+import type { OperatorFactory } from '../streams/stream.js'
 import type { TableColumn } from '../table.js'
 import { Regrouper } from '../tables/regrouper.js'
 
 export const GROUPS = {
-  group: step(
+  group: transformation(
     'Sets the group key. It does not sort the rows.',
     { columns: or(strings, '[]'), mode: choice('by', 'except') },
     ({ columns, mode }) => {
       const names = new Set(columns)
       return {
         start: regrouping(({ name }) => names.has(name) === (mode === 'by')),
-        offer: mode === 'by' ? { kind: 'group', columns } : null,
-        isCosmetic: true,
+        pushdown: mode === 'by' ? { kind: 'group', columns } : null,
+        keepsRows: true,
       }
     },
   ),
@@ -26,23 +26,25 @@ export const GROUPS = {
     { tables: listOf(stream) },
     ({ tables }, evaluation) => {
       if (tables.length < 2) fail('must have at least two streams as input')
-      return streamValue(evaluation.addStep(tables, { start: merging(passOn), isCosmetic: true }))
+      return streamValue(evaluation.addTransformation(tables, { start: merging(passOn), keepsRows: true }))
     },
   ),
   yield: builtin(
     'Makes the stream a result, and passes it on.',
     { tables, name: named('_result') },
     ({ tables, name }, evaluation) => {
-      // A source stays one, so that later steps can still be pushed down.
+      // A source stays one, so that later transformations can still be pushed down.
       const result =
-        tables.source === null ? evaluation.addStep([tables], { start: passOn, isCosmetic: true }) : { ...tables }
-      evaluation.run.graph.addResult(result, name)
+        tables.source === null
+          ? evaluation.addTransformation([tables], { start: passOn, keepsRows: true })
+          : { ...tables }
+      evaluation.state.graph.addResult(result, name)
       return streamValue(result)
     },
   ),
 }
 
-export const extendGroup = step(
+export const extendGroup = transformation(
   'Adds columns to the group key.',
   { columns: strings, mode: oneOf('extend') },
   ({ columns }) => {
@@ -51,7 +53,7 @@ export const extendGroup = step(
   },
 )
 
-function regrouping(isKey: (column: TableColumn) => boolean): Start {
+function regrouping(isKey: (column: TableColumn) => boolean): OperatorFactory {
   return (memory) => {
     const regrouper = new Regrouper(memory)
     return { add: (chunk) => regrouper.add(chunk, isKey), end: () => regrouper.end() }

@@ -1,5 +1,5 @@
 /**
- * Runs streams. The client pulls chunks through the steps, so a slow client slows down the scan (backpressure). A step with several
+ * Runs streams. The client pulls chunks through the transformations, so a slow client slows down the scan (backpressure). A transformation with several
  * readers runs once, and its output is held until the last of them is done. A source is simply read again.
  */
 
@@ -13,7 +13,7 @@ import { Memory } from '../work.js'
 import { countReaders } from './graph.js'
 import { isChunk, type Operator, type Output, type Stream } from './stream.js'
 
-export class Reading {
+export class Execution {
   readonly #pace: Pace
   readonly #memory: Memory
   readonly #readerCounts: Map<Stream, number>
@@ -25,11 +25,11 @@ export class Reading {
     this.#readerCounts = countReaders(roots)
   }
 
-  read(stream: Stream, mayBeCoarser: boolean): Chunks {
-    if (stream.source !== null) return stream.source.read({ mayBeCoarser })
+  read(stream: Stream, allowsWiderWindows: boolean): Chunks {
+    if (stream.source !== null) return stream.source.read({ allowsWiderWindows })
     return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
       ? this.#readShared(stream)
-      : this.#run(stream, mayBeCoarser)
+      : this.#run(stream, allowsWiderWindows)
   }
 
   close(): void {
@@ -55,13 +55,17 @@ export class Reading {
   }
 
   /** Passes an empty chunk on only if its table gets no rows. */
-  async *#run({ step, inputs, site }: Stream, mayBeCoarser: boolean): Chunks {
+  async *#run({ transformation, inputs, site }: Stream, allowsWiderWindows: boolean): Chunks {
     const pace = this.#pace
     const memory = new Memory(pace.memory)
     let table: Table | null = null
     let empty: Chunk | null = null
     try {
-      for await (const output of this.#feed(step!.start(memory), inputs, mayBeCoarser && step!.isCosmetic === true)) {
+      for await (const output of this.#feed(
+        transformation!.start(memory),
+        inputs,
+        allowsWiderWindows && transformation!.keepsRows === true,
+      )) {
         for (const item of output) {
           if (isChunk(item)) {
             if (item.table !== table) {
@@ -85,9 +89,9 @@ export class Reading {
     }
   }
 
-  async *#feed(operator: Operator, inputs: readonly Stream[], mayBeCoarser: boolean): AsyncGenerator<Output> {
+  async *#feed(operator: Operator, inputs: readonly Stream[], allowsWiderWindows: boolean): AsyncGenerator<Output> {
     for (const [index, input] of inputs.entries()) {
-      for await (const chunk of this.read(input, mayBeCoarser)) {
+      for await (const chunk of this.read(input, allowsWiderWindows)) {
         yield operator.add(chunk, index)
         if (this.#pace.isPauseDue) await this.#pace.pause()
       }

@@ -1,6 +1,6 @@
-/** Steps that compare each value with the last one before it, or add them up. They ignore columns that a table lacks. */
+/** Transformations that compare each value with the last one before it, or add them up. They ignore columns that a table lacks. */
 
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { columns, flag, tables, timeColumn, unit } from '../declare/parameters.js'
 import { perTable } from '../streams/operators.js'
 import type { Table, TableColumn } from '../table.js'
@@ -14,7 +14,7 @@ type Numeric = number | bigint
 const COUNTER = { columns, nonNegative: flag, initialZero: flag }
 
 export const DIFFERENCES = {
-  difference: step('The change from the value before.', { ...COUNTER, keepFirst: flag }, (args) =>
+  difference: transformation('The change from the value before.', { ...COUNTER, keepFirst: flag }, (args) =>
     perTable((table) => {
       let rowCount = 0
       const scans = numericColumns(table, args.columns).map(({ name, type }): Scan => {
@@ -33,7 +33,7 @@ export const DIFFERENCES = {
       return scanRows(table, scans, () => rowCount++ > 0 || args.keepFirst)
     }),
   ),
-  derivative: step(
+  derivative: transformation(
     'The rate of change. Of rows with the same time, the first counts.',
     { unit, ...COUNTER, timeColumn },
     (args) =>
@@ -62,7 +62,7 @@ export const DIFFERENCES = {
         })
       }),
   ),
-  cumulativeSum: step('The running sum.', { columns }, ({ columns }) =>
+  cumulativeSum: transformation('The running sum.', { columns }, ({ columns }) =>
     perTable((table) => {
       const names = columns.filter((name) => isNumeric(table.schema[indexOf(table, name)]?.type))
       const scans = numericColumns(table, names).map(({ name, type }): Scan => {

@@ -1,6 +1,6 @@
-/** Steps that sort the rows of each table, or keep some by their position. */
+/** Transformations that sort the rows of each table, or keep some by their position. */
 
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { column, columns, count, flag, int, or, positive, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perChunk, perTable, perWholeTable } from '../streams/operators.js'
@@ -20,15 +20,15 @@ const ranking = (end: 'top' | 'bottom', reducer: string) =>
   )
 
 export const ROW_CHOICES = {
-  sort: step('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
-    isCosmetic: true,
+  sort: transformation('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
+    keepsRows: true,
     start: perWholeTable(function* (rows, memory) {
       const indexes = columns.map((name) => indexOf(rows.table, name))
       yield* takePieces(rows, yield* sortedOrder(rows, indexes, memory, desc))
     }),
   })),
-  limit: step('The first rows of each table.', SLICE, ({ n, offset }) => ({
-    offer: offset === 0 && n > 0 ? { kind: 'limit', count: n } : null,
+  limit: transformation('The first rows of each table.', SLICE, ({ n, offset }) => ({
+    pushdown: offset === 0 && n > 0 ? { kind: 'limit', count: n } : null,
     start: perTable(() => {
       let seenCount = 0
       return {
@@ -40,7 +40,7 @@ export const ROW_CHOICES = {
       }
     }),
   })),
-  tail: step('The last rows of each table.', SLICE, ({ n, offset }) =>
+  tail: transformation('The last rows of each table.', SLICE, ({ n, offset }) =>
     perTable((_, memory) => {
       const held: Chunk[] = []
       let heldCount = 0
@@ -64,12 +64,12 @@ export const ROW_CHOICES = {
       }
     }),
   ),
-  sample: step(
+  sample: transformation(
     'Every `n`th row from `pos` on. With a negative `pos`, the clock chooses the first.',
     { n: positive, pos: or(int, '-1'), column },
-    ({ n, pos, column }, run) => {
+    ({ n, pos, column }, state) => {
       if (pos >= n) fail(`pos must be less than n, but ${pos} >= ${n}`)
-      const first = pos >= 0 ? pos : Math.abs(Number(run.context.nowNs / 1_000_000n)) % n
+      const first = pos >= 0 ? pos : Math.abs(Number(state.context.nowNs / 1_000_000n)) % n
       return perChunk((table) => {
         requireColumn(table, column)
         let seenCount = 0
@@ -77,7 +77,7 @@ export const ROW_CHOICES = {
       })
     },
   ),
-  unique: step('The first row with each value.', { column }, ({ column }) =>
+  unique: transformation('The first row with each value.', { column }, ({ column }) =>
     perChunk((table, memory) => {
       const index = requireColumn(table, column)
       const seen = new CellIndex(memory)

@@ -7,8 +7,8 @@ import { RowFunction, rowRecord } from '../evaluate/row-function.js'
 import { arrayOf, type Callable, recordOf, requireType, scalar, type Value } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
+import { Execution } from '../streams/execution.js'
 import { generating } from '../streams/operators.js'
-import { Reading } from '../streams/reading.js'
 import type { Stream } from '../streams/stream.js'
 import type { Chunk, Table } from '../table.js'
 import { cellAt, chunkBytes, chunkOf } from '../tables/chunks.js'
@@ -21,7 +21,7 @@ export const FINDERS = {
   tableFind: builtin('The first table whose key matches.', { tables, fn }, function* ({ tables, fn }, evaluation) {
     const chunks = yield* waitFor(readTable(tables, fn, evaluation))
     if (chunks.length === 0) fail('no table found')
-    return streamValue(evaluation.addStep([], { start: generating(() => chunks), bounds: tables.bounds }))
+    return streamValue(evaluation.addTransformation([], { start: generating(() => chunks), bounds: tables.bounds }))
   }),
   getColumn: builtin(
     'A column of a table, as an array.',
@@ -78,20 +78,20 @@ function* findRecord(stream: Stream, fn: Callable | null, row: number, evaluatio
 async function readTable(
   stream: Stream,
   fn: Callable | null,
-  { run, memory: share }: Evaluation,
+  { state, memory: share }: Evaluation,
   neededCount = Number.POSITIVE_INFINITY,
 ): Promise<Chunk[]> {
-  const { pace } = run.context
-  requireWithin('reads', run.graph.readDepth)
+  const { pace } = state.context
+  requireWithin('reads', state.graph.readDepth)
   // This also unwinds the call stack, so that the depths of the expression and of the stream do not add up.
   await pace.pause()
-  const reading = new Reading([stream], pace)
+  const execution = new Execution([stream], pace)
   const memory = new Memory(pace.memory)
-  const predicate = fn && new RowFunction(fn, run, memory)
+  const predicate = fn && new RowFunction(fn, state, memory)
   const chunks: Chunk[] = []
-  run.graph.readDepth++
+  state.graph.readDepth++
   try {
-    for await (const chunk of reading.read(stream, false)) {
+    for await (const chunk of execution.read(stream, false)) {
       if (pace.isPauseDue) await pace.pause()
       if (chunks.length > 0 && chunk.table !== chunks[0].table) break
       if (chunks.length === 0 && predicate !== null && !(await perform(matchesKey(predicate, chunk.table), pace)))
@@ -103,8 +103,8 @@ async function readTable(
     }
     return chunks
   } finally {
-    run.graph.readDepth--
-    reading.close()
+    state.graph.readDepth--
+    execution.close()
     memory.release()
   }
 }

@@ -1,6 +1,6 @@
 /**
  * `aggregateWindow` means: make a table for each window, apply `fn`, stamp the rows, and merge the windows again. If `fn` turns out to
- * add one plain aggregate, storage is offered the whole. If it declines, one step keeps a reducer for each window, and holds no rows.
+ * add one plain aggregate, storage is offered the whole. If it declines, one transformation keeps a reducer for each window, and holds no rows.
  */
 
 import { intersects, type TimeRange } from '../../domain/time-range.js'
@@ -13,14 +13,14 @@ import { scalar } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
 import type { WindowAggregate } from '../storage-port.js'
 import { merging, perTable } from '../streams/operators.js'
-import type { Reducer, Reduction, Start } from '../streams/stream.js'
+import type { OperatorFactory, Reducer, Reduction } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
-import { boundHeadings, dataHeading, isInKey, requireColumn, withHeadings } from '../tables/schemas.js'
+import { boundColumns, dataColumn, isInKey, requireColumn, withKeyedColumns } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
 import { bindReduction } from './aggregates.js'
-import { cutWindow, planWindows, WINDOW_SHAPE, windowRuns, windowStep } from './window.js'
+import { cutWindow, planWindows, WINDOW_SHAPE, windowRuns, windowTransformation } from './window.js'
 
 interface Plan {
   readonly windows: Windows
@@ -52,17 +52,17 @@ export const WINDOW_AGGREGATES = {
     PARAMETERS,
     function* (args, evaluation) {
       const { tables: input, timeSrc, timeDst } = args
-      const windowing = planWindows(args, input, evaluation.run)
+      const windowing = planWindows(args, input, evaluation.state)
       const { windows, bounds, createEmpty } = windowing
-      const windowed = evaluation.addStep([input], windowStep(windowing))
+      const windowed = evaluation.addTransformation([input], windowTransformation(windowing))
       const applied = yield* callFunction(
         args.fn,
         new Map([['column', scalar('string', args.column)]]),
         streamValue(windowed),
         evaluation,
       )
-      const { inputs, step } = stream.read(applied, evaluation.run)
-      const reduction = inputs[0] === windowed ? step?.reduction : undefined
+      const { inputs, transformation } = stream.read(applied, evaluation.state)
+      const reduction = inputs[0] === windowed ? transformation?.reduction : undefined
       if (
         reduction !== undefined &&
         windows !== null &&
@@ -72,7 +72,9 @@ export const WINDOW_AGGREGATES = {
       ) {
         const plan: Plan = { windows, bounds, createEmpty, reduction, timeSource: timeSrc }
         const start = merging(reduceWindows(plan), (table) => input.mixesBounds || isInKey(table, '_time'))
-        return streamValue(evaluation.addStep([input], { start, offer: offerOf(plan), mixesBounds: false }))
+        return streamValue(
+          evaluation.addTransformation([input], { start, pushdown: pushdownOf(plan), mixesBounds: false }),
+        )
       }
       const variables = {
         tables: applied,
@@ -91,7 +93,7 @@ export const WINDOW_AGGREGATES = {
 }
 
 /**
- * Flux has a step of its own for these functions, and it differs at the edges. It ignores the values outside the bounds, keeps empty
+ * Flux has a transformation of its own for these functions, and it differs at the edges. It ignores the values outside the bounds, keeps empty
  * tables, and never merges windows.
  */
 function isSumLike({ pushed }: Reduction): boolean {
@@ -102,7 +104,7 @@ function isTiling({ shape: { every, period } }: Windows): boolean {
   return every.ns === period.ns && every.months === period.months
 }
 
-function offerOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowAggregate | null {
+function pushdownOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowAggregate | null {
   const { every, offset, location } = windows.shape
   if (reduction.pushed === null || reduction.column !== '_value') return null
   if (!isTiling(windows) || offset.months !== 0) return null
@@ -119,12 +121,12 @@ function offerOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowA
   }
 }
 
-function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: Plan): Start {
+function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: Plan): OperatorFactory {
   const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
   return perTable((table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
-    const { output: reduced, create, rowOf } = bindReduction(reduction, withHeadings(table, boundHeadings(bounds)))
-    const output = withHeadings(reduced, [dataHeading('_time', 'time')])
+    const { output: reduced, create, rowOf } = bindReduction(reduction, withKeyedColumns(table, boundColumns(bounds)))
+    const output = withKeyedColumns(reduced, [dataColumn('_time', 'time')])
     const places = [...output.schema.keys()].filter((place) => !output.schema[place].isKey)
     const reducers = new Map<bigint, Reducer>()
     const reducerAt = (index: bigint): Reducer => {

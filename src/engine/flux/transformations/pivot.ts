@@ -4,12 +4,12 @@ import type { ColumnType } from '../../domain/columns/column.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import type { Steps } from '../../domain/work/steps.js'
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { or, string, strings } from '../declare/parameters.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
 import { merging } from '../streams/operators.js'
-import type { Start } from '../streams/stream.js'
+import type { OperatorFactory } from '../streams/stream.js'
 import type { Cell, Chunk } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
 import { cellBytes, formatCell } from '../tables/cells.js'
@@ -17,10 +17,10 @@ import { cellAt, conform, keepRows, rowId } from '../tables/chunks.js'
 import { ColumnBuilder } from '../tables/column-builder.js'
 import {
   compareTuples,
-  dataHeading,
-  type Heading,
-  headingsOf,
-  keyHeading,
+  dataColumn,
+  type KeyedColumn,
+  keyColumn,
+  keyedColumnsOf,
   keyOf,
   keyTuple,
   requireColumn,
@@ -36,7 +36,7 @@ interface Layout {
   readonly valueColumn: string
 }
 
-export const pivot = step(
+export const pivot = transformation(
   'Makes a row for each `rowKey`, and a column for each `columnKey`. The last value wins.',
   { rowKey: strings, columnKey: strings, valueColumn: string },
   (layout) => {
@@ -45,26 +45,28 @@ export const pivot = step(
     if (new Set(names).size < names.length) fail('a column occurs twice in rowKey and columnKey')
     const isByField =
       names.length === 2 && rowKey[0] === '_time' && columnKey[0] === '_field' && valueColumn === '_value'
-    return { start: pivoting(layout), offer: isByField ? { kind: 'pivot' } : null }
+    return { start: pivoting(layout), pushdown: isByField ? { kind: 'pivot' } : null }
   },
 )
 
-export const unpivot = step(
+export const unpivot = transformation(
   'Makes a table with `_field` and `_value` for each column outside the key.',
   { otherColumns: or(strings, '["_time"]') },
   ({ otherColumns }) =>
     merging(() => ({
       *add(chunk) {
         const { table } = chunk
-        const headings = headingsOf(table)
-        const others = otherColumns.map((name) => headings[requireColumn(table, name)]).filter(({ isKey }) => !isKey)
-        for (const [index, heading] of headings.entries()) {
-          if (heading.isKey || others.includes(heading)) continue
+        const keyedColumns = keyedColumnsOf(table)
+        const others = otherColumns
+          .map((name) => keyedColumns[requireColumn(table, name)])
+          .filter(({ isKey }) => !isKey)
+        for (const [index, keyedColumn] of keyedColumns.entries()) {
+          if (keyedColumn.isKey || others.includes(keyedColumn)) continue
           const output = tableOf([
             ...keyOf(table),
-            keyHeading('_field', 'string', heading.name),
+            keyColumn('_field', 'string', keyedColumn.name),
             ...others,
-            dataHeading('_value', heading.type),
+            dataColumn('_value', keyedColumn.type),
           ])
           yield keepRows(
             conform(chunk, output, new Map([['_value', chunk.columns[index]!]])),
@@ -75,7 +77,7 @@ export const unpivot = step(
     })),
 )
 
-function pivoting(layout: Layout): Start {
+function pivoting(layout: Layout): OperatorFactory {
   const inRowKey = new Set(layout.rowKey)
   const consumed = new Set([...layout.columnKey, layout.valueColumn])
   return (memory) => {
@@ -84,7 +86,7 @@ function pivoting(layout: Layout): Start {
     const tables: WideTable[] = []
     return {
       add(chunk) {
-        const kept = headingsOf(chunk.table).filter(
+        const kept = keyedColumnsOf(chunk.table).filter(
           ({ name, isKey }) => inRowKey.has(name) || (isKey && !consumed.has(name)),
         )
         const number = numbers.add(tupleId(keyTuple(kept)))
@@ -101,13 +103,13 @@ function pivoting(layout: Layout): Start {
 
 class WideTable {
   readonly tuple: readonly Cell[]
-  readonly #kept: readonly Heading[]
+  readonly #kept: readonly KeyedColumn[]
   readonly #memory: MemoryShare
   readonly #rows: CellIndex
   readonly #rowKeys = new Map<string, ColumnBuilder>()
   readonly #values = new Map<string, ColumnBuilder>()
 
-  constructor(kept: readonly Heading[], memory: MemoryShare) {
+  constructor(kept: readonly KeyedColumn[], memory: MemoryShare) {
     memory.take(1024 + tableBytes(tableOf(kept)))
     this.tuple = keyTuple(kept)
     this.#kept = kept
@@ -139,7 +141,7 @@ class WideTable {
   }
 
   *finish(): Steps<Chunk> {
-    const table = tableOf([...this.#kept, ...[...this.#values].map(([name, { type }]) => dataHeading(name, type))])
+    const table = tableOf([...this.#kept, ...[...this.#values].map(([name, { type }]) => dataColumn(name, type))])
     const rowCount = this.#rows.size
     const columns = []
     for (const { name } of table.schema) {

@@ -1,25 +1,25 @@
-/** Steps that remove, rename, copy and fill columns. If that changes group keys, tables with equal keys merge. */
+/** Transformations that remove, rename, copy and fill columns. If that changes group keys, tables with equal keys merge. */
 
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { any, bool, callback, column, flag, optional, record, string, strings } from '../declare/parameters.js'
-import type { Run } from '../evaluate/evaluation.js'
+import type { ScriptState } from '../evaluate/evaluation.js'
 import { RowFunction, requireColumnType } from '../evaluate/row-function.js'
 import { type Callable, cellOfValue, type Properties, scalar, type Value } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { merging, perChunk, perTable } from '../streams/operators.js'
-import type { Start, Step } from '../streams/stream.js'
+import type { OperatorFactory, Transformation } from '../streams/stream.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { cellBytes, typeName } from '../tables/cells.js'
 import { chunkOf, columnAt, conform, piecesOf } from '../tables/chunks.js'
 import {
-  dataHeading,
-  headingsOf,
+  dataColumn,
   indexOf,
   isInKey,
-  keyHeading,
+  keyColumn,
+  keyedColumnsOf,
   requireColumn,
   tableOf,
-  withHeadings,
+  withKeyedColumns,
 } from '../tables/schemas.js'
 import { scanRows } from './scan-rows.js'
 
@@ -27,47 +27,47 @@ import { scanRows } from './scan-rows.js'
 type NewName = (name: string) => string | null
 
 const fn = optional(callback('column'))
-const cosmetic = (start: Start): Step => ({ start, isCosmetic: true })
+const keepingRows = (start: OperatorFactory): Transformation => ({ start, keepsRows: true })
 
 const choosing = (text: string, keepsChosen: boolean) =>
-  step(text, { columns: optional(strings), fn }, ({ columns, fn }, run) => {
+  transformation(text, { columns: optional(strings), fn }, ({ columns, fn }, state) => {
     requireOne(columns, fn)
     const chosen = new Set(columns)
     const decide = (name: string, isChosen: boolean) => (isChosen === keepsChosen ? name : null)
-    if (fn !== undefined) return renameBy(fn, run, (result, name) => decide(name, bool.read(result, run)))
-    return cosmetic(merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name))))))
+    if (fn !== undefined) return renameBy(fn, state, (result, name) => decide(name, bool.read(result, state)))
+    return keepingRows(merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name))))))
   })
 
-export const COLUMN_STEPS = {
+export const COLUMN_FUNCTIONS = {
   keep: choosing('Removes all other columns.', true),
   drop: choosing('Removes columns.', false),
-  rename: step('Renames columns.', { columns: optional(record), fn }, ({ columns, fn }, run) => {
+  rename: transformation('Renames columns.', { columns: optional(record), fn }, ({ columns, fn }, state) => {
     requireOne(columns, fn)
-    if (fn !== undefined) return renameBy(fn, run, (result) => string.read(result, run))
-    const names = new Map([...columns!].map(([name, value]) => [name, string.read(value, run)]))
-    return cosmetic(
+    if (fn !== undefined) return renameBy(fn, state, (result) => string.read(result, state))
+    const names = new Map([...columns!].map(([name, value]) => [name, string.read(value, state)]))
+    return keepingRows(
       perChunk((table) => {
         for (const name of names.keys()) requireColumn(table, name)
         return renamer(table, (name) => names.get(name) ?? name)
       }),
     )
   }),
-  duplicate: step(
+  duplicate: transformation(
     'Copies a column. The copy is not in the group key.',
     { column: string, as: string },
     ({ column, as }) => {
       const copy = perChunk((table) => {
         const index = requireColumn(table, column)
-        const output = withHeadings(table, [dataHeading(as, table.schema[index].type)])
+        const output = withKeyedColumns(table, [dataColumn(as, table.schema[index].type)])
         return (chunk) => conform(chunk, output, new Map([[as, columnAt(chunk, index)]]))
       })
-      return cosmetic(merging(copy))
+      return keepingRows(merging(copy))
     },
   ),
-  set: step('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>
+  set: transformation('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>
     setting(new Map([[key, scalar('string', value)]])),
   ),
-  fill: step(
+  fill: transformation(
     'Replaces nulls by `value`, or by the value before.',
     { column, value: optional(any), usePrevious: flag },
     ({ column: name, value, usePrevious }) => {
@@ -81,18 +81,18 @@ export const COLUMN_STEPS = {
           fail(`fill column type mismatch: ${typeName(type)}/${typeName(valueType)}`)
         let filler = value === undefined ? null : cellOfValue(value)
         if (isInKey(table, name))
-          return scanRows(withHeadings(table, [keyHeading(name, type, table.key[index] ?? filler)]), [])
+          return scanRows(withKeyedColumns(table, [keyColumn(name, type, table.key[index] ?? filler)]), [])
         const next = (cell: Cell) => (usePrevious ? (filler = cell ?? filler) : (cell ?? filler))
         return scanRows(table, [{ name, type, next }])
       })
-      return cosmetic(merging(fill, (table) => isInKey(table, name)))
+      return keepingRows(merging(fill, (table) => isInKey(table, name)))
     },
   ),
 }
 
-export const setColumns = step('Sets a column for each property.', { o: record }, ({ o }) => setting(o))
+export const setColumns = transformation('Sets a column for each property.', { o: record }, ({ o }) => setting(o))
 
-export const fillTables = step('Gives each empty table one row of nulls.', {}, () =>
+export const fillTables = transformation('Gives each empty table one row of nulls.', {}, () =>
   perChunk((table) => (chunk) => (chunk.rowCount > 0 ? chunk : chunkOf(table, [[]]))),
 )
 
@@ -104,17 +104,21 @@ function renamer(table: Table, newName: NewName): (chunk: Chunk) => Chunk {
   const names = table.schema.map(({ name }) => newName(name))
   const isKept = (_: unknown, index: number) => names[index] !== null
   const output = tableOf(
-    headingsOf(table)
-      .map((heading, index) => ({ ...heading, name: names[index]! }))
+    keyedColumnsOf(table)
+      .map((keyedColumn, index) => ({ ...keyedColumn, name: names[index]! }))
       .filter(isKept),
   )
   return ({ rowCount, columns }) => ({ table: output, rowCount, columns: columns.filter(isKept) })
 }
 
 /** Calls the function once for each name. */
-function renameBy(callable: Callable, run: Run, interpret: (result: Value, name: string) => string | null): Step {
-  const start: Start = (memory) => {
-    const rowFunction = new RowFunction(callable, run, memory)
+function renameBy(
+  callable: Callable,
+  state: ScriptState,
+  interpret: (result: Value, name: string) => string | null,
+): Transformation {
+  const start: OperatorFactory = (memory) => {
+    const rowFunction = new RowFunction(callable, state, memory)
     const share = memory.open()
     const names = new Map<string, string | null>()
     return {
@@ -129,19 +133,21 @@ function renameBy(callable: Callable, run: Run, interpret: (result: Value, name:
       },
     }
   }
-  return cosmetic(merging(start))
+  return keepingRows(merging(start))
 }
 
-function setting(properties: Properties): Step {
+function setting(properties: Properties): Transformation {
   const constants = [...properties].map(([name, value]) =>
-    keyHeading(name, requireColumnType(name, value), cellOfValue(value)),
+    keyColumn(name, requireColumnType(name, value), cellOfValue(value)),
   )
   const set = perTable((table) => {
     // In the first table all constants are in the key. The second one spreads the new columns over the rows.
-    const keyed = withHeadings(table, constants)
-    const output = withHeadings(
+    const keyed = withKeyedColumns(table, constants)
+    const output = withKeyedColumns(
       table,
-      constants.map((heading) => (isInKey(table, heading.name) ? heading : dataHeading(heading.name, heading.type))),
+      constants.map((keyedColumn) =>
+        isInKey(table, keyedColumn.name) ? keyedColumn : dataColumn(keyedColumn.name, keyedColumn.type),
+      ),
     )
     return {
       *add(chunk) {
@@ -149,5 +155,5 @@ function setting(properties: Properties): Step {
       },
     }
   })
-  return cosmetic(merging(set, (table) => constants.some(({ name }) => isInKey(table, name))))
+  return keepingRows(merging(set, (table) => constants.some(({ name }) => isInKey(table, name))))
 }

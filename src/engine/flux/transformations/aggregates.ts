@@ -1,23 +1,23 @@
 /** Aggregates keep the group key and one value of each table. Selectors keep one whole row. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { choice, column } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import type { PushedFunction } from '../storage-port.js'
 import { perTable } from '../streams/operators.js'
-import type { Reducer, Reduction, Step } from '../streams/stream.js'
+import type { Reducer, Reduction, Transformation } from '../streams/stream.js'
 import type { Cell, Table } from '../table.js'
 import { COLUMN_TYPES, NUMERIC_TYPES } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
-import { dataHeading, isInKey, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
+import { dataColumn, isInKey, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { countReducer, meanReducer, momentReducer, selectorReducer, spreadReducer, sumReducer } from './reducers.js'
 
 const ORDERED_TYPES: readonly ColumnType[] = [...NUMERIC_TYPES, 'time']
 const STATISTIC = { pushed: null, types: NUMERIC_TYPES, resultType: 'float' } as const
 
 const aggregate = (text: string, reduction: Omit<Reduction, 'column'>) =>
-  step(text, { column }, ({ column }) => reducing({ column, ...reduction }))
+  transformation(text, { column }, ({ column }) => reducing({ column, ...reduction }))
 
 const selector = (
   text: string,
@@ -46,10 +46,14 @@ export const AGGREGATES = {
     ...STATISTIC,
     create: (index) => momentReducer(index, (count, squares, cubes) => (Math.sqrt(count) * cubes) / squares ** 1.5),
   }),
-  stddev: step('The standard deviation.', { column, mode: choice('sample', 'population') }, ({ column, mode }) => {
-    const deviation = (count: number, squares: number) => Math.sqrt(squares / (mode === 'sample' ? count - 1 : count))
-    return reducing({ column, create: (index) => momentReducer(index, deviation), ...STATISTIC })
-  }),
+  stddev: transformation(
+    'The standard deviation.',
+    { column, mode: choice('sample', 'population') },
+    ({ column, mode }) => {
+      const deviation = (count: number, squares: number) => Math.sqrt(squares / (mode === 'sample' ? count - 1 : count))
+      return reducing({ column, create: (index) => momentReducer(index, deviation), ...STATISTIC })
+    },
+  ),
   first: selector('The first row with a value.', 'first', COLUMN_TYPES, () => false),
   last: selector('The last row with a value.', 'last', COLUMN_TYPES, () => true),
   min: selector('The first row with the least value.', 'min', ORDERED_TYPES, (value, best) => value < best),
@@ -59,7 +63,7 @@ export const AGGREGATES = {
 /** The group key and one more column. */
 export function summaryTable(table: Table, name: string, type: ColumnType): Table {
   if (isInKey(table, name)) fail('cannot aggregate columns that are part of the group key')
-  return tableOf([...keyOf(table), dataHeading(name, type)])
+  return tableOf([...keyOf(table), dataColumn(name, type)])
 }
 
 export interface BoundReduction {
@@ -82,7 +86,7 @@ export function bindReduction({ column, types, resultType, create }: Reduction, 
   }
 }
 
-function reducing(reduction: Reduction): Step {
+function reducing(reduction: Reduction): Transformation {
   const { pushed, column } = reduction
   const start = perTable((table) => {
     const { output, create, rowOf } = bindReduction(reduction, table)
@@ -101,6 +105,6 @@ function reducing(reduction: Reduction): Step {
   return {
     start,
     reduction,
-    offer: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
+    pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }
 }

@@ -18,14 +18,14 @@ import type { Chunk, Table } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { cellAt, chunkOf, conform } from '../tables/chunks.js'
 import {
-  dataHeading,
+  dataColumn,
   indexOf,
   keyId,
   keyOf,
   requireColumn,
   requireSameType,
   tableOf,
-  withHeadings,
+  withKeyedColumns,
 } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue } from '../work.js'
@@ -61,13 +61,13 @@ export const JOIN = {
         needsBothSides: true,
       }
       const start = merging((memory) => {
-        const fn = new RowFunction(as, evaluation.run, memory)
+        const fn = new RowFunction(as, evaluation.state, memory)
         return holdingSides(memory.open(), (sides, share) => {
           requireUsedColumns(as, sides)
           return joinSides(sides, plan, share, ([l, r]) => fn.map({ l, r }, l.table))
         })
       })
-      return streamValue(evaluation.addStep([left, right], { start }))
+      return streamValue(evaluation.addTransformation([left, right], { start }))
     },
   ),
   ...Object.fromEntries(METHODS.map((method) => [method, withMethod(method)])),
@@ -84,12 +84,12 @@ export const joinOnTime = builtin(
   (args, evaluation) => {
     const plan = { on: [['_time'], ['_time']], isOuter: [false, false], needsBothSides: false }
     const start = merging((memory) => {
-      const fn = new RowFunction(args.fn, evaluation.run, memory)
+      const fn = new RowFunction(args.fn, evaluation.state, memory)
       return holdingSides(memory.open(), (sides, share) =>
         joinSides(sides, plan, share, ([left, right]) => fn.map({ left, right }, left.table)),
       )
     })
-    return streamValue(evaluation.addStep([args.left, args.right], { start }))
+    return streamValue(evaluation.addTransformation([args.left, args.right], { start }))
   },
 )
 
@@ -153,7 +153,7 @@ function* joinSides(
 }
 
 function emptyLike({ schema }: Table, keyed: Table): Chunk {
-  return chunkOf(withHeadings(tableOf(schema.map(({ name, type }) => dataHeading(name, type))), keyOf(keyed)), [])
+  return chunkOf(withKeyedColumns(tableOf(schema.map(({ name, type }) => dataColumn(name, type))), keyOf(keyed)), [])
 }
 
 /** Yields chunks of both sides whose rows belong together. */
@@ -205,5 +205,5 @@ function withKeyOf(table: Table, rows: Chunk): Chunk {
         fail(`cannot modify the group key: the record has a missing or changed value for column "${name}"`)
     }
   }
-  return conform(rows, withHeadings(rows.table, key))
+  return conform(rows, withKeyedColumns(rows.table, key))
 }

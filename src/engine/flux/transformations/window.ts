@@ -1,16 +1,16 @@
 /** `window` makes a table for each window. The windows are cut to the bounds of the stream, which `range` has set. */
 
 import { intersection, isInside, later, type TimeRange } from '../../domain/time-range.js'
-import { step } from '../declare/functions.js'
+import { transformation } from '../declare/functions.js'
 import { duration, flag, location, named, or, timeColumn } from '../declare/parameters.js'
-import type { Run } from '../evaluate/evaluation.js'
+import type { ScriptState } from '../evaluate/evaluation.js'
 import { requireWithin } from '../limits.js'
 import { fail, ScriptError } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
-import type { Step, Stream } from '../streams/stream.js'
+import type { Stream, Transformation } from '../streams/stream.js'
 import type { Chunk } from '../table.js'
 import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
-import { boundHeadings, requireColumn, withHeadings } from '../tables/schemas.js'
+import { boundColumns, requireColumn, withKeyedColumns } from '../tables/schemas.js'
 import { approximateNs, INT64_MAX } from '../time/duration.js'
 import { type WindowShape, Windows } from '../time/windows.js'
 
@@ -25,7 +25,7 @@ export const WINDOW_SHAPE = { period: or(duration, '0s'), offset: or(duration, '
 
 const DEFAULT_COLUMNS = { timeColumn: '_time', startColumn: '_start', stopColumn: '_stop' }
 
-export const window = step(
+export const window = transformation(
   'Makes a table for each window of time.',
   {
     every: or(duration, '0s'),
@@ -35,13 +35,13 @@ export const window = step(
     stopColumn: named('_stop'),
     createEmpty: flag,
   },
-  (args, run, input) => windowStep(planWindows(args, input, run), args),
+  (args, state, input) => windowTransformation(planWindows(args, input, state), args),
 )
 
 export function planWindows(
   args: WindowShape & { readonly createEmpty: boolean },
   { bounds }: Stream,
-  run: Run,
+  state: ScriptState,
 ): Windowing {
   const { offset, location, createEmpty } = args
   const given = [args.every, args.period].filter((each) => approximateNs(each) !== 0n)
@@ -50,21 +50,24 @@ export function planWindows(
   const [every, period = every] = given
   const windows = every.ns === INT64_MAX ? null : new Windows({ every, period, offset, location })
   // Without empty windows, their number follows from the rows, and from how many windows each row is in.
-  if (windows !== null) requireWindowCount(windows.countIn(createEmpty ? bounds : { startNs: 0n, endNs: 1n }), run)
+  if (windows !== null) requireWindowCount(windows.countIn(createEmpty ? bounds : { startNs: 0n, endNs: 1n }), state)
   return { windows, bounds, createEmpty }
 }
 
-export function requireWindowCount(count: bigint, { context: { windowCountMax } }: Run): void {
+export function requireWindowCount(count: bigint, { context: { windowCountMax } }: ScriptState): void {
   if (windowCountMax > 0 && count > windowCountMax)
     throw new ScriptError(`max-select-buckets limit exceeded: (${count}/${windowCountMax})`, null, 'limit-exceeded')
   requireWithin('windows', count)
 }
 
-export function windowStep({ windows, bounds, createEmpty }: Windowing, columns = DEFAULT_COLUMNS): Step {
+export function windowTransformation(
+  { windows, bounds, createEmpty }: Windowing,
+  columns = DEFAULT_COLUMNS,
+): Transformation {
   const start = perTable((table) => {
     const timeIndex = requireColumn(table, columns.timeColumn, ['time'])
     const tableFor = (range: TimeRange) =>
-      withHeadings(table, boundHeadings(cutWindow(range, bounds), columns.startColumn, columns.stopColumn))
+      withKeyedColumns(table, boundColumns(cutWindow(range, bounds), columns.startColumn, columns.stopColumn))
     return {
       *add(chunk) {
         if (windows === null) {

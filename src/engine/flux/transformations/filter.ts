@@ -6,7 +6,7 @@ import { closureOf } from '../evaluate/evaluate.js'
 import type { Evaluation } from '../evaluate/evaluation.js'
 import { RowFunction } from '../evaluate/row-function.js'
 import type { Callable } from '../evaluate/value.js'
-import type { Start, Stream } from '../streams/stream.js'
+import type { OperatorFactory, Stream } from '../streams/stream.js'
 import { conjunctsOf } from '../syntax/ast.js'
 import { keepRows } from '../tables/chunks.js'
 import type { Work } from '../work.js'
@@ -19,8 +19,8 @@ export const filter = builtin(
     const [input, rest] =
       onEmpty === 'drop' && tables.source !== null ? yield* pushDown(tables, fn, evaluation) : [tables, fn]
     if (rest === null) return streamValue(input)
-    const start: Start = (memory) => {
-      const predicate = new RowFunction(rest, evaluation.run, memory)
+    const start: OperatorFactory = (memory) => {
+      const predicate = new RowFunction(rest, evaluation.state, memory)
       return {
         *add(chunk) {
           const kept = keepRows(chunk, yield* predicate.test(chunk))
@@ -28,13 +28,13 @@ export const filter = builtin(
         },
       }
     }
-    return streamValue(evaluation.addStep([input], { start }))
+    return streamValue(evaluation.addTransformation([input], { start }))
   },
 )
 
 /** Offers the conjuncts together, and else one by one. Returns the new source, and a function for those that are left. */
 function* pushDown(input: Stream, fn: Callable, evaluation: Evaluation): Work<[Stream, Callable | null]> {
-  const { graph } = evaluation.run
+  const { graph } = evaluation.state
   const translator = new PredicateTranslator(evaluation)
   const scope = yield* translator.enter(fn, new Map())
   if (scope === null) return [input, fn]

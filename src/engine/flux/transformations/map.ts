@@ -1,18 +1,18 @@
 /** `map` and `reduce` make rows from the records that a function returns. */
 
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import { callback, flag, record, tables } from '../declare/parameters.js'
-import type { Run } from '../evaluate/evaluation.js'
+import type { ScriptState } from '../evaluate/evaluation.js'
 import { RowFunction, requireColumnType, requireRecord, rowRecord } from '../evaluate/row-function.js'
 import { type Callable, cellOfValue, type Properties, recordOf, requireType, typeOf } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
-import type { Start } from '../streams/stream.js'
+import type { OperatorFactory } from '../streams/stream.js'
 import { isName } from '../syntax/ast.js'
 import type { Table } from '../table.js'
 import { chunkOf, conform } from '../tables/chunks.js'
 import { Regrouper } from '../tables/regrouper.js'
-import { dataHeading, isInKey, keyHeading, keyOf, tableOf, unite, withHeadings } from '../tables/schemas.js'
+import { dataColumn, isInKey, keyColumn, keyOf, tableOf, unite, withKeyedColumns } from '../tables/schemas.js'
 
 const converting = (cast: string) =>
   composed(
@@ -22,16 +22,16 @@ const converting = (cast: string) =>
   )
 
 export const MAPS = {
-  map: step(
+  map: transformation(
     'Replaces each row by a record. The deprecated `mergeKey` has no effect.',
     { fn: callback('r'), mergeKey: flag },
-    ({ fn }, run) => ({ start: mapping(fn, run), isCosmetic: true }),
+    ({ fn }, state) => ({ start: mapping(fn, state), keepsRows: true }),
   ),
-  reduce: step(
+  reduce: transformation(
     'Folds each table into one row.',
     { fn: callback('r', 'accumulator'), identity: record },
-    ({ fn, identity }, run) =>
-      merging(reducing(fn, identity, run), (table) => keyOf(table).some(({ name }) => identity.has(name))),
+    ({ fn, identity }, state) =>
+      merging(reducing(fn, identity, state), (table) => keyOf(table).some(({ name }) => identity.has(name))),
   ),
   toBool: converting('bool'),
   toFloat: converting('float'),
@@ -42,10 +42,10 @@ export const MAPS = {
 }
 
 /** Streams as long as the keys cannot change, and the first chunk of each table shows all columns. Otherwise it regroups. */
-function mapping(fn: Callable, run: Run): Start {
+function mapping(fn: Callable, state: ScriptState): OperatorFactory {
   const assigned = assignedNames(fn)
   return (memory) => {
-    const rowFunction = new RowFunction(fn, run, memory)
+    const rowFunction = new RowFunction(fn, state, memory)
     const regrouper = new Regrouper(memory)
     let isStreaming = true
     let current: { readonly input: Table; readonly output: Table } | undefined
@@ -73,10 +73,10 @@ function assignedNames({ closure }: Callable): string[] | null {
   return result.kind === 'record' && isName(result.base, 'r') ? result.properties.map(({ name }) => name) : null
 }
 
-function reducing(fn: Callable, identity: Properties, run: Run): Start {
-  const columns = [...identity].map(([name, value]) => dataHeading(name, requireColumnType(name, value)))
+function reducing(fn: Callable, identity: Properties, state: ScriptState): OperatorFactory {
+  const columns = [...identity].map(([name, value]) => dataColumn(name, requireColumnType(name, value)))
   return (memory) => {
-    const rowFunction = new RowFunction(fn, run, memory)
+    const rowFunction = new RowFunction(fn, state, memory)
     return perTable((table) => {
       let accumulator = recordOf(identity)
       return {
@@ -92,12 +92,12 @@ function reducing(fn: Callable, identity: Properties, run: Run): Start {
           const cellFor = (name: string) =>
             cellOfValue(requireRecord(accumulator).get(name)!) ??
             fail(`property "${name}" is null; filter out the nulls first`)
-          const headings = columns.map((each) =>
-            isInKey(table, each.name) ? keyHeading(each.name, each.type, cellFor(each.name)) : each,
+          const keyedColumns = columns.map((each) =>
+            isInKey(table, each.name) ? keyColumn(each.name, each.type, cellFor(each.name)) : each,
           )
           return [
-            chunkOf(withHeadings(tableOf(keyOf(table)), headings), [
-              headings.filter(({ isKey }) => !isKey).map(({ name }) => cellFor(name)),
+            chunkOf(withKeyedColumns(tableOf(keyOf(table)), keyedColumns), [
+              keyedColumns.filter(({ isKey }) => !isKey).map(({ name }) => cellFor(name)),
             ]),
           ]
         },

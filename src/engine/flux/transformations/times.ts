@@ -1,7 +1,7 @@
-/** Steps that choose rows by their time, or move them in time. */
+/** Transformations that choose rows by their time, or move them in time. */
 
 import { intersection, isInside, type TimeRange } from '../../domain/time-range.js'
-import { composed, step } from '../declare/functions.js'
+import { composed, transformation } from '../declare/functions.js'
 import {
   between,
   bound,
@@ -19,14 +19,14 @@ import { merging, perChunk, perTable } from '../streams/operators.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { cellAt, conform, keepRows } from '../tables/chunks.js'
 import {
-  boundHeadings,
-  headingsOf,
+  boundColumns,
   indexOf,
   isInKey,
-  keyHeading,
+  keyColumn,
+  keyedColumnsOf,
   requireColumn,
   tableOf,
-  withHeadings,
+  withKeyedColumns,
 } from '../tables/schemas.js'
 import { addDuration, clampTime, dateOf, toLocal } from '../time/calendar.js'
 import { scanRows, timeAt } from './scan-rows.js'
@@ -34,7 +34,7 @@ import { scanRows, timeAt } from './scan-rows.js'
 const hour = between(int, 0, 23)
 
 export const TIMES = {
-  range: step(
+  range: transformation(
     'Keeps the rows from `start` to before `stop`. An integer counts seconds.',
     { start: bound, stop: or(bound, 'now()') },
     ({ start, stop }, _, input) => {
@@ -52,12 +52,12 @@ export const TIMES = {
       })
       return {
         start: input.mixesBounds ? merging(cut) : cut,
-        offer: { kind: 'range', range },
+        pushdown: { kind: 'range', range },
         bounds,
       }
     },
   ),
-  hourSelection: step(
+  hourSelection: transformation(
     'Keeps the rows from hour `start` to the end of hour `stop`.',
     { start: hour, stop: hour, location, timeColumn },
     ({ start, stop, location, timeColumn }) =>
@@ -72,18 +72,18 @@ export const TIMES = {
           )
       }),
   ),
-  timeShift: step(
+  timeShift: transformation(
     'Adds a duration to times.',
     { duration, columns: or(strings, '["_start", "_stop", "_time"]') },
     ({ duration, columns }, _, { bounds }) => {
       const next = (cell: Cell) => (cell === null ? null : addDuration(cell as bigint, duration))
       const names = new Set(columns)
       const shift = perTable((table) => {
-        const shifted = headingsOf(table).filter(({ name }) => names.has(name))
+        const shifted = keyedColumnsOf(table).filter(({ name }) => names.has(name))
         for (const { name } of shifted) requireColumn(table, name, ['time'])
-        const output = withHeadings(
+        const output = withKeyedColumns(
           table,
-          shifted.filter(({ isKey }) => isKey).map(({ name, value }) => keyHeading(name, 'time', next(value))),
+          shifted.filter(({ isKey }) => isKey).map(({ name, value }) => keyColumn(name, 'time', next(value))),
         )
         return scanRows(
           output,
@@ -93,7 +93,7 @@ export const TIMES = {
       // Months move January 30 and 31 to the same day.
       return {
         start: duration.months === 0 ? shift : merging(shift),
-        isCosmetic: true,
+        keepsRows: true,
         bounds: bounds && { startNs: next(bounds.startNs)!, endNs: next(bounds.endNs)! },
       }
     },
@@ -105,7 +105,7 @@ export const TIMES = {
   ),
 }
 
-export const alignTime = step(
+export const alignTime = transformation(
   'Shifts each table so that it starts at `alignTo`.',
   { alignTo: or(time, '1970-01-01') },
   ({ alignTo }) =>
@@ -132,8 +132,11 @@ function withRange(table: Table, range: TimeRange): Table {
     isInKey(table, name) ? (table.key[requireColumn(table, name, ['time'])] as bigint | null) : null
   const [startNs, endNs] = [own('_start'), own('_stop')]
   const present = { startNs: startNs ?? range.startNs, endNs: endNs ?? range.endNs }
-  const bounds = boundHeadings(startNs === null || endNs === null ? present : overlap(present, range))
-  return withHeadings(tableOf([...bounds.filter(({ name }) => indexOf(table, name) < 0), ...headingsOf(table)]), bounds)
+  const bounds = boundColumns(startNs === null || endNs === null ? present : overlap(present, range))
+  return withKeyedColumns(
+    tableOf([...bounds.filter(({ name }) => indexOf(table, name) < 0), ...keyedColumnsOf(table)]),
+    bounds,
+  )
 }
 
 /** Flux puts the overlap of disjoint ranges at 1970. */
