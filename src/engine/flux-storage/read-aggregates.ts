@@ -21,7 +21,8 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, allowsWi
   const { pace, request } = read.context
   const { groupColumns, range } = read.selection
   const hasWindows = aggregate.kind === 'window'
-  const kind = hasWindows || isSelector(aggregate.function) ? 'points' : 'totals'
+  const totals = aggregate.function === 'mean' && groupColumns !== null ? 'group-means' : 'totals'
+  const kind = hasWindows || isSelector(aggregate.function) ? 'points' : totals
   const parts = computeFields(read, aggregate, allowsWiderWindows)
   const groups =
     groupColumns === null ? parts : foldGroups(parts, { function: aggregate.function, hasWindows, groupColumns }, pace)

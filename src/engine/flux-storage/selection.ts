@@ -1,7 +1,7 @@
 /** What `from`, `range`, `filter` and `group` select, and the SELECTs that read it. */
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
-import { HyperbyteError } from '../domain/errors.js'
+import type { FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
 import type { Predicate } from '../flux/storage-port.js'
@@ -18,7 +18,7 @@ export interface Selection {
   readonly retentionPolicy: string
   readonly range: TimeRange
   readonly predicate: Predicate
-  /** The columns of the group key besides the bounds. Null: each series and field has its own table. */
+  /** The columns of the group key besides the bounds, in the script's order. Null: each series and field has its own table. */
   readonly groupColumns: readonly string[] | null
 }
 
@@ -29,8 +29,10 @@ export interface SelectedField extends ScanField {
   readonly condition: Expr | null
   /** Fields with the same key have the same table and condition, so one SELECT can read them. */
   readonly selectKey: string
-  /** A stored type whose values would be missing, or wrong, in a column of `type`. */
-  readonly otherType: string | undefined
+  /** The field is also selected with another type. See `resolveTypes`. */
+  readonly isMixed: boolean
+  /** It has signed and unsigned integers, and no floats. A SELECT would convert one to the other, and so change values. */
+  readonly mixesSigns: boolean
 }
 
 /** Returns them in the order of their tables: by measurement, and then by name. */
@@ -44,17 +46,17 @@ export function* selectFields(selection: Selection, catalog: Catalog): Steps<Sel
     const tagKeys = catalog.seriesIndex(database).tagKeys(measurement).toSorted(compareBytewise)
     const own: SelectedField[] = []
     for (const [name, types] of catalog.fieldTypes(table, range)) {
-      const type = preferred(undefined, types)!
-      const conditionAs = (as: typeof type) =>
-        conditionOf(predicate, { measurement, tagKeys, field: { name, type: as } })
-      const otherType = [...types].find(
-        (other) => other !== type && !(type === 'float' && canReadAs(new Set([other]), type)),
-      )
-      const reduced = conditionAs(type) || (otherType !== undefined && conditionAs(otherType))
-      if (reduced === false) continue
-      const condition = reduced === true ? null : reduced
-      const selectKey = `${index} ${condition && printExpr(condition)}`
-      own.push({ name, type, table, tagKeys, condition, selectKey, otherType })
+      const matching = columnTypesOf(types)
+        .map((type) => ({ type, reduced: conditionOf(predicate, { measurement, tagKeys, field: { name, type } }) }))
+        .filter(({ reduced }) => reduced !== false)
+      const isMixed = matching.length > 1
+      for (const { type, reduced } of matching) {
+        const condition = typeof reduced === 'boolean' ? null : reduced
+        // A SELECT reads each name with one type.
+        const selectKey = `${index} ${isMixed ? type : ''} ${condition && printExpr(condition)}`
+        const mixesSigns = type === 'integer' && types.has('unsigned')
+        own.push({ name, type, table, tagKeys, condition, selectKey, isMixed, mixesSigns })
+      }
       yield null
     }
     for (const field of own.sort((a, b) => compareBytewise(a.name, b.name))) fields.push(field)
@@ -62,15 +64,10 @@ export function* selectFields(selection: Selection, catalog: Catalog): Steps<Sel
   return fields
 }
 
-/** Integers beside floats are read as floats, as in InfluxQL. No column can hold any other mixture. */
-export function checkTypes(fields: readonly SelectedField[]): void {
-  const mixed = fields.find(({ otherType }) => otherType !== undefined)
-  if (mixed === undefined) return
-  const { name, table, type, otherType } = mixed
-  throw new HyperbyteError(
-    'invalid',
-    `schema collision: the field ${name} of ${table.measurement} is both ${type} and ${otherType} in this range; choose a shorter range, or give it one type with REPAIR … CAST`,
-  )
+/** Integers beside floats are read as floats, as in InfluxQL. Strings and booleans each need a column of their own. */
+function columnTypesOf(types: ReadonlySet<FieldType>): FieldType[] {
+  const others = (['string', 'boolean'] as const).filter((type) => types.has(type))
+  return canReadAs(types, 'float') ? [preferred(undefined, types)!, ...others] : others
 }
 
 /** Cuts a list wherever the key changes. */

@@ -13,10 +13,11 @@ import type { Bucket } from '../metadata/buckets/find-bucket.js'
 import type { SelectContext } from '../query/select-context.js'
 import { isPushable, mentions } from './conditions.js'
 import { describeOperation } from './describe-operation.js'
+import { mixedTypesError, resolveTypes } from './mixed-types.js'
 import { readAggregates } from './read-aggregates.js'
 import { readKeys } from './read-keys.js'
 import { type Read, readGroups, readPivot, readPoints } from './read-points.js'
-import { checkTypes, runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
+import { runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
 import { groupIdOf, labelsOf } from './table-layout.js'
 import { hasSameWindows } from './window-grid.js'
 
@@ -57,13 +58,18 @@ export class StoredSource implements Source {
     await context.hold(selection)
     const last = this.#operations.at(-1)!
     const fields = await pace.run(selectFields(selection, catalog))
-    if (last.kind !== 'keys') checkTypes(fields)
+    const signed = fields.find(({ mixesSigns }) => mixesSigns)
+    if (signed !== undefined && last.kind !== 'keys')
+      throw mixedTypesError(signed.name, signed.table.measurement, ['integer', 'unsigned'])
     if (!canPushDown(last, selection, () => fields))
       throw new HyperbyteError(
         'unavailable',
         'the fields of this bucket have changed while the script began; try again',
       )
-    for await (const chunk of readLast({ selection, fields, context }, last, allowsWiderWindows)) {
+    const read = { selection, fields, context }
+    const chunks = readLast(read, last, allowsWiderWindows)
+    const hasMixedFields = fields.some(({ isMixed }) => isMixed)
+    for await (const chunk of hasMixedFields ? resolveTypes(read, last, chunks) : chunks) {
       yield chunk
       if (pace.isPauseDue) await pace.pause()
     }
@@ -95,7 +101,7 @@ export class StoredSource implements Source {
         kind: 'and',
         operands: operations.flatMap((each) => (each.kind === 'filter' ? each.predicate : [])),
       },
-      groupColumns: operations.find((each) => each.kind === 'group')?.columns.toSorted() ?? null,
+      groupColumns: operations.find((each) => each.kind === 'group')?.columns ?? null,
     }
   }
 }

@@ -20,8 +20,15 @@ export interface LabelledRows {
 }
 
 export interface Layout {
-  /** `points` have `_time` and `_value` before the labels, `totals` only `_value` after them, and a `pivot` its fields. */
-  readonly kind: 'points' | 'totals' | 'pivot'
+  /**
+   * The order of the columns after the bounds, as in InfluxDB. Its storage cannot compute the mean of a group, so that has Flux's order.
+   *
+   *   points       _time, _value, labels
+   *   totals       _value, the key's labels
+   *   group-means  the key's labels, _value
+   *   pivot        _time, labels, fields
+   */
+  readonly kind: 'points' | 'totals' | 'group-means' | 'pivot'
   readonly values: readonly { readonly name: string; readonly type: ColumnType }[]
   /** Absent: those of the first series. */
   readonly labelNames?: Iterable<string> | undefined
@@ -49,7 +56,10 @@ export function labelsOf(
 
 /** Sorts as the group keys do. */
 export function groupIdOf(labels: Labels, groupColumns: readonly string[]): string {
-  return groupColumns.map((name) => labels.get(name) ?? '').join('\0')
+  return groupColumns
+    .toSorted()
+    .map((name) => labels.get(name) ?? '')
+    .join('\0')
 }
 
 export function collision(type: ColumnType, other: ColumnType): HyperbyteError {
@@ -69,10 +79,10 @@ export class TableMaker {
     const { startNs, endNs } = this.#selection.range
     const schema = this.#schemaOf([...(layout.labelNames ?? first.keys())], layout)
     const key = schema.map(({ name, isKey }, index) =>
-      isKey ? (first.get(name) ?? (index === 0 ? startNs : endNs)) : null,
+      isKey ? ([startNs, endNs][index] ?? first.get(name) ?? '') : null,
     )
     const table: Table = { schema, key }
-    const firstValue = layout.kind === 'points' ? 3 : schema.length - layout.values.length
+    const firstValue = schema.findIndex(({ name }) => name === layout.values[0]?.name)
     return ({ rowCount, times, columns, labels = first }) => ({
       table,
       rowCount,
@@ -85,7 +95,7 @@ export class TableMaker {
   }
 
   #schemaOf(names: string[], { kind, values }: Layout): Schema {
-    const id = `${names.join('\0')}\0\0${values.map(({ name, type }) => `${type} ${name}`).join('\0')}`
+    const id = `${kind}\0${names.join('\0')}\0\0${values.map(({ name, type }) => `${type} ${name}`).join('\0')}`
     const known = this.#schemas.get(id)
     if (known !== undefined) return known
     const { groupColumns } = this.#selection
@@ -94,9 +104,17 @@ export class TableMaker {
       .sort(compareBytewise)
       .map((name): TableColumn => ({ name, type: 'string', isKey: groupColumns?.includes(name) ?? true }))
     const own = values.map(({ name, type }) => ({ name, type, isKey: false }))
+    // The total of a group has each column that the script names, also a tag that its series lack.
+    const keyLabels =
+      groupColumns === null
+        ? labels
+        : [...new Set(groupColumns)]
+            .filter((name) => name !== '_start' && name !== '_stop')
+            .map((name): TableColumn => ({ name, type: 'string', isKey: true }))
     const rest = {
       points: [time('_time', false), ...own, ...labels],
-      totals: [...labels.filter(({ isKey }) => isKey), ...own],
+      totals: [...own, ...keyLabels],
+      'group-means': [...keyLabels, ...own],
       pivot: [time('_time', false), ...labels, ...own],
     }
     const schema = [time('_start', true), time('_stop', true), ...rest[kind]]

@@ -27,7 +27,10 @@ export interface Table {
 export interface Chunk {
   readonly table: Table
   readonly rowCount: number
-  /** In the order of the schema. The entry of a key column is null. */
+  /**
+   * In the order of the schema. The entry of a key column is null. If a stored series has several types, reading the arrays of its
+   * `_value` throws, so a transformation should not touch columns that it drops.
+   */
   readonly columns: readonly (Column | null)[]
 }
 

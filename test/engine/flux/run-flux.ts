@@ -22,6 +22,7 @@ const VARIABLES = {
   air: 'from(bucket: "air") |> range(start: 5, stop: 150) |> drop(columns: ["_field", "_measurement"])',
   counter: 'from(bucket: "counter") |> range(start: 0, stop: 60)',
   gaps: 'from(bucket: "gaps") |> range(start: 0, stop: 60)',
+  levels: 'from(bucket: "levels") |> rename(columns: {_value: "_level"}) |> group(columns: ["_level"])',
   ramp: 'from(bucket: "ramp") |> range(start: 0, stop: 60)',
 }
 
@@ -42,6 +43,11 @@ const BUCKETS = {
     series('float', { _field: 'f', _measurement: 'm', host: 'a' }, { 10: 1, 130: 3 }),
     series('float', { _field: 'f', _measurement: 'm', host: 'b' }, { 20: 7 }),
   ],
+  _monitoring: [
+    series('float', { _field: 'f', _measurement: 'statuses' }, { 10: 1 }),
+    series('float', { _field: 'f', _measurement: 'notifications' }, { 20: 2 }),
+  ],
+  levels: [series('string', {}, { 0: 'ok', 1: 'ok', 2: 'warn', 3: 'crit', 4: 'ok', 5: 'warn' })],
   counter: [series('integer', {}, { 10: 10n, 20: 30n, 30: 5n })],
   gaps: [series('float', {}, { 10: 2, 20: null, 30: 2, 40: 8, 50: null })],
   ramp: [series('float', {}, { 10: 1, 20: 2, 30: 3, 40: 4, 50: 5 })],

@@ -12,15 +12,14 @@ export interface FluxParameters {
 
 const ANNOTATIONS = ['datatype', 'group', 'default']
 
-/** Throws `invalid`. Clients send null for what they leave out. */
+/** Throws `invalid`. Clients send null for what they leave out. As in InfluxDB 2.x, `params` is ignored. */
 export function readFluxParameters(contentType: string | undefined, body: Uint8Array): FluxParameters {
   const text = new TextDecoder().decode(body)
   const isScript = contentType?.toLowerCase().startsWith('application/vnd.flux')
-  const { query, type, now, extern, dialect, params } = isScript ? Object({ query: text }) : parseBody(text)
+  const { query, type, now, extern, dialect } = isScript ? Object({ query: text }) : parseBody(text)
   if (typeof query !== 'string' || query.trim() === '') refuse('the request has no script in "query"')
   if ((type || 'flux') !== 'flux') refuse('this route runs Flux; send InfluxQL to /query')
-  if (Object.keys(params ?? {}).length > 0)
-    refuse('"params" is a feature of InfluxDB Cloud; send the values in "extern", or in the script')
+
   return {
     text: query,
     extern: extern ?? undefined,

@@ -25,6 +25,9 @@ import { parseLibraryExpression } from '../syntax/parse-script.js'
 import type { Work } from '../work.js'
 import { type Arguments, type Parameter, type Parameters, tables } from './parameters.js'
 
+/** An element of a list that a function has read, also as an entry of a set. */
+const LIST_ITEM_BYTES = 48
+
 export type Declared = Extract<Value, { type: 'function' }>
 
 type Body<P extends Parameters, R> = (args: Arguments<P>, evaluation: Evaluation) => R
@@ -131,7 +134,7 @@ function readAll<P extends Parameters>(parameters: P, values: Properties, evalua
     evaluation.work += 4 * weightOf(value)
     args[name] = read(name, parameters[name], value, evaluation.state)
     // A transformation keeps its copy of a list, often as a set.
-    if (value.type === 'array' && args[name] !== value.raw) evaluation.memory.take(48 * value.raw.length)
+    if (value.type === 'array' && args[name] !== value.raw) evaluation.memory.take(LIST_ITEM_BYTES * value.raw.length)
   }
   return args as Arguments<P>
 }

@@ -99,10 +99,11 @@ export const moment = parameter('time or duration', ['time', 'duration'], (value
   value.type === 'duration' ? addDuration(state.nowNs, value.raw) : time.read(value, state),
 )
 
-/** An integer counts seconds since 1970. */
-export const bound = parameter('time, duration or int', ['time', 'duration', 'integer'], (value, state) =>
-  value.type === 'integer' ? clampTime(value.raw * SECOND_NS) : moment.read(value, state),
-)
+/** An integer counts seconds since 1970. Unlike in `moment`, a month has 30.4375 days, as in Flux's `range`. */
+export const bound = parameter('time, duration or int', ['time', 'duration', 'integer'], (value, state) => {
+  if (value.type === 'duration') return clampTime(state.nowNs + approximateNs(value.raw))
+  return value.type === 'integer' ? clampTime(value.raw * SECOND_NS) : time.read(value, state)
+})
 
 export const location = or(
   refined(record, (properties, state) => {

@@ -23,6 +23,7 @@ import {
   type Package,
   recordOf,
   requireType,
+  scalar,
   typeOf,
   type Value,
 } from './value.js'
@@ -30,6 +31,7 @@ import { compute, readerOf, requireScalar, selectRows, withSelection } from './v
 
 type Names = Scope<Value>
 
+/** One name in a scope. The scope itself counts as two. */
 const BINDING_BYTES = 128
 
 export function* evaluate(node: Expression, scope: Names, evaluation: Evaluation): Work<Value> {
@@ -122,8 +124,8 @@ function* runBody(
   }
   const result = yield* evaluate(node.result, scope, evaluation)
   // A short string can be a view that keeps a long one alive.
-  const keepsNothing =
-    result.type !== 'vector' && result.type !== 'string' && result.type !== 'regexp' && isBasic(result.type)
+  const isText = result.type === 'string' || result.type === 'regexp'
+  const keepsNothing = isBasic(result.type) && !isText
   if (keepsNothing && state.graph.rootCount === rootCount) memory.hold(heldBytes + ownBytes(result))
   return result
 }
@@ -162,7 +164,7 @@ function elementOf(array: Value, index: Value): Value {
   )
 }
 
-/** Evaluates each operand only for the rows that the operands before it leave open. As in Flux, `null and true` is false. */
+/** Evaluates each operand only for the rows that the operands before it leave open. */
 function* evaluateLogical(
   { operator, operands }: NodeOf<'logical'>,
   scope: Names,
@@ -170,11 +172,14 @@ function* evaluateLogical(
 ): Work<Value> {
   const decisive = operator === 'or'
   const { memory } = evaluation
+  const nullAs = evaluation.nullLogic === 'false' ? false : null
   let left = yield* evaluate(operands[0], scope, evaluation)
   requireType(left, 'boolean')
-  for (let i = 1; i < operands.length && left.raw !== decisive; i++) {
+  for (let i = 1; i < operands.length; i++) {
     const { heldBytes } = memory
-    const readLeft = readerOf(left)
+    const readRaw = readerOf(left)
+    const readLeft = (row: number) => readRaw(row) ?? nullAs
+    if (left.type !== 'vector' && readLeft(0) === decisive) return scalar('boolean', decisive)
     const work = evaluate(operands[i], scope, evaluation)
     const right = yield* left.type === 'vector'
       ? withSelection(
@@ -190,7 +195,7 @@ function* evaluateLogical(
       const a = readLeft(row)
       if (a === decisive) return a
       const b = readRight(row)
-      return a === null && b === true ? decisive : b
+      return a === null && b !== decisive ? null : b
     })
     if (replacesVector) memory.hold(heldBytes)
   }

@@ -6,6 +6,7 @@ import { requireWithin } from '../limits.js'
 import type { FluxStorage } from '../storage-port.js'
 import type { Graph } from '../streams/graph.js'
 import type { Site, Stream, Transformation } from '../streams/stream.js'
+import type { NullLogic } from './null-logic.js'
 import type { Scope } from './scope.js'
 import { type Value, weightOf } from './value.js'
 
@@ -32,7 +33,10 @@ export interface ScriptState {
 
 /** A unit is about the work for one simple value, so this is less than a millisecond. */
 const WORK_PER_YIELD = 2048
+/** The objects of one value, without its text or its parts. */
 const VALUE_BYTES = 96
+/** A node of the graph, with the closures of its transformation. */
+const STREAM_BYTES = 1024
 
 export class Evaluation {
   readonly state: ScriptState
@@ -42,6 +46,7 @@ export class Evaluation {
   /** The innermost call in the script's own text. */
   site: Site = { name: 'function', at: null }
   depth = 0
+  nullLogic: NullLogic = 'false'
   /** The rows that the current branch applies to. Null where there are no vectors. */
   selection: ArrayLike<number> | null = null
   /** The length of vectors. */
@@ -71,7 +76,7 @@ export class Evaluation {
   }
 
   addTransformation(inputs: readonly Stream[], transformation: Transformation): Stream {
-    this.memory.take(1024)
+    this.memory.take(STREAM_BYTES)
     return this.state.graph.addTransformation(inputs, transformation, this.site)
   }
 }

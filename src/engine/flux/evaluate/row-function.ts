@@ -5,10 +5,11 @@ import { countUp } from '../../domain/work/sort-in-steps.js'
 import { fail } from '../script-error.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { columnOf, constantColumn, isColumnType } from '../tables/cells.js'
-import { cellAt } from '../tables/chunks.js'
+import { CELL_BYTES, cellAt } from '../tables/chunks.js'
 import { dataColumn, indexOf, isInKey, type KeyedColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import type { Memory, Work } from '../work.js'
 import { Evaluation, type ScriptState } from './evaluation.js'
+import type { NullLogic } from './null-logic.js'
 import {
   type Callable,
   cellOfValue,
@@ -33,9 +34,10 @@ export class RowFunction {
   #isVectorized = true
 
   /** The memory of a result stays charged until the next call. */
-  constructor(callable: Callable, state: ScriptState, memory: Memory) {
+  constructor(callable: Callable, state: ScriptState, memory: Memory, nullLogic: NullLogic = 'false') {
     this.#callable = callable
     this.#evaluation = new Evaluation(state, memory.open(), 'rows')
+    this.#evaluation.nullLogic = nullLogic
   }
 
   /** Calls the function once, without vectors. */
@@ -70,13 +72,13 @@ export class RowFunction {
       if (this.#evaluation.spend(rowCount >>> 3)) yield null
     }
     return {
-      rows: { table: tableOf(keyedColumns), rowCount, columns },
+      rows: { table: tableOf(keyedColumns), rowCount: properties.size === 0 ? 0 : rowCount, columns },
       isComplete: keyedColumns.length === properties.size,
     }
   }
 
   #columnOf(value: Value, type: ColumnType, rowCount: number): Column {
-    this.#evaluation.memory.take(8 * rowCount)
+    this.#evaluation.memory.take(CELL_BYTES * rowCount)
     if (value.type !== 'vector') return constantColumn(type, cellOfValue(value), rowCount)
     return 'cells' in value.raw ? columnOf(type, value.raw.cells as Cell[]) : value.raw
   }

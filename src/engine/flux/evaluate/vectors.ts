@@ -5,9 +5,15 @@
 
 import { requireWithin } from '../limits.js'
 import { cellOf } from '../tables/cells.js'
+import { CELL_BYTES } from '../tables/chunks.js'
 import type { Work } from '../work.js'
 import type { Evaluation } from './evaluation.js'
 import { isBasic, NULL, type Raw, scalar, type Type, type Value, varies } from './value.js'
+
+/** A number or a bigint on the heap, or the header of a string. */
+const BOXED_BYTES = 24
+/** One unit of UTF-16. */
+const CHARACTER_BYTES = 2
 
 /** Thrown where vectors cannot express a value, such as an array of a row's cells. The function then runs once for each row. */
 export const NEEDS_SINGLE_ROWS = new Error('the function cannot be vectorized')
@@ -41,7 +47,7 @@ export function* compute(
   if (type === 'null') return NULL
   if (!isBasic(type)) throw NEEDS_SINGLE_ROWS
   const rows = evaluation.selection!
-  evaluation.memory.take(8 * evaluation.rowCount + (type === 'boolean' ? 0 : 24 * rows.length))
+  evaluation.memory.take(CELL_BYTES * evaluation.rowCount + (type === 'boolean' ? 0 : BOXED_BYTES * rows.length))
   const cells = new Array<Raw>(evaluation.rowCount).fill(null)
   for (let next = 0; next < rows.length; yield null) next = fill(cells, next, rawAt, evaluation)
   return { type: 'vector', raw: { type, cells } }
@@ -55,7 +61,7 @@ function fill(cells: Raw[], from: number, rawAt: RawReader, evaluation: Evaluati
     cells[rows[i]] = raw
     if (typeof raw === 'string' || raw instanceof Buffer) {
       requireWithin('string', raw.length)
-      evaluation.memory.take(2 * raw.length)
+      evaluation.memory.take(CHARACTER_BYTES * raw.length)
       evaluation.work += raw.length >>> 4
     }
     if (evaluation.spend(1)) return i + 1

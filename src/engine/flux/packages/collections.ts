@@ -34,6 +34,9 @@ import type { Cell } from '../table.js'
 import { chunkOf } from '../tables/chunks.js'
 import { dataColumn, tableOf } from '../tables/schemas.js'
 
+/** In the worst case each character of CSV is a field, which becomes a string and a cell. */
+const CSV_CHARACTER_BYTES = 32
+
 const arr = piped(array)
 const fn = callback('x')
 
@@ -95,7 +98,7 @@ export const CSV = {
     { csv: string, mode: choice('annotations', 'raw'), file: refused('a script cannot read files') },
     ({ csv, mode }, evaluation) => {
       const decode = generating((memory) => {
-        memory.take(32 * csv.length)
+        memory.take(CSV_CHARACTER_BYTES * csv.length)
         return mode === 'raw' ? decodeRawCsv(csv) : decodeAnnotatedCsv(csv)
       })
       return streamValue(

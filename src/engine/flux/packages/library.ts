@@ -1,9 +1,19 @@
 /** Every name that a script can use. A package or function that is not here is refused. */
 
 import { composed } from '../declare/functions.js'
-import { duration, or, strings, tables, unit } from '../declare/parameters.js'
+import {
+  callback,
+  duration,
+  moment,
+  or,
+  type Parameter,
+  refined,
+  strings,
+  tables,
+  unit,
+} from '../declare/parameters.js'
 import { Scope } from '../evaluate/scope.js'
-import type { Package, Properties, Value } from '../evaluate/value.js'
+import { type Package, type Properties, scalar, type Value } from '../evaluate/value.js'
 import { didYouMean, fail } from '../script-error.js'
 import { WINDOW_AGGREGATES } from '../transformations/aggregate-window.js'
 import { AGGREGATES } from '../transformations/aggregates.js'
@@ -28,10 +38,13 @@ import { STATISTICS } from '../transformations/statistics.js'
 import { alignTime, TIMES } from '../transformations/times.js'
 import { wideTo } from '../transformations/to.js'
 import { window } from '../transformations/window.js'
+import { BITWISE } from './bitwise.js'
 import { ARRAY, ARRAY_CASTS, CSV, DICT } from './collections.js'
 import { BOUNDARIES, DATE, TIMEZONE } from './date.js'
-import { INFLUXDB, SCHEMA, TASKS } from './influxdb.js'
+import { GENERATE } from './generate.js'
+import { INFLUXDB, LAST_SUCCESS_OPTION, SCHEMA, TASKS } from './influxdb.js'
 import { MATH } from './math.js'
+import { MONITOR, WRITE_OPTION } from './monitor.js'
 import { REGEXP } from './regexp.js'
 import { SAMPLEDATA } from './sampledata.js'
 import { STRINGS } from './strings.js'
@@ -63,9 +76,11 @@ const rate = composed(
 
 const MEMBERS: Readonly<Record<string, Members>> = {
   array: ARRAY,
+  bitwise: BITWISE,
   csv: CSV,
   date: DATE,
   dict: DICT,
+  generate: GENERATE,
   interpolate: { linear: interpolateLinear },
   join: JOIN,
   json: JSON_PACKAGE,
@@ -78,6 +93,7 @@ const MEMBERS: Readonly<Record<string, Members>> = {
   timezone: TIMEZONE,
   types: TYPES,
   'influxdata/influxdb': INFLUXDB,
+  'influxdata/influxdb/monitor': MONITOR,
   'influxdata/influxdb/schema': SCHEMA,
   'influxdata/influxdb/tasks': TASKS,
   'influxdata/influxdb/v1': { ...SCHEMA, databases },
@@ -105,8 +121,14 @@ export const PACKAGES: ReadonlyMap<string, Package> = new Map(
   Object.entries(MEMBERS).map(([path, members]) => [path, { path, members: new Map(Object.entries(members)) }]),
 )
 
+/** The members of packages that `option` can set, each with the check of its value. */
+export const PACKAGE_OPTIONS: ReadonlyMap<string, Parameter<Value>> = new Map([
+  [LAST_SUCCESS_OPTION, refined(moment, (timeNs) => scalar('time', timeNs))],
+  [WRITE_OPTION, refined(callback('<-'), (raw): Value => ({ type: 'function', raw }))],
+])
+
 const OUTWARD =
-  /(^|\/)(http|requests|sql|socket|kafka|mqtt|secrets|sample|monitor|slack|pagerduty|pushbullet|discord|telegram|teams)$/
+  /(^|\/)(http|requests|sql|socket|kafka|mqtt|secrets|sample|slack|pagerduty|pushbullet|discord|telegram|teams)$/
 
 export function requirePackage(path: string): Package {
   const found = PACKAGES.get(path)
@@ -122,8 +144,10 @@ export function requirePackage(path: string): Package {
 const IMPORTS = {
   array: 'array',
   date: 'date',
+  experimental: 'experimental',
   joins: 'join',
   math: 'math',
+  monitor: 'influxdata/influxdb/monitor',
   sampledata: 'sampledata',
   table: 'experimental/table',
 }

@@ -3,7 +3,16 @@
 import { builtin, composed, pure } from '../declare/functions.js'
 import { any, array, oneOf, optional, piped, record, refined, string } from '../declare/parameters.js'
 import { convert } from '../evaluate/convert.js'
-import { type BasicType, entryId, type Raw, recordFrom, scalar, stringsOf, typeOf } from '../evaluate/value.js'
+import {
+  type BasicType,
+  commonType,
+  entryId,
+  type Raw,
+  recordFrom,
+  scalar,
+  stringsOf,
+  typeOf,
+} from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { COLUMN_TYPES, isNumeric, typeName } from '../tables/cells.js'
 import { INT64_MAX, NO_DURATION } from '../time/duration.js'
@@ -14,7 +23,7 @@ const cast = (type: BasicType) =>
     convert(v.raw as Raw, typeOf(v), type),
   )
 const set = refined(array, (items) => ({
-  type: items.length === 0 ? null : typeOf(items[0]),
+  type: commonType(items),
   ids: new Set(items.map(entryId)),
 }))
 
@@ -32,7 +41,7 @@ export const VALUE_FUNCTIONS = {
   time: cast('time'),
   uint: cast('unsigned'),
   contains: pure('Whether the set has the value.', { value: any, set }, 'boolean', ({ value, set }) => {
-    if (value.type === 'null' || set.type === null) return false
+    if (value.type === 'null' || set.type === 'null') return false
     // ioBroker tells booleans from other fields by the text of this error.
     return value.type === set.type
       ? set.ids.has(entryId(value))

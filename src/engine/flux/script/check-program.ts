@@ -9,8 +9,8 @@ import { requireMember } from '../evaluate/evaluate.js'
 import { Scope } from '../evaluate/scope.js'
 import type { Package, Value } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
-import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
-import { PACKAGES, PRELUDE, requirePackage } from '../packages/library.js'
+
+import { PACKAGE_OPTIONS, PACKAGES, PRELUDE, requirePackage } from '../packages/library.js'
 import { didYouMean, fail, locate, ScriptError, type Span } from '../script-error.js'
 import { childrenOf, type Expression, type NodeOf, type Program, type Statement } from '../syntax/ast.js'
 
@@ -77,7 +77,7 @@ class Checker {
     this.attempt(statement.at, () => {
       if (isOption && statement.packageName !== null) {
         const path = scope.find(statement.packageName)?.package?.path
-        if (`${path}.${name}` !== LAST_SUCCESS_OPTION) fail(`option ${statement.packageName}.${name} is not supported`)
+        if (!PACKAGE_OPTIONS.has(`${path}.${name}`)) fail(`option ${statement.packageName}.${name} is not supported`)
       } else if (scope.hasOwn(name) && !(isOption && scope.find(name)!.isOption)) fail(`variable "${name}" reassigned`)
       else scope.define(name, { ...known, isOption })
     })
@@ -137,6 +137,8 @@ class Checker {
 
 function hintFor(name: string, scope: Scope<Known>): string {
   if (name === 'v') return DASHBOARD_HINT
+  if (name === 'params')
+    return '; "params" is a feature of InfluxDB Cloud, so send the values in "extern", or in the script'
   const path = [...PACKAGES.keys()].find((each) => each === name || each.endsWith(`/${name}`))
   return path === undefined ? didYouMean(name, scope.names()) : `; add import "${path}"`
 }

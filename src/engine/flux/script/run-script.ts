@@ -1,12 +1,12 @@
 /** Evaluates a script to its graph of streams. Then it reads the results one after the other, or describes them. */
 
-import { callback, location, moment, time } from '../declare/parameters.js'
+import { callback, location, time } from '../declare/parameters.js'
 import { evaluate } from '../evaluate/evaluate.js'
 import { Evaluation, type ScriptContext, type ScriptState } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
-import { scalar, type Value } from '../evaluate/value.js'
+import { type Package, scalar, type Value } from '../evaluate/value.js'
 import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
-import { LIBRARY_SCOPE, requirePackage } from '../packages/library.js'
+import { LIBRARY_SCOPE, PACKAGE_OPTIONS, requirePackage } from '../packages/library.js'
 import { locate, withPosition } from '../script-error.js'
 import { describeResults } from '../streams/describe-results.js'
 import { Execution } from '../streams/execution.js'
@@ -14,6 +14,7 @@ import { Graph } from '../streams/graph.js'
 import type { Stream } from '../streams/stream.js'
 import type { Program, Statement } from '../syntax/ast.js'
 import type { FluxEvent } from '../table.js'
+import { requireReadable } from '../tables/chunks.js'
 import { perform, type Work } from '../work.js'
 import type { Script } from './compile-script.js'
 
@@ -29,6 +30,7 @@ export async function* runScript({ program, text }: Script, context: ScriptConte
     for (const [name, stream] of results) {
       yield { kind: 'result', name }
       for await (const chunk of execution.read(stream, true)) {
+        requireReadable(chunk)
         yield { kind: 'chunk', chunk }
         if (pace.isPauseDue) await pace.pause()
       }
@@ -78,13 +80,9 @@ function* evaluateProgram({ imports, body }: Program, evaluation: Evaluation): W
 /** `option now = () => TIME` also applies to the statements before it. */
 function isFixedNow(statement: Statement): boolean {
   const { value } = statement
-  return (
-    statement.kind === 'option' &&
-    statement.name === 'now' &&
-    value.kind === 'function' &&
-    value.body.length === 0 &&
-    value.result.kind === 'literal'
-  )
+  const isNow = statement.kind === 'option' && statement.name === 'now'
+  const isConstant = value.kind === 'function' && value.body.length === 0 && value.result.kind === 'literal'
+  return isNow && isConstant
 }
 
 function* execute(statement: Statement, scope: Scope<Value>, evaluation: Evaluation): Work<void> {
@@ -93,9 +91,10 @@ function* execute(statement: Statement, scope: Scope<Value>, evaluation: Evaluat
   if (statement.kind === 'expression') {
     if (value.type === 'stream') state.graph.addStatement(value.raw)
   } else if (statement.kind === 'assignment') scope.define(statement.name, value)
-  else if (statement.packageName !== null)
-    state.library.define(LAST_SUCCESS_OPTION, scalar('time', moment.read(value, state)))
-  else if (statement.name === 'now')
+  else if (statement.packageName !== null) {
+    const name = `${(scope.find(statement.packageName)!.raw as Package).path}.${statement.name}`
+    state.library.define(name, PACKAGE_OPTIONS.get(name)!.read(value, state))
+  } else if (statement.name === 'now')
     state.nowNs = time.read(yield* callback().read(value, state).call(new Map(), evaluation), state)
   else if (statement.name === 'location') {
     location.read(value, state)

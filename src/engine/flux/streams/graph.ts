@@ -55,15 +55,15 @@ export class Graph {
     this.#writes.add(stream)
   }
 
-  /** Returns the results by name. A write that no result depends on is a result of its own. */
+  /** Returns the results by name. A write that no result depends on is a result of its own, named like Flux's `to3` by its place in the pipeline. */
   finish(): ReadonlyMap<string, Stream> {
     const results = this.#results
     const readers = countReaders([...results.values(), ...[...this.#writes].flatMap(({ inputs }) => inputs)])
     for (const stream of this.#writes) {
       if (readers.has(stream)) continue
-      let name = DEFAULT_NAME
-      for (let number = results.size; results.has(name); number++) name = `to${number}`
-      results.set(name, stream)
+      let number = stream.depth
+      while (results.has(`to${number}`)) number++
+      results.set(`to${number}`, stream)
     }
     if (results.size === 0)
       fail('this Flux script returns no streaming data; end it with a stream that is not assigned, or call yield()')

@@ -201,11 +201,14 @@ class Parser extends Scanner {
       return { kind: 'dictionary', entries: [], at: this.spanFrom(start) }
     }
     const entries: [Expression, Expression][] = []
-    const elements = this.#list(']', () => {
+    const elements: Expression[] = []
+    while (!this.accept(']')) {
       const element = this.expression()
+      elements.push(element)
       if (this.accept(':')) entries.push([element, this.expression()])
-      return element
-    })
+      // Flux requires only the first comma, and public dashboards rely on that.
+      if (!this.accept(',') && elements.length === 1 && !this.is(']')) this.failExpecting("',' or ']'")
+    }
     const at = this.spanFrom(start)
     if (entries.length === 0) return { kind: 'array', elements, at }
     if (entries.length < elements.length) fail('each key of a dictionary needs a value', at)

@@ -10,6 +10,11 @@ import type { Cell } from '../table.js'
 import { INT64_MAX } from '../time/duration.js'
 import { cellBytes } from './cells.js'
 
+/** An entry of a hash map, without its key. */
+const MAP_ENTRY_BYTES = 48
+/** A sorted cell of 64 bits, and its number of 32 bits. */
+const SORTED_ENTRY_BYTES = 12
+
 /** V8 hashes only the length of strings beyond 16,383 characters, which would make a map quadratic. */
 const PLAIN_ID_LENGTH_MAX = 8192
 
@@ -63,7 +68,7 @@ export class CellIndex {
     const found = this.find(cell)
     if (found >= 0) return found
     requireWithin('distinct', this.#others.size + 1)
-    this.#memory.take(48 + cellBytes(cell))
+    this.#memory.take(MAP_ENTRY_BYTES + cellBytes(cell))
     this.#others.set(cellId(cell), this.size)
     return this.size++
   }
@@ -87,7 +92,7 @@ export class CellIndex {
   }
 
   #grow(): void {
-    this.#memory.take(12 * this.#sortedCount)
+    this.#memory.take(SORTED_ENTRY_BYTES * this.#sortedCount)
     const sorted = new BigInt64Array(2 * this.#sortedCount)
     const numbers = new Int32Array(sorted.length)
     sorted.set(this.#sorted)

@@ -6,6 +6,9 @@ import { emptyValues, missingColumn } from '../../domain/columns/empty-column.js
 import type { Cell } from '../table.js'
 import { formatFullTime } from '../time/calendar.js'
 
+/** A reference, and the box or the header of the string that it points to. */
+const HEAP_CELL_BYTES = 32
+
 export const NUMERIC_TYPES: readonly ColumnType[] = ['float', 'integer', 'unsigned']
 export const COLUMN_TYPES: readonly ColumnType[] = [...NUMERIC_TYPES, 'string', 'boolean', 'time']
 
@@ -99,5 +102,5 @@ export function formatFloat(value: number): string {
 
 /** An estimate for a cell on the heap. */
 export function cellBytes(cell: Cell): number {
-  return typeof cell === 'string' ? 32 + 2 * cell.length : 32
+  return typeof cell === 'string' ? HEAP_CELL_BYTES + 2 * cell.length : HEAP_CELL_BYTES
 }

@@ -10,12 +10,22 @@ import { cellId, tupleId } from './cell-index.js'
 import { cellBytes, cellOf, columnOf, constantColumn } from './cells.js'
 import { indexOf } from './schemas.js'
 
+/** A chunk's own object, and its list of columns. */
+const CHUNK_BYTES = 64
 /** A typed array's own objects. */
 export const COLUMN_BYTES = 256
+
+/** One element of a column: a number, or the reference to a string. */
+export const CELL_BYTES = 8
 
 export function cellAt({ table, columns }: Chunk, index: number, row: number): Cell {
   const column = columns[index]
   return column === null ? table.key[index] : cellOf(column, row)
+}
+
+/** Throws the error of a column that cannot be read, before an encoder has written half a row. */
+export function requireReadable({ columns }: Chunk): void {
+  for (const column of columns) void column?.values
 }
 
 export function rowAt(chunk: Chunk, row: number): Cell[] {
@@ -85,7 +95,8 @@ export function takeRows({ table, columns }: Chunk, rows: ArrayLike<number>): Ch
 export function keepRows(chunk: Chunk, isKept: (row: number) => boolean): Chunk {
   const rows = []
   for (let row = 0; row < chunk.rowCount; row++) if (isKept(row)) rows.push(row)
-  return rows.length === chunk.rowCount ? chunk : takeRows(chunk, rows)
+  if (rows.length === chunk.rowCount) return chunk
+  return rows.length === 0 ? chunkOf(chunk.table, []) : takeRows(chunk, rows)
 }
 
 /** Returns the rows for each combination of values in these columns. */
@@ -110,9 +121,9 @@ function isAscending(times: BigInt64Array, count: number): boolean {
 }
 
 export function chunkBytes({ columns, rowCount }: Chunk): number {
-  let byteCount = 64
+  let byteCount = CHUNK_BYTES
   for (const column of columns) {
-    if (column !== null) byteCount += COLUMN_BYTES + 8 * rowCount
+    if (column !== null) byteCount += COLUMN_BYTES + CELL_BYTES * rowCount
     if (column?.type !== 'string') continue
     // Equal neighbours are nearly always one string, which came from a group key.
     const { values } = column

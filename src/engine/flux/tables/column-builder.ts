@@ -5,7 +5,7 @@ import { emptyValues } from '../../domain/columns/empty-column.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Cell } from '../table.js'
 import { cellBytes, storeCell } from './cells.js'
-import { COLUMN_BYTES } from './chunks.js'
+import { CELL_BYTES, COLUMN_BYTES } from './chunks.js'
 
 export class ColumnBuilder {
   readonly type: ColumnType
@@ -39,7 +39,7 @@ export class ColumnBuilder {
   }
 
   #grow(capacity: number): void {
-    this.#memory.take(8 * (capacity - this.#capacity))
+    this.#memory.take(CELL_BYTES * (capacity - this.#capacity))
     const old = this.#values
     if (Array.isArray(old)) this.#values = old.concat(emptyValues('string', capacity - old.length) as string[])
     else {

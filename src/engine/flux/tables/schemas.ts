@@ -8,6 +8,11 @@ import type { Cell, Schema, Table, TableColumn } from '../table.js'
 import { tupleId } from './cell-index.js'
 import { COLUMN_TYPES, cellBytes, compareCells, typeName } from './cells.js'
 
+/** A table's own object, and its two arrays. */
+const TABLE_BYTES = 128
+/** The object that describes one column, without its name and its value. */
+const SCHEMA_ENTRY_BYTES = 48
+
 /** A column of a table, with its value if it is in the key. */
 export interface KeyedColumn extends TableColumn {
   readonly value: Cell
@@ -130,5 +135,8 @@ export function compareTuples(a: readonly Cell[], b: readonly Cell[]): number {
 }
 
 export function tableBytes({ schema, key }: Table): number {
-  return schema.reduce((sum, { name }, index) => sum + 48 + name.length + cellBytes(key[index]), 128)
+  return schema.reduce(
+    (sum, { name }, index) => sum + SCHEMA_ENTRY_BYTES + name.length + cellBytes(key[index]),
+    TABLE_BYTES,
+  )
 }

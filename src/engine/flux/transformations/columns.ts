@@ -53,12 +53,15 @@ export const COLUMN_FUNCTIONS = {
     )
   }),
   duplicate: transformation(
-    'Copies a column. The copy is not in the group key.',
+    'Copies a column. The copy is in the group key only if both names were.',
     { column: string, as: string },
     ({ column, as }) => {
       const copy = perChunk((table) => {
         const index = requireColumn(table, column)
-        const output = withKeyedColumns(table, [dataColumn(as, table.schema[index].type)])
+        const { type, isKey } = table.schema[index]
+        const output = withKeyedColumns(table, [
+          isKey && isInKey(table, as) ? keyColumn(as, type, table.key[index]) : dataColumn(as, type),
+        ])
         return (chunk) => conform(chunk, output, new Map([[as, columnAt(chunk, index)]]))
       })
       return keepingRows(merging(copy))
@@ -108,7 +111,12 @@ function renamer(table: Table, newName: NewName): (chunk: Chunk) => Chunk {
       .map((keyedColumn, index) => ({ ...keyedColumn, name: names[index]! }))
       .filter(isKept),
   )
-  return ({ rowCount, columns }) => ({ table: output, rowCount, columns: columns.filter(isKept) })
+  // A table without columns has no rows.
+  return ({ rowCount, columns }) => ({
+    table: output,
+    rowCount: output.schema.length === 0 ? 0 : rowCount,
+    columns: columns.filter(isKept),
+  })
 }
 
 /** Calls the function once for each name. */

@@ -13,13 +13,20 @@ import type { Output } from '../streams/stream.js'
 import type { Chunk } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
 import { compareCells } from '../tables/cells.js'
-import { cellAt, rowId, takeRows } from '../tables/chunks.js'
-import { indexOf, isInKey, type KeyedColumn, keyedColumnsOf, tableOf } from '../tables/schemas.js'
+import { CELL_BYTES, cellAt, conform, rowId, takeRows } from '../tables/chunks.js'
+import { indexOf, isInKey, type KeyedColumn, keyedColumnsOf, tableOf, unite } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue } from '../work.js'
 import { holdingSides, type Sides } from './join-sides.js'
 
 type Rename = (name: string, side: number) => string
+
+/** The objects of a `RowLists` without rows. */
+const LISTS_BYTES = 1024
+/** A row's entries in the arrays of `RowLists`. */
+const LISTED_ROW_BYTES = 40
+/** Two row numbers, with the spare room of their arrays. */
+const MATCH_BYTES = 24
 
 export const join = builtin(
   'The inner join of two streams. Other shared columns get their names as suffixes.',
@@ -52,6 +59,14 @@ function* joinSides(sides: Sides, on: ReadonlySet<string>, labels: readonly stri
         return [type, varying.has(name) ? null : rows.table.key[index]]
       }),
     )
+  // Flux takes the columns of the output from the first table of each side. A later table has nulls in those that it lacks.
+  const firsts = [lefts[0], rights[0]]
+  const padded = (rows: Chunk, side: number): Chunk => {
+    const lacking = firsts[side].table.schema.filter(({ name }) => indexOf(rows.table, name) < 0)
+    if (lacking.length === 0) return rows
+    memory.take(CELL_BYTES * lacking.length * rows.rowCount)
+    return conform(rows, unite(rows.table, lacking))
+  }
   const partitions = new Map<string, RowLists>()
   for (const right of rights.reverse()) {
     const id = partitionOf(right)
@@ -63,7 +78,7 @@ function* joinSides(sides: Sides, on: ReadonlySet<string>, labels: readonly stri
     const order = yield* sortedOrder(left, indexesIn(left, on), memory)
     const lists = partitions.get(partitionOf(left))
     const matches = lists === undefined ? [] : yield* lists.match(left, order, indexesIn(left, varying))
-    for (const [right, rows] of matches) yield* combine([left, right], rows, on, rename)
+    for (const [right, rows] of matches) yield* combine([padded(left, 0), padded(right, 1)], rows, on, rename)
     memory.hold(heldBytes)
     yield null
   }
@@ -100,13 +115,13 @@ class RowLists {
   readonly #rows: number[] = []
 
   constructor(memory: MemoryShare) {
-    memory.take(1024)
+    memory.take(LISTS_BYTES)
     this.#memory = memory
     this.#values = new CellIndex(memory)
   }
 
   *prepend(table: Chunk, indexes: readonly number[]): Steps<void> {
-    this.#memory.take(40 * table.rowCount)
+    this.#memory.take(LISTED_ROW_BYTES * table.rowCount)
     const numbers = new Int32Array(table.rowCount)
     for (let row = 0; row < table.rowCount; row++) {
       numbers[row] = indexes.some((index) => cellAt(table, index, row) === null)
@@ -131,7 +146,7 @@ class RowLists {
     for (const row of order) {
       const number = this.#values.find(rowId(left, indexes, row))
       for (let entry = number < 0 ? -1 : this.#heads[number]; entry >= 0; entry = this.#links[entry]) {
-        this.#memory.take(24)
+        this.#memory.take(MATCH_BYTES)
         let rows = matches.get(this.#tables[entry])
         if (rows === undefined) matches.set(this.#tables[entry], (rows = [[], []]))
         rows[0].push(row)

@@ -7,7 +7,7 @@ import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
 import { perTable, perWholeTable } from '../streams/operators.js'
 import { NUMERIC_TYPES } from '../tables/cells.js'
-import { cellAt, chunkOf } from '../tables/chunks.js'
+import { CELL_BYTES, cellAt, chunkOf } from '../tables/chunks.js'
 import { dataColumn, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue, type Work } from '../work.js'
@@ -36,7 +36,7 @@ export const HISTOGRAMS = {
           dataColumn(args.upperBoundColumn, 'float'),
           dataColumn(args.countColumn, 'float'),
         ])
-        memory.take(8 * bounds.length)
+        memory.take(CELL_BYTES * bounds.length)
         const counts = new Float64Array(bounds.length)
         return {
           add(chunk) {
@@ -68,7 +68,7 @@ export const HISTOGRAMS = {
         const indexes = [args.upperBoundColumn, args.countColumn].map((name) =>
           requireColumn(rows.table, name, ['float']),
         )
-        memory.take(16 * rows.rowCount)
+        memory.take(2 * CELL_BYTES * rows.rowCount)
         const [bounds, counts] = [[args.minValue], [0]]
         for (const row of yield* sortedOrder(rows, [indexes[0]], memory)) {
           const [bound, count] = indexes.map((index) =>

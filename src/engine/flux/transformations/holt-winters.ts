@@ -7,12 +7,17 @@ import { requireWithin } from '../limits.js'
 import { perTable } from '../streams/operators.js'
 import type { Cell } from '../table.js'
 import { NUMERIC_TYPES } from '../tables/cells.js'
-import { cellAt, chunkOf } from '../tables/chunks.js'
+import { CELL_BYTES, cellAt, chunkOf } from '../tables/chunks.js'
 import { dataColumn, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { clampTime } from '../time/calendar.js'
 import { isYieldDue } from '../work.js'
 import { fitForecast } from './fit-forecast.js'
 import { eachValue } from './reducers.js'
+
+/** A given or forecast value, in the arrays of the model and in its row. */
+const POINT_BYTES = 48
+/** The parameters of a model without seasons. The search keeps about one copy of all parameters for each parameter. */
+const MODEL_SIZE = 6
 
 const PARAMETERS = {
   n: count,
@@ -56,7 +61,7 @@ export const holtWinters = transformation('Forecasts `n` values.', PARAMETERS, (
       },
       *end() {
         if (values.length < Math.max(2, season) || n === 0) return yield chunkOf(output, [])
-        memory.take(48 * (values.length + n) + 8 * (season + 6) ** 2)
+        memory.take(POINT_BYTES * (values.length + n) + CELL_BYTES * (season + MODEL_SIZE) ** 2)
         const { fitted, error } = yield* fitForecast({ values: Float64Array.from(values), pointCount: n, season })
         const startNs = withFit ? firstNs : lastNs + interval
         const rows: Cell[][] = []

@@ -9,6 +9,9 @@ import { requireColumn } from '../tables/schemas.js'
 import { numericColumns } from './differences.js'
 import { scanRows } from './scan-rows.js'
 
+/** A number in each of the two stacks of `slidingSum`. */
+const QUEUED_BYTES = 16
+
 /** Undefined stands for no row. */
 type Result = number | null | undefined
 
@@ -78,7 +81,7 @@ function slidingSum(n: number, memory: MemoryShare): (value: number) => number {
   const olderSums: number[] = []
   let newerSum = 0
   return (value) => {
-    if (newer.length + olderSums.length < n) memory.take(16)
+    if (newer.length + olderSums.length < n) memory.take(QUEUED_BYTES)
     else {
       if (olderSums.length === 0) {
         while (newer.length > 0) olderSums.push(newer.pop()! + (olderSums.at(-1) ?? 0))

@@ -3,6 +3,7 @@
 import { composed, transformation } from '../declare/functions.js'
 import { callback, flag, record, tables } from '../declare/parameters.js'
 import type { ScriptState } from '../evaluate/evaluation.js'
+import { nullLogicOfMap } from '../evaluate/null-logic.js'
 import { RowFunction, requireColumnType, requireRecord, rowRecord } from '../evaluate/row-function.js'
 import { type Callable, cellOfValue, type Properties, recordOf, requireType, typeOf } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
@@ -45,7 +46,7 @@ export const MAPS = {
 function mapping(fn: Callable, state: ScriptState): OperatorFactory {
   const assigned = assignedNames(fn)
   return (memory) => {
-    const rowFunction = new RowFunction(fn, state, memory)
+    const rowFunction = new RowFunction(fn, state, memory, nullLogicOfMap(fn))
     const regrouper = new Regrouper(memory)
     let isStreaming = true
     let current: { readonly input: Table; readonly output: Table } | undefined
@@ -55,7 +56,9 @@ function mapping(fn: Callable, state: ScriptState): OperatorFactory {
         const { rows, isComplete } = yield* rowFunction.map({ r }, r.table)
         if (current?.input !== r.table) {
           current = { input: r.table, output: rows.table }
-          isStreaming &&= isComplete && assigned !== null && !assigned.some((name) => isInKey(r.table, name))
+          // `({r with host: "a"})` can give two tables one key, and so can any function without `r with`.
+          const keepsKey = assigned !== null && !assigned.some((name) => isInKey(r.table, name))
+          isStreaming &&= isComplete && keepsKey
         }
         if (isStreaming) yield conform(rows, unite(current.output, rows.table.schema))
         else yield* regrouper.add(rows, ({ name }) => isInKey(r.table, name))

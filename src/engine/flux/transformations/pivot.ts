@@ -12,7 +12,7 @@ import { merging } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'
 import type { Cell, Chunk } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
-import { cellBytes, formatCell } from '../tables/cells.js'
+import { cellBytes, constantColumn, formatCell } from '../tables/cells.js'
 import { cellAt, conform, keepRows, rowId } from '../tables/chunks.js'
 import { ColumnBuilder } from '../tables/column-builder.js'
 import {
@@ -30,6 +30,9 @@ import {
 } from '../tables/schemas.js'
 import { isYieldDue } from '../work.js'
 
+/** The maps and the index of a `WideTable` without rows. */
+const WIDE_TABLE_BYTES = 1024
+
 interface Layout {
   readonly rowKey: readonly string[]
   readonly columnKey: readonly string[]
@@ -43,8 +46,9 @@ export const pivot = transformation(
     const { rowKey, columnKey, valueColumn } = layout
     const names = [...rowKey, ...columnKey]
     if (new Set(names).size < names.length) fail('a column occurs twice in rowKey and columnKey')
-    const isByField =
-      names.length === 2 && rowKey[0] === '_time' && columnKey[0] === '_field' && valueColumn === '_value'
+    // Storage can only put the fields of a point side by side, so `rowKey: ["_time", "host"]` must not be pushed down.
+    const isOnly = (list: readonly string[], name: string) => list.length === 1 && list[0] === name
+    const isByField = isOnly(rowKey, '_time') && isOnly(columnKey, '_field') && valueColumn === '_value'
     return { start: pivoting(layout), pushdown: isByField ? { kind: 'pivot' } : null }
   },
 )
@@ -57,19 +61,31 @@ export const unpivot = transformation(
       *add(chunk) {
         const { table } = chunk
         const keyedColumns = keyedColumnsOf(table)
+        // Naming `_field` takes it out of the key, so that the tables of all columns merge.
+        const isFieldInKey = !otherColumns.includes('_field')
         const others = otherColumns
+          .filter((name) => name !== '_field')
           .map((name) => keyedColumns[requireColumn(table, name)])
           .filter(({ isKey }) => !isKey)
         for (const [index, keyedColumn] of keyedColumns.entries()) {
           if (keyedColumn.isKey || others.includes(keyedColumn)) continue
           const output = tableOf([
             ...keyOf(table),
-            keyColumn('_field', 'string', keyedColumn.name),
+            isFieldInKey ? keyColumn('_field', 'string', keyedColumn.name) : dataColumn('_field', 'string'),
             ...others,
             dataColumn('_value', keyedColumn.type),
           ])
           yield keepRows(
-            conform(chunk, output, new Map([['_value', chunk.columns[index]!]])),
+            conform(
+              chunk,
+              output,
+              new Map([
+                ['_value', chunk.columns[index]!],
+                ...(isFieldInKey
+                  ? []
+                  : [['_field', constantColumn('string', keyedColumn.name, chunk.rowCount)] as const]),
+              ]),
+            ),
             (row) => cellAt(chunk, index, row) !== null,
           )
         }
@@ -110,7 +126,7 @@ class WideTable {
   readonly #values = new Map<string, ColumnBuilder>()
 
   constructor(kept: readonly KeyedColumn[], memory: MemoryShare) {
-    memory.take(1024 + tableBytes(tableOf(kept)))
+    memory.take(WIDE_TABLE_BYTES + tableBytes(tableOf(kept)))
     this.tuple = keyTuple(kept)
     this.#kept = kept
     this.#memory = memory

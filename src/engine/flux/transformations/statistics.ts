@@ -9,13 +9,16 @@ import type { OperatorFactory } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { compareCells, NUMERIC_TYPES } from '../tables/cells.js'
-import { cellAt, chunkOf, takeRows } from '../tables/chunks.js'
+import { CELL_BYTES, cellAt, chunkOf, takeRows } from '../tables/chunks.js'
 import { ColumnBuilder } from '../tables/column-builder.js'
 import { requireColumn } from '../tables/schemas.js'
 import { sortedOrder } from '../tables/whole-table.js'
 import { isYieldDue } from '../work.js'
 import { summaryTable } from './aggregates.js'
 import { eachValue } from './reducers.js'
+
+/** A distinct value of `mode`, with its count. */
+const TALLY_BYTES = 96
 
 const QUANTILE = {
   column,
@@ -78,7 +81,7 @@ function interpolateQuantile(name: string, q: number, isExact: boolean): Operato
         return []
       },
       *end() {
-        memory.take(8 * count)
+        memory.take(CELL_BYTES * count)
         const values = yield* sortInSteps((builder.finish(count).values as Float64Array).subarray(0, count))
         const rank = isExact ? q * (count - 1) : Math.min(Math.max(q * count - 0.5, 0), count - 1)
         const [low, high] = [values[Math.floor(rank)], values[Math.ceil(rank)]]
@@ -101,7 +104,7 @@ function mode(name: string): OperatorFactory {
         nullCount += chunk.rowCount
         eachValue(chunk, index, (cell) => {
           const number = numbers.add(cell)
-          if (number === tallies.length) memory.take(96)
+          if (number === tallies.length) memory.take(TALLY_BYTES)
           tallies[number] ??= { cell, count: 0 }
           most = Math.max(most, ++tallies[number].count)
           nullCount--

@@ -18,6 +18,9 @@ import { indexOf, isInKey, keyOf, requireColumn, tableBytes, tableOf } from '../
 import type { Memory, Work } from '../work.js'
 import { BUCKET, bucketOf } from './from.js'
 
+/** The names and tags of one series in a batch. */
+const SERIES_BYTES = 512
+
 /** Where the parts of the points are in a chunk. */
 interface Layout {
   readonly timeColumn: string
@@ -100,7 +103,9 @@ function addWrite(
         const series = chunk.rowCount > 0 ? yield* convert(chunk) : []
         share.take(chunkBytes(chunk) + tableBytes(chunk.table))
         for (const { rowCount, fields } of series)
-          share.take(512 + chunkBytes({ table: chunk.table, rowCount, columns: fields.map(({ column }) => column) }))
+          share.take(
+            SERIES_BYTES + chunkBytes({ table: chunk.table, rowCount, columns: fields.map(({ column }) => column) }),
+          )
         batch.push(series)
         chunks.push(chunk)
         if (share.heldBytes >= BATCH_BYTES) yield* flush()

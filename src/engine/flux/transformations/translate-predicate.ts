@@ -102,7 +102,8 @@ export class PredicateTranslator {
     const written = operator as Comparison['operator']
     const comparison = compare(column, isMirrored ? MIRRORED[written] : written, value)
     // Storage takes a missing tag for "". Flux does that only with the literal on the right.
-    if (comparison === null || !isMirrored || written !== '!=' || column === '_value') return comparison
+    const needsTag = isMirrored && written === '!=' && column !== '_value'
+    if (comparison === null || !needsTag) return comparison
     return { kind: 'and', operands: [{ kind: 'exists', column, isNegated: false }, comparison] }
   }
 
@@ -126,8 +127,8 @@ export class PredicateTranslator {
 
   /** A set of another type than `_value` must fail, and storage would just match nothing. */
   #anyOf(column: string | null, set: Value | null): Predicate | null {
-    if (column === null || column === '_value' || set?.type !== 'array' || !this.#hasRoomFor(set.raw.length))
-      return null
+    if (column === null || column === '_value') return null
+    if (set?.type !== 'array' || !this.#hasRoomFor(set.raw.length)) return null
     if (set.raw.length === 0) return { kind: 'constant', value: false }
     const operands = set.raw.map((value) => compare(column, '==', value))
     return operands.every((operand) => operand !== null) ? { kind: 'or', operands } : null
