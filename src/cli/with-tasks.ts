@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { Args } from '@oclif/core'
-import type { RunDocument, TaskAdmin, TaskDocument } from '../client/documents/task-documents.js'
+import type { EndedRun, TaskAdmin, TaskDocument } from '../client/documents/task-documents.js'
 import { tasksOf } from '../client/tasks-of.js'
 import { OperationError } from './failure/operation-error.js'
 import { type TargetFlagValues, withTarget } from './open-target.js'
@@ -56,6 +56,6 @@ export function taskEntry({
   }
 }
 
-export function runEntry({ scheduledFor, startedAt, finishedAt, log }: RunDocument) {
+export function runEntry({ scheduledFor, startedAt, finishedAt, log }: EndedRun) {
   return { scheduled: scheduledFor, started: startedAt, finished: finishedAt, error: log.at(0)?.message ?? null }
 }

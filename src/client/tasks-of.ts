@@ -1,6 +1,6 @@
 /** Opens the tasks of a server or of a data directory. */
 
-import { type RunDocument, TASKS_PATH, type TaskAdmin, type TaskDocument } from './documents/task-documents.js'
+import { type EndedRun, TASKS_PATH, type TaskAdmin, type TaskDocument } from './documents/task-documents.js'
 import type { HttpClient } from './http-client.js'
 import type { Target } from './target.js'
 
@@ -12,11 +12,19 @@ export async function tasksOf(target: Target): Promise<TaskAdmin> {
   const ask = <T>(method: Parameters<HttpClient['askApi']>[0], path: string, body?: object, timeoutMsMin = 0) =>
     (target as HttpClient).askApi(method, TASKS_PATH + path, timeoutMsMin, body && JSON.stringify(body)) as Promise<T>
   return {
-    list: async () => (await ask<{ tasks: TaskDocument[] }>('GET', '')).tasks,
-    create: (order) => ask('POST', '', order),
-    change: (id, order) => ask('PATCH', `/${id}`, order),
+    async list() {
+      const all: TaskDocument[] = []
+      for (let query = ''; ; query = `?after=${all.at(-1)!.id}`) {
+        const { tasks, links } = await ask<{ tasks: TaskDocument[]; links?: { next?: string } }>('GET', query)
+        all.push(...tasks)
+        if (!links?.next || tasks.length === 0) return all
+      }
+    },
+    create: (request) => ask('POST', '', request),
+    change: (id, request) => ask('PATCH', `/${id}`, request),
     remove: (id) => ask('DELETE', `/${id}`),
-    runs: async (id) => (await ask<{ runs: RunDocument[] }>('GET', `/${id}/runs`)).runs,
-    run: (id, scheduledFor) => ask('POST', `/${id}/runs`, { scheduledFor }, RUN_MS_MAX),
+    runs: async (id) =>
+      (await ask<{ runs: EndedRun[] }>('GET', `/${id}/runs`)).runs.filter(({ finishedAt }) => finishedAt),
+    run: (id, scheduledFor) => ask('POST', `/${id}/runs`, { scheduledFor, wait: true }, RUN_MS_MAX),
   }
 }

@@ -163,6 +163,7 @@ export {
 } from './metadata/scram-verifier.js'
 export { decodeSeriesKey } from './metadata/series/series-key.js'
 export { isSetupAllowed, requireSetupAllowed } from './metadata/setup.js'
+export { heirOf, isSameOwner, loginsOf, tokenAsOwner, userAsOwner } from './metadata/task-owners.js'
 export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.js'
 export { checkTelegrafRoom, type TelegrafConfig } from './metadata/telegraf-configs.js'
 export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
@@ -237,7 +238,9 @@ export { type Destruction, isMetadataNote, type RedoNote, redoNoteOf } from './s
 export { cutBefore, cutFrom } from './state/views/bucket-cuts.js'
 export { DIGEST_VERSION } from './storage/digest/digest-rows.js'
 export { dataFolderOf } from './storage/files/data-folder.js'
-export type { TaskContext } from './tasks/task-runner.js'
+export type { OpenRun } from './tasks/open-runs.js'
+export type { TaskContext } from './tasks/run-task.js'
+export { loadTaskReader } from './tasks/task-runner.js'
 export { catalogKeyOf } from './tier/bucket-keys.js'
 export {
   type ObjectFault,

@@ -83,6 +83,10 @@ const HTTP = `
   401 401 401 404 404 404  POST /api/v2/tasks/0/runs
   401 401 401 404 404 404  PATCH /api/v2/tasks/0
   401 401 401 404 404 404  DELETE /api/v2/tasks/0
+  401 401 401 404 404 404  GET /api/v2/tasks/0/logs
+  401 401 401 404 404 404  DELETE /api/v2/tasks/0/runs/0
+  401 401 401 404 404 404  POST /api/v2/tasks/0/runs/0/retry
+  401 401 401 405 405 405  PUT /api/v2/tasks/0
   401 401 401 400 403 400  GET /api/v1/changes?db=db
   401 401 401 403 403 400  GET /api/v1/changes?db=other
   401 401 401 403 403 400  GET /api/v1/changes

@@ -139,8 +139,8 @@ describe.each(['data', 'restored', 'opted in'])('a released server that has repl
     expect([await read('panel:secret'), await read('guest19:secret'), await read('nobody:x')]).toEqual([200, 403, 401])
   })
 
-  test('the task is active', async () => {
+  test('the task is active, and keeps its rules', async () => {
     const { tasks } = await (await as(TOKENS.admin).send('/api/v2/tasks')).json()
-    expect(tasks).toMatchObject([{ id: idOf(50), flux: SCRIPT, status: 'active' }])
+    expect(tasks).toMatchObject([{ id: idOf(50), flux: SCRIPT, status: 'active', influxdbVersion: 1 }])
   })
 })

@@ -19,6 +19,7 @@ import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import { describeSourceChanges } from '../../operations/backfill/source-changes.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
+import { asOfVersion2 } from '../../operations/metadata/carry-tasks.js'
 import { OperationError } from '../failure/operation-error.js'
 import { withFreeSpace } from '../failure/with-free-space.js'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
@@ -218,7 +219,8 @@ class Run {
     for (const place of places) await this.#begin(place)
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])
-    const tasks = source.kind === 'files' ? (source.version2?.tasks ?? []) : await listTasks(source.client)
+    const tasks =
+      source.kind === 'files' ? (source.version2?.tasks ?? []).map(asOfVersion2) : await listTasks(source.client)
     const tallies: RunTally[] = []
     for (const [database, copy] of this.#copies) {
       if (places.length > 1) reporter.note(`database ${database}`)

@@ -20,7 +20,7 @@ import type { SliceDifference } from '../../operations/backfill/verify-backfill.
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { listSome } from '../../operations/influx-files/join-meta.js'
-import { carryTasks } from '../../operations/metadata/carry-tasks.js'
+import { asOfVersion2, carryTasks } from '../../operations/metadata/carry-tasks.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
 import { fingerprintOf, namedShards, readShardStates } from '../../operations/switch/source-state.js'
@@ -171,7 +171,7 @@ async function copyMetadata(
   if (files.version2) {
     const names = new Map(files.databases.map(({ name }) => [name, name]))
     await carryTokens(await tokensOf(target), files.version2.tokens, names, options.onWarning)
-    for (const { subject, reason } of await carryTasks(target, files.version2.tasks))
+    for (const { subject, reason } of await carryTasks(target, files.version2.tasks.map(asOfVersion2)))
       refusals.add(`${subject} is not carried over: ${reason}`)
   }
   return refusals

@@ -54,10 +54,16 @@ export interface CreatedTokens {
   readonly is_auth_enabled?: boolean
 }
 
+export interface Revocation {
+  readonly unconfirmed_nodes: readonly number[]
+  /** The tasks that had the token's rights. `goes_on_as` names a user, or is null for a task that stops. 0.7.0 sends no list. */
+  readonly tasks?: readonly { readonly id: string; readonly name: string; readonly goes_on_as: string | null }[]
+}
+
 /** The tokens of a server, or of a data directory. */
 export interface TokenAdmin {
   list(): Promise<{ readonly tokens: readonly TokenDocument[] } & Pick<CreatedTokens, 'is_auth_enabled'>>
   create(order: TokenOrder): Promise<CreatedTokens>
   /** Null when there is no such token. */
-  revoke(name: string): Promise<{ readonly unconfirmed_nodes: readonly number[] } | null>
+  revoke(name: string): Promise<Revocation | null>
 }

@@ -4,6 +4,7 @@ import type { Engine } from '../../engine/index.js'
 import { optional, type Reader, type Shape, snakeName } from '../documents/read-shape.js'
 import { clickhouseSection } from './clickhouse-section.js'
 import { continuousQuerySection } from './continuous-query-section.js'
+import { lateTaskSection } from './late-task-section.js'
 import { metadataSection } from './metadata-section.js'
 import { repairSection } from './repair-section.js'
 import { safetySection } from './safety-section.js'
@@ -18,6 +19,7 @@ const BY_KEY = {
   tier: tierSection,
   failedContinuousQueries: continuousQuerySection,
   failedTasks: taskSection,
+  lateTasks: lateTaskSection,
   materializedViews: viewSection,
   repairs: repairSection,
   failedSafetyChecks: safetySection,

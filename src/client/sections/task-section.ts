@@ -34,7 +34,7 @@ export const taskSection = {
   read: listOf(readFailedTask),
   measure: ({ catalog }) =>
     catalog.meta.tasks?.flatMap(({ id, definition: { name, isActive }, progress: { runs, gap } }) => {
-      const isFailing = Boolean(runs[0]?.error)
+      const isFailing = Boolean(runs[0]?.error && !runs[0].isCanceled)
       const run = isFailing ? runs[0] : gap
       if (run === null || !isActive) return []
       return {

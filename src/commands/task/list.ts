@@ -12,7 +12,8 @@ const COLUMNS = ['ID', 'NAME', 'STATUS', 'SCHEDULE', 'DONE UP TO', 'ERROR'].map(
 
 export default class TaskList extends BaseCommand {
   static override summary = 'List tasks and their last runs'
-  static override description = `An admin sees all tasks, and other clients see their own.
+  static override description =
+    `An admin sees all tasks. Other clients see their own, and those for which their token has a permission.
 
 EXIT CODES
   0 done   4 server unreachable   5 not allowed`

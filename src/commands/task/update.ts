@@ -1,15 +1,16 @@
-/** Pauses or resumes a task, or replaces its script. */
+/** Pauses or resumes a task, replaces its script, or adopts it. */
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { readScript, taskArgs, withTask } from '../../cli/with-tasks.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 
 export default class TaskUpdate extends BaseCommand {
-  static override summary = 'Pause, resume or change a task'
+  static override summary = 'Pause, resume, change or adopt a task'
   static override description =
-    `A task that becomes active catches up on the runs that it has missed. With a new script, you become its owner.
+    `A task that becomes active catches up on the runs that it has missed, unless it follows InfluxDB 2.x. A new script leaves the owner as it is, and runs with the privileges that both of you have.
 
 EXIT CODES
   0 changed   1 the script is invalid   4 server unreachable   5 not allowed   6 no such task`
@@ -20,17 +21,28 @@ EXIT CODES
   static override args = taskArgs
   static override flags = {
     status: Flags.option({ options: ['active', 'inactive'] as const })({
-      atLeastOne: ['status', 'file'],
+      atLeastOne: ['status', 'file', 'adopt'],
       summary: 'Whether the task runs on its schedule.',
     }),
     file: Flags.string({ helpValue: 'FILE', summary: 'File with the new script; "-" is stdin.' }),
+    adopt: Flags.boolean({
+      summary: 'Become its owner, so that it runs with your privileges. Read the script first. Needs an admin.',
+    }),
     ...targetFlags,
   }
 
   async run() {
     const { flags, args } = await this.parse(TaskUpdate)
-    const order = { status: flags.status, flux: flags.file === undefined ? undefined : await readScript(flags.file) }
-    const { id, name, status } = await withTask(flags, args.task, (task, admin) => admin.change(task.id, order))
+    const flux = flags.file === undefined ? undefined : await readScript(flags.file)
+    const request = { status: flags.status, flux, adopt: flags.adopt }
+    const { id, name, status, influxdbVersion } = await withTask(flags, args.task, (task, admin) =>
+      admin.change(task.id, request),
+    )
+    if (flags.adopt && influxdbVersion === undefined)
+      throw new OperationError('this server is too old for --adopt', {
+        exit: 'failed',
+        hint: 'there, setting the script with --file makes you the owner',
+      })
     this.log(maskFor(process.stdout, `changed task ${name}, which is ${status}`))
     return { schema: 'hyperbyte.task.update/1', id, name, status }
   }

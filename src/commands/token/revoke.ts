@@ -6,11 +6,14 @@ import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { talk } from '../../cli/talk/talk.js'
 import { withTokens } from '../../cli/with-tokens.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 
 export default class TokenRevoke extends BaseCommand {
   static override summary = 'Revoke a token'
   static override description =
     `The server refuses the token from its next request on. In a cluster, the command waits for all nodes, and names those that do not confirm.
+
+It also names the tasks of the token. They stop, unless the token has the scope admin and a user: then they go on as that user.
 
 EXIT CODES
   0 revoked   4 server unreachable   5 not an admin   6 no such token`
@@ -31,6 +34,13 @@ EXIT CODES
       })
     }
     this.log(`revoked token ${args.name}`)
+    for (const { id, name, goes_on_as: user } of revoked.tasks ?? []) {
+      if (user !== null) this.log(maskFor(process.stdout, `task ${name} goes on as the user ${user}`))
+      else
+        talk.trouble(
+          maskFor(process.stderr, `warning: task ${name} stops until you run hyperbyte task update ${id} --adopt`),
+        )
+    }
     for (const node of revoked.unconfirmed_nodes) {
       talk.trouble(
         `warning: node ${node} has not confirmed; if it is cut off, it accepts the token until cluster.stale-max`,

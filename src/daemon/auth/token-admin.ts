@@ -11,10 +11,13 @@ import {
   type Engine,
   findBucketById,
   HyperbyteError,
-  hasToken,
+  heirOf,
+  isSameOwner,
+  loginsOf,
   type MetaState,
   type Scope,
   type Token,
+  tokenAsOwner,
 } from '../../engine/index.js'
 import { isExpired, isSuspended } from './identity.js'
 import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
@@ -69,12 +72,28 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       }
     },
     revoke: async (name) => {
-      if (!hasToken(catalog.meta, name)) return null
-      onChange(`token revoke ${name}`)
+      const token = catalog.meta.tokens?.find((each) => each.name === name)
+      if (token === undefined) return null
+      const tasks = tasksOf(token, catalog.meta)
+      const fates = tasks.map(
+        ({ id, goes_on_as: user }) => `; task ${id} ${user === null ? 'stops' : `goes on as ${user}`}`,
+      )
+      onChange(`token revoke ${name}${fates.join('')}`)
       await engine.applyMeta({ kind: 'revoke-token', name })
-      return { unconfirmed_nodes: [] }
+      return { unconfirmed_nodes: [], tasks }
     },
   }
+}
+
+function tasksOf(token: Token, meta: MetaState) {
+  const heir = heirOf(token, meta)?.name ?? null
+  return (meta.tasks ?? [])
+    .filter(({ definition }) => loginsOf(definition).some((login) => isSameOwner(login, tokenAsOwner(token))))
+    .map(({ id, definition: { name, owner } }) => ({
+      id,
+      name,
+      goes_on_as: isSameOwner(owner, tokenAsOwner(token)) ? heir : null,
+    }))
 }
 
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */

@@ -127,8 +127,6 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
   return { methods: [...methods, 'OPTIONS'], access: 'credentials', action: 'query', kind: 'statement', serve }
 }
 
-const serveTasks = lazy(async () => (await import('./routes/tasks.js')).serveTasks)
-
 /** For a route whose code loads with its first request. */
 function lazy(load: () => Promise<Route['serve']>): Route['serve'] {
   return async (...args) => await (await load())(...args)
@@ -145,6 +143,7 @@ const RESOURCES: readonly (readonly [path: string, action: ServerAction, serve: 
     lazy(async () => (await import('./v2/authorizations.js')).serveAuthorizations),
   ],
   ['/api/v2/users', 'resources', lazy(async () => (await import('./v2/users.js')).serveUsers)],
+  [TASKS_PATH, 'resources', lazy(async () => (await import('./v2/tasks.js')).serveTasks)],
   ['/api/v2/telegrafs', 'resources', lazy(async () => (await import('./v2/telegrafs.js')).serveTelegrafs)],
   ['/api/v2/me', 'resources', lazy(async () => (await import('./v2/users.js')).serveMe)],
   [
@@ -171,7 +170,6 @@ export function findRoute(path: string): Route | undefined {
 
 /** For all paths that begin with the key. */
 export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
-  [`${TASKS_PATH}/`, statement(['GET', 'POST', 'PATCH', 'DELETE'], serveTasks)],
   [DEBUG_PATH, DEBUG],
   [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
   ...resources('/', ['GET', 'POST', 'PUT', 'PATCH', 'DELETE']),
@@ -237,7 +235,6 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ],
   ['/api/v2/signin', statement(['POST'], onboarding('serveSignIn'))],
   ['/api/v2/signout', statement(['POST'], onboarding('serveSignOut'))],
-  [TASKS_PATH, statement(['GET', 'POST'], serveTasks)],
   [
     '/api/v1/changes',
     { methods: ['GET'], access: 'credentials', action: 'query', kind: 'statement', serve: serveChanges },

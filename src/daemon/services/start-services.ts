@@ -6,10 +6,10 @@ import { toSelectLimits } from '../http-options.js'
 import { serverDiagnostics } from '../metrics/server-diagnostics.js'
 import { toSubscriptionSettings } from '../subscription-options.js'
 import { createSystemClock } from '../system-clock.js'
-import { taskContextOf } from '../tasks/task-owner.js'
 import { type RunningService, startContinuousQueryService } from './continuous-query-service.js'
 import { startJobService } from './job-service.js'
 import { SubscriptionService } from './subscriptions/subscription-service.js'
+import { startTaskService } from './task-service.js'
 
 export function startServices(engine: Engine, values: ConfigValues, log: EngineLog): RunningService {
   const services: RunningService[] = []
@@ -30,12 +30,8 @@ export function startServices(engine: Engine, values: ConfigValues, log: EngineL
     services.push(startContinuousQueryService({ runner, nowNs: createSystemClock(), ...parts }))
   }
   // Apart from the continuous queries, which a long script must not delay.
-  if (values['continuous_queries.enabled'] && values['http.flux-enabled']) {
-    const limits = toSelectLimits(values)
-    const runTurn = (signal: AbortSignal) =>
-      engine.tasks.runDue(taskContextOf(engine, limits, signal)).then(() => false)
-    services.push(startJobService('tasks', { runTurn }, parts))
-  }
+  if (values['continuous_queries.enabled'] && values['http.flux-enabled'])
+    services.push(startTaskService(engine, toSelectLimits(values), parts))
   return {
     close: async () => {
       for (const service of services.splice(0).reverse()) await service.close()

@@ -1,9 +1,10 @@
 /** Turns tasks and their runs into the documents of `/api/v2/tasks`. */
 
-import type { RunDocument, TaskDocument } from '../../client/documents/task-documents.js'
+import type { EndedRun, RunDocument, RunEvent, TaskDocument } from '../../client/documents/task-documents.js'
 import {
   formatDuration,
   formatTime,
+  type OpenRun,
   ORGANIZATION_ID,
   type Task,
   type TaskDefinition,
@@ -11,7 +12,7 @@ import {
 } from '../../engine/index.js'
 
 export function describeTask({ id, createdNs, definition, progress }: Task): TaskDocument {
-  const { flux, description, isActive, owner, updatedNs } = definition
+  const { flux, description, isActive, updatedNs } = definition
   const [last] = progress.runs
   return {
     id,
@@ -20,7 +21,7 @@ export function describeTask({ id, createdNs, definition, progress }: Task): Tas
     description,
     status: isActive ? 'active' : 'inactive',
     flux,
-    owner: owner && { kind: owner.kind, name: owner.name },
+    ...describeOrigin(definition),
     latestCompleted: formatTime(progress.completedNs),
     ...(last && { lastRunStatus: statusOf(last) }),
     ...(last?.error && { lastRunError: last.error }),
@@ -28,6 +29,16 @@ export function describeTask({ id, createdNs, definition, progress }: Task): Tas
     updatedAt: formatTime(updatedNs),
     labels: [],
   }
+}
+
+/** The keys that a copy of the task needs to have the same rights and the same meaning. */
+function describeOrigin({ owner, editors = [], followsVersion2, awaitsSwitch }: TaskDefinition) {
+  return {
+    owner: owner && { kind: owner.kind, name: owner.name },
+    ...(editors.length > 0 && { editors: editors.map(({ kind, name }) => ({ kind, name })) }),
+    influxdbVersion: followsVersion2 ? 2 : 1,
+    ...(awaitsSwitch && { awaitsSwitch }),
+  } as const
 }
 
 export function describeOption({
@@ -38,11 +49,11 @@ export function describeOption({
   return {
     name,
     ...(cron === '' ? { every: everyMonths > 0 ? `${everyMonths}mo` : formatDuration(everyNs) } : { cron }),
-    ...(offsetNs > 0n && { offset: formatDuration(offsetNs) }),
+    ...(offsetNs !== 0n && { offset: formatDuration(offsetNs) }),
   }
 }
 
-export function describeRun(taskID: string, run: TaskRun): RunDocument {
+export function describeRun(taskID: string, run: TaskRun): EndedRun {
   const { id, error } = run
   const [scheduledFor, startedAt, finishedAt] = [run.scheduledNs, run.startedNs, run.finishedNs].map((ns) =>
     formatTime(ns),
@@ -51,6 +62,26 @@ export function describeRun(taskID: string, run: TaskRun): RunDocument {
   return { id, taskID, status: statusOf(run), scheduledFor, startedAt, finishedAt, log }
 }
 
-function statusOf({ error }: TaskRun): RunDocument['status'] {
+export function describeOpenRun(taskID: string, { id, scheduledNs, requestedNs, startedNs }: OpenRun): RunDocument {
+  return {
+    id,
+    taskID,
+    status: startedNs === undefined ? 'scheduled' : 'started',
+    scheduledFor: formatTime(scheduledNs),
+    ...(requestedNs !== undefined && { requestedAt: formatTime(requestedNs) }),
+    ...(startedNs !== undefined && { startedAt: formatTime(startedNs) }),
+    log: [],
+  }
+}
+
+/** The log of a run: its start, its error, and its end. */
+export function describeEvents({ id, status, scheduledFor, startedAt, finishedAt, log }: RunDocument): RunEvent[] {
+  const event = (time: string | undefined, message: string) =>
+    time === undefined ? [] : [{ runID: id, time, message }]
+  return [...event(startedAt, `Started task for ${scheduledFor}`), ...log, ...event(finishedAt, `Completed(${status})`)]
+}
+
+function statusOf({ error, isCanceled }: TaskRun): RunDocument['status'] {
+  if (isCanceled) return 'canceled'
   return error === null ? 'success' : 'failed'
 }

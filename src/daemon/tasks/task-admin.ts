@@ -1,21 +1,26 @@
-/** Lists, changes and starts the tasks of an engine for one client. Only admins see the tasks of others. Orders are unchecked JSON. */
+/** Lists, changes and starts the tasks of an engine for one client. A task that the client may not use counts as missing. */
 
-import type { TaskAdmin, TaskOrder } from '../../client/documents/task-documents.js'
-import {
-  type Engine,
-  earlier,
-  HyperbyteError,
-  type Task,
-  type TaskContext,
-  type TaskDefinition,
-} from '../../engine/index.js'
+import type { RunDocument, TaskAdmin, TaskDocument } from '../../client/documents/task-documents.js'
+import { type Engine, HyperbyteError, type MetaState, type Task, type TaskContext } from '../../engine/index.js'
 import type { Identity } from '../auth/identity.js'
 import { may } from '../auth/may.js'
 import { parseRfc3339 } from '../http/parse-rfc3339.js'
-import { describeOption, describeRun, describeTask } from './describe-task.js'
-import { findLogin, isOwner, ownerOf } from './task-owner.js'
+import { hasPermission } from '../http/v2/permissions.js'
+import { describeOpenRun, describeRun, describeTask } from './describe-task.js'
+import { readChange, readNewTask } from './read-task-request.js'
+import { mayUse } from './task-owner.js'
 
-const DESCRIPTION_CHARACTERS_MAX = 10_000
+const SECOND_NS = 1_000_000_000n
+
+/** With the parts that only the routes need. */
+export interface ServedTasks extends TaskAdmin {
+  get(id: string): TaskDocument
+  /** The runs that wait, or are under way. */
+  openRuns(id: string): Promise<RunDocument[]>
+  /** Resolves when the run is queued. */
+  request(id: string, scheduledFor?: string): Promise<RunDocument>
+  cancel(id: string, runId: string): Promise<void>
+}
 
 /** `beforeChange` gets the text for the log of changes. */
 export function taskAdminOf(
@@ -23,91 +28,74 @@ export function taskAdminOf(
   identity: Identity,
   context: TaskContext,
   beforeChange: (text: string) => void = () => {},
-): TaskAdmin {
+): ServedTasks {
   const { catalog, tasks } = engine
-  const isAdmin = may(identity, 'admin')
-  const visible = (): Task[] =>
-    (catalog.meta.tasks ?? []).filter(({ definition }) => isAdmin || isOwner(identity, definition.owner))
-  const find = (id: string): Task => visible().find((task) => task.id === id) ?? refuseMissing()
-  const chooseOwner = ({ owner }: TaskOrder): Identity =>
-    owner
-      ? (findLogin(owner, catalog.meta) ?? refuse(`its owner, the ${owner.kind} ${owner.name}, does not exist`))
-      : identity
+  const find = (id: string, action: 'read' | 'write'): Task => {
+    const task = catalog.meta.tasks?.find((each) => each.id === id) ?? refuseMissing('task')
+    if (mayUse(identity, action, task)) return task
+    if (!mayUse(identity, 'read', task)) refuseMissing('task')
+    throw new HyperbyteError(
+      'forbidden',
+      'this needs the owner of the task, an admin, or the permission to write tasks',
+    )
+  }
+  const announce = (verb: string, { id, definition }: Pick<Task, 'id' | 'definition'>) =>
+    beforeChange(`${verb} task ${id} (${definition.name})`)
   return {
-    list: async () => visible().map(describeTask),
-    async create(order) {
-      if (!isAdmin && ![...catalog.meta.databases.keys()].some((name) => may(identity, 'write', name, catalog.meta)))
-        throw new HyperbyteError('forbidden', 'creating a task needs the privilege WRITE, or the scope write')
-      if (identity.kind === 'token' && identity.token.isWithoutTasks)
-        throw new HyperbyteError(
-          'forbidden',
-          'this token has no permission for tasks: use one from hyperbyte token create',
-        )
-      const given = isAdmin ? order : {}
-      const id = given.id ?? tasks.newId()
-      if (typeof id !== 'string' || !/^[\da-f]{16}$/.test(id)) refuse('"id" must have 16 hexadecimal digits')
-      const defined = await tasks.define(scriptOf(order))
-      const { nowNs } = tasks
-      const definition = {
-        description: '',
-        isActive: true,
-        owner: ownerOf(chooseOwner(given)),
-        updatedNs: nowNs,
-        ...defined,
-        ...settingsOf(order),
-      }
-      const completedNs = earlier(nowNs, parseRfc3339(given.latestCompleted, 'latestCompleted') ?? nowNs)
-      beforeChange(`create task ${id} (${defined.name})`)
-      await engine.applyMeta({ kind: 'create-task', id, definition, completedNs })
-      return describeTask(find(id))
+    list: async () => (catalog.meta.tasks ?? []).filter((task) => mayUse(identity, 'read', task)).map(describeTask),
+    get: (id) => describeTask(find(id, 'read')),
+    async create(request) {
+      checkCreation(identity, catalog.meta)
+      const task = await readNewTask(engine, identity, request)
+      announce('create', task)
+      await engine.applyMeta({ kind: 'create-task', ...task })
+      return describeTask(find(task.id, 'write'))
     },
-    async change(id, order) {
-      const { definition } = find(id)
-      const defined = order.flux == null ? null : { owner: ownerOf(identity), ...(await tasks.define(scriptOf(order))) }
-      checkOption(order, [definition, defined ?? definition])
-      const change = { updatedNs: tasks.nowNs, ...defined, ...settingsOf(order) }
-      beforeChange(`change task ${id} (${definition.name})`)
+    async change(id, request) {
+      const task = find(id, 'write')
+      const change = await readChange(engine, identity, request, task.definition)
+      announce('owner' in change ? 'adopt' : 'change', task)
       await engine.applyMeta({ kind: 'change-task', id, change })
-      return describeTask(find(id))
+      return describeTask(find(id, 'write'))
     },
     async remove(id) {
-      beforeChange(`delete task ${id} (${find(id).definition.name})`)
+      announce('delete', find(id, 'write'))
       await engine.applyMeta({ kind: 'drop-task', id })
     },
-    runs: async (id) => find(id).progress.runs.map((run) => describeRun(id, run)),
+    runs: async (id) => find(id, 'read').progress.runs.map((run) => describeRun(id, run)),
+    openRuns: async (id) => (await tasks.openRunsOf(find(id, 'read'))).map((run) => describeOpenRun(id, run)),
     async run(id, scheduledFor) {
-      const task = find(id)
+      const task = find(id, 'write')
       const scheduledNs = parseRfc3339(scheduledFor, 'scheduledFor') ?? tasks.nowNs
-      beforeChange(`run task ${id} (${task.definition.name})`)
+      announce('run', task)
       return describeRun(id, await tasks.runNow(task, scheduledNs, context))
+    },
+    async request(id, scheduledFor) {
+      const task = find(id, 'write')
+      if (!task.definition.isActive)
+        throw new HyperbyteError('invalid', 'inactive task: activate it, or use hyperbyte task run')
+      const timeNs = parseRfc3339(scheduledFor, 'scheduledFor') ?? tasks.nowNs
+      announce('run', task)
+      return describeOpenRun(id, await tasks.request(task, timeNs - (timeNs % SECOND_NS)))
+    },
+    async cancel(id, runId) {
+      const task = find(id, 'write')
+      const open = (await tasks.openRunsOf(task)).find((run) => run.id === runId) ?? refuseMissing('run')
+      announce('cancel a run of', task)
+      await tasks.cancel(task, open)
     },
   }
 }
 
-function scriptOf({ flux }: TaskOrder): string {
-  return typeof flux === 'string' ? flux : refuse('a task needs its script as the string "flux"')
+function checkCreation(identity: Identity, meta: MetaState): void {
+  const token = identity.kind === 'token' ? identity.token : undefined
+  if (token && hasPermission(token, 'write:tasks')) return
+  if (!may(identity, 'admin') && ![...meta.databases.keys()].some((name) => may(identity, 'write', name, meta)))
+    throw new HyperbyteError('forbidden', 'creating a task needs the privilege WRITE, or the scope write')
+  if (token?.isWithoutTasks)
+    throw new HyperbyteError('forbidden', 'this token has no permission for tasks: use one from hyperbyte token create')
 }
 
-function settingsOf({ status, description }: TaskOrder): Partial<TaskDefinition> {
-  if (status && status !== 'active' && status !== 'inactive') refuse('"status" must be active or inactive')
-  if (description != null && (typeof description !== 'string' || description.length > DESCRIPTION_CHARACTERS_MAX))
-    refuse(`"description" must be a string of at most ${DESCRIPTION_CHARACTERS_MAX} characters`)
-  return { ...(status && { isActive: status === 'active' }), ...(description != null && { description }) }
-}
-
-/** Clients send back what they have read. InfluxDB would write another value into the script, but here a script stays as it was given. */
-function checkOption(order: TaskOrder, known: readonly Pick<TaskDefinition, 'name' | 'schedule'>[]): void {
-  for (const key of ['name', 'every', 'cron', 'offset'] as const) {
-    const value: unknown = Reflect.get(order, key)
-    if (value && !known.some((each) => (describeOption(each)[key] ?? '0s') === value))
-      refuse(`to change "${key}", send the script as "flux", with the new value in its option task`)
-  }
-}
-
-export function refuseMissing(what = 'task'): never {
+function refuseMissing(what: 'task' | 'run'): never {
   throw new HyperbyteError('database-not-found', `${what} not found`)
-}
-
-function refuse(text: string): never {
-  throw new HyperbyteError('invalid', text)
 }

@@ -1,41 +1,74 @@
-/** A task has the current privileges of the user or token that last set its text. */
+/** A task has the current privileges that its owner and all its editors have. */
 
 import {
   type Engine,
+  type FluxAuthorizer,
   HyperbyteError,
+  isSameOwner,
+  loginsOf,
   type MetaState,
   type QueryLimits,
+  type Task,
   type TaskContext,
+  type TaskDefinition,
   type TaskOwner,
+  tokenAsOwner,
+  userAsOwner,
 } from '../../engine/index.js'
-import type { Identity, Login } from '../auth/identity.js'
-import { databaseAuthorizerOf } from '../auth/query-authorizer.js'
+import { currentIdentity, type Identity, type Login } from '../auth/identity.js'
+import { may } from '../auth/may.js'
+import { hasPermission } from '../http/v2/permissions.js'
 
 export function ownerOf(identity: Identity): TaskOwner | null {
-  if (identity.kind === 'token') return { kind: 'token', name: identity.token.name, mark: identity.token.sha256 }
-  return identity.kind === 'user'
-    ? { kind: 'user', name: identity.user.name, mark: String(identity.user.jwtsAfterMs ?? '') }
-    : null
-}
-
-export function isOwner(identity: Identity, owner: TaskOwner | null): boolean {
-  const own = ownerOf(identity)
-  return own !== null && own.kind === owner?.kind && own.name === owner.name && own.mark === owner.mark
+  if (identity.kind === 'token') return tokenAsOwner(identity.token)
+  return identity.kind === 'user' ? userAsOwner(identity.user) : null
 }
 
 export function findLogin({ kind, name }: Pick<TaskOwner, 'kind' | 'name'>, meta: MetaState): Login | undefined {
-  const [user, token] = [meta.users.get(name), meta.tokens?.find((each) => each.name === name)]
-  return kind === 'user' ? user && { kind, user } : token && { kind: 'token', token }
+  if (kind === 'user') {
+    const user = meta.users.get(name)
+    return user && { kind, user }
+  }
+  const token = meta.tokens?.find((each) => each.name === name)
+  return token && { kind: 'token', token }
+}
+
+export function mayUse(identity: Identity, action: 'read' | 'write', { id, definition }: Task): boolean {
+  if (may(identity, 'admin') || isSameOwner(ownerOf(identity), definition.owner)) return true
+  return identity.kind === 'token' && hasPermission(identity.token, `${action}:tasks/${id}`)
+}
+
+/**
+ * The editors after this client has changed the script. A new script replaces the work of the earlier ones, and a new option does not.
+ * The owner and admins need no entry, because they narrow no right.
+ */
+export function editorsAfter(
+  identity: Identity,
+  { owner, editors = [] }: TaskDefinition,
+  isNewScript: boolean,
+): TaskOwner[] {
+  const editor = ownerOf(identity)
+  const others = isNewScript ? [] : editors.filter((each) => !isSameOwner(each, editor))
+  return editor === null || isSameOwner(editor, owner) || may(identity, 'admin') ? others : [...others, editor]
 }
 
 export function taskContextOf({ catalog }: Engine, limits: QueryLimits, signal: AbortSignal): TaskContext {
-  const authorizerOf = (owner: TaskOwner) => {
-    const login = findLogin(owner, catalog.meta)
-    if (login !== undefined && isOwner(login, owner)) return databaseAuthorizerOf(login, catalog)
-    throw new HyperbyteError(
-      'forbidden',
-      `its owner, the ${owner.kind} ${owner.name}, is gone; set its script again to take it over`,
-    )
+  const authorizerOf = (definition: TaskDefinition): FluxAuthorizer => {
+    const logins = () => loginsOf(definition).map((owner) => requireLogin(owner, definition, catalog.meta))
+    const mayAll = (action: 'read' | 'write') => (database: string, policy?: string) =>
+      logins().every((login) => may(login, action, database, catalog.meta, policy))
+    return { checkLogin: logins, mayRead: mayAll('read'), mayWrite: mayAll('write') }
   }
   return { signal, limits, authorizerOf }
+}
+
+function requireLogin(owner: TaskOwner, definition: TaskDefinition, meta: MetaState): Login {
+  const login = findLogin(owner, meta)
+  const exists = login !== undefined && isSameOwner(ownerOf(login), owner)
+  if (exists && currentIdentity(login, meta) !== null) return login
+  const subject = `its ${owner === definition.owner ? 'owner' : 'editor'}, the ${owner.kind} ${owner.name},`
+  throw new HyperbyteError(
+    'forbidden',
+    `${subject} ${exists ? 'is inactive or has expired' : 'is gone'}; an admin can take the task over with hyperbyte task update --adopt`,
+  )
 }

@@ -25,6 +25,7 @@ import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
 import { requireSetupAllowed, stepsOfSetup } from './setup.js'
 import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
+import { withHeirOf } from './task-owners.js'
 import { withTaskCommand } from './tasks.js'
 import { withTelegrafCommand } from './telegraf-configs.js'
 import { hasToken, withActivity, withoutOwner, withTokenCommand } from './tokens.js'
@@ -110,6 +111,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'create-task':
     case 'change-task':
     case 'drop-task':
+    case 'request-task-run':
     case 'run-task': {
       const { tasks: before = [], ...rest } = state
       const tasks = withTaskCommand(before, command)
@@ -144,8 +146,9 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       return stepsOfSetup(command).reduce(withCommand, state)
     case 'create-tokens':
     case 'change-token':
-    case 'revoke-token':
       return withTokenCommand(state, command)
+    case 'revoke-token':
+      return withTokenCommand(withHeirOf(state, command.name), command)
     case 'drop-user':
       return {
         ...withoutOwner(state, command.name),

@@ -12,6 +12,7 @@ import {
   type Token,
   VERSION_2_LEVEL,
 } from './meta-state.js'
+import { isBeyondTasksLevel } from './tasks.js'
 
 const WIDE_SCOPES: readonly Scope[] = ['read-all', 'write-all', 'admin']
 
@@ -47,7 +48,14 @@ export function levelOf(command: MetaCommand): number {
     case 'create-telegraf':
     case 'replace-telegraf':
     case 'drop-telegraf':
+    case 'request-task-run':
       return VERSION_2_LEVEL
+    case 'create-task':
+      return isBeyondTasksLevel(command.definition) ? VERSION_2_LEVEL : 0
+    case 'change-task':
+      return isBeyondTasksLevel(command.change) ? VERSION_2_LEVEL : 0
+    case 'run-task':
+      return command.run.isCanceled ? VERSION_2_LEVEL : 0
     case 'create-database':
       return command.policy.alias ? VERSION_2_LEVEL : 0
     case 'create-user':
@@ -62,9 +70,17 @@ export function levelOf(command: MetaCommand): number {
   }
 }
 
+/** Names what a command with a level is about, in the plural. */
+export function subjectOf({ kind }: MetaCommand): string {
+  if (kind.includes('task'))
+    return 'tasks of InfluxDB 2.x, negative offsets, and changes to the script of another owner'
+  return kind === 'create-tokens' ? 'these scopes' : 'buckets of InfluxDB 2.x'
+}
+
 /** Whether the directory needs the feature `version-2`. */
 export function needsVersion2Feature(meta: MetaState): boolean {
   if (isVersion2(meta) || hasBucketScopes(meta) || meta.telegrafs) return true
+  if (meta.tasks?.some(({ definition }) => isBeyondTasksLevel(definition))) return true
   return [...meta.users.values(), ...(meta.tokens ?? [])].some(({ isInactive }) => isInactive)
 }
 

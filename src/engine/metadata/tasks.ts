@@ -10,6 +10,7 @@ export const TASKS_LEVEL = 9
 const TASK_COUNT_MAX = 1000
 const TASKS_CHARACTERS_MAX = 4 * 2 ** 20
 const RUN_COUNT_MAX = 10
+const REQUESTED_COUNT_MAX = 5000
 
 export interface Task {
   /** 16 hexadecimal digits. */
@@ -26,17 +27,25 @@ export interface TaskDefinition {
   readonly schedule: TaskSchedule
   readonly description: string
   readonly isActive: boolean
-  /** Null: its text was set without a login, so it may do everything. */
+  /** Null: it was created without a login, so it may do everything. */
   readonly owner: TaskOwner | null
+  /** Other logins that have changed the script. A run has only the rights that they and the owner all have. */
+  readonly editors?: readonly TaskOwner[]
+  /** `cron`, `tasks.lastSuccess` and a pause have the meaning that they have in InfluxDB 2.x. */
+  readonly followsVersion2?: true
+  /** A backfill has paused it, so it catches up also if it follows version 2. */
+  readonly awaitsSwitch?: true
   readonly updatedNs: bigint
 }
 
-/** It has one of the first three. The others are 0 or ''. */
+/** It has one of the first three, and the others are 0 or ''. Only a `cron` such as `@every 1h` also has its interval. */
 export interface TaskSchedule {
   readonly everyNs: bigint
   readonly everyMonths: number
   readonly cron: string
   readonly offsetNs: bigint
+  /** The day of the month and the weekday of `cron` must both match. Otherwise one is enough. */
+  readonly needsBothDays?: true
 }
 
 export interface TaskOwner {
@@ -63,6 +72,14 @@ export interface TaskProgress extends TaskPosition {
   readonly gap: TaskRun | null
   readonly okCount: number
   readonly failCount: number
+  /** Runs on demand that have not ended, oldest first. */
+  readonly requested?: readonly RequestedRun[]
+}
+
+export interface RequestedRun {
+  readonly id: string
+  readonly scheduledNs: bigint
+  readonly requestedNs: bigint
 }
 
 export interface TaskRun {
@@ -71,12 +88,14 @@ export interface TaskRun {
   readonly startedNs: bigint
   readonly finishedNs: bigint
   readonly error: string | null
+  readonly isCanceled?: true
 }
 
 export type TaskCommand = { readonly id: string } & (
   | { readonly kind: 'create-task'; readonly definition: TaskDefinition; readonly completedNs: bigint }
   | { readonly kind: 'change-task'; readonly change: Partial<TaskDefinition> & Pick<TaskDefinition, 'updatedNs'> }
   | { readonly kind: 'drop-task' }
+  | { readonly kind: 'request-task-run'; readonly run: RequestedRun }
   /** `position` is null for a run on demand, and for one that will be repeated. */
   | { readonly kind: 'run-task'; readonly run: TaskRun; readonly position: TaskPosition | null }
 )
@@ -93,7 +112,19 @@ export function withTaskCommand(tasks: readonly Task[], command: TaskCommand): r
       'invalid',
       `there can be at most ${TASK_COUNT_MAX} tasks, and 4 MiB of them: delete unused ones`,
     )
+  if (after.reduce((sum, { progress }) => sum + (progress.requested?.length ?? 0), 0) > REQUESTED_COUNT_MAX)
+    throw new HyperbyteError('invalid', `at most ${REQUESTED_COUNT_MAX} runs can wait: try again when some have ended`)
   return after
+}
+
+/** Whether the definition has a part that 0.7.0 would misread. */
+export function isBeyondTasksLevel({ editors, followsVersion2, schedule }: Partial<TaskDefinition>): boolean {
+  return Boolean(editors?.length || followsVersion2 || (schedule && schedule.offsetNs < 0n))
+}
+
+/** The latest scheduled time that can have run by `nowNs`. A negative offset runs a task before its time. */
+export function horizonOf({ offsetNs }: TaskSchedule, nowNs: bigint): bigint {
+  return nowNs - earlier(offsetNs, 0n)
 }
 
 function newTask(tasks: readonly Task[], { id, definition, completedNs }: TaskCommand & { kind: 'create-task' }): Task {
@@ -108,19 +139,53 @@ function newTask(tasks: readonly Task[], { id, definition, completedNs }: TaskCo
 }
 
 function changed(task: Task, command: Exclude<TaskCommand, { kind: 'create-task' }>): Task | [] {
-  const { definition, progress } = task
-  if (command.kind === 'drop-task') return []
-  if (command.kind === 'change-task') {
-    const completedNs = earlier(progress.completedNs, command.change.updatedNs)
-    return { ...task, definition: { ...definition, ...command.change }, progress: { ...progress, completedNs } }
+  switch (command.kind) {
+    case 'drop-task':
+      return []
+    case 'change-task':
+      return withChange(task, command.change)
+    case 'request-task-run':
+      return { ...task, progress: withRequest(task.progress, command.run) }
+    case 'run-task':
+      return { ...task, progress: withRun(task.progress, command.run, command.position) }
   }
-  const { run, position } = command
+}
+
+function withChange(task: Task, change: (TaskCommand & { kind: 'change-task' })['change']): Task {
+  const { awaitsSwitch, ...before } = task.definition
+  const after = { ...before, ...change }
+  const skipsPause = after.followsVersion2 && !awaitsSwitch && !before.isActive && after.isActive
+  const completedNs = skipsPause
+    ? change.updatedNs
+    : earlier(task.progress.completedNs, horizonOf(after.schedule, change.updatedNs))
+  return {
+    ...task,
+    definition: awaitsSwitch && !after.isActive ? { ...after, awaitsSwitch } : after,
+    progress: { ...task.progress, completedNs },
+  }
+}
+
+function withRequest(progress: TaskProgress, run: RequestedRun): TaskProgress {
+  const { requested = [] } = progress
+  if (requested.some(({ scheduledNs }) => scheduledNs === run.scheduledNs))
+    throw new HyperbyteError('conflict', 'run already queued')
+  return { ...progress, requested: [...requested, run] }
+}
+
+function withRun(before: TaskProgress, run: TaskRun, position: TaskPosition | null): TaskProgress {
+  const { requested = [], ...progress } = before
+  // A run can end while another node cancels it. The first record counts.
+  if (progress.runs.some(({ id, isCanceled }) => id === run.id && (isCanceled || run.isCanceled))) return before
   const outcome =
     run.error === null
       ? { okCount: progress.okCount + 1, gap: progress.gap?.scheduledNs === run.scheduledNs ? null : progress.gap }
       : { failCount: progress.failCount + 1, gap: position === null ? progress.gap : run }
+  const left = requested.filter(({ id }) => id !== run.id)
   return {
-    ...task,
-    progress: { ...progress, ...position, ...outcome, runs: [run, ...progress.runs].slice(0, RUN_COUNT_MAX) },
+    ...progress,
+    ...position,
+    ...outcome,
+    ...(left.length > 0 && { requested: left }),
+    runs: [run, ...progress.runs].slice(0, RUN_COUNT_MAX),
   }
 }

@@ -16,7 +16,7 @@ import { ALIASES_LEVEL, type MetaCommand, type MetaState } from '../metadata/met
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
 import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
-import { levelOf, needsVersion2Feature, servesVersion2 } from '../metadata/setup.js'
+import { levelOf, needsVersion2Feature, servesVersion2, subjectOf } from '../metadata/setup.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -56,7 +56,7 @@ export class MetadataChanges {
     const { agreement } = this.#state.options
     const level = levelOf(command)
     if (level > 0 && !this.#state.hasLevel(level)) {
-      const subject = command.kind === 'create-tokens' ? 'these scopes' : 'buckets of InfluxDB 2.x'
+      const subject = subjectOf(command)
       throw new HyperbyteError(
         'unsupported',
         `${subject} need a newer version on all nodes of the cluster; finish the upgrade first`,

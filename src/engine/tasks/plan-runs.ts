@@ -3,7 +3,7 @@
 import { Cron } from 'croner'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, floorToInterval } from '../domain/time-range.js'
-import type { TaskPosition, TaskSchedule } from '../metadata/tasks.js'
+import { horizonOf, type TaskPosition, type TaskSchedule } from '../metadata/tasks.js'
 import { bucketEnd } from '../query/operators/window.js'
 
 export const CATCH_UP_COUNT_MAX = 1000
@@ -24,16 +24,28 @@ type NextTime = (afterNs: bigint) => bigint
 
 const crons = new WeakMap<TaskSchedule, NextTime>()
 
-/** `trustedNs` is the last trusted time before a position in the future, if it is known. While the clock is behind, nothing is due. */
+/**
+ * The time after which the next run lies. `trustedNs` is the last trusted time before a position in the future, if it is known.
+ * While the clock is behind, nothing is due.
+ */
+export function startOf(
+  schedule: TaskSchedule,
+  position: TaskPosition,
+  nowNs: bigint,
+  trustedNs: bigint | null,
+): bigint {
+  const { completedNs, catchUpFromNs } = position
+  const candidates = [completedNs, trustedNs === null ? null : trustedNs - schedule.offsetNs, catchUpFromNs]
+  return candidates.find((timeNs) => timeNs !== null && timeNs <= horizonOf(schedule, nowNs)) ?? completedNs
+}
+
 export function planRuns(
   schedule: TaskSchedule,
   position: TaskPosition,
   nowNs: bigint,
   trustedNs: bigint | null,
 ): DueRuns {
-  const { completedNs, catchUpFromNs } = position
-  const candidates = [completedNs, trustedNs === null ? null : trustedNs - schedule.offsetNs, catchUpFromNs]
-  const fromNs = candidates.find((timeNs) => timeNs !== null && timeNs <= nowNs) ?? completedNs
+  const fromNs = startOf(schedule, position, nowNs, trustedNs)
   const next = nextTimeOf(schedule)
   const untilNs = nowNs - schedule.offsetNs
   const times = listTimes(next, fromNs, untilNs)
@@ -53,18 +65,18 @@ function listTimes(next: NextTime, afterNs: bigint, untilNs: bigint): bigint[] {
 
 /** Returns the function that gives the first scheduled time after another. Throws `invalid`. */
 export function nextTimeOf(schedule: TaskSchedule): NextTime {
-  const { everyNs, everyMonths: months, cron } = schedule
+  const { everyNs, everyMonths: months } = schedule
   if (everyNs > 0n) return (afterNs) => YEAR_ONE_NS + floorToInterval(afterNs - YEAR_ONE_NS, everyNs) + everyNs
   if (months > 0) return (afterNs) => bucketEnd({ months, offsetMonths: 0, offsetNs: 0n, zoneOffset: null }, afterNs)
-  return crons.get(schedule) ?? crons.set(schedule, parseCron(cron)).get(schedule)!
+  return crons.get(schedule) ?? crons.set(schedule, parseCron(schedule)).get(schedule)!
 }
 
-function parseCron(text: string): NextTime {
+function parseCron({ cron: text, needsBothDays }: TaskSchedule): NextTime {
   let cron: Cron
   try {
     // The library would take it for a single date.
     if (text.includes(':')) throw new Error('it has a colon')
-    cron = new Cron(text, { utcOffset: 0, sloppyRanges: true })
+    cron = new Cron(text, { utcOffset: 0, sloppyRanges: true, domAndDow: needsBothDays === true })
   } catch (cause) {
     throw new HyperbyteError('invalid', `invalid cron of the task: ${(cause as Error).message}`, { cause })
   }

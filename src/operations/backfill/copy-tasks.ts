@@ -1,7 +1,6 @@
 /** Copies the tasks of another HyperbyteDB, or of InfluxDB 2.x. They arrive inactive, because the source may still run them. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { TaskDocument } from '../../client/documents/task-documents.js'
 import type { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
@@ -9,7 +8,7 @@ import { type CarriedTask, carryTasks } from '../metadata/carry-tasks.js'
 import type { BackfillSource } from './backfill-source.js'
 
 /** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
-export async function listTasks(source: HttpClient): Promise<readonly TaskDocument[]> {
+export async function listTasks(source: HttpClient): Promise<readonly CarriedTask[]> {
   if (!(await source.ping()).isHyperbyte) return []
   return await (await tasksOf(source)).list().catch((error) => {
     // An older version, or one without Flux, runs none.
@@ -34,7 +33,8 @@ export async function copyTasks(
   let createdCount = 0
   const refusals = await carryTasks(
     target,
-    tasks.map((task) => ({ ...task, status: 'inactive' })),
+    // 0.7.0 sends no version.
+    tasks.map((task) => ({ influxdbVersion: 1, awaitsSwitch: task.status === 'active', ...task, status: 'inactive' })),
     () => createdCount++,
   )
   for (const { subject, reason } of refusals) warn(`${subject} is not carried over: ${reason}`)

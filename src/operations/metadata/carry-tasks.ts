@@ -1,14 +1,14 @@
 /** Creates tasks in a target, after their points and their owners. Each goes on from its last run. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { TaskOrder } from '../../client/documents/task-documents.js'
+import type { TaskAdmin, TaskRequest } from '../../client/documents/task-documents.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
 import { formatTime, HyperbyteError, type Task } from '../../engine/index.js'
 import type { Refusal } from './carry-definitions.js'
 
 /** Without an owner, it belongs to the client that carries it. */
-export type CarriedTask = TaskOrder & { readonly id: string; readonly name?: string }
+export type CarriedTask = TaskRequest & { readonly id: string }
 
 /** A task whose ID the target has stays as it is. */
 export async function carryTasks(
@@ -28,13 +28,26 @@ export async function carryTasks(
   const present = await admin.list().catch((error) => refuse('the list of tasks', error))
   for (const task of tasks) {
     if (present?.every(({ id }) => id !== task.id))
-      await admin.create(task).then(onCreated, (error) => refuse(`task ${task.name ?? task.id}`, error))
+      await create(admin, task).then(onCreated, (error) => refuse(`task ${task.name ?? task.id}`, error))
   }
   return refusals
 }
 
+/** 0.7.0 ignores the keys that it does not know, and would run the task with another meaning or with more rights. */
+async function create(admin: TaskAdmin, task: CarriedTask): Promise<void> {
+  const { influxdbVersion } = await admin.create(task)
+  if (influxdbVersion !== undefined || (task.influxdbVersion !== 2 && !task.editors?.length)) return
+  await admin.remove(task.id)
+  throw new HyperbyteError('unsupported', 'the target would run it by other rules; upgrade the target first')
+}
+
+/** The listing of InfluxDB's files lacks this key, because the records of 0.7.0 have a hash of that listing. */
+export function asOfVersion2(task: CarriedTask): CarriedTask {
+  return { ...task, influxdbVersion: 2 }
+}
+
 export function toCarriedTask({ id, definition, progress }: Task): CarriedTask {
-  const { name, flux, description, isActive, owner } = definition
+  const { name, flux, description, isActive, owner, editors = [], followsVersion2, awaitsSwitch = false } = definition
   return {
     id,
     name,
@@ -42,6 +55,9 @@ export function toCarriedTask({ id, definition, progress }: Task): CarriedTask {
     description,
     status: isActive ? 'active' : 'inactive',
     owner: owner && { kind: owner.kind, name: owner.name },
+    editors: editors.map(({ kind, name }) => ({ kind, name })),
+    influxdbVersion: followsVersion2 ? 2 : 1,
+    awaitsSwitch,
     latestCompleted: formatTime(progress.completedNs),
   }
 }

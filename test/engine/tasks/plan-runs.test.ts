@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { nextTimeOf, planRuns } from '../../../src/engine/tasks/plan-runs.js'
+import { readDefinition } from '../../../src/engine/tasks/read-definition.js'
 
 const HOUR_NS = 3_600_000_000_000n
 const NONE = { everyNs: 0n, everyMonths: 0, cron: '', offsetNs: 0n }
@@ -37,4 +38,15 @@ test('a long stop leaves the first missed time and the last thousand', () => {
 test('a task goes back after a clock that was ahead, and waits for one that is behind', () => {
   expect(planRuns(HOURLY, at(900n, 7n * HOUR_NS), 8n * HOUR_NS, null).times).toEqual([8n * HOUR_NS])
   expect(planRuns(HOURLY, at(900n, 7n * HOUR_NS), 2n * HOUR_NS, null).times).toEqual([])
+})
+
+test.each([
+  ['0 0 1-7 * MON', true, [7]],
+  ['0 0 1-7 * MON', false, [1, 2, 3, 4, 5, 6, 7, 14, 21, 28]],
+  ['@every 2w', true, [7, 21]],
+])('in December 2026, "%s" with the rules of version 2 = %s runs on %j', (cron, followsVersion2, days) => {
+  const [startNs, endNs] = [nsOf('2026-11-30T12:00Z'), nsOf('2026-12-31T12:00Z')]
+  const { schedule } = readDefinition(`option task = {name: "a", cron: "${cron}"}\nbuckets()`, startNs, followsVersion2)
+  const { times } = planRuns(schedule, at(startNs / HOUR_NS), endNs, null)
+  expect(times.map((ns) => new Date(Number(ns / 1_000_000n)).getUTCDate())).toEqual(days)
 })

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
+import type { TaskRequest } from '../../../src/client/documents/task-documents.js'
 import { measureSections } from '../../../src/client/sections/sections.js'
 import { taskAdminOf } from '../../../src/daemon/tasks/task-admin.js'
 import { taskContextOf } from '../../../src/daemon/tasks/task-owner.js'
 import { NO_LIMITS } from '../../../src/engine/index.js'
+import { toCarriedTask } from '../../../src/operations/metadata/carry-tasks.js'
 import { openTestEngine } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
 
@@ -13,7 +15,7 @@ const flux = `option task = {name: "counts", every: 1h}
 from(bucket: "db") |> range(start: -task.every) |> aggregateWindow(every: 1h, fn: count) |> to(bucket: "sums")`
 
 /** The database has two points in each of the next six hours. */
-async function openTask() {
+async function openTask(request: TaskRequest = {}) {
   const clock = { hour: 0n, wrongHours: 0n }
   const nowNs = () => START_NS + (clock.hour + clock.wrongHours) * HOUR_NS
   const db = await openTestEngine({
@@ -29,10 +31,11 @@ async function openTask() {
   await db.write(Array.from({ length: 12 }, (_, i) => `m v=1 ${START_NS + (BigInt(i) * HOUR_NS) / 2n}`).join('\n'))
   const context = taskContextOf(db.engine, NO_LIMITS, new AbortController().signal)
   const admin = taskAdminOf(db.engine, { kind: 'unrestricted' }, context)
-  const { id } = await admin.create({ flux, owner: { kind: 'user', name: 'ada' } })
+  const { id } = await admin.create({ flux, owner: { kind: 'user', name: 'ada' }, ...request })
   const countsAt = async (hour: bigint, wrongHours = 0n) => {
     Object.assign(clock, { hour, wrongHours })
-    await db.engine.tasks.runDue(context)
+    await db.engine.tasks.startDue(context)
+    await db.engine.tasks.whenSettled()
     return (await db.ask('SELECT v FROM m', 'sums')).map((row) => Number(row.split('v=')[1]))
   }
   const errors = async () => (await admin.runs(id)).map(({ log }) => log[0]?.message ?? null)
@@ -84,7 +87,61 @@ test('a task has the current privileges of its owner', async () => {
   ])
 })
 
+test('a task waits while its owner is gone, and catches up when an admin adopts it', async () => {
+  const { db, admin, id, countsAt, errors } = await openTask()
+  await db.ask('DROP USER ada')
+  expect([await countsAt(1n), await countsAt(2n), await errors()]).toEqual([
+    [],
+    [],
+    [expect.stringContaining('--adopt')],
+  ])
+  await admin.change(id, { adopt: true })
+  expect(await countsAt(2n)).toEqual([2, 2])
+})
+
 test.each([
+  [{ influxdbVersion: 1 }, [2, 2, 2, 2]],
+  [{ influxdbVersion: 2 }, [2]],
+  [{ influxdbVersion: 2, awaitsSwitch: true }, [2, 2, 2, 2]],
+] as const)('a paused task with %j has the results %j', async (request, counts) => {
+  const { db, admin, id, countsAt } = await openTask({ status: 'inactive', ...request })
+  expect(toCarriedTask(db.engine.catalog.meta.tasks![0])).toMatchObject(request)
+  await countsAt(3n)
+  expect(await admin.change(id, { status: 'active' })).not.toHaveProperty('awaitsSwitch')
+  expect(await countsAt(4n)).toEqual(counts)
+})
+
+test.each([
+  [1, [2, 2, 2]],
+  [2, [2, 4, 6]],
+] as const)('on version %i, ranges from lastSuccess have %j points', async (influxdbVersion, counts) => {
+  const flux = `import "influxdata/influxdb/tasks"
+    option task = {name: "day", every: 1h}
+    from(bucket: "db") |> range(start: tasks.lastSuccess(orTime: -24h)) |> count() |> to(bucket: "sums", timeColumn: "_stop")`
+  expect(await (await openTask({ flux, influxdbVersion })).countsAt(3n)).toEqual(counts)
+})
+
+test('a negative offset runs each time once, before it has come', async () => {
+  const { admin, id, countsAt, errors } = await openTask({ flux: flux.replace('1h}', '1h, offset: -2h}') })
+  await countsAt(1n)
+  await admin.change(id, { description: 'early' })
+  expect([await countsAt(1n), await errors()]).toEqual([
+    [2, 2, 2],
+    [null, null, null],
+  ])
+})
+
+test('a task cannot write into a rollup', async () => {
+  const { db, admin, id, countsAt, errors } = await openTask()
+  await db.ask('CREATE ROLLUP ON db EVERY 1h DURATION INF')
+  const { targetPolicy } = db.engine.catalog.meta.databases.get('db')!.views![0].definition
+  await admin.change(id, { flux: flux.replace('sums', `db/${targetPolicy}`), adopt: true })
+  await countsAt(1n)
+  expect(await errors()).toEqual([expect.stringContaining('is a rollup')])
+})
+
+test.each([
+  '{name: "a", cron: "@every 1ms"}',
   '{name: "a"}',
   '{name: "a", every: 1ms}',
   '{name: "a", every: 1h, cron: "* * * * *"}',

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { version2Client } from '../../daemon/http/v2/version-2-client.js'
 import { type Lab, openLab } from '../../operations/backup/timelines/open-lab.js'
 import { startCluster, startProcess } from '../../operations/backup/timelines/sites.js'
 import { runHere } from '../../support/run-here.js'
@@ -47,10 +48,20 @@ test('a task runs each second across a kill, both kinds of restore, and a backfi
   for (const name of ['restored', 'merged', 'copy']) await expectEachSecond(lab, name)
 })
 
-test('the next leader goes on with a task', async () => {
+test('the next leader goes on with a task, and each node of version 2 takes a run on demand', async () => {
   const lab = openLab(startCluster)
   await begin(lab)
-  const { leader } = await (await fetch(`${lab.servers.get('live')!.urls()[0]}/api/v1/cluster`)).json()
-  await lab.servers.get('live')!.toggleOutage!(leader)
+  const cluster = lab.servers.get('live')!
+  const { leader } = await (await fetch(`${cluster.urls()[0]}/api/v1/cluster`)).json()
+  await cluster.toggleOutage!(leader)
   await expectEachSecond(lab, 'live')
+  const [{ id }] = (await run(lab, 'task list --host @live')).tasks
+  await lab.ask('live', "CREATE USER ada WITH PASSWORD 'p' WITH ALL PRIVILEGES")
+  await run(lab, 'influxdb-version 2 --yes --host @live')
+  for (const url of cluster.urls()) {
+    const { send } = version2Client(url, 'ada:p')
+    const { json } = await send('POST', `/api/v2/tasks/${id}/runs`, { scheduledFor: '2020-01-01T00:00:00Z' })
+    expect(json.status).toBe('scheduled')
+    await expect.poll(async () => (await send('GET', json.links.self)).json.status).toBe('success')
+  }
 })

@@ -30,7 +30,7 @@ export async function serveTokens(context: ServerContext, exchange: Exchange): P
   if (exchange.req.method === 'GET') return answer({ ...(await admin.list()), ...checking })
   const revoked = await admin.revoke(exchange.param('name'))
   if (revoked === null) return exchange.error(404, 'token not found')
-  answer({ unconfirmed_nodes: await waitForNodes(context) })
+  answer({ ...revoked, unconfirmed_nodes: await waitForNodes(context) })
 }
 
 function parseOrder(body: Uint8Array): TokenOrder {

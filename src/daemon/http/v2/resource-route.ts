@@ -17,6 +17,8 @@ export interface Call {
   readonly identity: Identity
   /** The decoded ID of the item; '' for the collection. */
   readonly id: string
+  /** The second ID of a path such as `/ID/runs/ID`; '' without one. */
+  readonly innerId: string
   /** Empty without a body. */
   readonly body: Readonly<Record<string, unknown>>
 }
@@ -46,8 +48,9 @@ export class Refused extends Error {
 const LACKING = /^\/ID\/(labels|members|owners|secrets)(\/|$)/
 
 export function resourceRoute(path: string, operations: Operations) {
+  const served = new Set(Object.keys(operations).map((key) => key.split(' ')[1]))
   return async (context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> => {
-    const { id, rest } = splitPath(exchange.path.slice(path.length + 1))
+    const { id, innerId, rest } = splitPath(exchange.path.slice(path.length + 1), served)
     const handler = operations[`${exchange.req.method} ${rest}`.trim()]
     if (handler === undefined) return refuseOperation(exchange, path, rest)
     if (identity.kind === 'anonymous')
@@ -58,7 +61,7 @@ export function resourceRoute(path: string, operations: Operations) {
     const doubt = exchange.req.method === 'GET' ? null : await context.settings.cluster?.learnNames()
     if (doubt) return exchange.error(503, doubt)
     try {
-      const reply = await handler({ context, exchange, identity, id, body: parseJsonBody(bytes) })
+      const reply = await handler({ context, exchange, identity, id, innerId, body: parseJsonBody(bytes) })
       send(exchange, reply)
     } catch (error) {
       if (!(error instanceof Refused)) throw error
@@ -112,11 +115,13 @@ export function isInactiveIn(call: Pick<Call, 'body'>): boolean | undefined {
 }
 
 /** On version 1, the ID of a bucket may be `db/rp`, with or without an escaped slash. */
-function splitPath(below: string): { id: string; rest: string } {
+function splitPath(below: string, served: ReadonlySet<string>): { id: string; innerId: string; rest: string } {
   const [first, ...others] = below.replace(/\/$/, '').split('/')
+  const pattern = ['/ID', ...others.map((part, index) => (index === 1 ? 'ID' : part))].join('/')
+  if (others.length > 0 && served.has(pattern)) return { id: decode(first), innerId: others[1] ?? '', rest: pattern }
   const isBareName = others.length === 1 && !/^[\da-f]{16}$|%2f/i.test(first)
   const [id, parts] = isBareName ? [`${first}/${others[0]}`, []] : [first, others]
-  return { id: decode(id), rest: id === '' ? '' : ['/ID', ...parts].join('/') }
+  return { id: decode(id), innerId: '', rest: id === '' ? '' : ['/ID', ...parts].join('/') }
 }
 
 function decode(text: string): string {

@@ -1,4 +1,4 @@
-/** Reads `option task` from the tree of a script. As in InfluxDB, its values must be literals. */
+/** Reads and changes `option task` by the tree of a script. As in InfluxDB, its values must be literals. */
 
 import { fail, withPosition } from '../script-error.js'
 import type { Expression } from '../syntax/ast.js'
@@ -18,12 +18,8 @@ type WrittenDuration = Duration & { readonly text: string }
 /** Returns null without the option. Throws `invalid`. */
 export function readTaskOption(text: string): TaskOption | null {
   try {
-    const option = parseScript(text).body.findLast(
-      (each) => each.kind === 'option' && each.packageName === null && each.name === 'task',
-    )?.value
-    if (option === undefined) return null
-    if (option.kind !== 'record' || option.base !== null)
-      fail('option task must be a record such as {name: "a", every: 1h}', option.at)
+    const option = findOption(text)
+    if (option === null) return null
     const properties = new Map(option.properties.map(({ name, value }) => [name, value]))
     const read = <T>(name: string, convert: (node: Expression) => T) =>
       properties.has(name) ? convert(properties.get(name)!) : null
@@ -37,6 +33,26 @@ export function readTaskOption(text: string): TaskOption | null {
   } catch (error) {
     throw withPosition(error, text)
   }
+}
+
+/** Returns the script with other properties in its option, which it must have. A value is Flux, and null removes the property. */
+export function withTaskOption(text: string, changes: Readonly<Record<string, string | null>>): string {
+  const { properties, at } = findOption(text)!
+  const written = properties.map(({ name, value }) => [name, text.slice(value.at!.start, value.at!.end)] as const)
+  const parts = [...new Map([...written, ...Object.entries(changes)])]
+    .filter(([, value]) => value !== null)
+    .map(([name, value]) => `${/^[a-z]\w*$/i.test(name) ? name : JSON.stringify(name)}: ${value}`)
+  return `${text.slice(0, at!.start)}{${parts.join(', ')}}${text.slice(at!.end)}`
+}
+
+function findOption(text: string) {
+  const option = parseScript(text).body.findLast(
+    (each) => each.kind === 'option' && each.packageName === null && each.name === 'task',
+  )?.value
+  if (option === undefined) return null
+  return option.kind === 'record' && option.base === null
+    ? option
+    : fail('option task must be a record such as {name: "a", every: 1h}', option.at)
 }
 
 function stringOf(node: Expression): string {

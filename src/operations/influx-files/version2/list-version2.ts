@@ -71,6 +71,7 @@ async function translate(
     catalog.tasks.filter(({ orgID }) => place.org === undefined || orgIds.includes(orgID)),
     logins,
     left,
+    target !== undefined,
   )
   for (const { id, name } of buckets) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
   reportUnsupported(catalog, place, left)

@@ -41,6 +41,7 @@ export function translateLogins(
     databases: groupByDatabase(buckets),
     orgIds: catalog.organizations.map(({ id }) => id),
     telegrafs: catalog.telegrafs,
+    tasks: catalog.tasks,
     activeUserIds: new Set(catalog.users.filter(({ status }) => status !== 'inactive').map(({ id }) => id)),
   }
   const legacyUsers = catalog.legacyUsers.flatMap((each) => toLegacyUser(each, context) ?? [])

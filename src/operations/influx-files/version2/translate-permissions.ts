@@ -21,7 +21,13 @@ export interface Organizations {
   readonly databases: ReadonlyMap<string, readonly PlacedBucket[]>
   /** All of the source, also those that are not copied. */
   readonly orgIds: readonly string[]
-  readonly telegrafs: readonly { readonly id: string; readonly orgID: string }[]
+  readonly telegrafs: readonly Owned[]
+  readonly tasks: readonly Owned[]
+}
+
+interface Owned {
+  readonly id: string
+  readonly orgID: string
 }
 
 interface Permission {
@@ -34,7 +40,7 @@ const RESOURCE_KEYS = ['type', 'id', 'orgID', 'name', 'org']
 
 export function translatePermissions(
   stored: readonly unknown[],
-  { databases, orgIds, telegrafs }: Organizations,
+  { databases, orgIds, ...owned }: Organizations,
 ): Rights {
   const permissions = stored.filter(isKnown)
   const resourcesOf = (action: string, type: string) =>
@@ -64,14 +70,13 @@ export function translatePermissions(
   // With several organizations, a permission for one of them must not become one for all.
   const others = permissions
     .flatMap(({ action, resource }) => {
-      if (resource.type !== 'telegrafs' || resource.id != null || isUnlimited(resource)) return { action, resource }
-      const own = telegrafs.filter(({ orgID }) => orgID === resource.orgID)
+      const { type } = resource
+      if ((type !== 'telegrafs' && type !== 'tasks') || resource.id != null || isUnlimited(resource))
+        return { action, resource }
+      const own = owned[type].filter(({ orgID }) => orgID === resource.orgID)
       return own.map(({ id }) => ({ action, resource: { ...resource, id } }))
     })
-    .filter(
-      ({ resource }) =>
-        resource.type !== 'buckets' && (resource.id != null || isUnlimited(resource) || resource.type === 'tasks'),
-    )
+    .filter(({ resource }) => resource.type !== 'buckets' && (resource.id != null || isUnlimited(resource)))
     .map(({ action, resource: { type, id } }) => `${action}:${type}${id ? `/${id}` : ''}`)
     .filter((text) => /^\w+:[a-zA-Z]{1,32}(\/[\da-f]{16})?$/.test(text))
   const hasUnknown = permissions.length < stored.length

@@ -1,15 +1,17 @@
 /** Chooses the tasks that can run here. InfluxDB also stores each check and notification rule as a task. */
 
-import { loadFlux } from '../../../engine/index.js'
+import { HyperbyteError, loadFlux, loadTaskReader } from '../../../engine/index.js'
 import type { CarriedTask } from '../../metadata/carry-tasks.js'
 import type { LeftBehind } from './left-behind.js'
 import type { Catalog } from './read-catalog.js'
 import type { Logins } from './translate-logins.js'
 
+/** For a target of version 1, the schedules stay unchecked: records of 0.7.0 have a hash of that listing. */
 export async function translateTasks(
   stored: Catalog['tasks'],
   { owners }: Logins,
   left: LeftBehind,
+  isForVersion2: boolean,
 ): Promise<CarriedTask[]> {
   const tasks: CarriedTask[] = []
   for (const { id, name, type, flux, description, ownerID, latestCompleted, ...rest } of stored) {
@@ -20,6 +22,7 @@ export async function translateTasks(
     }
     const owner = owners.get(ownerID)
     const faults = (await loadFlux()).checkScript(flux).map(({ message }) => message)
+    if (isForVersion2 && faults.length === 0) faults.push(...(await checkSchedule(flux)))
     if (owner !== undefined && faults.length === 0) {
       tasks.push({
         id,
@@ -37,4 +40,15 @@ export async function translateTasks(
     else left.note('inactive tasks stay behind', reason)
   }
   return tasks
+}
+
+async function checkSchedule(flux: string): Promise<string[]> {
+  const { readDefinition } = await loadTaskReader()
+  try {
+    readDefinition(flux, BigInt(Date.now()) * 1_000_000n, true)
+    return []
+  } catch (error) {
+    if (!(error instanceof HyperbyteError)) throw error
+    return [error.message]
+  }
 }

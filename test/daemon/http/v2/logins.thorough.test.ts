@@ -60,7 +60,7 @@ test('a token has its permissions, shows its value once, and can be inactive', a
     await device.values('home'),
   ]).toEqual([204, 403, 404])
   expect((await device.send('GET', '/api/v2/authorizations')).json.authorizations).toMatchObject([{ id: authID }])
-  expect((await device.send('POST', '/api/v2/tasks', { flux: '' })).status).toBe(403)
+  expect((await device.send('POST', '/api/v2/tasks', { flux: '' })).status).toBe(401)
   for (const [status, expected] of [
     ['inactive', 401],
     ['active', 204],

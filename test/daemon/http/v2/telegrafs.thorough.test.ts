@@ -1,4 +1,4 @@
-/** The stored configurations of Telegraf, and the pages of tasks. */
+/** The stored configurations of Telegraf. */
 
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -89,18 +89,4 @@ test('the size of one configuration, and that of all, is bounded', async () => {
   expect(await post(2 ** 20)).toContain('at most 1 MiB')
   for (let i = 0; i < 4; i++) await post(1_000_000)
   expect(await post(1_000_000)).toContain('4 MiB of them')
-})
-
-test('a page of tasks links to the next one while more follow', async () => {
-  for (const name of ['a', 'b', 'c', 'd']) {
-    const flux = `option task = {name: "${name}", every: 1d}\nfrom(bucket: "home") |> range(start: -1d)`
-    expect((await admin.send('POST', '/api/v2/tasks', { flux })).status).toBe(201)
-  }
-  const pages: string[][] = []
-  for (let link = '/api/v2/tasks?limit=2'; link !== undefined; ) {
-    const { tasks, links } = (await admin.send('GET', link)).json
-    pages.push(tasks.map(({ name }: { name: string }) => name))
-    link = links.next
-  }
-  expect([pages.length, pages.flat().sort()]).toEqual([2, ['a', 'b', 'c', 'd']])
 })

@@ -97,7 +97,7 @@ test.each([
   expect(await valuesIn(`bucket: "${bucket}"`)).toEqual(left)
 })
 
-test('a task belongs to whoever has last set its script', async () => {
+test('a task belongs to its creator until an admin adopts it, and a run on demand waits', async () => {
   await db.ask("CREATE DATABASE own; CREATE USER bob WITH PASSWORD 'p'; GRANT ALL ON own TO bob")
   const [ofAdmin, ofBob] = [client, clientOf('bob:p')].map((each) => new TasksAPI(each))
   const flux = 'option task = {name: "weekly", cron: "0 1 * * 0"}\n\nfrom(bucket: "first")  |> range(start: -1w)'
@@ -106,8 +106,7 @@ test('a task belongs to whoever has last set its script', async () => {
     { flux, cron: '0 1 * * 0', status: 'active' },
   ])
   await ofAdmin.postTasksIDRuns({ taskID, body: {} })
-  await expect(ofAdmin.patchTasksID({ taskID, body: { every: '1h' } })).rejects.toMatchObject({ statusCode: 400 })
-  await ofAdmin.patchTasksID({ taskID, body: { flux, name: 'weekly', cron: '0 1 * * 0' } })
+  await ofAdmin.patchTasksID({ taskID, body: { flux, name: 'weekly', cron: '0 1 * * 0', adopt: true } as object })
   await ofAdmin.postTasksIDRuns({ taskID, body: {} })
   expect((await ofAdmin.getTasksIDRuns({ taskID })).runs).toMatchObject([{ status: 'success' }, { status: 'failed' }])
   await expect(ofBob.deleteTasksID({ taskID })).rejects.toMatchObject({ statusCode: 404 })

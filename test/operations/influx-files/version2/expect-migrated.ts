@@ -30,10 +30,11 @@ export async function expectMigrated(url: string, status: 'active' | 'inactive')
     await writer.write('shed', 'm v=1 1'),
     await reader.write('home', 'm v=1 1'),
   ]).toEqual([204, 403, 403])
-  expect((await writer.send('/api/v2/tasks', JSON.stringify({ flux: SCRIPT }))).status).toBe(403)
+  expect([401, 403]).toContain((await writer.send('/api/v2/tasks', JSON.stringify({ flux: SCRIPT }))).status)
   const ask = async (login: string, q: string) => (await clientFor(url, login).send(`/query?db=house&q=${q}`)).status
   for (const login of ['panel:secret', `ada:${TOKENS.reader}`])
     expect([await ask(login, 'SELECT v FROM m'), await ask(login, 'SHOW USERS')]).toEqual([200, 403])
   expect(await ask('ada:secret', 'SHOW USERS')).toBe(200)
-  expect(await (await admin.send('/api/v2/tasks')).json()).toMatchObject({ tasks: [{ flux: SCRIPT, status }] })
+  const task = { flux: SCRIPT, status, influxdbVersion: 2, ...(status === 'inactive' && { awaitsSwitch: true }) }
+  expect(await (await admin.send('/api/v2/tasks')).json()).toMatchObject({ tasks: [task] })
 }

@@ -1,0 +1,20 @@
+/** Starts the due runs of tasks each second. It waits for no run until the server stops. */
+
+import type { Engine, QueryLimits } from '../../engine/index.js'
+import { taskContextOf } from '../tasks/task-owner.js'
+import type { RunningService, ServiceParts } from './continuous-query-service.js'
+import { startJobService } from './job-service.js'
+
+export function startTaskService(engine: Engine, limits: QueryLimits, parts: ServiceParts): RunningService {
+  const { tasks } = engine
+  const runTurn = (signal: AbortSignal) => tasks.startDue(taskContextOf(engine, limits, signal)).then(() => false)
+  const service = startJobService('tasks', { runTurn }, parts)
+  tasks.hasService = true
+  return {
+    close: async () => {
+      tasks.hasService = false
+      await service.close()
+      await tasks.whenSettled()
+    },
+  }
+}

@@ -1,0 +1,28 @@
+/** Writes another name or schedule into the script of a task, as InfluxDB does when a client sends them beside the script. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { withTaskOption } from '../flux/index.js'
+
+export type OptionChange = Readonly<Partial<Record<'name' | 'every' | 'cron' | 'offset', string>>>
+
+const DURATION = /^-?(?:\d+[a-zµ]{1,2})+$/
+
+/** The script must be that of a valid task. Throws `invalid`. */
+export function changeOption(flux: string, { name, every, cron, offset }: OptionChange): string {
+  if (every && cron) throw new HyperbyteError('invalid', 'cannot specify both every and cron')
+  return withTaskOption(flux, {
+    ...(name && { name: quote(name) }),
+    ...(every && { every: requireDuration('every', every), cron: null }),
+    ...(cron && { cron: quote(cron), every: null }),
+    ...(offset && { offset: /^0[0a-zµ]*$/.test(offset) ? null : requireDuration('offset', offset) }),
+  })
+}
+
+function quote(text: string): string {
+  return `"${text.replace(/["\\]|\$\{/g, '\\$&')}"`
+}
+
+function requireDuration(key: string, text: string): string {
+  if (DURATION.test(text)) return text
+  throw new HyperbyteError('invalid', `"${key}" must be a duration, such as 1h30m`)
+}
