@@ -55,6 +55,12 @@ test('a bare script gets no annotations', async () => {
   ])
 })
 
+test('params are no error until the script uses them', async () => {
+  const ask = (query: string) => post(JSON.stringify({ query, params: { n: 1 } }))
+  expect((await ask(`${ALL} |> first()`)).status).toBe(200)
+  expect((await ask(`${ALL} |> limit(n: params.n)`)).text).toContain('a feature of InfluxDB Cloud')
+})
+
 test('a client can set the time and the dialect', async () => {
   const query = 'import "array"\narray.from(rows: [{t: now()}])'
   const body = JSON.stringify({

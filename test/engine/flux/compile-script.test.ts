@@ -12,6 +12,7 @@ test.each([
   ['x = 1 x = 2', 'reassigned'],
   ['import "http"', 'cannot reach the network'],
   ['import "influxdata/influxdb/secrets"', 'cannot reach the network'],
+  ['import "influxdata/influxdb/monitor" x = monitor.notify', 'monitor.notify is not supported'],
   ['import "csv" csv.from(file: "data.csv")', 'cannot read files'],
   ['import "influxdata/influxdb/v1" v1.json(file: "data.json")', 'v1.json is not supported'],
   ['f = from f(bucket: "a", host: "other")', 'the parameter host is not supported'],
@@ -52,6 +53,9 @@ test.each([
   ['import "experimental" x = [experimental]', true],
   ['experimental.addDuration(d: 1h, to: now())', false],
   ['f = (to) => to', false],
+  ['x = monitor.check', true],
+  ['x = monitor.write', true],
+  ['x = monitor.deadman', false],
 ])('%s may write: %s', (script, mayWrite) => {
   expect(compileScript(complete(script)).mayWrite).toBe(mayWrite)
 })
@@ -59,6 +63,9 @@ test.each([
 test('extern defines options, and is validated', async () => {
   const extern = (init) => ({ body: [{ type: 'OptionStatement', assignment: { id: { name: 'n' }, init } }] })
   expect(await run('ramp |> limit(n: n)', testContext(), extern({ type: 'IntegerLiteral', value: '1' }))).toBe(
+    '_time:10 _value:1',
+  )
+  expect(await run('ramp |> limit(n: n)', testContext(), extern({ type: 'IntegerLiteral', value: 1 }))).toBe(
     '_time:10 _value:1',
   )
   for (const init of [
@@ -70,6 +77,21 @@ test('extern defines options, and is validated', async () => {
   ]) {
     expect(() => compileScript('', extern(init))).toThrow('invalid extern')
   }
+})
+
+test('extern can have expressions as statements, and nothing else', () => {
+  const expression = { type: 'Identifier', name: 'true' }
+  expect(compileScript('', { body: [{ type: 'ExpressionStatement', expression }] }).program.body).toHaveLength(1)
+  expect(() => compileScript('', { body: [{ type: 'TestStatement', expression }] })).toThrow('expected a statement')
+})
+
+test('a joined string may be exactly as long as the limit', async () => {
+  const length = (v: string) =>
+    run(
+      `s = strings.repeat(v: "a", i: 524287) array.from(rows: [{n: strings.strlen(v: strings.joinStr(arr: [s, s], v: "${v}"))}])`,
+    )
+  expect(await length('--')).toBe('n:1048576i')
+  await expect(length('---')).rejects.toMatchObject({ code: 'limit-exceeded' })
 })
 
 test('the option of a task is read from literals', () => {

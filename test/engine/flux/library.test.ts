@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import type { Value } from '../../../src/engine/flux/evaluate/value.js'
 import { PACKAGES, PRELUDE } from '../../../src/engine/flux/packages/library.js'
 import { renderFluxManual } from '../../../src/engine/flux/packages/render-manual.js'
+import { childrenOf, type Expression } from '../../../src/engine/flux/syntax/ast.js'
 import { parseScript } from '../../../src/engine/flux/syntax/parse-script.js'
 import { EXAMPLES } from './examples/read-examples.js'
 import { complete, run, testContext } from './run-flux.js'
@@ -21,21 +23,49 @@ test.each(EXAMPLES.map(({ script, expected }) => [script, expected]))(
   },
 )
 
-test('each function has an example', () => {
-  const all = EXAMPLES.map(({ script }) => script).join('\n')
-  const { imports } = parseScript(
-    complete(all)
-      .match(/^import .*/gm)!
-      .join('\n'),
+/** One pipeline from one table, without a function that merges tables or names a result. */
+const OF_ONE_TABLE = EXAMPLES.filter(
+  ({ script, expected }) =>
+    /^(counter|gaps|ramp|renamed|kinds) \|>/.test(script) &&
+    /^[^!|]+$/.test(expected) &&
+    !/group|rate|keep|highest|lowest|map\(fn: \(r\) => \(\{(?!r with)|keys|columns\(|findRecord/.test(script),
+)
+
+test.each(OF_ONE_TABLE.map(({ script, expected }) => [script, expected]))(
+  'no state passes from one table to the next: %s',
+  async (script, expected) => {
+    const [name] = script.split(' ')
+    const copies = ['1', '2'].map(
+      (copy) => `${name} |> set(key: "zz", value: "${copy}") |> experimental.group(columns: ["zz"], mode: "extend")`,
+    )
+    expect(await run(script.replace(name, `union(tables: [${copies}])`))).toBe(`${expected} zz=1 | ${expected} zz=2`)
+  },
+)
+
+test('each function and each parameter has an example with a result', () => {
+  const given = new Map<Value, string[]>()
+  for (const { script, expected } of EXAMPLES) {
+    if (expected[0] === '!' && !script.includes('die(')) continue
+    const { imports, body } = parseScript(complete(script))
+    const owners = new Map(imports.map(({ name, path }) => [name, PACKAGES.get(path)!.members]))
+    const visit = (node: Expression): void => {
+      childrenOf(node).forEach(visit)
+      if (node.kind !== 'call') return
+      const called = (owners.get(node.callee.object?.name) ?? PRELUDE).get(node.callee.name)
+      given.set(called, [...(given.get(called) ?? []), ...node.properties.map(({ name }) => name)])
+    }
+    for (const { value } of body) visit(value)
+  }
+  const missing = [...PACKAGES.values()].flatMap(({ members }) =>
+    [...members].flatMap(([name, value]) => {
+      if (value.type !== 'function') return []
+      if (!given.has(value)) return name
+      return [...value.raw.parameters]
+        .filter(([parameter, { isPipe, refusal }]) => !isPipe && !refusal && !given.get(value)!.includes(parameter))
+        .map(([parameter]) => `${name}(${parameter})`)
+    }),
   )
-  const owners = new Map(imports.map(({ name, path }) => [name, PACKAGES.get(path)!.members]))
-  const called = new Set(
-    [...all.matchAll(/(?:(\w+)\.)?(\w+)\(/g)].map(([, owner, name]) => (owners.get(owner) ?? PRELUDE).get(name)),
-  )
-  const members = [...PACKAGES.values()].flatMap((each) => [...each.members])
-  expect(members.filter(([, value]) => value.type === 'function' && !called.has(value)).map(([name]) => name)).toEqual(
-    [],
-  )
+  expect(missing).toEqual([])
 })
 
 test('docs/reference/flux-functions.md has the tables that the declarations make', () => {

@@ -23,6 +23,8 @@ const VARIABLES = {
   counter: 'from(bucket: "counter") |> range(start: 0, stop: 60)',
   gaps: 'from(bucket: "gaps") |> range(start: 0, stop: 60)',
   levels: 'from(bucket: "levels") |> rename(columns: {_value: "_level"}) |> group(columns: ["_level"])',
+  renamed: 'from(bucket: "gaps") |> range(start: 0, stop: 60) |> rename(columns: {_time: "t", _value: "v"})',
+  kinds: 'from(bucket: "kinds")',
   ramp: 'from(bucket: "ramp") |> range(start: 0, stop: 60)',
 }
 
@@ -38,6 +40,8 @@ export function series(type, tags: Record<string, string>, points: Record<number
   )
 }
 
+const KINDS = { f: 'float', i: 'integer', u: 'unsigned', s: 'string', b: 'boolean', t: 'time' } as const
+
 const BUCKETS = {
   air: [
     series('float', { _field: 'f', _measurement: 'm', host: 'a' }, { 10: 1, 130: 3 }),
@@ -48,6 +52,13 @@ const BUCKETS = {
     series('float', { _field: 'f', _measurement: 'notifications' }, { 20: 2 }),
   ],
   levels: [series('string', {}, { 0: 'ok', 1: 'ok', 2: 'warn', 3: 'crit', 4: 'ok', 5: 'warn' })],
+  kinds: [
+    chunkOf(tableOf(Object.entries(KINDS).map(([name, type]) => dataColumn(name, type))), [
+      [1.5, -4n, 7n, 'é', true, 2n * SECOND],
+      [],
+      [-0.5, 3n, 2n, 'a', false, SECOND],
+    ]),
+  ],
   counter: [series('integer', {}, { 10: 10n, 20: 30n, 30: 5n })],
   gaps: [series('float', {}, { 10: 2, 20: null, 30: 2, 40: 8, 50: null })],
   ramp: [series('float', {}, { 10: 1, 20: 2, 30: 3, 40: 4, 50: 5 })],

@@ -16,6 +16,16 @@ test.each([
   ['if v.x == "all" then true else is(r: r, text: v.x)', 'a == y', false],
   ['r.a !~ /b/ and r._value * 2.0 > 1.0', 'not a match b', true],
   ['r.a == "b" or r._time > now()', '', true],
+  ['r.a =~ /b/ and exists r.c', '(a match b and c exists)', false],
+  ['"b" == r.a or 1.5 != r._value or r.c != "d"', '(a == b or _value != 1.5 or c != d)', false],
+  ['contains(value: r.a, set: [])', 'constant', false],
+  ['contains(value: r._value, set: [1.5])', '', true],
+  ['contains(value: r.a + "b", set: ["b"])', '', true],
+  ['contains(value: r.a, set: [r.b])', '', true],
+  ['r.a == r.b', '', true],
+  ['not r._value', '', true],
+  ['is(r: {a: r.b}, text: "y")', '', true],
+  ['is(r: r, text: r.b)', '', true],
 ])('the filter %s offers %s', async (condition, offered, hasStep) => {
   const context = accepting()
   const plan = await explain(
@@ -41,6 +51,15 @@ test.each([
   ['raw |> aggregateWindow(every: 1m, fn: (column, tables=<-) => tables |> max(column))', 'window'],
   ['raw |> aggregateWindow(every: 1m, period: 2m, fn: mean)', ''],
   ['raw |> max(column: "_time")', ''],
+  ['raw |> aggregateWindow(every: 1m, fn: spread)', ''],
+  ['raw |> aggregateWindow(every: 1m, fn: sum, column: "v")', ''],
+  ['raw |> aggregateWindow(every: 1mo, period: 2mo, fn: sum)', ''],
+  ['raw |> aggregateWindow(every: 1y, offset: 1mo, fn: sum)', ''],
+  ['raw |> group(columns: ["a"], mode: "except")', ''],
+  ['raw |> limit(n: 1, offset: 1)', ''],
+  ['raw |> pivot(rowKey: ["_time", "a"], columnKey: ["_field"], valueColumn: "_value")', ''],
+  ['raw |> pivot(rowKey: ["_time"], columnKey: ["a"], valueColumn: "_value")', ''],
+  ['raw |> pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "a")', ''],
   ['raw |> filter(fn: (r) => true, onEmpty: "keep")', ''],
   ['raw |> v1.fieldsAsCols() |> limit(n: 1)', 'pivot,limit'],
   ['schema.tagValues(bucket: "b", tag: "host")', 'filter,keys'],
@@ -80,6 +99,52 @@ test('to runs once, makes tags of strings, and skips null and NaN', async () => 
       timestamps: BigInt64Array.of(40n * SECOND),
       fields: [{ name: 'f', column: { values: Float64Array.of(2) } }],
     },
+  ])
+})
+
+test.each([
+  ['to(bucket: "x")', 'm k=a,l=b f:1 | m k=c,l=b f:2'],
+  ['to(bucket: "x", tagColumns: ["l", "absent", "_measurement"])', 'm l=b f:1,2'],
+  ['to(bucket: "x", measurementColumn: "k")', 'a l=b f:1 | c l=b f:2'],
+  ['to(bucket: "x", fieldFn: (r) => ({s: r.k, n: r._value}))', 'm l=b s:a,c n:1,2'],
+  [
+    'drop(columns: ["_field"]) |> group(columns: ["_measurement", "l"]) |> wideTo(bucket: "x")',
+    'm l=b _value:1,2 k:a,c',
+  ],
+])('%s stores %s', async (call, stored) => {
+  const context = testContext()
+  const row = (time: string, value: number, k: string) =>
+    `{_time: ${time}, _measurement: "m", _field: "f", _value: ${value}, k: "${k}", l: "b"}`
+  const rows = [row('now()', 1, 'a'), row('2020-01-01', 2, 'c'), row('debug.null(type: "time")', 3, 'a')]
+  await run(`array.from(rows: [${rows}]) |> ${call}`, context)
+  const printed = context.seen.written.map(({ measurement, tags, fields }) =>
+    [
+      measurement,
+      tags.map((tag) => tag.join('=')),
+      ...fields.map(({ name, column }) => `${name}:${column.values}`),
+    ].join(' '),
+  )
+  expect(printed.join(' | ')).toBe(stored)
+})
+
+test('a pushed window has the offset of its location', async () => {
+  const context = accepting()
+  await explain('raw |> aggregateWindow(every: 1d, offset: 5s, location: timezone.fixed(offset: 2s), fn: sum)', context)
+  expect(context.seen.pushed.at(-1)).toMatchObject({ kind: 'window', offsetNs: 3n * SECOND, zone: null })
+})
+
+test('a plan shows each input, and names a stream that is read twice', async () => {
+  expect(await explain('s = raw |> top(n: 1) |> toInt() union(tables: [s, s])', accepting())).toEqual([
+    'result _result',
+    '  input 1',
+    '    storage: from',
+    '    storage: range',
+    '    step: top',
+    '    step: toInt',
+    '    held as shared stream 1',
+    '  input 2',
+    '    shared stream 1',
+    '  step: union',
   ])
 })
 

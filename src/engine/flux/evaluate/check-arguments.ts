@@ -33,7 +33,8 @@ export function checkArguments(
   }
   if (isPiped && pipeNameOf(parameters) === null) return 'the function does not take a pipe argument'
   for (const [name, { isRequired, isPipe }] of parameters) {
-    if (isRequired && !given.has(name) && !(isPipe && isPiped)) return `missing required argument ${name}`
+    const isGiven = given.has(name) || (isPipe && isPiped)
+    if (isRequired && !isGiven) return `missing required argument ${name}`
   }
   return null
 }

@@ -120,7 +120,7 @@ export const MATH = {
     'Tests for infinity. The sign 0 means both.',
     { f, sign: int },
     'boolean',
-    ({ f, sign }) => (sign >= 0 && f === INFINITY) || (sign <= 0 && f === -INFINITY),
+    ({ f, sign }) => Math.abs(f) === INFINITY && (sign === 0 || Math.sign(sign) === Math.sign(f)),
   ),
   float64bits: pure('The bits of a float.', { f }, 'unsigned', ({ f }) => bitsOf(f)),
   float64frombits: pure('The float with these bits.', { b: uint64 }, 'float', ({ b }) => floatOf(b)),

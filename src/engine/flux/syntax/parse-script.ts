@@ -234,7 +234,8 @@ class Parser extends Scanner {
   #isAtParameters(): boolean {
     if (this.token.kind !== 'name') return this.is(')')
     const { text, end } = this.tokenAt(this.token.end)
-    return text === ',' || text === '=' || (text === ')' && this.tokenAt(end).text === '=>')
+    // `(a)` is a name in parentheses, unless an arrow follows.
+    return text === ')' ? this.tokenAt(end).text === '=>' : text === ',' || text === '='
   }
 
   #function(start: number): Expression {

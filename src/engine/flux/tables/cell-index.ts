@@ -59,7 +59,9 @@ export class CellIndex {
   /** Returns the number of the cell. A new cell gets `size`. */
   add(cell: Cell): number {
     const count = this.#sortedCount
-    if (typeof cell === 'bigint' && cell <= INT64_MAX && (count === 0 || cell > this.#sorted[count - 1])) {
+    // A larger unsigned integer would wrap in the sorted array.
+    const fitsArray = typeof cell === 'bigint' && cell <= INT64_MAX
+    if (fitsArray && (count === 0 || cell > this.#sorted[count - 1])) {
       if (count === this.#sorted.length) this.#grow()
       this.#sorted[count] = cell
       this.#numbers[this.#sortedCount++] = this.size

@@ -44,11 +44,10 @@ export function requireColumn(table: Table, name: string, types = COLUMN_TYPES):
 }
 
 export function haveSameColumns(a: Schema, b: Schema): boolean {
-  return (
-    a === b ||
-    (a.length === b.length &&
-      a.every(({ name, type, isKey }, i) => name === b[i].name && type === b[i].type && isKey === b[i].isKey))
-  )
+  if (a === b) return true
+  const isSame = ({ name, type, isKey }: TableColumn, i: number) =>
+    name === b[i].name && type === b[i].type && isKey === b[i].isKey
+  return a.length === b.length && a.every(isSame)
 }
 
 export function namesOf({ schema }: Table): string[] {

@@ -183,7 +183,9 @@ function* matchRows(pair: readonly Chunk[], { on, isOuter }: Plan, memory: Memor
       for (matchedEnd = r; compare(l, matchedEnd) === 0; matchedEnd++)
         if (fills(lefts[l], rights[matchedEnd])) yield take()
     if (order < 0 && isOuter[0] && fills(lefts[l], -1)) yield take()
-    if (order > 0 && isOuter[1] && r >= matchedEnd && fills(-1, rights[r])) yield take()
+    // A right row stays current after its matches, because the next left row can match it too.
+    const isRightAlone = order > 0 && r >= matchedEnd
+    if (isRightAlone && isOuter[1] && fills(-1, rights[r])) yield take()
     if (order > 0) r++
     else l++
     if (isYieldDue(l + r)) yield null

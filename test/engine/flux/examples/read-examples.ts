@@ -14,6 +14,7 @@ function asTable(script: string): string {
 
 export const EXAMPLES = [
   ...read('tables.txt'),
+  ...read('parameters.txt'),
   ...read('values.txt').map(([script, expected]) => [
     asTable(script),
     expected[0] === '!' ? expected : `v:${expected}`,
