@@ -52,8 +52,8 @@ function tablesOf(csv: string): Record<string, string[]> {
       names
         .flatMap((name, i) => {
           if (i < 3 || groups[i] !== String(isKey)) return []
-          const isFinite = types[i] === 'double' && /\d/.test(line[i])
-          return `${name}:${types[i]}=${isFinite ? Number(Number(line[i]).toFixed(9)).toPrecision(6) : line[i]}`
+          const hasDigits = types[i] === 'double' && /\d/.test(line[i])
+          return `${name}:${types[i]}=${hasDigits ? Number(Number(line[i]).toFixed(9)).toPrecision(6) : line[i]}`
         })
         .sort()
         .join(' ')
