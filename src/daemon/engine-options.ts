@@ -18,15 +18,18 @@ import { createSystemClock } from './system-clock.js'
 /** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
+/** On a small server the parts leave nothing, but they are seldom all full at once. */
+const QUERY_MEMORY_SHARE_MIN = 1 / 8
 
 /**
- * Memory for the data that queries hold: what the other parts leave of the server's memory, but at most half of the
- * heap, because Node ends the process when the heap is full.
+ * Memory for the data that queries hold: what the other parts leave of the server's memory, and at least an eighth of it. It is at most
+ * half of the heap, because Node ends the process when the heap is full.
  */
 function queryMemoryBytes(values: ConfigValues): number {
-  const parts = MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
-  const available = Math.min(values['memory.limit'] - parts - OWN_MEMORY_BYTES, getHeapStatistics().heap_size_limit / 2)
-  return Math.max(QUERY_MEMORY_BYTES_MIN, available)
+  const limit = values['memory.limit']
+  const left = limit - OWN_MEMORY_BYTES - MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
+  const wanted = Math.max(left, Math.floor(limit * QUERY_MEMORY_SHARE_MIN))
+  return Math.max(QUERY_MEMORY_BYTES_MIN, Math.min(wanted, getHeapStatistics().heap_size_limit / 2))
 }
 
 export function toEngineOptions(

@@ -66,7 +66,7 @@ async function* withoutRepeats(chunks: Chunks, memory: MemoryShare): Chunks {
 
 /** Reads one point of each series and type. Returns the series with several types, by their group keys. */
 async function findConflicts(
-  { selection, fields, context }: Read,
+  { selection, fields, context, moment }: Read,
   selector: 'first' | 'last',
   memory: MemoryShare,
 ): Promise<Map<string, Conflict>> {
@@ -74,6 +74,7 @@ async function findConflicts(
     selection: { ...selection, groupColumns: null },
     fields: fields.filter(({ isMixed }) => isMixed),
     context,
+    moment,
   }
   const chosen = new Map<string, { readonly type: string; readonly timeNs: bigint }>()
   const conflicts = new Map<string, Conflict>()

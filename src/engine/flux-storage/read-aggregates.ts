@@ -5,7 +5,8 @@ import type { Operation } from '../flux/storage-port.js'
 import type { Chunks } from '../flux/table.js'
 import { formatDuration } from '../influxql/duration.js'
 import { bucketCount } from '../query/operators/window.js'
-import { planRouted, runCalls } from '../query/run-select.js'
+import type { SelectPlan } from '../query/plan/select-plan.js'
+import { computeCalls, planRouted } from '../query/run-select.js'
 import { byteCountOf, foldGroups, type GroupPoints, isSelector } from './fold-groups.js'
 import type { Read } from './read-points.js'
 import { runsOf, type SelectedField, selectOf } from './selection.js'
@@ -52,25 +53,47 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, allowsWi
   }
 }
 
+interface Batch {
+  readonly fields: readonly SelectedField[]
+  readonly tagKeys: readonly string[]
+  readonly plan: SelectPlan
+}
+
+const plannedBatches = new WeakMap<Read, readonly Batch[]>()
+
+/** Plans all SELECTs of a later `readAggregates` now. */
+export async function planAggregates(read: Read, aggregate: Aggregate): Promise<void> {
+  const batches: Batch[] = []
+  for await (const batch of planBatches(read, aggregate)) batches.push(batch)
+  plannedBatches.set(read, batches)
+}
+
+async function* planBatches(read: Read, aggregate: Aggregate): AsyncGenerator<Batch> {
+  const { selection, context } = read
+  const window = aggregate.kind === 'window' ? aggregate : undefined
+  const groupColumns = isSelector(aggregate.function) ? null : selection.groupColumns
+  for (const fields of batchFields(read, aggregate)) {
+    const tagKeys = fields[0].tagKeys.filter((key) => groupColumns?.includes(key) ?? true)
+    const clauses = {
+      function: aggregate.function,
+      tagKeys,
+      time: window && timeDimensionOf(window),
+      timeZone: window?.zone,
+    }
+    yield { fields, tagKeys, plan: await planRouted(selectOf(fields, selection.range, clauses), context) }
+  }
+}
+
 async function* computeFields(
   read: Read,
   aggregate: Aggregate,
   allowsWiderWindows: boolean,
 ): AsyncGenerator<GroupPoints> {
-  const { selection, context } = read
+  const { context, moment } = read
   const window = aggregate.kind === 'window' ? aggregate : undefined
-  const groupColumns = isSelector(aggregate.function) ? null : selection.groupColumns
   const memory = context.pace.memory.open()
   try {
-    for (const fields of batchFields(read, aggregate)) {
-      const tagKeys = fields[0].tagKeys.filter((key) => groupColumns?.includes(key) ?? true)
-      const clauses = {
-        function: aggregate.function,
-        tagKeys,
-        time: window && timeDimensionOf(window),
-        timeZone: window?.zone,
-      }
-      const plan = await planRouted(selectOf(fields, selection.range, clauses), context)
+    for await (const { fields, tagKeys, plan } of plannedBatches.get(read) ?? planBatches(read, aggregate)) {
       const intervalNs = plan.window !== null && 'intervalNs' in plan.window ? plan.window.intervalNs : 0n
       if (window !== undefined && intervalNs !== window.everyNs && !allowsWiderWindows) {
         const [asked, possible] = [window.everyNs, intervalNs].map(formatDuration)
@@ -80,7 +103,8 @@ async function* computeFields(
         )
       }
       const waiting = fields.map((): GroupPoints[] => [])
-      for await (const { values, series } of runCalls(plan, context)) {
+      const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
+      for await (const { values, series } of scan === null ? [] : await computeCalls(plan, [scan], context)) {
         for (const [call, points] of series.entries()) {
           if (points.count === 0) continue
           const part = { labels: labelsOf(fields[call], tagKeys, values), points, intervalNs }

@@ -8,10 +8,11 @@ import type { Chunks } from '../flux/table.js'
 import { type Rows, rowPieces } from '../query/operators/rows.js'
 import type { TagSetGroup } from '../query/plan/group-series.js'
 import type { SelectPlan } from '../query/plan/select-plan.js'
-import { planTableScan, scanOfGroups } from '../query/plan/table-scan.js'
+import { scanOfGroups } from '../query/plan/table-scan.js'
 import { planRouted } from '../query/run-select.js'
 import { byteCountOf, tablePieces } from '../query/select/group-pieces.js'
 import type { SelectContext } from '../query/select-context.js'
+import type { Moment } from './moment.js'
 import { runsOf, type SelectedField, type Selection, selectOf } from './selection.js'
 import { collision, groupIdOf, labelsOf, TableMaker } from './table-layout.js'
 
@@ -19,6 +20,7 @@ export interface Read {
   readonly selection: Selection
   readonly fields: readonly SelectedField[]
   readonly context: SelectContext
+  readonly moment: Moment
 }
 
 type ChunkOf = ReturnType<TableMaker['open']>
@@ -40,9 +42,9 @@ export async function* readPoints(read: Read, limit: number): Chunks {
   }
 }
 
-async function planPoints({ selection, context }: Read, fields: readonly SelectedField[], limit = 0) {
+async function planPoints({ selection, context, moment }: Read, fields: readonly SelectedField[], limit = 0) {
   const plan = await planRouted(selectOf(fields, selection.range, { limit }), context)
-  const scan = await context.pace.run(planTableScan(plan, fields[0].table, context.catalog, context.request.limits))
+  const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
   return { plan, scan }
 }
 

@@ -8,13 +8,17 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { finish } from '../domain/work/steps.js'
 import type { Operation, Source } from '../flux/storage-port.js'
-import type { Chunks } from '../flux/table.js'
+import type { Chunk, Chunks } from '../flux/table.js'
+import { chunkBytes } from '../flux/tables/chunks.js'
+import { tableBytes } from '../flux/tables/schemas.js'
 import type { Bucket } from '../metadata/buckets/find-bucket.js'
+import type { Catalog } from '../query/catalog.js'
 import type { SelectContext } from '../query/select-context.js'
 import { isPushable, mentions } from './conditions.js'
 import { describeOperation } from './describe-operation.js'
 import { mixedTypesError, resolveTypes } from './mixed-types.js'
-import { readAggregates } from './read-aggregates.js'
+import { Moment } from './moment.js'
+import { type Aggregate, planAggregates, readAggregates } from './read-aggregates.js'
 import { readKeys } from './read-keys.js'
 import { type Read, readGroups, readPivot, readPoints } from './read-points.js'
 import { runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
@@ -24,12 +28,22 @@ import { hasSameWindows } from './window-grid.js'
 export interface SourceContext extends SelectContext {
   /** Resolves when no repair changes these rows, and keeps it so until the script ends. */
   hold(selection: Selection): Promise<void>
+  /** Whether a `to` of the script stores rows that this selection may have. */
+  isTarget(selection: Selection): boolean
+  /** Calls the function when the script ends. */
+  atEnd(release: () => void): void
 }
+
+/** A selected field, with its condition and its plan. */
+const FIELD_BYTES = 1000
 
 export class StoredSource implements Source {
   readonly #bucket: Bucket
   readonly #context: SourceContext
   readonly #operations: readonly Operation[]
+  /** After `prepare`: the moment of all reads, or else their rows. */
+  #prepared: Read | null = null
+  #held: readonly Chunk[] | null = null
 
   constructor(bucket: Bucket, context: SourceContext, operations: readonly Operation[] = []) {
     this.#bucket = bucket
@@ -47,38 +61,83 @@ export class StoredSource implements Source {
     return [`from(bucket: ${JSON.stringify(this.#bucket.name)})`, ...this.#operations.map(describeOperation)]
   }
 
-  async *read({ allowsWiderWindows }: { readonly allowsWiderWindows: boolean }): Chunks {
+  async prepare({ isOnlyRead }: { readonly isOnlyRead: boolean }): Promise<void> {
     const context = this.#context
-    const { catalog, pace } = context
+    const selection = this.#selection()
+    if (selection === null || this.#prepared !== null) return
+    const last = this.#operations.at(-1)!
+    const isTarget = context.isTarget(selection)
+    const mayBeRounded = isAggregate(last) && reachesRollup(selection, context.catalog)
+    if (!isTarget && !mayBeRounded) return
+    const read = await this.#open(selection, 'read-later')
+    const memory = context.pace.memory.open()
+    this.#prepared = read
+    context.atEnd(() => {
+      read.moment.close()
+      memory.release()
+    })
+    memory.take(read.fields.length * FIELD_BYTES)
+    // The warnings of the plans go into a header, so they must be known before the first row of any result.
+    if (mayBeRounded) await planAggregates(read, last)
+    const isOneScan = isOnlyRead && read.fields.length <= 1
+    if (!isTarget || read.moment.canPin || isOneScan) return
+    const chunks: Chunk[] = []
+    for await (const chunk of this.read({ allowsWiderWindows: false })) {
+      memory.take(chunkBytes(chunk) + tableBytes(chunk.table))
+      chunks.push(chunk)
+    }
+    this.#held = chunks
+  }
+
+  async *read({ allowsWiderWindows }: { readonly allowsWiderWindows: boolean }): Chunks {
+    if (this.#held !== null) return yield* this.#held
+    const { pace } = this.#context
     const selection = this.#selection()
     if (selection === null) {
       const text = `cannot submit unbounded read to ${JSON.stringify(this.#bucket.name)}; try bounding 'from' with a call to 'range'`
       throw new HyperbyteError('invalid', text)
     }
-    await context.hold(selection)
+    const read = this.#prepared ?? (await this.#open(selection, 'read-now'))
+    try {
+      const last = this.#operations.at(-1)!
+      const chunks = readLast(read, last, allowsWiderWindows)
+      const hasMixedFields = read.fields.some(({ isMixed }) => isMixed)
+      for await (const chunk of hasMixedFields ? resolveTypes(read, last, chunks) : chunks) {
+        yield chunk
+        if (pace.isPauseDue) await pace.pause()
+      }
+    } finally {
+      if (read !== this.#prepared) read.moment.close()
+    }
+  }
+
+  /** The caller must close the moment. */
+  async #open(selection: Selection, when: 'read-now' | 'read-later'): Promise<Read> {
+    await this.#context.hold(selection)
+    const moment = new Moment(this.#context)
+    const { context } = moment
     const last = this.#operations.at(-1)!
-    const fields = await pace.run(selectFields(selection, catalog))
-    const signed = fields.find(({ mixesSigns }) => mixesSigns)
-    if (signed !== undefined && last.kind !== 'keys')
-      throw mixedTypesError(signed.name, signed.table.measurement, ['integer', 'unsigned'])
-    if (!canPushDown(last, selection, () => fields))
-      throw new HyperbyteError(
-        'unavailable',
-        'the fields of this bucket have changed while the script began; try again',
-      )
-    const read = { selection, fields, context }
-    const chunks = readLast(read, last, allowsWiderWindows)
-    const hasMixedFields = fields.some(({ isMixed }) => isMixed)
-    for await (const chunk of hasMixedFields ? resolveTypes(read, last, chunks) : chunks) {
-      yield chunk
-      if (pace.isPauseDue) await pace.pause()
+    try {
+      const fields = await context.pace.run(selectFields(selection, context.catalog))
+      const signed = fields.find(({ mixesSigns }) => mixesSigns)
+      if (signed !== undefined && last.kind !== 'keys')
+        throw mixedTypesError(signed.name, signed.table.measurement, ['integer', 'unsigned'])
+      if (!canPushDown(last, selection, () => fields))
+        throw new HyperbyteError(
+          'unavailable',
+          'the fields of this bucket have changed while the script began; try again',
+        )
+      await context.pace.run(moment.pin(fields, selection.range, when))
+      return { selection, fields, context, moment }
+    } catch (error) {
+      moment.close()
+      throw error
     }
   }
 
   #accepts(operation: Operation): boolean {
     const lastKind = this.#operations.at(-1)?.kind ?? 'filter'
-    const isAggregate = operation.kind === 'aggregate' || operation.kind === 'window'
-    if (lastKind !== 'range' && lastKind !== 'filter' && !(lastKind === 'group' && isAggregate)) return false
+    if (lastKind !== 'range' && lastKind !== 'filter' && !(lastKind === 'group' && isAggregate(operation))) return false
     if (operation.kind === 'filter') return isPushable(operation.predicate)
     const selection = this.#selection()
     if (selection === null || operation.kind === 'range') return selection === null && operation.kind === 'range'
@@ -104,6 +163,14 @@ export class StoredSource implements Source {
       groupColumns: operations.find((each) => each.kind === 'group')?.columns ?? null,
     }
   }
+}
+
+function isAggregate(operation: Operation): operation is Aggregate {
+  return operation.kind === 'aggregate' || operation.kind === 'window'
+}
+
+function reachesRollup({ database, retentionPolicy, range }: Selection, catalog: Catalog): boolean {
+  return catalog.rollupsOf(database, retentionPolicy).some(({ seamNs }) => range.startNs < seamNs)
 }
 
 /** Whether SELECTs give the operation's result for these fields. Where they do not, the step of the language also words the error. */

@@ -34,6 +34,11 @@ export interface Source {
   /** Returns the source whose tables are the result of the operation, or null. */
   pushDown(operation: Operation): Source | null
   /**
+   * Called for the sources of all results before the first one is read, and so before `to` stores its rows. No later read returns what
+   * the script itself stores. A source may be prepared several times.
+   */
+  prepare?(use: { readonly isOnlyRead: boolean }): Promise<void>
+  /**
    * Throws without a range. `allowsWiderWindows`: the rows only get labels or new values on their way to the client, so that a rollup may answer
    * with longer windows. A transformation that counts, combines or stores rows must get the windows that the script names.
    */

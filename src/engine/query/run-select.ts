@@ -133,7 +133,8 @@ async function runOverTables(
   return aggregateFrames(plan, groups, context.pace)
 }
 
-async function computeCalls(
+/** As `runCalls`, for the planned scans of one measurement name. */
+export async function computeCalls(
   plan: SelectPlan,
   scans: readonly TableScan[],
   context: SelectContext,

@@ -203,7 +203,20 @@ export interface PlannedRead {
 /** Called before the first row, and once for each span of a search. Not called when the range cannot have a matching row. */
 export type OnPlan = (read: PlannedRead) => void
 
+/** Lets several scans see the same rows. */
+export interface ScanSnapshot {
+  /** Reads pinned rows as they were at their `pin`, and all others as they are. */
+  readonly scanner: Scanner
+  /** Call it once for a table. It keeps files and memtables, as a scan does. */
+  pin(table: TableName, range: TimeRange): void
+  /** Idempotent. */
+  release(): void
+}
+
 export interface Scanner {
+  /** Absent when storage cannot keep an earlier state. */
+  openSnapshot?(): ScanSnapshot
+
   /** Present when storage takes batches: requests whose groups are of several measurements. */
   readonly batching?: {
     /** Whether a batch that has failed with this error may succeed measurement by measurement. */

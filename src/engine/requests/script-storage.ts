@@ -9,7 +9,7 @@ import { type SourceContext, StoredSource } from '../flux-storage/stored-source.
 import { isVersion2, ORGANIZATION_ID } from '../metadata/buckets/bucket-state.js'
 import { type Bucket, bucketIdOf, findBucket, findBucketById, listBuckets } from '../metadata/buckets/find-bucket.js'
 import { listMappings } from '../metadata/buckets/mappings.js'
-import type { SeriesRows } from '../query/catalog.js'
+import type { SeriesRows, WriteTarget } from '../query/catalog.js'
 import { type Pace, throwIfEnded } from '../query/pace.js'
 import { withRollups } from '../query/rollups/rollup-catalog.js'
 import type { Leave, Touches } from '../state/slice-locks.js'
@@ -23,6 +23,8 @@ export class ScriptStorage implements FluxStorage {
   readonly #context: SourceContext
   readonly #beforeWrite: () => void
   readonly #holds: { readonly touches: Touches; readonly leave: Leave }[] = []
+  readonly #targets: WriteTarget[] = []
+  readonly #releases: (() => void)[] = []
 
   constructor(request: FluxRequest, stage: QueryStage, pace: Pace, beforeWrite: () => void) {
     this.#request = request
@@ -42,6 +44,8 @@ export class ScriptStorage implements FluxStorage {
       pace,
       needsAllPoints: true,
       hold: (selection) => this.#hold(selection),
+      isTarget: (selection) => this.#isTarget(selection),
+      atEnd: (release) => this.#releases.push(release),
     }
   }
 
@@ -66,6 +70,7 @@ export class ScriptStorage implements FluxStorage {
       )
     }
     checkPrivilege()
+    this.#targets.push(target)
     return async (rows) => {
       throwIfEnded(this.#context.pace.signal)
       checkPrivilege()
@@ -98,6 +103,7 @@ export class ScriptStorage implements FluxStorage {
   /** Idempotent. */
   close(): void {
     for (const { leave } of this.#holds.splice(0)) leave()
+    for (const release of this.#releases.splice(0)) release()
   }
 
   #find(ref: BucketRef): Bucket | undefined {
@@ -107,6 +113,14 @@ export class ScriptStorage implements FluxStorage {
 
   #mayRead({ database, policy }: Bucket): boolean {
     return this.#request.authorizer?.mayRead(database.name, policy.name) ?? true
+  }
+
+  #isTarget({ database, retentionPolicy }: Selection): boolean {
+    const policies = [
+      retentionPolicy,
+      ...this.#context.catalog.rollupsOf(database, retentionPolicy).map(({ name }) => name),
+    ]
+    return this.#targets.some((target) => target.database === database && policies.includes(target.retentionPolicy))
   }
 
   /** A region of another policy may be that of a rollup, whose buckets reach beyond the range. */

@@ -21,6 +21,7 @@ import type {
   PresenceRequest,
   Scanner,
   ScanRequest,
+  ScanSnapshot,
 } from '../query/scan.js'
 import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
 import { findMember } from '../registry/file-members.js'
@@ -42,6 +43,7 @@ import { digestFiles } from './digest/digest-files.js'
 import type { DigestQuery } from './digest/digest-rows.js'
 import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
 import { NO_WAIT } from './pacer.js'
+import { PinnedTables } from './pinned-tables.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import { planLargeScan } from './plan/plan-large-scan.js'
 import {
@@ -86,9 +88,21 @@ interface HeldSources {
 
 export class TableReader implements Scanner {
   readonly #parts: StorageParts
+  readonly #pinned: PinnedTables | null
 
-  constructor(parts: StorageParts) {
+  constructor(parts: StorageParts, pinned: PinnedTables | null = null) {
     this.#parts = parts
+    this.#pinned = pinned
+  }
+
+  openSnapshot(): ScanSnapshot {
+    const pinned = new PinnedTables()
+    return {
+      scanner: new TableReader(this.#parts, pinned),
+      pin: (table, range) =>
+        pinned.add(table, { range, seriesCount: this.#seriesCountOf({ table }), ...this.#open(table, range) }),
+      release: () => pinned.release(),
+    }
   }
 
   scan(request: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
@@ -495,7 +509,8 @@ export class TableReader implements Scanner {
   }
 
   #seriesCountOf({ table }: Pick<ScanRequest, 'table'>): number {
-    return this.#parts.options.seriesCountOf(table.database, table.measurement)
+    const count = this.#parts.options.seriesCountOf(table.database, table.measurement)
+    return this.#pinned?.seriesCountOf(table, count) ?? count
   }
 
   /** Opens the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
@@ -532,6 +547,8 @@ export class TableReader implements Scanner {
   }
 
   #select(name: TableName, range: TimeRange): SourceSet {
+    const pinned = this.#pinned?.select(name, range)
+    if (pinned) return pinned
     const table = this.#parts.tables.find(name)
     if (table === undefined) return EMPTY_SOURCE_SET
     const sources = table.filesNear(range).map((file): Source => this.#fileSource(table, file))

@@ -27,6 +27,7 @@ export async function* runScript({ program, text }: Script, context: ScriptConte
     const results = await perform(evaluateProgram(program, evaluation), pace)
     execution = new Execution(results.values(), pace)
     evaluation.state.graph.readDepth++
+    await execution.prepare()
     for (const [name, stream] of results) {
       yield { kind: 'result', name }
       for await (const chunk of execution.read(stream, true)) {

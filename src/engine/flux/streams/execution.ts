@@ -1,6 +1,7 @@
 /**
  * Runs streams. The client pulls chunks through the transformations, so a slow client slows down the scan (backpressure). A transformation with several
- * readers runs once, and its output is held until the last of them is done. A source is simply read again.
+ * readers runs once, and its output is held until the last of them is done. A source is read again, and gives
+ * none of the rows that the script has stored meanwhile.
  */
 
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
@@ -23,6 +24,13 @@ export class Execution {
     this.#pace = pace
     this.#memory = new Memory(pace.memory)
     this.#readerCounts = countReaders(roots)
+  }
+
+  /** Call it before the first `read`. */
+  async prepare(): Promise<void> {
+    const reads = [...this.#readerCounts].filter(([{ source }]) => source !== null)
+    for (const [{ source }, readerCount] of reads)
+      await source!.prepare?.({ isOnlyRead: reads.length === 1 && readerCount === 1 })
   }
 
   read(stream: Stream, allowsWiderWindows: boolean): Chunks {

@@ -66,7 +66,8 @@ function endPieces(
   return isDescending === plan.isDescending ? pieces : reverseGroups(pieces)
 }
 
-async function* reverseGroups(pieces: AsyncIterable<GroupPiece>): AsyncGenerator<GroupPiece> {
+/** Reverses the rows of each group, which it holds for that. */
+export async function* reverseGroups(pieces: AsyncIterable<GroupPiece>): AsyncGenerator<GroupPiece> {
   const held: Rows[] = []
   for await (const { name, values, rows, isLast } of pieces) {
     held.push(rows)

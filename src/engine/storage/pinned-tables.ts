@@ -1,0 +1,40 @@
+/** The sources of some tables, each as they were when it was pinned. Later writes, deletes and merges do not change them. */
+
+import { type TableName, tableKey } from '../domain/table-name.js'
+import type { TimeRange } from '../domain/time-range.js'
+import { type SourceSet, selectSources } from './source-set.js'
+
+interface PinnedTable {
+  readonly range: TimeRange
+  readonly set: SourceSet
+  readonly seriesCount: number
+  release(): void
+}
+
+export class PinnedTables {
+  readonly #tables = new Map<string, PinnedTable>()
+
+  /** Each table may be added once. */
+  add(name: TableName, table: PinnedTable): void {
+    this.#tables.set(tableKey(name), table)
+  }
+
+  /** Null unless the whole range is pinned. */
+  select(name: TableName, range: TimeRange): SourceSet | null {
+    const table = this.#tables.get(tableKey(name))
+    if (table === undefined || range.startNs < table.range.startNs || range.endNs > table.range.endNs) return null
+    return selectSources(table.set.sources, range)
+  }
+
+  /** A read of as many series as the table has needs no filter. Once series have come or gone, no read may reach the count. */
+  seriesCountOf(name: TableName, currentCount: number): number {
+    const pinnedCount = this.#tables.get(tableKey(name))?.seriesCount ?? currentCount
+    return pinnedCount === currentCount ? currentCount : pinnedCount + currentCount + 1
+  }
+
+  /** Idempotent. */
+  release(): void {
+    for (const table of this.#tables.values()) table.release()
+    this.#tables.clear()
+  }
+}
