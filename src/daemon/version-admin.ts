@@ -56,6 +56,7 @@ function changesOf(before: MetaState): string[] {
     'The server reports the version v2.9.1, and /api/v2 has the statuses and the page size of that version.',
     'A new bucket gets a database of its own, and deleting a bucket drops its database.',
     '/api/v2/delete includes the time of stop in every bucket.',
+    'New tasks follow InfluxDB in cron, lastSuccess and pauses. Present ones keep their rules.',
     'The right to write a bucket also allows a change of its retention.',
     ...naming('These names of buckets keep working, but are no longer listed', unlisted),
     ...naming(

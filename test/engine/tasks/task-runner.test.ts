@@ -5,6 +5,7 @@ import { measureSections } from '../../../src/client/sections/sections.js'
 import { taskAdminOf } from '../../../src/daemon/tasks/task-admin.js'
 import { taskContextOf } from '../../../src/daemon/tasks/task-owner.js'
 import { NO_LIMITS } from '../../../src/engine/index.js'
+import { levelOf, needsVersion2Feature } from '../../../src/engine/metadata/setup.js'
 import { toCarriedTask } from '../../../src/operations/metadata/carry-tasks.js'
 import { openTestEngine } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
@@ -129,6 +130,18 @@ test('a negative offset runs each time once, before it has come', async () => {
     [2, 2, 2],
     [null, null, null],
   ])
+})
+
+test.each([
+  [{}, 0],
+  [{ influxdbVersion: 2 }, 10],
+  [{ editors: [{ kind: 'user', name: 'ada' }] }, 10],
+  [{ flux: flux.replace('1h}', '1h, offset: -1s}') }, 10],
+] as const)('the task %j needs level %i of a cluster, and only then locks 0.7.0 out', async (request, level) => {
+  const { meta } = (await openTask(request)).db.engine.catalog
+  const [{ id, definition }] = meta.tasks!
+  expect(levelOf({ kind: 'create-task', id, definition, completedNs: 0n })).toBe(level)
+  expect(needsVersion2Feature(meta)).toBe(level > 0)
 })
 
 test('a task cannot write into a rollup', async () => {

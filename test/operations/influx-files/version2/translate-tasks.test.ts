@@ -39,3 +39,11 @@ test('a token of one organization gets a permission only on its tasks', async ()
   const { tokens } = (await findInfluxFiles({ path: folderWith(files), ...SWITCH })).version2!
   expect(tokens.at(-1)!.permissions).toEqual([`read:tasks/${idOf(50)}`])
 })
+
+test('the plan for version 1 names a token that loses its sight of tasks', async () => {
+  const deploy = login('a'.repeat(40), [may('write'), may('read', { type: 'tasks' })])
+  const { warnings } = await findInfluxFiles({
+    path: folderWith(directoryOf({ authorizationsv1: { [idOf(34)]: deploy } })),
+  })
+  expect(warnings).toContainEqual(expect.stringContaining('see only the tasks'))
+})
