@@ -16,7 +16,7 @@ import { groupBySeries } from './codec/group-by-series.js'
 import { type DeclaredTypes, MsgpackColumnReader } from './codec/msgpack-column-reader.js'
 import { parseAnswers } from './codec/parse-answers.js'
 import { parseExactJson } from './codec/parse-exact-json.js'
-import { FLUX_DIALECT, parseFluxCsv } from './codec/parse-flux-csv.js'
+import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from './codec/parse-flux-csv.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
 import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
 import type { QueryAnswer } from './query-answer.js'
@@ -252,7 +252,9 @@ export class HttpClient implements Target {
     const answer = await (call.isFlux ? this.#queryFlux(call) : this.#query(call, true))
     answer.body.setEncoding('utf8')
     const pieces = this.#piecesOf(answer)
-    yield* call.isFlux ? parseFluxCsv(pieces, call.epoch) : parseAnswers(pieces)
+    if (!call.isFlux) return yield* parseAnswers(pieces)
+    const warning = Buffer.from(header(answer, 'x-hyperbyte-warning') ?? '', 'latin1').toString()
+    yield* withFluxWarning(parseFluxCsv(pieces, call.epoch), () => warning)
   }
 
   /** Passes on the pieces of the answer, and translates failures. */

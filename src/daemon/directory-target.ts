@@ -8,7 +8,7 @@ import { gunzipSync } from 'node:zlib'
 import { ClientError } from '../client/client-error.js'
 import { columnsOfFrame } from '../client/codec/columns-of-frame.js'
 import { parseAnswers } from '../client/codec/parse-answers.js'
-import { FLUX_DIALECT, parseFluxCsv } from '../client/codec/parse-flux-csv.js'
+import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from '../client/codec/parse-flux-csv.js'
 import type { TaskAdmin } from '../client/documents/task-documents.js'
 import type { QueryCall, WriteCall } from '../client/http-client.js'
 import type { QueryAnswer } from '../client/query-answer.js'
@@ -72,7 +72,10 @@ export class DirectoryTarget implements Target {
   }
 
   query(call: QueryCall): AsyncIterable<QueryAnswer> {
-    return call.isFlux ? parseFluxCsv(this.#encodeFlux(call), call.epoch) : parseAnswers(this.#encode(call, true))
+    if (!call.isFlux) return parseAnswers(this.#encode(call, true))
+    const warnings: string[] = []
+    const csv = this.#encodeFlux(call, (text) => warnings.push(text))
+    return withFluxWarning(parseFluxCsv(csv, call.epoch), () => warnings.join('; '))
   }
 
   async queryText(call: QueryCall): Promise<string> {
@@ -134,12 +137,12 @@ export class DirectoryTarget implements Target {
     yield decoder.decode()
   }
 
-  async *#encodeFlux(call: QueryCall): AsyncGenerator<string> {
+  async *#encodeFlux(call: QueryCall, onWarning: (text: string) => void): AsyncGenerator<string> {
     const { paramsJson, isStoredOnly = false } = call
     const csv = new (await loadFlux()).CsvEncoder(FLUX_DIALECT)
     const extern = paramsJson === '' ? undefined : JSON.parse(paramsJson)
     const decoder = new TextDecoder()
-    for await (const event of this.engine.flux.run({ extern, isStoredOnly, ...this.#requestOf(call) }))
+    for await (const event of this.engine.flux.run({ extern, isStoredOnly, onWarning, ...this.#requestOf(call) }))
       for (const piece of csv.encode(event)) yield decoder.decode(piece, { stream: true })
     for (const piece of csv.end()) yield decoder.decode(piece, { stream: true })
   }

@@ -1,11 +1,11 @@
-/** Asks one server for each panel of `fleet` and `home`, in InfluxQL and in Flux. The languages take turns in going first. */
+/** Asks one server for each panel of `fleet`, `home` and `steps`, in InfluxQL and in Flux. The languages take turns in going first. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Random } from '../support/random.js'
 import { BenchServer } from './bench-server.js'
 import { getHead, HttpConnection, postHead, queryPath } from './http-connection.js'
 import { writeRequests } from './load-file.js'
-import { fluxOfPanel } from './loads/flux-panels.js'
+import { fluxOfPanel, steps } from './loads/flux-panels.js'
 import type { Panel } from './loads/load.js'
 import { REAL_LOADS } from './loads/real-loads.js'
 import { sendLoad, startEmpty } from './measure-ingest.js'
@@ -16,6 +16,7 @@ import { median } from './statistics.js'
 /** Medians. */
 export type FluxResult = { load: string; panel: string; influxqlMs: number; fluxMs: number }
 
+const STEPS_DAYS = 31
 const WARM_UP_COUNT = 10
 const SAMPLE_COUNT = 20
 /** Grafana asks for this one. */
@@ -27,8 +28,12 @@ export async function measureFlux(
 ): Promise<FluxResult[]> {
   const results: FluxResult[] = []
   const random = new Random(options.seed)
-  for (const name of ['fleet', 'home'] as const) {
-    const load = REAL_LOADS[name].create(scaleOf(name, options))
+  const loads = {
+    fleet: REAL_LOADS.fleet.create(scaleOf('fleet', options)),
+    home: REAL_LOADS.home.create(scaleOf('home', options)),
+    steps: steps({ ...scaleOf('home', options), days: STEPS_DAYS * options.scale }),
+  }
+  for (const [name, load] of Object.entries(loads)) {
     const file = writeRequests(join(options.workDir, `flux-${name}.txt`), load.requests())
     const filled = await startEmpty(kind, join(options.workDir, `flux-${name}`))
     await sendLoad(filled, file, load.connectionCount, { isRetried: true })

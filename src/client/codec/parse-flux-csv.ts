@@ -45,6 +45,19 @@ export async function* parseFluxCsv(pieces: AsyncIterable<string>, epoch: string
   yield* reader.answers
 }
 
+/** Adds the warning to the first piece, as a message of its statement. `warningOf` is called once that piece has come; '' = none. */
+export async function* withFluxWarning(
+  answers: AsyncIterable<QueryAnswer>,
+  warningOf: () => string,
+): AsyncGenerator<QueryAnswer> {
+  let isFirst = true
+  for await (const answer of answers) {
+    const text = isFirst ? warningOf() : ''
+    isFirst = false
+    yield text === '' ? answer : { results: [{ ...answer.results![0], messages: [{ level: 'warning', text }] }] }
+  }
+}
+
 class TableReader {
   readonly answers: QueryAnswer[] = []
   readonly #epoch: string

@@ -49,6 +49,8 @@ export class Exchange {
   staleSeconds = 0
   /** Nodes whose rows the answer may lack. */
   silentNodes = ''
+  /** For a response whose format has no place for it. */
+  warning = ''
   /** Why the request is refused. `error` derives it from the status, unless a route has set a more exact one before. */
   refusal: Refusal | null = null
   /** Seconds after which a refused client should come back. */
@@ -98,6 +100,7 @@ export class Exchange {
     ]
     if (this.staleSeconds > 0) headers.push('X-Hyperbyte-Stale-Seconds', String(this.staleSeconds))
     if (this.silentNodes !== '') headers.push('X-Hyperbyte-Silent-Nodes', this.silentNodes)
+    if (this.warning !== '') headers.push('X-Hyperbyte-Warning', headerText(this.warning))
     const origin = this.req.headers.origin
     if (origin && this.pageAccess !== 'none') addCors(headers, origin)
     if (this.isLastOnConnection || this.isBodyUnread) headers.push('Connection', 'close')

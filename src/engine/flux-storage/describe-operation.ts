@@ -22,6 +22,10 @@ export function describeOperation(operation: Operation): string {
       return 'pivot(columnKey: ["_field"])'
     case 'limit':
       return `limit(n: ${operation.count})`
+    case 'newest':
+      return `only the newest ${operation.count} rows of each series`
+    case 'names':
+      return operation.column === null ? 'the names of the key columns' : `the values of ${operation.column}`
     case 'keys':
       return 'only the group keys'
   }

@@ -36,6 +36,7 @@ const TIME_BYTES = 16
 export async function* resolveTypes(read: Read, last: Operation, chunks: Chunks): Chunks {
   const memory = read.context.pace.memory.open()
   try {
+    if (last.kind === 'names') return yield* chunks
     if (last.kind === 'keys') return yield* withoutRepeats(chunks, memory)
     const selector = last.kind === 'aggregate' && read.selection.groupColumns === null ? last.function : null
     const conflicts = await findConflicts(read, selector === 'first' ? 'first' : 'last', memory)

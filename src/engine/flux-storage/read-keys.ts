@@ -1,4 +1,4 @@
-/** Reads only which series and fields have points, for the package `schema`. Each table has one row without a value. */
+/** Reads only which series and fields have points, for `keys`, `distinct` and `cardinality`. Each table has one row without a value. */
 
 import { missingColumn } from '../domain/columns/empty-column.js'
 import type { Chunk, Chunks } from '../flux/table.js'

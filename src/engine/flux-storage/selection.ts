@@ -20,6 +20,8 @@ export interface Selection {
   readonly predicate: Predicate
   /** The columns of the group key besides the bounds, in the script's order. Null: each series and field has its own table. */
   readonly groupColumns: readonly string[] | null
+  /** Only so many last rows of each series are needed; 0 = all. */
+  readonly newestCount: number
 }
 
 export interface SelectedField extends ScanField {
@@ -87,6 +89,7 @@ export interface SelectClauses {
   readonly time?: Expr | undefined
   readonly timeZone?: string | null | undefined
   readonly limit?: number
+  readonly isDescending?: boolean
 }
 
 /** The fields must have the same `selectKey`. */
@@ -117,7 +120,7 @@ export function selectOf(fields: readonly SelectedField[], range: TimeRange, cla
     condition: withTime(condition, bounds),
     dimensions: [...tagKeys.map((name): Expr => ({ kind: 'varref', name, type: null })), ...(time ? [time] : [])],
     fill: time === undefined ? null : { kind: 'none' },
-    sortFields: [],
+    sortFields: clauses.isDescending ? [{ name: 'time', isAscending: false }] : [],
     limit,
     offset: 0,
     seriesLimit: 0,

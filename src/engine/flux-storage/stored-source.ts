@@ -2,7 +2,9 @@
  * The source of `from()`, and the rules of pushdown. A source takes operations in this order:
  *
  *   range and filters  →  group  →  an aggregate or aggregateWindow
- *                      →  pivot, limit or keys
+ *                      →  pivot, limit, keys or names
+ *
+ * `newest` may follow the filters, `group` or `pivot`.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -20,6 +22,7 @@ import { mixedTypesError, resolveTypes } from './mixed-types.js'
 import { Moment } from './moment.js'
 import { type Aggregate, planAggregates, readAggregates } from './read-aggregates.js'
 import { readKeys } from './read-keys.js'
+import { readNames } from './read-names.js'
 import { type Read, readGroups, readPivot, readPoints } from './read-points.js'
 import { runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
 import { groupIdOf, labelsOf } from './table-layout.js'
@@ -34,8 +37,19 @@ export interface SourceContext extends SelectContext {
   atEnd(release: () => void): void
 }
 
+type LayoutOperation = Exclude<Operation, { kind: 'newest' }>
+
 /** A selected field, with its condition and its plan. */
 const FIELD_BYTES = 1000
+/** The newest rows of a series are held to be reversed. */
+const NEWEST_COUNT_MAX = 10_000
+
+/** What may follow each operation. Anything may follow `range` and `filter`. */
+const SUCCESSORS: Partial<Record<Operation['kind'], readonly Operation['kind'][]>> = {
+  group: ['aggregate', 'window', 'newest'],
+  pivot: ['newest'],
+  keys: ['names'],
+}
 
 export class StoredSource implements Source {
   readonly #bucket: Bucket
@@ -49,6 +63,15 @@ export class StoredSource implements Source {
     this.#bucket = bucket
     this.#context = context
     this.#operations = operations
+  }
+
+  get isSortedByTime(): boolean {
+    return ['range', 'filter', 'pivot'].includes(this.#operations.at(-1)?.kind ?? '')
+  }
+
+  /** The operation that decides the layout of the tables. */
+  get #last(): LayoutOperation {
+    return this.#operations.findLast((operation) => operation.kind !== 'newest')!
   }
 
   pushDown(operation: Operation): Source | null {
@@ -65,7 +88,7 @@ export class StoredSource implements Source {
     const context = this.#context
     const selection = this.#selection()
     if (selection === null || this.#prepared !== null) return
-    const last = this.#operations.at(-1)!
+    const last = this.#last
     const isTarget = context.isTarget(selection)
     const mayBeRounded = isAggregate(last) && reachesRollup(selection, context.catalog)
     if (!isTarget && !mayBeRounded) return
@@ -99,7 +122,7 @@ export class StoredSource implements Source {
     }
     const read = this.#prepared ?? (await this.#open(selection, 'read-now'))
     try {
-      const last = this.#operations.at(-1)!
+      const last = this.#last
       const chunks = readLast(read, last, allowsWiderWindows)
       const hasMixedFields = read.fields.some(({ isMixed }) => isMixed)
       for await (const chunk of hasMixedFields ? resolveTypes(read, last, chunks) : chunks) {
@@ -116,11 +139,11 @@ export class StoredSource implements Source {
     await this.#context.hold(selection)
     const moment = new Moment(this.#context)
     const { context } = moment
-    const last = this.#operations.at(-1)!
+    const last = this.#last
     try {
       const fields = await context.pace.run(selectFields(selection, context.catalog))
       const signed = fields.find(({ mixesSigns }) => mixesSigns)
-      if (signed !== undefined && last.kind !== 'keys')
+      if (signed !== undefined && last.kind !== 'keys' && last.kind !== 'names')
         throw mixedTypesError(signed.name, signed.table.measurement, ['integer', 'unsigned'])
       if (!canPushDown(last, selection, () => fields))
         throw new HyperbyteError(
@@ -137,12 +160,15 @@ export class StoredSource implements Source {
 
   #accepts(operation: Operation): boolean {
     const lastKind = this.#operations.at(-1)?.kind ?? 'filter'
-    if (lastKind !== 'range' && lastKind !== 'filter' && !(lastKind === 'group' && isAggregate(operation))) return false
+    const isOpen = lastKind === 'range' || lastKind === 'filter'
+    if (!isOpen && !SUCCESSORS[lastKind]?.includes(operation.kind)) return false
     if (operation.kind === 'filter') return isPushable(operation.predicate)
     const selection = this.#selection()
     if (selection === null || operation.kind === 'range') return selection === null && operation.kind === 'range'
     if (operation.kind === 'group') return !operation.columns.includes('_time') && !operation.columns.includes('_value')
     if (operation.kind === 'limit') return operation.count > 0
+    if (operation.kind === 'newest') return operation.count > 0 && operation.count <= NEWEST_COUNT_MAX
+    if (operation.kind === 'names') return !['_time', '_value', '_start', '_stop'].includes(operation.column ?? '')
     if (operation.kind === 'window' && !hasSameWindows(operation, selection.range)) return false
     return canPushDown(operation, selection, () => finish(selectFields(selection, this.#context.catalog)))
   }
@@ -161,6 +187,7 @@ export class StoredSource implements Source {
         operands: operations.flatMap((each) => (each.kind === 'filter' ? each.predicate : [])),
       },
       groupColumns: operations.find((each) => each.kind === 'group')?.columns ?? null,
+      newestCount: operations.find((each) => each.kind === 'newest')?.count ?? 0,
     }
   }
 }
@@ -191,7 +218,7 @@ function canPushDown(
   return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), groupColumns))).size === fields.length
 }
 
-function readLast(read: Read, last: Operation, allowsWiderWindows: boolean): Chunks {
+function readLast(read: Read, last: LayoutOperation, allowsWiderWindows: boolean): Chunks {
   switch (last.kind) {
     case 'range':
     case 'filter':
@@ -204,6 +231,8 @@ function readLast(read: Read, last: Operation, allowsWiderWindows: boolean): Chu
       return readPivot(read)
     case 'keys':
       return readKeys(read, last.needsFields)
+    case 'names':
+      return readNames(read, last.column)
     case 'aggregate':
     case 'window':
       return readAggregates(read, last, allowsWiderWindows)

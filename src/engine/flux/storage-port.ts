@@ -31,6 +31,8 @@ export interface FluxStorage {
 
 /** Immutable, and can be read any number of times. */
 export interface Source {
+  /** The times of each table ascend, and lie inside the range. */
+  readonly isSortedByTime?: boolean
   /** Returns the source whose tables are the result of the operation, or null. */
   pushDown(operation: Operation): Source | null
   /**
@@ -39,8 +41,8 @@ export interface Source {
    */
   prepare?(use: { readonly isOnlyRead: boolean }): Promise<void>
   /**
-   * Throws without a range. `allowsWiderWindows`: the rows only get labels or new values on their way to the client, so that a rollup may answer
-   * with longer windows. A transformation that counts, combines or stores rows must get the windows that the script names.
+   * Throws without a range. `allowsWiderWindows`: the rows only get labels on their way to the client, so that a rollup may answer with longer
+   * windows. A transformation that calculates with values, or counts, combines or stores rows, must get the windows that the script names.
    */
   read(use: { readonly allowsWiderWindows: boolean }): Chunks
   /** One line for `from`, and one for each operation. */
@@ -61,6 +63,10 @@ export type Operation =
   | { readonly kind: 'pivot' }
   /** The first rows of each table. */
   | { readonly kind: 'limit'; readonly count: number }
+  /** Only the last rows of each series are needed. The tables keep their columns, and the rows their order. */
+  | { readonly kind: 'newest'; readonly count: number }
+  /** One table without a key, whose `_value` has the sorted values of a key column. For null it has the names of the key columns. */
+  | { readonly kind: 'names'; readonly column: string | null }
   /** Only the group keys are needed, so each table has one row. Without `needsFields`, one field of each series is enough. */
   | { readonly kind: 'keys'; readonly needsFields: boolean }
 

@@ -19,6 +19,8 @@ export interface FluxRequest
   readonly scriptNowNs?: bigint | undefined
   /** For `tasks.lastSuccess`. */
   readonly lastSuccessNs?: bigint
+  /** Called before the first event, if a rollup answers. The text names it, and any rounded bounds and widened windows. */
+  readonly onWarning?: (text: string) => void
   /** Called before each read, which it can refuse by throwing. */
   readonly checkRead?: (read: Pick<Selection, 'database' | 'retentionPolicy' | 'range'>) => void
   /** Null when everything is allowed. */

@@ -30,9 +30,12 @@ export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGe
   // A client that has stopped reading may never ask again. It must not keep the memory and files of an ended script.
   ending.addEventListener('abort', () => void events.return(undefined).then(finish, finish))
   let isFailed = false
+  let hasBegun = false
   try {
     if (script.mayWrite && query.doubt !== null) throw query.doubt
     for await (const event of events) {
+      if (!hasBegun) warn(request, context.storage.warnings)
+      hasBegun = true
       if (event.kind === 'chunk') progress.answeredRowCount += event.chunk.rowCount
       yield event
     }
@@ -66,6 +69,11 @@ export async function explainFlux(request: FluxRequest, stage: QueryStage): Prom
     context.storage.close()
     query.finish()
   }
+}
+
+/** The warnings of several fields mostly have the same parts. */
+function warn({ onWarning }: FluxRequest, warnings: readonly string[]): void {
+  if (warnings.length > 0) onWarning?.([...new Set(warnings.flatMap((text) => text.split('; ')))].join('; '))
 }
 
 async function admit(request: FluxRequest, stage: QueryStage, mayWrite: boolean): Promise<AdmittedQuery> {

@@ -18,6 +18,8 @@ import type { QueryStage } from './run-influxql.js'
 
 export class ScriptStorage implements FluxStorage {
   writtenCount = 0
+  /** Those of the SELECTs: which rollups answer, and how they have rounded bounds or widened windows. */
+  readonly warnings: string[] = []
   readonly #request: FluxRequest
   readonly #stage: QueryStage
   readonly #context: SourceContext
@@ -43,6 +45,7 @@ export class ScriptStorage implements FluxStorage {
       },
       pace,
       needsAllPoints: true,
+      warnings: this.warnings,
       hold: (selection) => this.#hold(selection),
       isTarget: (selection) => this.#isTarget(selection),
       atEnd: (release) => this.#releases.push(release),

@@ -1,9 +1,12 @@
 /**
  * The panels of `fleet` and `home` in Flux. A script takes its range, measurement and tags from the panel's InfluxQL, so that both read
- * the same points. Like a query editor, it has one filter for each of them.
+ * the same points. Like a query editor, it has one filter for each of them. The load `steps` has panels that spell out in several steps
+ * what InfluxQL says in one clause.
  */
+import { Random } from '../../support/random.js'
 import { DATABASE } from '../server-kinds.js'
 import { LAST_DAY_PANEL, YEAR_PANEL } from './home.js'
+import { inRequestsOf, type Load, type LoadScale, startOf, timestampOf } from './load.js'
 
 const windows = (every: string, fn: string, createEmpty = false) =>
   `aggregateWindow(every: ${every}, fn: ${fn}, createEmpty: ${createEmpty})`
@@ -35,7 +38,38 @@ const RESULTS: Record<string, Record<string, string[]>> = {
   'a week of total power': { value: [windows('1h', 'mean'), group('_time'), 'sum()', 'group()'] },
   'a week of strings from ten measurements': { state: [] },
   'last of all measurements': { value: ['last()'] },
+  'the newest rows by sort': { watts: ['sort(columns: ["_time"], desc: true)', 'limit(n: 10)'] },
+  top: { watts: ['top(n: 10)'] },
+  'window with mean': { watts: ['window(every: 10m)', 'mean()'] },
+  'group before aggregateWindow': { usage: [group('node'), windows('10m', 'mean')] },
   'count of all measurements': { value: [group('_measurement'), 'count()'] },
+}
+
+const DISTINCT_PANEL = 'distinct of a tag'
+const POD_COUNT = 20_000
+
+/** A month of `meter` has ten series with 600,000 values in all. `pod` has 20,000 series, with one value for each day of the load. */
+export function steps(scale: LoadScale): Load {
+  const time = `time >= ${1000 * startOf(scale)}ms and time <= ${1000 * scale.endS}ms`
+  const queries = {
+    'the newest rows by sort': `SELECT "watts" FROM "meter" WHERE ${time} GROUP BY * ORDER BY time DESC LIMIT 10`,
+    top: `SELECT top("watts", 10) FROM "meter" WHERE ${time} GROUP BY *`,
+    'window with mean': `SELECT mean("watts") FROM "meter" WHERE "id" = 'm0' AND ${time} GROUP BY time(10m) fill(none)`,
+    [DISTINCT_PANEL]: 'SHOW TAG VALUES FROM "meter" WITH KEY = "id"',
+    'schema.tagValues': 'SHOW TAG VALUES FROM "pod" WITH KEY = "name"',
+    'group before aggregateWindow': `SELECT mean("usage") FROM "pod" WHERE ${time} GROUP BY time(10m), "node" fill(none)`,
+  }
+  const panels = Object.entries(queries).map(([name, text]) => ({ name, query: () => text }))
+  return { connectionCount: 4, requests: () => inRequestsOf(5000, stepLines(scale)), panels }
+}
+
+function* stepLines(scale: LoadScale): Generator<string> {
+  const random = new Random(scale.seed)
+  for (let timeS = startOf(scale); timeS < scale.endS; timeS += 45)
+    for (let id = 0; id < 10; id++) yield `meter,id=m${id} watts=${200 + random.below(3000)} ${timestampOf(timeS)}`
+  for (let minute = Math.ceil(scale.days); minute > 0; minute--)
+    for (let pod = 0; pod < POD_COUNT; pod++)
+      yield `pod,name=p${pod},node=n${pod % 20} usage=${random.below(100)} ${timestampOf(scale.endS - 60 * minute)}`
 }
 
 export function fluxOfPanel(name: string, influxql: string): string {
@@ -47,6 +81,10 @@ export function fluxOfPanel(name: string, influxql: string): string {
     ),
   ]
   const [, tag] = /WITH KEY = ("\w+")/.exec(influxql) ?? []
+  if (name === DISTINCT_PANEL) {
+    const rows = `from(bucket: "${DATABASE}") |> range(start: ${timeOf(0)}) |> filter(fn: (r) => ${predicates[0]})`
+    return `${rows} |> keep(columns: [${tag}]) |> group() |> distinct(column: ${tag})`
+  }
   if (tag !== undefined) {
     const call = `schema.tagValues(bucket: "${DATABASE}", tag: ${tag}, predicate: (r) => ${predicates.join(' and ')}, start: ${timeOf(0)})`
     return `import "influxdata/influxdb/schema"\n${call}`

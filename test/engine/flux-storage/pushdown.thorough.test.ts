@@ -50,24 +50,49 @@ const series = pick(
 )
 const group = pick('', '', '', '"host"', '"dc", "_field"', '"_measurement", "_field"', '"nothing"')
 const fn = pick('count', 'sum', 'mean', 'min', 'max', 'first', 'last')
-const window = fc
-  .tuple(
-    fn,
-    pick('1h', '90m', '6h', '1d', '1w', '1mo'),
-    pick('', '', ', offset: 20m', ', offset: -26h'),
-    pick('', '', ', location: timezone.location(name: "Europe/Berlin")', ', location: timezone.fixed(offset: -8h)'),
-    pick('', ', createEmpty: false', ', timeSrc: "_start"'),
-  )
-  .map(([name, every, ...more]) => `aggregateWindow(fn: ${name}, every: ${every}${more.join('')})`)
+const window = fc.tuple(
+  fn,
+  pick('1h', '90m', '6h', '1d', '1w', '1mo'),
+  pick('', '', ', offset: 20m', ', offset: -26h'),
+  pick('', '', ', location: timezone.location(name: "Europe/Berlin")', ', location: timezone.fixed(offset: -8h)'),
+  pick('', ', createEmpty: false', ', timeSrc: "_start"'),
+)
+const PIVOT = 'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")'
+const NEWEST = 'sort(columns: ["_time"], desc: true) |> limit(n: 3)'
+const BOUNDS = 'duplicate(column: "_start", as: "from") |> duplicate(column: "_stop", as: "to")'
 const last = fc.oneof(
-  { weight: 3, arbitrary: window },
+  {
+    weight: 3,
+    arbitrary: window.map(([name, every, ...more]) => `aggregateWindow(fn: ${name}, every: ${every}${more.join('')})`),
+  },
+  window.map(
+    ([name, every, offset, location, more]) =>
+      `window(every: ${every}${offset}${location}, createEmpty: ${more === ''}) |> ${name}() |> ${BOUNDS}`,
+  ),
   fn.map((name) => `${name}()`),
+  pick('yield()', 'limit(n: 3)', 'limit(n: 2, offset: 3)', `${PIVOT} |> sort(columns: ["_time"])`),
   pick(
-    'yield()',
-    'limit(n: 3)',
-    'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value") |> sort(columns: ["_time"])',
+    NEWEST,
+    `${PIVOT} |> ${NEWEST}`,
+    `${PIVOT} |> group() |> ${NEWEST}`,
+    'sort(columns: ["_time"]) |> limit(n: 2, offset: 1)',
+    'tail(n: 2, offset: 1)',
+    'top(n: 4)',
+  ),
+  pick(
+    'keys() |> keep(columns: ["_value"]) |> distinct() |> sort()',
+    'keys()',
+    'distinct(column: "dc")',
+    'keep(columns: ["dc", "_field"]) |> distinct(column: "dc")',
+    'keep(columns: ["host", "dc"]) |> group() |> distinct(column: "host")',
+    ...['host', 'dc', '_field', '_measurement'].map(
+      (tag) =>
+        `keep(columns: ["${tag}"]) |> group() |> distinct(column: "${tag}") |> filter(fn: (r) => r._value != "")`,
+    ),
   ),
 )
+/** Changes nothing, and keeps two steps apart. */
+const BARRIER = ' |> timeShift(duration: 0s, columns: []) |> '
 const range = fc.tuple(fc.integer({ min: -9000, max: 200_000 }), fc.integer({ min: 200_001, max: 450_000 }))
 
 test.each([
@@ -98,7 +123,7 @@ test.each([
       const ask = (text: string) => askFlux(db.engine, text).catch(({ code }) => code as string)
       const [pushed, plain] = [
         await ask(`${head} |> ${steps}`),
-        await ask(`${head} |> timeShift(duration: 0s) |> ${steps}`),
+        await ask(`${head} |> ${steps}`.replaceAll(/ \|> (?!range)/g, BARRIER)),
       ]
       // Storage can count the values of two types in one group.
       if (plain === 'invalid' && isGrouped && end.includes('count')) return

@@ -57,6 +57,12 @@ describe('on stored points', () => {
       'import "influxdata/influxdb/schema"\nschema.measurementFieldKeys(bucket: "db", measurement: "mixed", start: 0)',
       [' | _value=v'],
     ],
+    [
+      'import "influxdata/influxdb/schema"\nschema.measurements(bucket: "db") |> filter(fn: (r) => r._value =~ /^m/)',
+      [' | _value=m; _value=mixed'],
+    ],
+    ['import "influxdata/influxdb/schema"\nschema.measurements(bucket: "db", start: -30d)', []],
+    [`${of('m')} |> keep(columns: ["x"]) |> group() |> distinct(column: "x")`, [' | _value=1']],
     ['buckets() |> keep(columns: ["name"])', [' | name=db; name=db/autogen']],
   ])('%s', async (script, tables) => {
     expect(await ask(script)).toEqual(tables)
@@ -103,6 +109,12 @@ test('a rollup answers aggregates, and refuses what needs its raw points', async
     'group() |> count()',
     'aggregateWindow(every: 1d, fn: mean)',
     'aggregateWindow(every: 6h, fn: max)',
+    'window(every: 1d) |> sum()',
+    'sort(columns: ["_time"], desc: true) |> limit(n: 2)',
+    'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value") |> group() |> top(n: 1, columns: ["_time"])',
+    'tail(n: 2)',
+    'keep(columns: ["host"]) |> group() |> distinct(column: "host")',
+    'keys() |> keep(columns: ["_value"]) |> distinct()',
   ])
     expect(await ask(steps), steps).toEqual(await ask(steps, 'all'))
   expect(await ask('aggregateWindow(every: 20m, fn: mean)')).toEqual(
@@ -114,6 +126,21 @@ test('a rollup answers aggregates, and refuses what needs its raw points', async
     'limit(n: 1)',
     'group()',
     'aggregateWindow(every: 20m, fn: mean) |> count()',
+    'aggregateWindow(every: 20m, fn: mean) |> map(fn: (r) => ({r with _value: r._value / 3.0}))',
+    'window(every: 20m) |> mean()',
+    'tail(n: 10000)',
   ])
     await expect(ask(steps), steps).rejects.toThrow(/needs? raw points/)
+
+  const warnings = []
+  const uneven = `from(bucket: "db") |> range(start: time(v: ${day(10)} + 60000000000), stop: time(v: ${day(2)})) |> max()`
+  const script = `buckets() |> yield(name: "first")\n${uneven}`
+  const events = db.engine.flux
+    .run(fluxRequestOf(script, { onWarning: (text) => warnings.push(text) }))
+    [Symbol.asyncIterator]()
+  await events.next()
+  expect(warnings).toEqual([
+    expect.stringMatching(/only rollup .* has data; the range is rounded to time >= '.*:00:00Z'$/),
+  ])
+  await events.return()
 })

@@ -56,13 +56,19 @@ test.each([
   ['raw |> aggregateWindow(every: 1mo, period: 2mo, fn: sum)', ''],
   ['raw |> aggregateWindow(every: 1y, offset: 1mo, fn: sum)', ''],
   ['raw |> group(columns: ["a"], mode: "except")', ''],
-  ['raw |> limit(n: 1, offset: 1)', ''],
+  ['raw |> limit(n: 1, offset: 1)', 'limit'],
   ['raw |> pivot(rowKey: ["_time", "a"], columnKey: ["_field"], valueColumn: "_value")', ''],
   ['raw |> pivot(rowKey: ["_time"], columnKey: ["a"], valueColumn: "_value")', ''],
   ['raw |> pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "a")', ''],
   ['raw |> filter(fn: (r) => true, onEmpty: "keep")', ''],
   ['raw |> v1.fieldsAsCols() |> limit(n: 1)', 'pivot,limit'],
-  ['schema.tagValues(bucket: "b", tag: "host")', 'filter,keys'],
+  ['schema.tagValues(bucket: "b", tag: "host")', 'filter,names'],
+  ['raw |> keep(columns: ["host"]) |> distinct(column: "host")', 'keys'],
+  ['raw |> keep(columns: ["_time"]) |> distinct(column: "_time")', ''],
+  ['raw |> window(every: 1m) |> mean()', 'window'],
+  ['raw |> window(every: 1m) |> max()', ''],
+  ['raw |> sort(columns: ["_time"], desc: true) |> limit(n: 1)', 'newest'],
+  ['raw |> top(n: 1)', ''],
 ])('%s offers %s', async (script, kinds) => {
   const context = accepting()
   await explain(script, context)
@@ -76,6 +82,10 @@ test.each([
 
 test.each([
   ['toInt()', true],
+  ['map(fn: (r) => ({_time: r._time, _value: r._value, name: r.host + "!"})) |> sort()', true],
+  ['map(fn: (r) => ({r with name: r.host + "!"})) |> rename(columns: {_value: "v"})', true],
+  ['map(fn: (r) => ({r with _value: r._value / 60.0}))', false],
+  ['rename(columns: {_value: "v"}) |> map(fn: (r) => ({r with v: r.v / 60.0}))', false],
   ['cumulativeSum()', false],
   ['to(bucket: "x")', false],
 ])('before %s, windows may be coarser: %s', async (step, allowsWiderWindows) => {

@@ -32,9 +32,12 @@ export async function serveFlux(context: ServerContext, exchange: Exchange, iden
     async (common, ending) => {
       const authorizer = databaseAuthorizerOf(identity, engine.catalog)
       const isStoredOnly = exchange.param('rollups') === 'off'
+      const onWarning = (text: string) => {
+        exchange.warning = text
+      }
       const events = withLateError(
         exchange,
-        engine.flux.run({ extern, scriptNowNs, authorizer, isStoredOnly, ...common }),
+        engine.flux.run({ extern, scriptNowNs, authorizer, isStoredOnly, onWarning, ...common }),
       )
       await sendEvents(context, exchange, {
         events,

@@ -1,4 +1,4 @@
-/** The packages below `influxdata/influxdb`. Those that list names tell storage that they need only group keys. */
+/** The packages below `influxdata/influxdb`. Those that list names spell out steps that storage answers from its index. */
 
 import { builtin, composed, evaluateText, pure } from '../declare/functions.js'
 import { bound, callback, moment, or, string, tables } from '../declare/parameters.js'
@@ -18,9 +18,9 @@ const OF_MEASUREMENT = { bucket: string, measurement: string, ...RANGE }
 const IN_MEASUREMENT = '(r) => r._measurement == measurement'
 const SORTED_LIST = 'keep(columns: ["_value"]) |> distinct() |> sort()'
 const series = (fn: string) => `from(bucket: bucket) |> range(start: start, stop: stop) |> filter(fn: ${fn})`
-const keysWhere = (fn: string) => `${series(fn)} |> onlyKeys() |> keys() |> ${SORTED_LIST}`
+const keysWhere = (fn: string) => `${series(fn)} |> keys() |> ${SORTED_LIST}`
 const valuesWhere = (tag: string, fn: string) =>
-  `${series(fn)} |> onlyKeys(needsFields: ${tag} == "_field") |> distinct(column: ${tag}) |> ${SORTED_LIST} |> filter(fn: (r) => string(v: r._value) != "")`
+  `${series(fn)} |> keep(columns: [${tag}]) |> group() |> distinct(column: ${tag}) |> sort() |> filter(fn: (r) => string(v: r._value) != "")`
 
 const CARDINALITY = `union(tables: [
     array.from(rows: [{_value: 0}]),
@@ -56,8 +56,8 @@ export const SCHEMA = {
     'tables |> pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")',
   ),
   measurements: composed(
-    'The measurements.',
-    { bucket: string, ...RANGE },
+    'The measurements. As in InfluxDB, by default also those without recent points.',
+    { bucket: string, start: or(bound, '1677-09-22'), stop: or(bound, '2262-04-11') },
     valuesWhere('"_measurement"', '(r) => true'),
   ),
   fieldKeys: composed('The field keys.', FILTERED, valuesWhere('"_field"', 'predicate')),

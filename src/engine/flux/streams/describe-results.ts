@@ -17,6 +17,8 @@ export function describeResults(results: ReadonlyMap<string, Stream>): string[] 
         if (inputs.length > 1) lines.push(`${indent}input ${index + 1}`)
         describe(input, inputs.length > 1 ? `${indent}  ` : indent)
       }
+      for (const fused of new Set(stream.transformation?.fusedSites))
+        if (fused !== site) lines.push(`${indent}step: ${fused.name}, together with the next`)
       // One call can make several transformations.
       if (inputs.length !== 1 || inputs[0].site !== site || inputs[0].source !== null)
         lines.push(`${indent}step: ${site.name}`)

@@ -12,7 +12,10 @@ import { chunkBytes, piecesOf } from '../tables/chunks.js'
 import { tableBytes } from '../tables/schemas.js'
 import { Memory } from '../work.js'
 import { countReaders } from './graph.js'
-import { isChunk, type Operator, type Output, type Stream } from './stream.js'
+import { isChunk, type Operator, type Output, type Stream, type Transformation } from './stream.js'
+
+/** The columns with which later transformations calculate. Null if one of those counts, combines or stores rows. */
+type Use = readonly string[] | null
 
 export class Execution {
   readonly #pace: Pace
@@ -34,21 +37,25 @@ export class Execution {
   }
 
   read(stream: Stream, allowsWiderWindows: boolean): Chunks {
-    if (stream.source !== null) return stream.source.read({ allowsWiderWindows })
-    return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
-      ? this.#readShared(stream)
-      : this.#run(stream, allowsWiderWindows)
+    return this.#read(stream, allowsWiderWindows ? [] : null)
   }
 
   close(): void {
     this.#memory.release()
   }
 
+  #read(stream: Stream, use: Use): Chunks {
+    if (stream.source !== null) return stream.source.read({ allowsWiderWindows: use?.includes('_value') === false })
+    return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
+      ? this.#readShared(stream)
+      : this.#run(stream, use)
+  }
+
   async *#readShared(stream: Stream): Chunks {
     let held = this.#held.get(stream)
     if (held === undefined) {
       held = { chunks: [], share: this.#memory.open() }
-      for await (const chunk of this.#run(stream, false)) {
+      for await (const chunk of this.#run(stream, null)) {
         held.share.take(chunkBytes(chunk) + tableBytes(chunk.table))
         held.chunks.push(chunk)
       }
@@ -63,17 +70,13 @@ export class Execution {
   }
 
   /** Passes an empty chunk on only if its table gets no rows. */
-  async *#run({ transformation, inputs, site }: Stream, allowsWiderWindows: boolean): Chunks {
+  async *#run({ transformation, inputs, site }: Stream, use: Use): Chunks {
     const pace = this.#pace
     const memory = new Memory(pace.memory)
     let table: Table | null = null
     let empty: Chunk | null = null
     try {
-      for await (const output of this.#feed(
-        transformation!.start(memory),
-        inputs,
-        allowsWiderWindows && transformation!.keepsRows === true,
-      )) {
+      for await (const output of this.#feed(transformation!.start(memory), inputs, inputUse(transformation!, use))) {
         for (const item of output) {
           if (isChunk(item)) {
             if (item.table !== table) {
@@ -97,13 +100,19 @@ export class Execution {
     }
   }
 
-  async *#feed(operator: Operator, inputs: readonly Stream[], allowsWiderWindows: boolean): AsyncGenerator<Output> {
+  async *#feed(operator: Operator, inputs: readonly Stream[], use: Use): AsyncGenerator<Output> {
     for (const [index, input] of inputs.entries()) {
-      for await (const chunk of this.read(input, allowsWiderWindows)) {
+      for await (const chunk of this.#read(input, use)) {
         yield operator.add(chunk, index)
         if (this.#pace.isPauseDue) await this.#pace.pause()
       }
     }
     if (operator.end !== undefined) yield operator.end()
   }
+}
+
+function inputUse({ keepsRows, movesColumns, calculatesWith = [] }: Transformation, use: Use): Use {
+  if (use === null || !keepsRows) return null
+  // After `rename`, a calculation with any column may be one with `_value`.
+  return movesColumns && use.length > 0 ? null : [...new Set([...use, ...calculatesWith])]
 }

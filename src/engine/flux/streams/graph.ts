@@ -33,9 +33,27 @@ export class Graph {
     const bounds = transformation.bounds ?? (ranges.length === 0 ? null : ranges.reduce(rangeAround))
     const pushed = transformation.pushdown ? this.pushDown(inputs[0], transformation.pushdown, bounds) : null
     if (pushed !== null) return pushed
+    const rewritten = transformation.rewrite?.(inputs[0], this, site)
+    // The depth names the result of `to`, so it stays that of the script.
+    if (rewritten) return this.#count({ ...rewritten, depth: inputs[0].depth + 1 })
+    const narrowed = transformation.narrowing ? this.pushDown(inputs[0], transformation.narrowing) : null
     const mixesBounds = transformation.mixesBounds ?? (inputs.length > 1 || inputs.some((input) => input.mixesBounds))
     const depth = 1 + inputs.reduce((deepest, input) => Math.max(deepest, input.depth), 0)
-    return this.#count({ site, inputs, source: null, transformation, bounds, mixesBounds, depth })
+    return this.#count({
+      site,
+      inputs: narrowed ? [narrowed] : inputs,
+      source: null,
+      transformation,
+      bounds,
+      mixesBounds,
+      depth,
+    })
+  }
+
+  /** Adds a transformation that also does the work of `input`, and so reads the stream before that. */
+  fuse(input: Stream, transformation: Transformation, site: Site): Stream {
+    const fusedSites = [input.site, ...(transformation.fusedSites ?? [])]
+    return this.addTransformation(input.inputs, { ...transformation, fusedSites }, site)
   }
 
   addResult(stream: Stream, name: string): void {

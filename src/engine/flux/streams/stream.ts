@@ -4,8 +4,10 @@ import type { ColumnType } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { Span } from '../script-error.js'
 import type { Operation, PushedFunction, Source } from '../storage-port.js'
-import type { Cell, Chunk } from '../table.js'
+import type { Cell, Chunk, TableColumn } from '../table.js'
+import type { Windows } from '../time/windows.js'
 import type { Memory, Wait } from '../work.js'
+import type { Graph } from './graph.js'
 
 /** The chunks may have any length. An empty one only ensures that its table exists. */
 export type Output = Iterable<Chunk | Wait>
@@ -24,11 +26,40 @@ export interface Transformation {
   readonly pushdown?: Operation | null
   /** The bounds of later windows. By default they cover those of the inputs. */
   readonly bounds?: TimeRange | null
+  /** Storage may leave out rows that cannot change the result. Unlike a pushdown, it does not replace the transformation. */
+  readonly narrowing?: Operation | null
+  /** Returns a stream with the same tables that takes less work, or null. See `rewrites.ts`. */
+  readonly rewrite?: (input: Stream, graph: Graph, site: Site) => Stream | null
+  readonly form?: Form
+  /** The earlier calls whose work it does too. */
+  readonly fusedSites?: readonly Site[]
   /** It only gives rows new labels or values. See `Source.read`. */
   readonly keepsRows?: boolean
+  /** With `keepsRows`: the columns from which it computes new values. */
+  readonly calculatesWith?: readonly string[]
+  /** With `keepsRows`: it may put the values of one column into another. */
+  readonly movesColumns?: boolean
   /** Two of its tables may differ only in their bounds. */
   readonly mixesBounds?: boolean
   readonly reduction?: Reduction
+}
+
+/** What the rewrites of later transformations need to know of this one. */
+export type Form =
+  | { readonly kind: 'sort'; readonly order: RowOrder }
+  /** `columns` is null for the mode `except`. */
+  | {
+      readonly kind: 'group'
+      readonly columns: readonly string[] | null
+      readonly isKey: (column: TableColumn) => boolean
+    }
+  | { readonly kind: 'keep'; readonly columns: readonly string[] }
+  | { readonly kind: 'keys'; readonly column: string }
+  | { readonly kind: 'window'; readonly windows: Windows; readonly bounds: TimeRange; readonly createEmpty: boolean }
+
+export interface RowOrder {
+  readonly columns: readonly string[]
+  readonly isDescending: boolean
 }
 
 /** An aggregate or a selector with a small state, which `aggregateWindow` can keep for each window. */

@@ -14,7 +14,7 @@ import type { Cell, Chunk, Schema, Table, TableColumn } from '../table.js'
 import { isYieldDue, type Memory } from '../work.js'
 import { CellIndex, tupleId } from './cell-index.js'
 import { columnOf } from './cells.js'
-import { cellAt, chunkBytes, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
+import { cellAt, chunkBytes, chunkOf, conform, partitionRows, piecesOf, rowId, takeRows } from './chunks.js'
 import {
   compareTuples,
   dataColumn,
@@ -46,6 +46,10 @@ interface Group {
 
 /** Shorter parts are copied together, because each chunk has a fixed cost in each later transformation. */
 const PASSED_ROWS_MIN = 32
+/** The objects of a group apart from its table, and those of a part apart from its rows. */
+const GROUP_BYTES = 256
+const PART_BYTES = 128
+const ROW_NUMBER_BYTES = 8
 
 export class Regrouper {
   readonly #memory: Memory
@@ -55,12 +59,18 @@ export class Regrouper {
   /** Successive chunks with the same columns share this object, so that a comparison is cheap. */
   #schema: Schema = []
   #known: { readonly constantsId: string; readonly groups: Map<Cell, Group> } | null = null
-  #state: 'in-order' | 'mixed' | 'streaming' = 'in-order'
+  #state: 'in-order' | 'mixed' | 'streaming'
 
-  constructor(memory: Memory) {
+  /** A caller that uses `takeHeld` must not let it stream. */
+  constructor(memory: Memory, { mayStream } = { mayStream: true }) {
+    this.#state = mayStream ? 'in-order' : 'mixed'
     this.#memory = memory
     this.#share = memory.open()
     this.#numbers = new CellIndex(this.#share)
+  }
+
+  get heldBytes(): number {
+    return this.#share.heldBytes
   }
 
   /** `isKey` chooses the columns of the new key. */
@@ -78,7 +88,7 @@ export class Regrouper {
       return yield null
     }
     const known = this.#knownGroups(tupleId([...keyTuple(keyedColumns), ...varying.map((index) => schema[index].name)]))
-    const rowBytes = 8 + Math.ceil(byteCount / chunk.rowCount)
+    const rowBytes = ROW_NUMBER_BYTES + Math.ceil(byteCount / chunk.rowCount)
     let partCount = 0
     for (const rows of partitionRows(chunk, varying)) {
       const id = rowId(chunk, varying, rows[0])
@@ -90,10 +100,28 @@ export class Regrouper {
         known.set(id, group)
         yield null
       }
-      if (this.#hold(group, { chunk, schema, rows, byteCount: 128 + rows.length * rowBytes })) yield* this.#passOn()
+      if (this.#hold(group, { chunk, schema, rows, byteCount: PART_BYTES + rows.length * rowBytes }))
+        yield* this.#passOn()
       if (isYieldDue(partCount++)) yield null
     }
     yield null
+  }
+
+  /** Returns the rows of the chosen groups so far. Their tables may still gain columns, and `end` returns them with the later rows. */
+  *takeHeld(isChosen: (table: Table, heldBytes: number) => boolean): Pieces<Chunk> {
+    for (const [index, group] of this.#groups.entries()) {
+      if (isYieldDue(index)) yield null
+      const { table, parts } = group
+      if (
+        !isChosen(
+          table,
+          parts.reduce((sum, { byteCount }) => sum + byteCount, 0),
+        )
+      )
+        continue
+      yield* this.#drain(group)
+      parts.push({ chunk: chunkOf(table, []), schema: table.schema, rows: null, byteCount: 0 })
+    }
   }
 
   *end(): Pieces<Chunk> {
@@ -127,7 +155,7 @@ export class Regrouper {
     const number = this.#numbers.add(tupleId(tuple))
     if (number === this.#groups.length) {
       const table = tableOf([...keyedColumns])
-      this.#share.take(256 + tableBytes(table))
+      this.#share.take(GROUP_BYTES + tableBytes(table))
       this.#groups.push({ tuple, table, lastSchema: this.#schema, parts: [] })
     }
     return this.#groups[number]

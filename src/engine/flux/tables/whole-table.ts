@@ -6,7 +6,7 @@ import { orBits, setBits } from '../../domain/columns/validity-bits.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { pieceRows, type Steps } from '../../domain/work/steps.js'
-import type { Chunk } from '../table.js'
+import type { Cell, Chunk } from '../table.js'
 import { isYieldDue } from '../work.js'
 import { cellOf, compareCells } from './cells.js'
 import { takeRows } from './chunks.js'
@@ -42,7 +42,7 @@ function* concatenateColumn(chunks: readonly Chunk[], index: number, length: num
   return { type, values, validity } as Column
 }
 
-/** A stable sort, with nulls first in both directions. It ignores missing columns, and is linear for sorted rows. */
+/** A stable sort, with nulls first in both directions. It ignores missing columns, and is linear for sorted or reversed rows. */
 export function* sortedOrder(
   chunk: Chunk,
   indexes: readonly number[],
@@ -53,19 +53,24 @@ export function* sortedOrder(
   const columns = [...new Set(indexes)].flatMap((index) => chunk.columns[index] ?? [])
   const compare = (rowA: number, rowB: number): number => {
     for (const column of columns) {
-      const a = cellOf(column, rowA)
-      const b = cellOf(column, rowB)
-      const order = compareCells(a, b)
-      if (order !== 0) return isDescending && a !== null && b !== null ? -order : order
+      const order = compareInOrder(cellOf(column, rowA), cellOf(column, rowB), isDescending)
+      if (order !== 0) return order
     }
     return rowA - rowB
   }
   const order = countUp(chunk.rowCount)
+  const isReversed = order.length > 1 && compare(0, 1) > 0
   for (let row = 1; row < order.length; row++) {
-    if (compare(row - 1, row) > 0) return yield* sortInSteps(order, compare)
+    if (compare(row - 1, row) > 0 !== isReversed) return yield* sortInSteps(order, compare)
     if (isYieldDue(row)) yield null
   }
-  return order
+  return isReversed ? order.reverse() : order
+}
+
+/** Nulls come first in both directions. */
+export function compareInOrder(a: Cell, b: Cell, isDescending: boolean): number {
+  const order = compareCells(a, b)
+  return isDescending && a !== null && b !== null ? -order : order
 }
 
 /** `takeRows` in at least one piece. */

@@ -3,7 +3,7 @@
  * add one plain aggregate, storage is offered the whole. If it declines, one transformation keeps a reducer for each window, and holds no rows.
  */
 
-import { intersects, type TimeRange } from '../../domain/time-range.js'
+import { intersects } from '../../domain/time-range.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { pieceRows } from '../../domain/work/steps.js'
 import { builtin, composed, evaluateText, streamValue } from '../declare/functions.js'
@@ -11,24 +11,18 @@ import { bool, callback, column, duration, named, or, stream, tables, timeColumn
 import { callFunction } from '../evaluate/evaluate.js'
 import { scalar } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
-import type { WindowAggregate } from '../storage-port.js'
+import type { Fold } from '../streams/folding.js'
 import { merging, perTable } from '../streams/operators.js'
-import type { OperatorFactory, Reducer, Reduction } from '../streams/stream.js'
+import type { Reducer, Reduction, Stream, Transformation } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import { boundColumns, dataColumn, isInKey, requireColumn, withKeyedColumns } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
 import { bindReduction } from './aggregates.js'
-import { cutWindow, planWindows, WINDOW_SHAPE, windowRuns, windowTransformation } from './window.js'
-
-interface Plan {
-  readonly windows: Windows
-  readonly bounds: TimeRange
-  readonly createEmpty: boolean
-  readonly reduction: Reduction
-  readonly timeSource: '_start' | '_stop'
-}
+import { afterGroup, formOf } from './rewrites.js'
+import { cutWindow, isTiling, planWindows, WINDOW_SHAPE, windowRuns, windowTransformation } from './window.js'
+import { isSumLike, type WindowPlan, windowPushdown } from './window-pushdown.js'
 
 const PARAMETERS = {
   tables,
@@ -44,7 +38,9 @@ const MERGE_WINDOWS = `(if createEmpty then tables |> table.fill() else tables)
   |> duplicate(column: timeSrc, as: timeDst)
   |> window(every: inf, timeColumn: timeDst)`
 
+/** A reducer's closures and its entry in the map, and each cell that a selector keeps. */
 const REDUCER_BYTES = 600
+const CELL_BYTES = 32
 
 export const WINDOW_AGGREGATES = {
   aggregateWindow: builtin(
@@ -54,7 +50,7 @@ export const WINDOW_AGGREGATES = {
       const { tables: input, timeSrc, timeDst } = args
       const windowing = planWindows(args, input, evaluation.state)
       const { windows, bounds, createEmpty } = windowing
-      const windowed = evaluation.addTransformation([input], windowTransformation(windowing))
+      const windowed = evaluation.addTransformation([input], windowTransformation(windowing, input))
       const applied = yield* callFunction(
         args.fn,
         new Map([['column', scalar('string', args.column)]]),
@@ -63,18 +59,11 @@ export const WINDOW_AGGREGATES = {
       )
       const { inputs, transformation } = stream.read(applied, evaluation.state)
       const reduction = inputs[0] === windowed ? transformation?.reduction : undefined
-      if (
-        reduction !== undefined &&
-        windows !== null &&
-        (isSumLike(reduction) || (!input.mixesBounds && isTiling(windows))) &&
-        timeDst === '_time' &&
-        (timeSrc === '_start' || timeSrc === '_stop')
-      ) {
-        const plan: Plan = { windows, bounds, createEmpty, reduction, timeSource: timeSrc }
-        const start = merging(reduceWindows(plan), (table) => input.mixesBounds || isInKey(table, '_time'))
-        return streamValue(
-          evaluation.addTransformation([input], { start, pushdown: pushdownOf(plan), mixesBounds: false }),
-        )
+      const hasPlainTime = timeDst === '_time' && (timeSrc === '_start' || timeSrc === '_stop')
+      const isReduced = reduction !== undefined && windows !== null && canFuse(reduction, windows, input)
+      if (hasPlainTime && isReduced) {
+        const plan: WindowPlan = { windows, bounds, createEmpty, reduction, timeSource: timeSrc }
+        return streamValue(evaluation.addTransformation([input], fuseWindows(plan, input)))
       }
       const variables = {
         tables: applied,
@@ -92,38 +81,29 @@ export const WINDOW_AGGREGATES = {
   ),
 }
 
-/**
- * Flux has a transformation of its own for these functions, and it differs at the edges. It ignores the values outside the bounds, keeps empty
- * tables, and never merges windows.
- */
-function isSumLike({ pushed }: Reduction): boolean {
-  return pushed === 'count' || pushed === 'sum' || pushed === 'mean'
+/** Whether one reducer for each window gives what the separate transformations give. */
+function canFuse(reduction: Reduction, windows: Windows, input: Stream): boolean {
+  if (isSumLike(reduction)) return true
+  // `window(every: 1h) |> aggregateWindow(every: 1d, fn: max)` must merge the hours of a day first. So must overlapping windows
+  // that are cut to the same bounds.
+  return !input.mixesBounds && isTiling(windows)
 }
 
-function isTiling({ shape: { every, period } }: Windows): boolean {
-  return every.ns === period.ns && every.months === period.months
+function fuseWindows(plan: WindowPlan, input: Stream): Transformation {
+  const reduce = reduceWindows(plan)
+  const start = merging(perTable(reduce), (table) => input.mixesBounds || isInKey(table, '_time'))
+  const fused = { start, pushdown: windowPushdown(plan), mixesBounds: false }
+  const { column, resultType } = plan.reduction
+  const isKeyedByTime = formOf(input, 'group')?.columns?.includes('_time') ?? true
+  // A selector's stamped rows could not compete again, and the other two may need `merging`.
+  if (resultType === null || isKeyedByTime || input.mixesBounds) return fused
+  const fold = { start: reduce, columns: ['_time', column], selectsRows: false }
+  return { ...fused, rewrite: afterGroup(fold, { mixesBounds: false }) }
 }
 
-function pushdownOf({ windows, reduction, createEmpty, timeSource }: Plan): WindowAggregate | null {
-  const { every, offset, location } = windows.shape
-  if (reduction.pushed === null || reduction.column !== '_value') return null
-  if (!isTiling(windows) || offset.months !== 0) return null
-  return {
-    kind: 'window',
-    function: reduction.pushed,
-    everyNs: every.ns,
-    everyMonths: every.months,
-    offsetNs: offset.ns - location.offsetNs,
-    zone: location.zone?.name ?? null,
-    createsEmpty: createEmpty,
-    timeSource,
-    windowsIn: (range) => windows.within(range),
-  }
-}
-
-function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: Plan): OperatorFactory {
+function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: WindowPlan): Fold['start'] {
   const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
-  return perTable((table, memory) => {
+  return (table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
     const { output: reduced, create, rowOf } = bindReduction(reduction, withKeyedColumns(table, boundColumns(bounds)))
     const output = withKeyedColumns(reduced, [dataColumn('_time', 'time')])
@@ -132,7 +112,7 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
     const reducerAt = (index: bigint): Reducer => {
       if (reducers.has(index)) return reducers.get(index)!
       requireWithin('distinct', reducers.size)
-      memory.take(REDUCER_BYTES + 32 * places.length)
+      memory.take(REDUCER_BYTES + CELL_BYTES * places.length)
       return reducers.set(index, create()).get(index)!
     }
     return {
@@ -159,7 +139,7 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
         if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)
       },
     }
-  })
+  }
 }
 
 /** The windows before `tiedEnd` are all stamped with the start of the range. Of those, Flux lists the ones with rows first. */

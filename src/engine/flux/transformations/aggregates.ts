@@ -5,6 +5,7 @@ import { transformation } from '../declare/functions.js'
 import { choice, column } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import type { PushedFunction } from '../storage-port.js'
+import type { Fold } from '../streams/folding.js'
 import { perTable } from '../streams/operators.js'
 import type { Reducer, Reduction, Transformation } from '../streams/stream.js'
 import type { Cell, Table } from '../table.js'
@@ -12,6 +13,7 @@ import { COLUMN_TYPES, NUMERIC_TYPES } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import { dataColumn, isInKey, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { countReducer, meanReducer, momentReducer, selectorReducer, spreadReducer, sumReducer } from './reducers.js'
+import { afterGroup, afterWindow } from './rewrites.js'
 
 const ORDERED_TYPES: readonly ColumnType[] = [...NUMERIC_TYPES, 'time']
 const STATISTIC = { pushed: null, types: NUMERIC_TYPES, resultType: 'float' } as const
@@ -88,7 +90,7 @@ export function bindReduction({ column, types, resultType, create }: Reduction, 
 
 function reducing(reduction: Reduction): Transformation {
   const { pushed, column } = reduction
-  const start = perTable((table) => {
+  const reduce: Fold['start'] = (table) => {
     const { output, create, rowOf } = bindReduction(reduction, table)
     const reducer = create()
     return {
@@ -101,10 +103,13 @@ function reducing(reduction: Reduction): Transformation {
         return [chunkOf(output, row === undefined ? [] : [row])]
       },
     }
-  })
+  }
+  const foldGroups = afterGroup({ start: reduce, columns: [column], selectsRows: reduction.resultType === null })
+  const pushWindows = afterWindow(reduction)
   return {
-    start,
+    start: perTable(reduce),
     reduction,
+    rewrite: (...place) => foldGroups(...place) ?? pushWindows(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }
 }

@@ -9,6 +9,7 @@ import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkBytes, keepRows, sliceChunk } from '../tables/chunks.js'
 import { indexOf, requireColumn } from '../tables/schemas.js'
 import { sortedOrder, takePieces } from '../tables/whole-table.js'
+import { afterSort } from './rewrites.js'
 
 const SLICE = { n: count, offset: or(count, '0') }
 
@@ -22,26 +23,31 @@ const ranking = (end: 'top' | 'bottom', reducer: string) =>
 export const ROW_CHOICES = {
   sort: transformation('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
     keepsRows: true,
+    form: { kind: 'sort', order: { columns, isDescending: desc } },
     start: perWholeTable(function* (rows, memory) {
       const indexes = columns.map((name) => indexOf(rows.table, name))
       yield* takePieces(rows, yield* sortedOrder(rows, indexes, memory, desc))
     }),
   })),
-  limit: transformation('The first rows of each table.', SLICE, ({ n, offset }) => ({
-    pushdown: offset === 0 && n > 0 ? { kind: 'limit', count: n } : null,
-    start: perTable(() => {
+  limit: transformation('The first rows of each table.', SLICE, ({ n, offset }) => {
+    const start = perTable(() => {
       let seenCount = 0
       return {
         add(chunk) {
           const from = offset - seenCount
           seenCount += chunk.rowCount
-          return n > 0 && chunk.rowCount > 0 && from >= chunk.rowCount ? [] : [sliceChunk(chunk, from, from + n)]
+          const isBefore = chunk.rowCount > 0 && from >= chunk.rowCount
+          return n > 0 && isBefore ? [] : [sliceChunk(chunk, from, from + n)]
         },
       }
-    }),
-  })),
-  tail: transformation('The last rows of each table.', SLICE, ({ n, offset }) =>
-    perTable((_, memory) => {
+    })
+    if (n === 0) return start
+    const pushdown = { kind: 'limit', count: n + offset } as const
+    return { start, rewrite: afterSort(n + offset, start), ...(offset === 0 ? { pushdown } : { narrowing: pushdown }) }
+  }),
+  tail: transformation('The last rows of each table.', SLICE, ({ n, offset }) => ({
+    narrowing: { kind: 'newest', count: n + offset },
+    start: perTable((_, memory) => {
       const held: Chunk[] = []
       let heldCount = 0
       return {
@@ -63,7 +69,7 @@ export const ROW_CHOICES = {
         },
       }
     }),
-  ),
+  })),
   sample: transformation(
     'Every `n`th row from `pos` on. With a negative `pos`, the clock chooses the first.',
     { n: positive, pos: or(int, '-1'), column },

@@ -28,6 +28,7 @@ type NewName = (name: string) => string | null
 
 const fn = optional(callback('column'))
 const keepingRows = (start: OperatorFactory): Transformation => ({ start, keepsRows: true })
+const moving = (start: OperatorFactory): Transformation => ({ start, keepsRows: true, movesColumns: true })
 
 const choosing = (text: string, keepsChosen: boolean) =>
   transformation(text, { columns: optional(strings), fn }, ({ columns, fn }, state) => {
@@ -35,7 +36,8 @@ const choosing = (text: string, keepsChosen: boolean) =>
     const chosen = new Set(columns)
     const decide = (name: string, isChosen: boolean) => (isChosen === keepsChosen ? name : null)
     if (fn !== undefined) return renameBy(fn, state, (result, name) => decide(name, bool.read(result, state)))
-    return keepingRows(merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name))))))
+    const start = merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name)))))
+    return { ...keepingRows(start), ...(keepsChosen && { form: { kind: 'keep', columns: [...chosen] } }) }
   })
 
 export const COLUMN_FUNCTIONS = {
@@ -45,7 +47,7 @@ export const COLUMN_FUNCTIONS = {
     requireOne(columns, fn)
     if (fn !== undefined) return renameBy(fn, state, (result) => string.read(result, state))
     const names = new Map([...columns!].map(([name, value]) => [name, string.read(value, state)]))
-    return keepingRows(
+    return moving(
       perChunk((table) => {
         for (const name of names.keys()) requireColumn(table, name)
         return renamer(table, (name) => names.get(name) ?? name)
@@ -64,7 +66,7 @@ export const COLUMN_FUNCTIONS = {
         ])
         return (chunk) => conform(chunk, output, new Map([[as, columnAt(chunk, index)]]))
       })
-      return keepingRows(merging(copy))
+      return moving(merging(copy))
     },
   ),
   set: transformation('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>
@@ -141,7 +143,7 @@ function renameBy(
       },
     }
   }
-  return keepingRows(merging(start))
+  return moving(merging(start))
 }
 
 function setting(properties: Properties): Transformation {

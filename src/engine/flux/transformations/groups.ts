@@ -14,8 +14,10 @@ export const GROUPS = {
     { columns: or(strings, '[]'), mode: choice('by', 'except') },
     ({ columns, mode }) => {
       const names = new Set(columns)
+      const isKey = ({ name }: TableColumn) => names.has(name) === (mode === 'by')
       return {
-        start: regrouping(({ name }) => names.has(name) === (mode === 'by')),
+        start: regrouping(isKey),
+        form: { kind: 'group', columns: mode === 'by' ? columns : null, isKey },
         pushdown: mode === 'by' ? { kind: 'group', columns } : null,
         keepsRows: true,
       }

@@ -4,45 +4,35 @@ import { transformation } from '../declare/functions.js'
 import { column, or, strings } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perChunk, perTable } from '../streams/operators.js'
-import type { Operator } from '../streams/stream.js'
+import type { Operator, OperatorFactory } from '../streams/stream.js'
 import type { Cell, Schema, Table } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkOf } from '../tables/chunks.js'
 import { dataColumn, indexOf, keyOf, requireSameType, tableOf } from '../tables/schemas.js'
 import { summaryTable } from './aggregates.js'
+import { fromIndex } from './rewrites.js'
 
-const listing = (text: string, choose: (table: Table) => Schema) =>
-  transformation(text, { column }, ({ column }) =>
-    perTable((table) =>
-      fixedList(
-        summaryTable(table, column, 'string'),
-        choose(table).map(({ name }) => name),
-      ),
+const listing = (column: string, choose: (table: Table) => Schema) =>
+  perTable((table) =>
+    fixedList(
+      summaryTable(table, column, 'string'),
+      choose(table).map(({ name }) => name),
     ),
   )
 
 export const LISTINGS = {
-  columns: listing('The names of the columns.', ({ schema }) => schema),
-  keys: listing('The names of the key columns.', keyOf),
-  distinct: transformation('The distinct values of a column, as `_value`.', { column }, ({ column }) =>
-    perTable((table, memory) => {
-      const index = indexOf(table, column)
-      const output = summaryTable(table, '_value', table.schema[index]?.type ?? 'string')
-      if (index < 0 || table.schema[index].isKey) return fixedList(output, [index < 0 ? '' : table.key[index]])
-      const seen = new CellIndex(memory)
-      return {
-        add(chunk) {
-          const cells = Array.from({ length: chunk.rowCount }, (_, row) => cellAt(chunk, index, row))
-          return [
-            chunkOf(
-              output,
-              cells.filter((cell) => seen.addIfNew(cell)).map((cell) => [cell]),
-            ),
-          ]
-        },
-      }
-    }),
+  columns: transformation('The names of the columns.', { column }, ({ column }) =>
+    listing(column, ({ schema }) => schema),
   ),
+  keys: transformation('The names of the key columns.', { column }, ({ column }) => ({
+    start: listing(column, keyOf),
+    narrowing: { kind: 'keys', needsFields: true },
+    form: { kind: 'keys', column },
+  })),
+  distinct: transformation('The distinct values of a column, as `_value`.', { column }, ({ column }) => {
+    const start = listDistinct(column)
+    return { start, rewrite: fromIndex(column, start) }
+  }),
   keyValues: transformation(
     'The distinct values of several columns, as `_key` and `_value`.',
     { keyColumns: or(strings, '[]') },
@@ -65,6 +55,26 @@ export const LISTINGS = {
         }
       }),
   ),
+}
+
+function listDistinct(column: string): OperatorFactory {
+  return perTable((table, memory) => {
+    const index = indexOf(table, column)
+    const output = summaryTable(table, '_value', table.schema[index]?.type ?? 'string')
+    if (index < 0 || table.schema[index].isKey) return fixedList(output, [index < 0 ? '' : table.key[index]])
+    const seen = new CellIndex(memory)
+    return {
+      add(chunk) {
+        const cells = Array.from({ length: chunk.rowCount }, (_, row) => cellAt(chunk, index, row))
+        return [
+          chunkOf(
+            output,
+            cells.filter((cell) => seen.addIfNew(cell)).map((cell) => [cell]),
+          ),
+        ]
+      },
+    }
+  })
 }
 
 function fixedList(output: Table, cells: readonly Cell[]): Operator {

@@ -8,7 +8,7 @@ import { requireWithin } from '../limits.js'
 import { fail, ScriptError } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
 import type { Stream, Transformation } from '../streams/stream.js'
-import type { Chunk } from '../table.js'
+import type { Chunk, Table } from '../table.js'
 import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
 import { boundColumns, requireColumn, withKeyedColumns } from '../tables/schemas.js'
 import { approximateNs, INT64_MAX } from '../time/duration.js'
@@ -35,7 +35,12 @@ export const window = transformation(
     stopColumn: named('_stop'),
     createEmpty: flag,
   },
-  (args, state, input) => windowTransformation(planWindows(args, input, state), args),
+  (args, state, input) => {
+    const windowing = planWindows(args, input, state)
+    const { windows } = windowing
+    const made = windowTransformation(windowing, input, args)
+    return windows !== null && areDefault(args) ? { ...made, form: { kind: 'window', ...windowing, windows } } : made
+  },
 )
 
 export function planWindows(
@@ -62,27 +67,47 @@ export function requireWindowCount(count: bigint, { context: { windowCountMax } 
 
 export function windowTransformation(
   { windows, bounds, createEmpty }: Windowing,
+  input: Stream,
   columns = DEFAULT_COLUMNS,
 ): Transformation {
   const start = perTable((table) => {
     const timeIndex = requireColumn(table, columns.timeColumn, ['time'])
     const tableFor = (range: TimeRange) =>
       withKeyedColumns(table, boundColumns(cutWindow(range, bounds), columns.startColumn, columns.stopColumn))
+    if (windows === null)
+      return { add: (chunk) => (chunk.rowCount > 0 || createEmpty ? [conform(chunk, tableFor(bounds))] : []) }
+    const unseen = (createEmpty ? windows.within(bounds) : [])[Symbol.iterator]()
+    let next = unseen.next()
+    let open: { readonly index: bigint; readonly table: Table } | undefined
+    /** Each empty window comes in its place, so that the windows of sorted rows ascend. */
+    function* skipTo(index: bigint | null): Generator<Chunk> {
+      for (; !next.done && (index === null || next.value.index <= index); next = unseen.next())
+        if (next.value.index !== index) yield chunkOf(tableFor(next.value), [])
+    }
     return {
       *add(chunk) {
-        if (windows === null) {
-          if (chunk.rowCount > 0 || createEmpty) yield conform(chunk, tableFor(bounds))
-        } else {
-          for (const { index, from, to } of windowRuns(chunk, timeIndex, windows, bounds))
-            yield conform(sliceChunk(chunk, from, to), tableFor(windows.at(index)))
+        for (const { index, from, to } of windowRuns(chunk, timeIndex, windows, bounds)) {
+          yield* skipTo(index)
+          if (open?.index !== index) open = { index, table: tableFor(windows.at(index)) }
+          yield conform(sliceChunk(chunk, from, to), open.table)
         }
       },
-      *end() {
-        if (createEmpty) for (const range of windows?.within(bounds) ?? []) yield chunkOf(tableFor(range), [])
-      },
+      end: () => skipTo(null),
     }
   })
-  return { start: merging(start), mixesBounds: windows !== null }
+  const isSorted = input.source?.isSortedByTime === true && areDefault(columns)
+  // Then each window is complete when the next one begins, and no two have the same key.
+  const isOneByOne = isSorted && windows !== null && isTiling(windows)
+  return { start: isOneByOne ? start : merging(start), mixesBounds: windows !== null }
+}
+
+function areDefault({ timeColumn, startColumn, stopColumn }: typeof DEFAULT_COLUMNS): boolean {
+  return timeColumn === '_time' && startColumn === '_start' && stopColumn === '_stop'
+}
+
+/** Each time is in exactly one window. */
+export function isTiling({ shape: { every, period } }: Windows): boolean {
+  return every.ns === period.ns && every.months === period.months
 }
 
 export function cutWindow(range: TimeRange, bounds: TimeRange): TimeRange {

@@ -1,0 +1,58 @@
+/** The first rows of a table in some order, for `limit` after `sort`. It holds the best rows so far, and the candidates since then. */
+
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { Fold } from '../streams/folding.js'
+import type { Operator, RowOrder } from '../streams/stream.js'
+import type { Chunk, Table } from '../table.js'
+import { cellOf } from '../tables/cells.js'
+import { cellAt, chunkBytes, chunkOf, keepRows, takeRows } from '../tables/chunks.js'
+import { indexOf } from '../tables/schemas.js'
+import { compareInOrder, concatenate, sortedOrder } from '../tables/whole-table.js'
+
+/** `count` must be positive. */
+export function firstRows(order: RowOrder, count: number): Fold {
+  return { start: (table, memory) => keepFirst(table, order, count, memory), columns: [], selectsRows: true }
+}
+
+function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: number, memory: MemoryShare): Operator {
+  const indexes = columns.map((name) => indexOf(table, name)).filter((index) => table.schema[index]?.isKey === false)
+  const baseBytes = memory.heldBytes
+  let chunks: Chunk[] = []
+  let heldCount = 0
+  /** The sorted columns of the last row that is kept. Null while there are fewer than `count` rows. */
+  let worst: ReturnType<typeof cellAt>[] | null = null
+
+  /** The sort is stable, so an equal row comes too late. */
+  function isBetter(chunk: Chunk, row: number): boolean {
+    for (let i = 0; i < indexes.length; i++) {
+      const order = compareInOrder(cellOf(chunk.columns[indexes[i]]!, row), worst![i], isDescending)
+      if (order !== 0) return order < 0
+    }
+    return false
+  }
+
+  function* cut(): Steps<Chunk> {
+    const all = yield* concatenate(chunks, memory)
+    const kept = takeRows(all, (yield* sortedOrder(all, indexes, memory, isDescending)).subarray(0, count))
+    if (kept.rowCount === count) worst = indexes.map((index) => cellAt(kept, index, count - 1))
+    chunks = [kept]
+    heldCount = kept.rowCount
+    memory.hold(baseBytes + chunkBytes(kept))
+    return kept
+  }
+
+  return {
+    *add(chunk) {
+      const candidates = worst === null ? chunk : keepRows(chunk, (row) => isBetter(chunk, row))
+      if (candidates.rowCount === 0) return
+      memory.take(chunkBytes(candidates))
+      chunks.push(candidates)
+      heldCount += candidates.rowCount
+      if (heldCount >= 2 * count) yield* cut()
+    },
+    *end() {
+      yield chunks.length === 0 ? chunkOf(table, []) : yield* cut()
+    },
+  }
+}
