@@ -18,6 +18,8 @@ const ask = (text: string) => askFlux(db.engine, text)
 beforeAll(async () => {
   db = await openTestEngine()
   await db.write(`state,entity=lamp value="on" ${MARCH}\nswitch,id=a on=true ${MARCH}\nsigns v=1u ${MARCH}`)
+  // The old types are in files, and the new ones in memory.
+  await db.engine.flush()
   await db.write(
     [
       `state,entity=lamp value=1,battery=90 ${MAY}`,
@@ -79,12 +81,14 @@ test.each([
   ['sum()', TOTALS],
   ['mean()', TOTALS],
   ['count()', TOTALS],
+  ['window(every: 1h) |> sum()', TOTALS],
   [`sum() |> ${only('_start', '_stop', 'site', '_value')}`, '_value,site'],
   [`${GROUP} |> sum()`, '_value,unit,site'],
   [`${GROUP} |> count()`, '_value,unit,site'],
   [`${GROUP} |> mean()`, 'unit,site,_value'],
   ['group(columns: ["room", "_start"]) |> sum()', '_value,room'],
   ['toFloat() |> sum()', '_field,_measurement,site,unit,_value'],
+  ['group(columns: ["site"]) |> window(every: 1h) |> sum()', 'site,_value'],
   ['last()', POINTS],
   ['max()', POINTS],
   ['aggregateWindow(every: 1h, fn: sum)', POINTS],
@@ -131,6 +135,8 @@ test.each([
   'limit(n: 1)',
   'group() |> last()',
   'sort()',
+  'top(n: 1)',
+  'window(every: 30d) |> last()',
   'aggregateWindow(every: 30d, fn: last)',
   'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")',
   'to(bucket: "db")',

@@ -9,14 +9,17 @@ import { pieceRows, type Steps } from '../../domain/work/steps.js'
 import type { Cell, Chunk } from '../table.js'
 import { isYieldDue } from '../work.js'
 import { cellOf, compareCells } from './cells.js'
-import { takeRows } from './chunks.js'
+import { CELL_BYTES, takeRows } from './chunks.js'
+
+/** A row's number in the order, and in the buffer of the merge sort. */
+const SORTED_ROW_BYTES = 8
 
 /** The caller has charged the chunks, and drops them afterwards. So the copy is charged only while both exist. */
 export function* concatenate(chunks: readonly Chunk[], memory: MemoryShare): Steps<Chunk> {
   if (chunks.length === 1) return chunks[0]
   const { table } = chunks[0]
   const rowCount = chunks.reduce((sum, chunk) => sum + chunk.rowCount, 0)
-  const copyBytes = 8 * rowCount * table.schema.filter(({ isKey }) => !isKey).length
+  const copyBytes = CELL_BYTES * rowCount * table.schema.filter(({ isKey }) => !isKey).length
   memory.take(copyBytes)
   const columns = []
   for (const [index, { isKey }] of table.schema.entries())
@@ -49,7 +52,7 @@ export function* sortedOrder(
   memory: MemoryShare,
   isDescending = false,
 ): Steps<Int32Array> {
-  memory.take(8 * chunk.rowCount)
+  memory.take(SORTED_ROW_BYTES * chunk.rowCount)
   const columns = [...new Set(indexes)].flatMap((index) => chunk.columns[index] ?? [])
   const compare = (rowA: number, rowB: number): number => {
     for (const column of columns) {

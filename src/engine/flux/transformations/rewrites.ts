@@ -47,7 +47,10 @@ export function afterWindow(reduction: Reduction): Rewrite {
     if (window === null || !isSumLike(reduction)) return null
     const operation = windowPushdown({ ...window, reduction, timeSource: '_start' })
     const pushed = operation && graph.pushDown(input.inputs[0], operation)
-    return pushed && graph.addTransformation([pushed], { start: splitWindows(window), mixesBounds: true }, site)
+    const isGrouped = input.inputs[0].source?.isSortedByTime !== true
+    return (
+      pushed && graph.addTransformation([pushed], { start: splitWindows(window, isGrouped), mixesBounds: true }, site)
+    )
   }
 }
 

@@ -1,5 +1,6 @@
 /** Offers storage an aggregate of windows, and makes the tables of `window` from its rows. */
 
+import type { Column } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { sliceColumn } from '../../query/operators/column-slice.js'
 import type { WindowAggregate } from '../storage-port.js'
@@ -43,13 +44,20 @@ export function windowPushdown({ windows, reduction, createEmpty, timeSource }: 
   }
 }
 
-/** Each row has the start of its window as `_time`, and becomes a table with the bounds of that window. */
-export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>): OperatorFactory {
+/**
+ * Each row has the start of its window as `_time`, and becomes a table with the bounds of that window.
+ * As in InfluxDB, `_value` follows the bounds in the table of one series, and comes last in that of a group.
+ */
+export function splitWindows(
+  { windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>,
+  isGrouped: boolean,
+): OperatorFactory {
   return perTable((table) => {
     const [timeIndex, valueIndex] = [indexOf(table, '_time'), indexOf(table, '_value')]
-    const output = tableOf([...keyOf(table), dataColumn('_value', table.schema[valueIndex].type)])
+    const place = isGrouped ? keyOf(table).length : indexOf(table, '_stop') + 1
+    const output = tableOf(keyOf(table).toSpliced(place, 0, dataColumn('_value', table.schema[valueIndex].type)))
     const [startIndex, stopIndex] = [indexOf(output, '_start'), indexOf(output, '_stop')]
-    const noColumns = output.schema.map(() => null)
+    const noColumns: (Column | null)[] = output.schema.map(() => null)
     let next: { readonly index: bigint; readonly startNs: bigint } | undefined
     return {
       *add(chunk) {
@@ -64,7 +72,7 @@ export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | '
           const key = [...output.key]
           key[startIndex] = range.startNs
           key[stopIndex] = range.endNs
-          const columns = [...noColumns.slice(1), sliceColumn(chunk.columns[valueIndex]!, row, row + 1)]
+          const columns = noColumns.with(place, sliceColumn(chunk.columns[valueIndex]!, row, row + 1))
           yield { table: { schema: output.schema, key }, rowCount: 1, columns }
         }
       },
