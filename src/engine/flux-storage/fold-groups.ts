@@ -24,6 +24,18 @@ export interface GroupPoints {
   readonly labelNames?: ReadonlySet<string>
 }
 
+interface OpenGroup extends GroupPoints {
+  points: Series
+  origins?: Labels[]
+  readonly labelNames: Set<string>
+  /** The points are a copy, and no longer those of the first part. */
+  isOwn: boolean
+}
+
+/** The objects of a list of points, and one point with its origin and its copy during a merge. */
+const POINTS_BYTES = 600
+const POINT_BYTES = 32
+
 export interface Fold {
   readonly function: PushedFunction
   readonly hasWindows: boolean
@@ -36,7 +48,7 @@ export function isSelector(name: PushedFunction): boolean {
 
 export function byteCountOf({ count, column }: Series): number {
   const textBytes = column.type === 'string' ? column.values.reduce((sum, text) => sum + text.length, 0) : 0
-  return 600 + 32 * count + textBytes
+  return POINTS_BYTES + POINT_BYTES * count + textBytes
 }
 
 /** A group may have only one `mean`. */
@@ -45,15 +57,21 @@ export async function* foldGroups(
   fold: Fold,
   pace: Pace,
 ): AsyncGenerator<GroupPoints> {
-  const groups = new Map<string, GroupPoints>()
+  const groups = new Map<string, OpenGroup>()
   const memory = pace.memory.open()
   try {
     for await (const part of parts) {
       const id = groupIdOf(part.labels, fold.groupColumns)
       const known = groups.get(id)
-      const folded = known === undefined ? begin(part, fold) : await pace.run(merge(known, part, fold))
-      memory.take(byteCountOf(folded.points) - (known === undefined ? 0 : byteCountOf(known.points)))
-      groups.set(id, folded)
+      const heldBytes = known === undefined ? 0 : byteCountOf(known.points)
+      const group = known ?? begin(part, fold)
+      if (known === undefined) groups.set(id, group)
+      else {
+        requireAlike(known, part)
+        if (!mergeInPlace(known, part, fold)) await pace.run(merge(known, part, fold))
+        if (known.origins !== undefined) for (const name of part.labels.keys()) known.labelNames.add(name)
+      }
+      memory.take(byteCountOf(group.points) - heldBytes)
     }
     for (const id of await pace.run(sortListInSteps([...groups.keys()], compareBytewise))) yield groups.get(id)!
   } finally {
@@ -61,42 +79,70 @@ export async function* foldGroups(
   }
 }
 
-function begin(part: GroupPoints, fold: Fold): GroupPoints {
-  const names = [...part.labels.keys()]
+function begin({ labels, points, intervalNs }: GroupPoints, fold: Fold): OpenGroup {
+  const names = [...labels.keys()]
+  const group = { labels, points, intervalNs, isOwn: false }
   if (!isSelector(fold.function))
-    return { labelNames: new Set(names.filter((name) => fold.groupColumns.includes(name))), ...part }
-  return { labelNames: new Set(names), origins: new Array<Labels>(part.points.count).fill(part.labels), ...part }
+    return { ...group, labelNames: new Set(names.filter((name) => fold.groupColumns.includes(name))) }
+  return { ...group, labelNames: new Set(names), origins: new Array<Labels>(points.count).fill(labels) }
 }
 
-/** A two-way merge by window. */
-function* merge(known: GroupPoints, part: GroupPoints, fold: Fold): Steps<GroupPoints> {
-  const [a, b] = [known.points, part.points]
-  if (a.column.type !== b.column.type) throw collision(a.column.type, b.column.type)
+function requireAlike(known: GroupPoints, part: GroupPoints): void {
+  const [a, b] = [known.points.column.type, part.points.column.type]
+  if (a !== b) throw collision(a, b)
   if (known.intervalNs !== part.intervalNs)
     throw new HyperbyteError(
       'invalid',
       'only a rollup has some series of this group; use windows that are a multiple of its interval',
     )
+}
+
+/** The series of a group mostly have the same windows. Returns false, and changes nothing, if this one has others. */
+function mergeInPlace({ points: a, origins, isOwn }: OpenGroup, part: GroupPoints, fold: Fold): boolean {
+  const b = part.points
+  if (!isOwn || a.count !== b.count || a.count > PIECE_ROWS) return false
+  if (fold.hasWindows) for (let i = 0; i < a.count; i++) if (a.times[i] !== b.times[i]) return false
+  for (let i = 0; i < a.count; i++) {
+    if (origins === undefined) a.column.values[i] = sumOf(a, i, b, i)
+    else if (isBetter(fold, a, i, b, i)) {
+      a.times[i] = b.times[i]
+      a.column.values[i] = b.column.values[i]
+      origins[i] = part.labels
+    }
+  }
+  return true
+}
+
+/** Both are numbers or both bigints, and the array that gets the result wraps a sum of integers. */
+function sumOf(a: Series, i: number, b: Series, j: number): number {
+  return (a.column.values[i] as number) + (b.column.values[j] as number)
+}
+
+/** A two-way merge by window. */
+function* merge(known: OpenGroup, part: GroupPoints, fold: Fold): Steps<void> {
+  const [a, b] = [known.points, part.points]
   const times = new BigInt64Array(a.count + b.count)
   const column = emptyColumn(a.column.type, times.length)
   const origins: Labels[] = []
   let count = 0
   for (let i = 0, j = 0; i < a.count || j < b.count; count++) {
-    const hasA = i < a.count && (j === b.count || !fold.hasWindows || a.times[i] <= b.times[j])
-    const hasB = j < b.count && (i === a.count || !fold.hasWindows || b.times[j] <= a.times[i])
+    const areBothLeft = i < a.count && j < b.count
+    const areSideBySide = areBothLeft && (!fold.hasWindows || a.times[i] === b.times[j])
+    const isAFirst = areBothLeft ? a.times[i] < b.times[j] : i < a.count
+    const hasA = areSideBySide || isAFirst
+    const hasB = areSideBySide || !isAFirst
     const isB = !hasA || (hasB && isBetter(fold, a, i, b, j))
     times[count] = isB ? b.times[j] : a.times[i]
     column.values[count] = isB ? b.column.values[j] : a.column.values[i]
     if (known.origins !== undefined) origins.push(isB ? part.labels : known.origins[i])
-    // Both are numbers or both bigints, and the array wraps a sum of integers.
-    else if (hasA && hasB) column.values[count] = (a.column.values[i] as number) + (b.column.values[j] as number)
+    else if (hasA && hasB) column.values[count] = sumOf(a, i, b, j)
     if (hasA) i++
     if (hasB) j++
     if (count % PIECE_ROWS === PIECE_ROWS - 1) yield null
   }
-  const points = { count, times, column, auxiliary: [] }
-  if (known.origins === undefined) return { ...known, points }
-  return { ...known, points, origins, labelNames: new Set([...known.labelNames!, ...part.labels.keys()]) }
+  known.points = { count, times, column, auxiliary: [] }
+  known.isOwn = true
+  if (known.origins !== undefined) known.origins = origins
 }
 
 /** Within a window, the rows of a group are in the order of their series. Only a bare `first` or `last` chooses by time, as in InfluxDB. */

@@ -2,7 +2,7 @@
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import { sortListInSteps } from '../domain/work/sort-in-steps.js'
-import { eachInSteps, PIECE_ROWS } from '../domain/work/steps.js'
+import { eachInSteps, mapInSteps, PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { Chunks, Table } from '../flux/table.js'
 import { cellBytes } from '../flux/tables/cells.js'
 import { planRouted, runCalls } from '../query/run-select.js'
@@ -14,6 +14,8 @@ import { runsOf, type SelectedField, selectOf } from './selection.js'
 const OWN_KEYS = ['_start', '_stop', '_field', '_measurement']
 /** An entry of the set, and one of the sorted list. */
 const NAME_BYTES = 48
+/** With so many series for each value of a tag, one of each is looked for first. If those have points, the others do not matter. */
+const SERIES_PER_VALUE_MIN = 4
 
 /** Gets a key column, and a value that it has. */
 type Visit = (column: string, value: string) => void
@@ -39,7 +41,7 @@ export async function* readNames(read: Read, column: string | null): Chunks {
       if (!lacksTag) await (isByField ? visitFields : visitSeries)(read, run, tagKeys, visit)
       if (pace.isPauseDue) await pace.pause()
     }
-    let list = await pace.run(sortListInSteps([...names], compareBytewise))
+    let list = await pace.run(sortNames([...names]))
     if (column === null && list.length > 0) list = [...OWN_KEYS, ...list.filter((name) => !OWN_KEYS.includes(name))]
     const table: Table = { schema: [{ name: '_value', type: 'string', isKey: false }], key: [null] }
     for (let from = 0; from < list.length; from += PIECE_ROWS) {
@@ -49,6 +51,14 @@ export async function* readNames(read: Read, column: string | null): Chunks {
   } finally {
     memory.release()
   }
+}
+
+function* sortNames(names: string[]): Steps<string[]> {
+  for (let i = 1; i < names.length; i++) {
+    if (compareBytewise(names[i - 1], names[i]) > 0) return yield* sortListInSteps(names, compareBytewise)
+    if (i % PIECE_ROWS === 0) yield null
+  }
+  return names
 }
 
 /** The index does not know the fields of a series, so this reads the last value of each. */
@@ -79,12 +89,27 @@ async function visitSeries(
       : await pace.run(index.seriesMatching(measurement, condition, () => false))
   // The policy has the measurement, so that is enough. A search could have to fetch cold files.
   const isKnown = condition === null && tagKeys.length === 0 && coversPolicy(read)
-  const series = isKnown ? matching : await seriesInTime(catalog, [table], matching, read.selection.range, pace)
+  const present = (series: Uint32Array) => seriesInTime(catalog, [table], series, read.selection.range, pace)
+  const readers = tagKeys.map((key) => index.tagReader(measurement, key))
+  const valueCount = tagKeys.length === 1 ? index.tagValueCount(measurement, tagKeys[0]) : matching.length
+  let series = matching
+  if (valueCount * SERIES_PER_VALUE_MIN < matching.length) {
+    const samples = await pace.run(oneOfEachValue(matching, readers[0]))
+    series = (await present(samples)).length === samples.length ? samples : await present(matching)
+  } else if (!isKnown) series = await present(matching)
   if (series.length > 0) visit('_measurement', measurement)
-  for (const key of tagKeys) {
-    const readTag = index.tagReader(measurement, key)
-    await pace.run(eachInSteps(series, (ordinal) => visit(key, readTag(ordinal))))
+  for (const [place, key] of tagKeys.entries()) {
+    // The index has the values of all series in order, which saves the sort.
+    if (series.length === index.ordinalsOf(measurement).length)
+      await pace.run(mapInSteps(await pace.run(index.tagValues(measurement, key)), (value) => visit(key, value)))
+    else await pace.run(eachInSteps(series, (ordinal) => visit(key, readers[place](ordinal))))
   }
+}
+
+function* oneOfEachValue(series: Uint32Array, readTag: (ordinal: number) => string): Steps<Uint32Array> {
+  const samples = new Map<string, number>()
+  yield* eachInSteps(series, (ordinal) => samples.set(readTag(ordinal), ordinal))
+  return Uint32Array.from(samples.values())
 }
 
 /** Whether the range has all shard groups of the policy and of its rollups. */

@@ -42,6 +42,7 @@ const RESULTS: Record<string, Record<string, string[]>> = {
   top: { watts: ['top(n: 10)'] },
   'window with mean': { watts: ['window(every: 10m)', 'mean()'] },
   'group before aggregateWindow': { usage: [group('node'), windows('10m', 'mean')] },
+  'group before aggregateWindow with max': { usage: [group('node'), windows('10m', 'max')] },
   'count of all measurements': { value: [group('_measurement'), 'count()'] },
 }
 
@@ -58,6 +59,7 @@ export function steps(scale: LoadScale): Load {
     [DISTINCT_PANEL]: 'SHOW TAG VALUES FROM "meter" WITH KEY = "id"',
     'schema.tagValues': 'SHOW TAG VALUES FROM "pod" WITH KEY = "name"',
     'group before aggregateWindow': `SELECT mean("usage") FROM "pod" WHERE ${time} GROUP BY time(10m), "node" fill(none)`,
+    'group before aggregateWindow with max': `SELECT max("usage") FROM "pod" WHERE ${time} GROUP BY time(10m), "node" fill(none)`,
   }
   const panels = Object.entries(queries).map(([name, text]) => ({ name, query: () => text }))
   return { connectionCount: 4, requests: () => inRequestsOf(5000, stepLines(scale)), panels }

@@ -2,8 +2,10 @@
 
 import { flux, InfluxDB } from '@influxdata/influxdb-client'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { HttpClient } from '../../../src/client/http-client.js'
 import { ClientRecords } from '../../../src/daemon/clients/client-records.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
+import { pointsOfDays, RollupUnderTest, SEAM } from '../../engine/rollups/open-rollup.js'
 import { openServerFor, type TestServer } from './open-test-server.js'
 
 let db: TestEngine
@@ -130,4 +132,27 @@ test('flux-enabled = false refuses as InfluxDB 1.8 does', async () => {
   const { server, send } = await openServerFor(db.engine, { isFluxEnabled: false })
   const { status, text } = await send('POST', '/api/v2/query', { body: '{}' }).finally(() => server.close())
   expect([status, text]).toEqual([403, expect.stringMatching(/^Flux query service disabled\./)])
+})
+
+test("a header names the bounds that a rollup has rounded, and our client makes it a statement's warning", async () => {
+  const { db } = await RollupUnderTest.open(pointsOfDays(12, 4))
+  const { server, send } = await openServerFor(db.engine)
+  onTestFinished(() => server.close())
+  const body = 'from(bucket: "db") |> range(start: 2023-11-04T00:01:00Z, stop: 2023-11-09) |> max()'
+  const { headers } = await send('POST', '/api/v2/query', { body, headers: { 'content-type': 'application/vnd.flux' } })
+  const text = `${SEAM}; the range is rounded to time >= '2023-11-04T00:00:00Z'`
+  expect(headers['x-hyperbyte-warning']).toBe(text)
+  const client = await HttpClient.open({
+    hosts: [server.url],
+    credentials: { kind: 'none' },
+    timeoutMs: 0,
+    authorityPem: null,
+    isCertificateChecked: true,
+    unixSocket: null,
+  })
+  onTestFinished(() => client.close())
+  const messages = []
+  for await (const { results } of client.query({ text: body, isFlux: true, epoch: '', paramsJson: '' }))
+    messages.push(...(results[0].messages ?? []))
+  expect(messages).toEqual([{ level: 'warning', text }])
 })

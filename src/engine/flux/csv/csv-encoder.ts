@@ -30,6 +30,8 @@ export class CsvEncoder {
   /** The text before, between and after the columns outside the key. */
   #constants: Buffer[] = []
   #keyTexts: string[] = []
+  /** The last text of each column, and its quoted form after the delimiter. */
+  readonly #keyCells: { readonly keyText: string; readonly cell: string }[] = []
 
   constructor(dialect: CsvDialect) {
     this.#dialect = dialect
@@ -83,9 +85,13 @@ export class CsvEncoder {
     const { schema, key } = table
     const isContinued = rowCount > 0 && this.#openSchema !== null && haveSameColumns(schema, this.#openSchema)
     const number = String(this.#tableCount++)
+    const before = isContinued ? this.#table!.key : []
     this.#keyTexts = key.map((cell, i) => {
       if (cell === null) return ''
-      if (isContinued && Object.is(cell, this.#table!.key[i])) return this.#keyTexts[i]
+      if (Object.is(cell, before[i])) return this.#keyTexts[i]
+      // A window starts where the one before has stopped.
+      if (cell === before[i + 1] && schema[i].type === 'time' && schema[i + 1].type === 'time')
+        return this.#keyTexts[i + 1]
       return schema[i].type === 'time' ? formatShortTime(cell as bigint) : formatCell(schema[i].type, cell)
     })
     if (!isContinued) {
@@ -108,7 +114,9 @@ export class CsvEncoder {
     const constants = []
     let text = cell(annotations.includes('default') ? '' : this.#result!) + cell(number)
     for (let i = 0; i < schema.length; i++) {
-      text += cell(this.#keyTexts[i])
+      const keyText = this.#keyTexts[i]
+      if (this.#keyCells[i]?.keyText !== keyText) this.#keyCells[i] = { keyText, cell: cell(keyText) }
+      text += this.#keyCells[i].cell
       if (schema[i].isKey) continue
       constants.push(Buffer.from(text))
       text = ''

@@ -39,6 +39,7 @@ export function formatFullTime(timeNs: bigint): string {
 
 /** Without trailing zeros. */
 export function formatShortTime(timeNs: bigint): string {
+  if (timeNs % SECOND_NS === 0n) return `${new Date(Number(timeNs / MS_NS)).toISOString().slice(0, 19)}Z`
   return formatFullTime(timeNs).replace(/\.?0*Z$/, 'Z')
 }
 

@@ -4,7 +4,7 @@ import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Fold } from '../streams/folding.js'
 import type { Operator, RowOrder } from '../streams/stream.js'
-import type { Chunk, Table } from '../table.js'
+import type { Cell, Chunk, Table } from '../table.js'
 import { cellOf } from '../tables/cells.js'
 import { cellAt, chunkBytes, chunkOf, keepRows, takeRows } from '../tables/chunks.js'
 import { indexOf } from '../tables/schemas.js'
@@ -21,7 +21,7 @@ function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: num
   let chunks: Chunk[] = []
   let heldCount = 0
   /** The sorted columns of the last row that is kept. Null while there are fewer than `count` rows. */
-  let worst: ReturnType<typeof cellAt>[] | null = null
+  let worst: Cell[] | null = null
 
   /** The sort is stable, so an equal row comes too late. */
   function isBetter(chunk: Chunk, row: number): boolean {
@@ -30,6 +30,18 @@ function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: num
       if (order !== 0) return order < 0
     }
     return false
+  }
+
+  function candidatesOf(chunk: Chunk): Chunk {
+    if (worst === null) return chunk
+    const [column, bound] = [chunk.columns[indexes[0]], worst[0]]
+    const isPlain = column?.type === 'float' && column.validity === null && typeof bound === 'number'
+    if (!isPlain) return keepRows(chunk, (row) => isBetter(chunk, row))
+    const rows = rowsReaching(column.values, chunk.rowCount, bound, isDescending ? -1 : 1)
+    return takeRows(
+      chunk,
+      rows.filter((row) => isBetter(chunk, row)),
+    )
   }
 
   function* cut(): Steps<Chunk> {
@@ -44,7 +56,7 @@ function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: num
 
   return {
     *add(chunk) {
-      const candidates = worst === null ? chunk : keepRows(chunk, (row) => isBetter(chunk, row))
+      const candidates = candidatesOf(chunk)
       if (candidates.rowCount === 0) return
       memory.take(chunkBytes(candidates))
       chunks.push(candidates)
@@ -55,4 +67,11 @@ function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: num
       yield chunks.length === 0 ? chunkOf(table, []) : yield* cut()
     },
   }
+}
+
+/** Leaves out the rows that surely come after `bound`. `sign` is -1 for a descending order. */
+function rowsReaching(values: Float64Array, rowCount: number, bound: number, sign: number): number[] {
+  const rows = []
+  for (let row = 0; row < rowCount; row++) if (!(sign * values[row] > sign * bound)) rows.push(row)
+  return rows
 }

@@ -2,7 +2,7 @@
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import { builtin, streamValue } from '../declare/functions.js'
-import { flag, optional, refused, string, tables } from '../declare/parameters.js'
+import { optional, refused, string, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import type { BucketInfo, BucketRef } from '../storage-port.js'
 import { generating } from '../streams/operators.js'
@@ -24,9 +24,8 @@ export const from = builtin(
 /** Only the library calls it. */
 export const onlyKeys = builtin(
   'Tells storage that only the group keys are needed.',
-  { tables, needsFields: flag },
-  ({ tables, needsFields }, { state }) =>
-    streamValue(state.graph.pushDown(tables, { kind: 'keys', needsFields }) ?? tables),
+  { tables },
+  ({ tables }, { state }) => streamValue(state.graph.pushDown(tables, { kind: 'keys', needsFields: true }) ?? tables),
 )
 
 export const buckets = listing('The buckets that the user may read.', 'buckets', ({ name }) => name, {
