@@ -24,7 +24,9 @@ export function isPushable(predicate: Predicate): boolean {
     if (UNPUSHED_COLUMNS.includes(test.column.toLowerCase())) return false
     if (test.kind !== 'compare' || test.type === 'integer') return true
     if (test.type === 'float') return Number.isFinite(test.value)
-    return (test.type === 'string' || test.type === 'boolean') && (test.operator === '==' || test.operator === '!=')
+    // InfluxQL has no order of strings or booleans.
+    const isEquality = test.operator === '==' || test.operator === '!='
+    return isEquality && (test.type === 'string' || test.type === 'boolean')
   })
 }
 

@@ -16,6 +16,8 @@ import type { LabelledRows } from './table-layout.js'
 
 /** Days since 1970, which `range(start: 0)` has, or three years of hours. */
 const COMPARED_COUNT_MAX = 30_000
+/** The start and the time of a window, each as a bigint in a list and then in a typed array. */
+const WINDOW_BYTES = 80
 const MONTH_NS_MAX = 31n * 86_400_000_000_000n
 
 export function timeDimensionOf({ everyNs, everyMonths, offsetNs }: WindowAggregate): Expr {
@@ -73,7 +75,7 @@ export class WindowGrid {
       const advice = 'use longer windows, or createEmpty: false'
       throw new HyperbyteError('limit-exceeded', `max-select-buckets limit exceeded: (${count}/${countMax}); ${advice}`)
     }
-    memory.take(count * 80)
+    memory.take(count * WINDOW_BYTES)
     const starts: bigint[] = []
     const times: bigint[] = []
     for (let atNs = bucketStart(this.#window, startNs); atNs < endNs; ) {
