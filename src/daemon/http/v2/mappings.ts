@@ -93,8 +93,8 @@ async function change(call: Call): Promise<Reply> {
   const content = await store(call, before.bucket, mapping)
   // The mapping that is no longer the default hands that role to the next one, if there is any.
   const next = mappingsIn(metaOf(call), before.database).find((each) => !each.isVirtual && each.id !== mapping.id)
-  if (isDefault || !content.default || next === undefined || metaOf(call).databases.has(before.database))
-    return { document: { content } }
+  const mustHandOver = content.default && !isDefault && !metaOf(call).databases.has(before.database)
+  if (!mustHandOver || next === undefined) return { document: { content } }
   await store(call, next.bucket, {
     id: next.id,
     database: next.database,

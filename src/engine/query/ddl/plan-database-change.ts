@@ -50,8 +50,8 @@ export function planCreateDatabase(
 /** SHOW DATABASES lists mapped names, so the drop of one must not pass for a success. */
 export function planDropDatabase({ name }: DropDatabase, state: MetaState, isStoredOnly = false): MetaCommand | null {
   if (state.databases.has(name)) return { kind: 'drop-database', name }
-  const [{ bucket } = { bucket: null }] = isStoredOnly ? [] : mappingsIn(state, name)
-  if (bucket === null) return null
+  const bucket = isStoredOnly ? undefined : mappingsIn(state, name).at(0)?.bucket
+  if (bucket === undefined) return null
   const text = `${name} is only a name of the bucket ${bucket.name}, which is stored in the database ${bucket.database.name}`
   throw new HyperbyteError('invalid', text)
 }
