@@ -16,8 +16,8 @@ export interface Fold {
   start(table: Table, memory: MemoryShare): Operator
   /** The rows of a group wait until its table has these columns. */
   readonly columns: readonly string[]
-  /** It returns some of its rows, with all their columns. Else it needs only `columns` and the key. */
-  readonly selectsRows: boolean
+  /** Besides the key, only these columns affect its result. Null if it returns some of its rows, with all their columns. */
+  readonly neededColumns: readonly string[] | null
 }
 
 interface State {
@@ -32,7 +32,7 @@ const STATE_BYTES = 2048
 
 export function folding(isKey: (column: TableColumn) => boolean, fold: Fold): OperatorFactory {
   return (memory) => {
-    const regrouper = new Regrouper(memory, { mayStream: false })
+    const regrouper = new Regrouper(memory, { mayStream: false, neededColumns: fold.neededColumns })
     const states = new Map<string, State>()
     let remainingBytes = 0
     const isReady = (table: Table, heldBytes: number) =>
@@ -42,7 +42,7 @@ export function folding(isKey: (column: TableColumn) => boolean, fold: Fold): Op
       const id = keyId(chunk.table)
       const known = states.get(id)
       let state = known
-      if (state === undefined || (fold.selectsRows && state.table !== chunk.table)) {
+      if (state === undefined || (fold.neededColumns === null && state.table !== chunk.table)) {
         const share = memory.open()
         share.take(STATE_BYTES + tableBytes(chunk.table))
         state = { table: chunk.table, operator: fold.start(chunk.table, share), share }

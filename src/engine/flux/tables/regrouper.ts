@@ -22,11 +22,19 @@ import {
   indexOf,
   type KeyedColumn,
   keyColumn,
+  keyedColumnsOf,
   keyTuple,
   tableBytes,
   tableOf,
   unite,
 } from './schemas.js'
+
+interface RegrouperOptions {
+  /** A caller that uses `takeHeld` or `neededColumns` must not let it stream. */
+  readonly mayStream?: boolean
+  /** A table that has all of these columns is returned with only them and its key. */
+  readonly neededColumns?: readonly string[] | null
+}
 
 interface Part {
   readonly chunk: Chunk
@@ -55,14 +63,15 @@ export class Regrouper {
   readonly #memory: Memory
   readonly #share: MemoryShare
   readonly #numbers: CellIndex
+  readonly #neededColumns: readonly string[] | null
   readonly #groups: Group[] = []
   /** Successive chunks with the same columns share this object, so that a comparison is cheap. */
   #schema: Schema = []
   #known: { readonly constantsId: string; readonly groups: Map<Cell, Group> } | null = null
   #state: 'in-order' | 'mixed' | 'streaming'
 
-  /** A caller that uses `takeHeld` must not let it stream. */
-  constructor(memory: Memory, { mayStream } = { mayStream: true }) {
+  constructor(memory: Memory, { mayStream = true, neededColumns = null }: RegrouperOptions = {}) {
+    this.#neededColumns = neededColumns
     this.#state = mayStream ? 'in-order' : 'mixed'
     this.#memory = memory
     this.#share = memory.open()
@@ -177,7 +186,8 @@ export class Regrouper {
     group.lastSchema = schema
   }
 
-  *#drain({ table, parts }: Group): Pieces<Chunk> {
+  *#drain({ table: whole, parts }: Group): Pieces<Chunk> {
+    const table = this.#neededColumns === null ? whole : narrow(whole, this.#neededColumns)
     const names = table.schema.filter(({ isKey }) => !isKey).map(({ name }) => name)
     const isAlone = parts.length === 1
     parts.reverse()
@@ -208,6 +218,12 @@ export class Regrouper {
     this.#share.take(-byteCount)
     return short
   }
+}
+
+/** A table that lacks one of the columns stays whole, so that the error can suggest another name. */
+function narrow(table: Table, names: readonly string[]): Table {
+  if (names.some((name) => indexOf(table, name) < 0)) return table
+  return tableOf(keyedColumnsOf(table).filter(({ name, isKey }) => isKey || names.includes(name)))
 }
 
 function rowCountOf({ rows, chunk }: Part): number {

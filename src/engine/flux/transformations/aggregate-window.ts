@@ -97,7 +97,8 @@ function fuseWindows(plan: WindowPlan, input: Stream): Transformation {
   const isKeyedByTime = formOf(input, 'group')?.columns?.includes('_time') ?? true
   // A selector's stamped rows could not compete again, and the other two may need `merging`.
   if (resultType === null || isKeyedByTime || input.mixesBounds) return fused
-  const fold = { start: reduce, columns: ['_time', column], selectsRows: false }
+  // The bounds keep their places among the columns.
+  const fold = { start: reduce, columns: ['_time', column], neededColumns: ['_start', '_stop', '_time', column] }
   return { ...fused, rewrite: afterGroup(fold, { mixesBounds: false }) }
 }
 

@@ -104,7 +104,8 @@ function reducing(reduction: Reduction): Transformation {
       },
     }
   }
-  const foldGroups = afterGroup({ start: reduce, columns: [column], selectsRows: reduction.resultType === null })
+  const neededColumns = reduction.resultType === null ? null : [column]
+  const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns })
   const pushWindows = afterWindow(reduction)
   return {
     start: perTable(reduce),

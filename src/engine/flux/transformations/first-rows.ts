@@ -12,7 +12,7 @@ import { compareInOrder, concatenate, sortedOrder } from '../tables/whole-table.
 
 /** `count` must be positive. */
 export function firstRows(order: RowOrder, count: number): Fold {
-  return { start: (table, memory) => keepFirst(table, order, count, memory), columns: [], selectsRows: true }
+  return { start: (table, memory) => keepFirst(table, order, count, memory), columns: [], neededColumns: null }
 }
 
 function keepFirst(table: Table, { columns, isDescending }: RowOrder, count: number, memory: MemoryShare): Operator {
