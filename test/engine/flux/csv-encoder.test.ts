@@ -39,3 +39,26 @@ test('a long answer comes in pieces, and a late error is a table', async () => {
   expect(linesOf(buffers).filter((line) => /^,_result,0(,[^,]+){4}$/.test(line))).toHaveLength(6000)
   expect(linesOf(buffers).slice(-4)).toEqual(['', ',error,reference', ',"a, b",', ''])
 })
+
+test.each([',', ':', '0'])(
+  'with the delimiter %s, a cell has the same text in the key as outside',
+  async (delimiter) => {
+    const rows = [
+      '{a: time(v: math.minint), b: 2025-01-01T00:00:00Z, c: -0.0, d: "é, \\"😀"}',
+      `{a: 1969-12-31T23:59:59.5Z, b: time(v: math.maxint), c: 0.0000001, d: "${'long'.repeat(2000)}"}`,
+      '{a: 2025-01-01T00:00:00Z, b: debug.null(type: "time"), c: 1.5, d: ""}',
+    ]
+    const textOf = async (columns: string) =>
+      linesOf(await encode(`array.from(rows: [${rows}]) |> group(columns: ${columns})`, { delimiter }))
+    const inKey = await textOf('["a", "b", "c", "d"]')
+    expect(inKey).toEqual(await textOf('["a"]'))
+    expect(inKey[1]).toMatch(/1677-09-21T00:12:43.145224192Z.+"é, ""😀"$/)
+  },
+)
+
+test('the bounds keep their places when `group` is fused with `aggregateWindow`', async () => {
+  const rows = 'air |> range(start: 0, stop: 60) |> timeShift(duration: 0s) |> group(columns: ["host"])'
+  const [names] = linesOf(await encode(`${rows} |> aggregateWindow(every: 1m, fn: sum)`))
+  const [apart] = linesOf(await encode(`${rows} |> timeShift(duration: 0s) |> aggregateWindow(every: 1m, fn: sum)`))
+  expect(names).toBe(apart)
+})

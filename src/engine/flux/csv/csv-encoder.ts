@@ -3,11 +3,12 @@
  * if one of the two is empty. An empty line ends each result. The caller must exhaust each iterable before its next call.
  */
 
-import type { Chunk, FluxEvent, Schema, Table } from '../table.js'
+import type { ColumnType } from '../../domain/columns/column.js'
+import type { Cell, Chunk, FluxEvent, Schema, Table } from '../table.js'
 import { formatCell } from '../tables/cells.js'
 import { haveSameColumns } from '../tables/schemas.js'
 import { formatShortTime } from '../time/calendar.js'
-import { CsvWriter, fieldOf } from './csv-writer.js'
+import { CsvWriter, type Field, fieldOf } from './csv-writer.js'
 import { DATATYPES } from './datatypes.js'
 
 export interface CsvDialect {
@@ -22,6 +23,8 @@ type Headers = Readonly<Record<'datatype' | 'group' | 'default' | 'names', reado
 export class CsvEncoder {
   readonly #dialect: CsvDialect
   readonly #writer: CsvWriter
+  /** Encodes `#constants`. */
+  readonly #keyWriter: CsvWriter
   #result: string | null = null
   #table: Table | null = null
   #tableCount = 0
@@ -29,13 +32,13 @@ export class CsvEncoder {
   #openSchema: Schema | null = null
   /** The text before, between and after the columns outside the key. */
   #constants: Buffer[] = []
-  #keyTexts: string[] = []
-  /** The last text of each column, and its quoted form after the delimiter. */
-  readonly #keyCells: { readonly keyText: string; readonly cell: string }[] = []
+  /** The last string in each column of the key, and its quoted form. */
+  readonly #keyStrings: { readonly cell: string; readonly quoted: string }[] = []
 
   constructor(dialect: CsvDialect) {
     this.#dialect = dialect
     this.#writer = new CsvWriter(dialect.delimiter)
+    this.#keyWriter = new CsvWriter(dialect.delimiter)
   }
 
   /** Yields only full buffers, of about 64 KiB. */
@@ -48,9 +51,8 @@ export class CsvEncoder {
     }
     const { table, columns, rowCount } = event.chunk
     if (table !== this.#table) this.#startTable(event.chunk)
-    const fields = columns
-      .filter((column) => column !== null)
-      .map((column, i) => fieldOf(column, this.#constants[i + 1]))
+    const fields: Field[] = []
+    for (const column of columns) if (column !== null) fields.push(fieldOf(column, this.#constants[fields.length + 1]))
     let row = 0
     do {
       row = writer.rows(this.#constants[0], fields, row, rowCount)
@@ -85,43 +87,46 @@ export class CsvEncoder {
     const { schema, key } = table
     const isContinued = rowCount > 0 && this.#openSchema !== null && haveSameColumns(schema, this.#openSchema)
     const number = String(this.#tableCount++)
-    const before = isContinued ? this.#table!.key : []
-    this.#keyTexts = key.map((cell, i) => {
-      if (cell === null) return ''
-      if (Object.is(cell, before[i])) return this.#keyTexts[i]
-      // A window starts where the one before has stopped.
-      if (cell === before[i + 1] && schema[i].type === 'time' && schema[i + 1].type === 'time')
-        return this.#keyTexts[i + 1]
-      return schema[i].type === 'time' ? formatShortTime(cell as bigint) : formatCell(schema[i].type, cell)
-    })
     if (!isContinued) {
       if (this.#table !== null) this.#writer.line([])
+      const keyTexts = key.map((cell, i) => textOf(schema[i].type, cell))
       this.#writeHeaders({
         datatype: ['string', 'long', ...schema.map(({ type }) => DATATYPES[type])],
         group: ['false', 'false', ...schema.map(({ isKey }) => String(isKey))],
-        default: [this.#result!, ...[number, ...this.#keyTexts].map((text) => (rowCount === 0 ? text : ''))],
+        default: [this.#result!, ...[number, ...keyTexts].map((text) => (rowCount === 0 ? text : ''))],
         names: ['result', 'table', ...schema.map(({ name }) => name)],
       })
     }
     this.#table = table
     this.#openSchema = rowCount === 0 ? null : schema
-    this.#constants = this.#constantsOf(schema, number)
+    this.#constants = this.#constantsOf(table, number)
   }
 
-  #constantsOf(schema: Schema, number: string): Buffer[] {
+  #constantsOf({ schema, key }: Table, number: string): Buffer[] {
     const { delimiter, annotations } = this.#dialect
-    const cell = (value: string) => delimiter + this.#writer.quote(value)
+    const writer = this.#keyWriter
     const constants = []
-    let text = cell(annotations.includes('default') ? '' : this.#result!) + cell(number)
+    writer.text(delimiter)
+    if (!annotations.includes('default')) writer.text(writer.quote(this.#result!))
+    writer.text(delimiter)
+    writer.text(writer.quote(number))
     for (let i = 0; i < schema.length; i++) {
-      const keyText = this.#keyTexts[i]
-      if (this.#keyCells[i]?.keyText !== keyText) this.#keyCells[i] = { keyText, cell: cell(keyText) }
-      text += this.#keyCells[i].cell
-      if (schema[i].isKey) continue
-      constants.push(Buffer.from(text))
-      text = ''
+      writer.text(delimiter)
+      if (schema[i].isKey) this.#writeKeyCell(i, schema[i].type, key[i])
+      else constants.push(writer.take())
     }
-    return [...constants, Buffer.from(`${text}\r\n`)]
+    writer.text('\r\n')
+    constants.push(writer.take())
+    return constants
+  }
+
+  #writeKeyCell(index: number, type: ColumnType, cell: Cell): void {
+    const writer = this.#keyWriter
+    if (typeof cell === 'string') {
+      if (this.#keyStrings[index]?.cell !== cell) this.#keyStrings[index] = { cell, quoted: writer.quote(cell) }
+      writer.text(this.#keyStrings[index].quoted)
+    } else if (type === 'time' && cell !== null) writer.time(cell as bigint, index)
+    else writer.text(writer.quote(textOf(type, cell)))
   }
 
   #writeHeaders(headers: Headers, hasNames = this.#dialect.header): void {
@@ -131,4 +136,9 @@ export class CsvEncoder {
     }
     if (hasNames) this.#writer.line(['', ...headers.names])
   }
+}
+
+function textOf(type: ColumnType, cell: Cell): string {
+  if (cell === null) return ''
+  return type === 'time' ? formatShortTime(cell as bigint) : formatCell(type, cell)
 }

@@ -16,8 +16,13 @@ export interface Field {
 const FULL_BYTES = 64 * 1024
 /** Node takes a buffer of this size from its pool. */
 const FIRST_BYTES = 4000
+/** A loop copies so many characters faster than a call into Node does. */
+const SHORT_TEXT_MAX = 32
 const NEEDS_QUOTES = /["\r\n]|^\s|^\\\.$/
 const PART_OF_VALUES = /[\w.:+-]/
+
+const ONE_VALUE = new BigInt64Array(1)
+const ONE_TIME = fieldOf({ type: 'time', values: ONE_VALUE, validity: null }, Buffer.alloc(0))
 
 export function fieldOf(column: Column, suffix: Buffer): Field {
   return {
@@ -61,12 +66,28 @@ export class CsvWriter {
   }
 
   line(cells: readonly string[]): void {
-    this.#text(`${cells.map((cell) => this.quote(cell)).join(this.#delimiter)}\r\n`)
+    this.text(`${cells.map((cell) => this.quote(cell)).join(this.#delimiter)}\r\n`)
+  }
+
+  /** Each column keeps the text of its last day. */
+  time(timeNs: bigint, columnIndex: number): void {
+    ONE_VALUE[0] = timeNs
+    this.#cell(ONE_TIME, 0, this.#timesOf(columnIndex))
+  }
+
+  /** Writes the text as it is, without quotes. */
+  text(text: string): void {
+    this.#reserve(3 * text.length)
+    const bytes = this.#bytes
+    const at = this.#at
+    let count = 0
+    if (text.length <= SHORT_TEXT_MAX)
+      for (; count < text.length && text.charCodeAt(count) < 0x80; count++) bytes[at + count] = text.charCodeAt(count)
+    this.#at += count === text.length ? count : bytes.write(text, at)
   }
 
   /** Writes rows until the buffer is full. Returns the next row. */
   rows(prefix: Buffer, fields: readonly Field[], from: number, to: number): number {
-    while (this.#times.length < fields.length) this.#times.push(new TimeText())
     const last = fields.length - 1
     // One copy ends a row and begins the next one.
     const between = last < 0 || to - from < 2 ? null : Buffer.concat([fields[last].suffix, prefix])
@@ -75,12 +96,17 @@ export class CsvWriter {
       if (between === null || row === from) this.#copy(prefix)
       for (let i = 0; i <= last; i++) {
         const field = fields[i]
-        if (isValid(field.column.validity, row)) this.#cell(field, row, this.#times[i])
+        if (isValid(field.column.validity, row)) this.#cell(field, row, this.#timesOf(i))
         this.#copy(i === last && between !== null ? between : field.suffix)
       }
     }
     if (between !== null && row > from) this.#at -= prefix.length
     return row
+  }
+
+  #timesOf(columnIndex: number): TimeText {
+    while (this.#times.length <= columnIndex) this.#times.push(new TimeText())
+    return this.#times[columnIndex]
   }
 
   #cell({ column, halves }: Field, row: number, times: TimeText): void {
@@ -99,12 +125,12 @@ export class CsvWriter {
       const value = column.values[row]
       if (value === 0 || (Math.abs(value) >= 1e-6 && Math.abs(value) < 1e21))
         this.#at = writeFloat(this.#bytes, at, value)
-      else this.#text(formatFloat(value))
-    } else this.#text(column.type === 'string' ? this.quote(column.values[row]) : String(column.values[row] !== 0))
+      else this.text(formatFloat(value))
+    } else this.text(column.type === 'string' ? this.quote(column.values[row]) : String(column.values[row] !== 0))
     if (!this.#quotesValues || column.type === 'string') return
     const written = this.#bytes.toString('latin1', at, this.#at)
     this.#at = at
-    this.#text(this.quote(written))
+    this.text(this.quote(written))
   }
 
   #copy(bytes: Buffer): void {
@@ -112,11 +138,6 @@ export class CsvWriter {
     if (bytes.length === 1) this.#bytes[this.#at] = bytes[0]
     else this.#bytes.set(bytes, this.#at)
     this.#at += bytes.length
-  }
-
-  #text(text: string): void {
-    this.#reserve(3 * text.length)
-    this.#at += this.#bytes.write(text, this.#at)
   }
 
   #reserve(byteCount: number): void {
