@@ -65,7 +65,7 @@ export async function runTask(
   } catch (error) {
     failure = error as Error
   }
-  const error = failure?.message.slice(0, ERROR_CHARACTERS_MAX) ?? null
+  const error = failure && explainFailure(failure, definition, authorizer).slice(0, ERROR_CHARACTERS_MAX)
   return {
     run: { id, scheduledNs, startedNs, finishedNs: options.nowNs(), error },
     isRepeated: failure instanceof HyperbyteError && (PASSING_ERRORS.has(failure.code) || !canLogIn(authorizer)),
@@ -85,6 +85,14 @@ export async function recordRun(
       error: run.error,
     })
   await apply({ kind: 'run-task', id, run, position })
+}
+
+/** An editor narrows the privileges of a task, which its owner may not know. */
+function explainFailure(failure: Error, { editors = [] }: TaskDefinition, authorizer: FluxAuthorizer): string {
+  const isDenied = failure instanceof HyperbyteError && ['database-not-found', 'forbidden'].includes(failure.code)
+  if (!isDenied || editors.length === 0 || !canLogIn(authorizer)) return failure.message
+  const names = editors.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')
+  return `${failure.message}; since a change by ${names}, the task has only the privileges that its owner shares with them; an admin can take it over with hyperbyte task update --adopt`
 }
 
 function canLogIn(authorizer: FluxAuthorizer): boolean {

@@ -84,7 +84,7 @@ test('a token that may write tasks changes that of an admin, and gains no right 
   await tasks.patchTasksID({ taskID, body: { flux: COPY } })
   expect(await outcomeOf(taskID)).toBe('success')
   await api.patchTasksID({ taskID, body: { name: 'secret' } })
-  expect(await outcomeOf(taskID)).toContain('could not find bucket')
+  expect(await outcomeOf(taskID)).toMatch(new RegExp(`could not find bucket .*by the token ${name}, .*--adopt$`))
 })
 
 test('a token sees the tasks of its permissions', async () => {
