@@ -11,6 +11,7 @@ import { PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { PushedFunction } from '../flux/storage-port.js'
 import type { Series } from '../query/operators/rows.js'
 import type { Pace } from '../query/pace.js'
+import type { Rollup } from '../query/rollups/rollup.js'
 import { collision, groupIdOf, type Labels } from './table-layout.js'
 
 /** One point for each window with values, or one for the whole range. */
@@ -19,6 +20,8 @@ export interface GroupPoints {
   readonly points: Series
   /** The length of its windows; 0 for months, and without windows. */
   readonly intervalNs: bigint
+  /** Set if the one point of a selector has the time of its bucket in this rollup, and not its own. */
+  readonly rollup?: Rollup | undefined
   /** After a fold of a selector: the series of each point, and the labels that any series has. */
   readonly origins?: readonly Labels[]
   readonly labelNames?: ReadonlySet<string>
@@ -27,6 +30,7 @@ export interface GroupPoints {
 interface OpenGroup extends GroupPoints {
   points: Series
   origins?: Labels[]
+  rollup?: Rollup | undefined
   readonly labelNames: Set<string>
   /** The points are a copy, and no longer those of the first part. */
   isOwn: boolean
@@ -69,6 +73,7 @@ export async function* foldGroups(
       else {
         requireAlike(known, part)
         if (!mergeInPlace(known, part, fold)) await pace.run(merge(known, part, fold))
+        if (known.origins?.[0] === part.labels) known.rollup = part.rollup
         if (known.origins !== undefined) for (const name of part.labels.keys()) known.labelNames.add(name)
       }
       memory.take(byteCountOf(group.points) - heldBytes)
@@ -79,9 +84,9 @@ export async function* foldGroups(
   }
 }
 
-function begin({ labels, points, intervalNs }: GroupPoints, fold: Fold): OpenGroup {
+function begin({ labels, points, intervalNs, rollup }: GroupPoints, fold: Fold): OpenGroup {
   const names = [...labels.keys()]
-  const group = { labels, points, intervalNs, isOwn: false }
+  const group = { labels, points, intervalNs, rollup, isOwn: false }
   if (!isSelector(fold.function))
     return { ...group, labelNames: new Set(names.filter((name) => fold.groupColumns.includes(name))) }
   return { ...group, labelNames: new Set(names), origins: new Array<Labels>(points.count).fill(labels) }

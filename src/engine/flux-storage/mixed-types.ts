@@ -79,7 +79,8 @@ async function findConflicts(
   }
   const chosen = new Map<string, { readonly type: string; readonly timeNs: bigint }>()
   const conflicts = new Map<string, Conflict>()
-  for await (const chunk of readAggregates(read, { kind: 'aggregate', function: selector }, false)) {
+  const tolerance = { allowsWiderWindows: false, allowsRoundedTimes: true }
+  for await (const chunk of readAggregates(read, { kind: 'aggregate', function: selector }, tolerance)) {
     const { table } = chunk
     const id = keyId(table)
     const point = { type: valueType(table), timeNs: cellAt(chunk, indexOf(table, '_time'), 0) as bigint }

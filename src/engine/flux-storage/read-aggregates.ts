@@ -1,11 +1,12 @@
 /** Computes a pushed aggregate or selector as the calls of a SELECT, so that rollups, DuckDB and ClickHouse serve it. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { Operation } from '../flux/storage-port.js'
+import type { Operation, Tolerance } from '../flux/storage-port.js'
 import type { Chunks } from '../flux/table.js'
 import { formatDuration } from '../influxql/duration.js'
 import { bucketCount } from '../query/operators/window.js'
 import type { SelectPlan } from '../query/plan/select-plan.js'
+import { printSeam, type Rollup } from '../query/rollups/rollup.js'
 import { computeCalls, planRouted } from '../query/run-select.js'
 import { byteCountOf, foldGroups, type GroupPoints, isSelector } from './fold-groups.js'
 import type { Read } from './read-points.js'
@@ -18,13 +19,13 @@ export type Aggregate = Extract<Operation, { kind: 'aggregate' | 'window' }>
 /** One SELECT computes several fields, but their tables follow each other. So many points may wait for that. */
 const WAITING_POINTS_MAX = 500_000
 
-export async function* readAggregates(read: Read, aggregate: Aggregate, allowsWiderWindows: boolean): Chunks {
+export async function* readAggregates(read: Read, aggregate: Aggregate, tolerance: Tolerance): Chunks {
   const { pace, request } = read.context
   const { groupColumns, range } = read.selection
   const hasWindows = aggregate.kind === 'window'
   const totals = aggregate.function === 'mean' && groupColumns !== null ? 'group-means' : 'totals'
   const kind = hasWindows || isSelector(aggregate.function) ? 'points' : totals
-  const parts = computeFields(read, aggregate, allowsWiderWindows)
+  const parts = computeFields(read, aggregate, tolerance.allowsWiderWindows)
   const groups =
     groupColumns === null ? parts : foldGroups(parts, { function: aggregate.function, hasWindows, groupColumns }, pace)
   const tables = new TableMaker(read.selection)
@@ -35,6 +36,7 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, allowsWi
       const { labels, labelNames, points, origins, intervalNs } = group
       const chunkOf = tables.open(labels, { kind, values: [{ name: '_value', type: points.column.type }], labelNames })
       if (!hasWindows) {
+        if (group.rollup !== undefined && !tolerance.allowsRoundedTimes) throw roundedTimeError(aggregate, group.rollup)
         yield chunkOf({ rowCount: 1, times: points.times, columns: [points.column], labels: origins?.[0] })
         continue
       }
@@ -104,10 +106,17 @@ async function* computeFields(
       }
       const waiting = fields.map((): GroupPoints[] => [])
       const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
+      const rollup = scan !== null && isLoneSelector(aggregate) ? plan.rollups?.get(scan.request.table) : undefined
       for await (const { values, series } of scan === null ? [] : await computeCalls(plan, [scan], context)) {
         for (const [call, points] of series.entries()) {
           if (points.count === 0) continue
-          const part = { labels: labelsOf(fields[call], tagKeys, values), points, intervalNs }
+          const isRounded = rollup !== undefined && points.times[0] < rollup.seamNs
+          const part = {
+            labels: labelsOf(fields[call], tagKeys, values),
+            points,
+            intervalNs,
+            rollup: isRounded ? rollup : undefined,
+          }
           if (call === 0) yield part
           else {
             memory.take(byteCountOf(points))
@@ -123,12 +132,24 @@ async function* computeFields(
   }
 }
 
+function isLoneSelector(aggregate: Aggregate): boolean {
+  return aggregate.kind === 'aggregate' && isSelector(aggregate.function)
+}
+
+function roundedTimeError(aggregate: Aggregate, rollup: Rollup): HyperbyteError {
+  const problem = `a later step uses the time of ${aggregate.function}(), which needs raw points`
+  return new HyperbyteError(
+    'invalid',
+    `${problem}; ${printSeam(rollup)}; use aggregateWindow, or drop the column _time first`,
+  )
+}
+
 /** A selector gives the time of its point only if it is the one call of its SELECT. */
 function* batchFields(
   { selection: { range }, fields, context }: Read,
   aggregate: Aggregate,
 ): Generator<SelectedField[]> {
-  const isAlone = aggregate.kind === 'aggregate' && isSelector(aggregate.function)
+  const isAlone = isLoneSelector(aggregate)
   const windowCount =
     aggregate.kind === 'window' ? Number(bucketCount(windowOf(aggregate), range.startNs, range.endNs - 1n)) : 1
   for (const run of runsOf(fields, (field) => (isAlone ? field : field.selectKey))) {

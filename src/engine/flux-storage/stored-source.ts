@@ -9,7 +9,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { finish } from '../domain/work/steps.js'
-import type { Operation, Source } from '../flux/storage-port.js'
+import type { Operation, Source, Tolerance } from '../flux/storage-port.js'
 import type { Chunk, Chunks } from '../flux/table.js'
 import { chunkBytes } from '../flux/tables/chunks.js'
 import { tableBytes } from '../flux/tables/schemas.js'
@@ -105,14 +105,14 @@ export class StoredSource implements Source {
     const isOneScan = isOnlyRead && read.fields.length <= 1
     if (!isTarget || read.moment.canPin || isOneScan) return
     const chunks: Chunk[] = []
-    for await (const chunk of this.read({ allowsWiderWindows: false })) {
+    for await (const chunk of this.read({ allowsWiderWindows: false, allowsRoundedTimes: false })) {
       memory.take(chunkBytes(chunk) + tableBytes(chunk.table))
       chunks.push(chunk)
     }
     this.#held = chunks
   }
 
-  async *read({ allowsWiderWindows }: { readonly allowsWiderWindows: boolean }): Chunks {
+  async *read(tolerance: Tolerance): Chunks {
     if (this.#held !== null) return yield* this.#held
     const { pace } = this.#context
     const selection = this.#selection()
@@ -123,7 +123,7 @@ export class StoredSource implements Source {
     const read = this.#prepared ?? (await this.#open(selection, 'read-now'))
     try {
       const last = this.#last
-      const chunks = readLast(read, last, allowsWiderWindows)
+      const chunks = readLast(read, last, tolerance)
       const hasMixedFields = read.fields.some(({ isMixed }) => isMixed)
       for await (const chunk of hasMixedFields ? resolveTypes(read, last, chunks) : chunks) {
         yield chunk
@@ -218,7 +218,7 @@ function canPushDown(
   return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), groupColumns))).size === fields.length
 }
 
-function readLast(read: Read, last: LayoutOperation, allowsWiderWindows: boolean): Chunks {
+function readLast(read: Read, last: LayoutOperation, tolerance: Tolerance): Chunks {
   switch (last.kind) {
     case 'range':
     case 'filter':
@@ -235,6 +235,6 @@ function readLast(read: Read, last: LayoutOperation, allowsWiderWindows: boolean
       return readNames(read, last.column)
     case 'aggregate':
     case 'window':
-      return readAggregates(read, last, allowsWiderWindows)
+      return readAggregates(read, last, tolerance)
   }
 }

@@ -40,13 +40,18 @@ export interface Source {
    * the script itself stores. A source may be prepared several times.
    */
   prepare?(use: { readonly isOnlyRead: boolean }): Promise<void>
-  /**
-   * Throws without a range. `allowsWiderWindows`: the rows only get labels on their way to the client, so that a rollup may answer with longer
-   * windows. A transformation that calculates with values, or counts, combines or stores rows, must get the windows that the script names.
-   */
-  read(use: { readonly allowsWiderWindows: boolean }): Chunks
+  /** Throws without a range. */
+  read(tolerance: Tolerance): Chunks
   /** One line for `from`, and one for each operation. */
   describe(): readonly string[]
+}
+
+/** How much coarser than raw points the answer of a rollup may be. The steps that follow the source decide that. */
+export interface Tolerance {
+  /** The rows only get labels on their way to the client. A step that calculates with values, or counts, combines or stores rows, forbids it. */
+  readonly allowsWiderWindows: boolean
+  /** No step orders, tests or stores by `_time`, so a selector may have the time of its rollup bucket. */
+  readonly allowsRoundedTimes: boolean
 }
 
 export type PushedFunction = 'count' | 'sum' | 'mean' | 'min' | 'max' | 'first' | 'last'

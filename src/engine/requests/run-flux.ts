@@ -29,7 +29,7 @@ export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGe
   }
   // A client that has stopped reading may never ask again. It must not keep the memory and files of an ended script.
   ending.addEventListener('abort', () => void events.return(undefined).then(finish, finish))
-  let isFailed = false
+  let outcome: 'done' | 'failed' | 'abandoned' = 'abandoned'
   let hasBegun = false
   try {
     if (script.mayWrite && query.doubt !== null) throw query.doubt
@@ -40,8 +40,9 @@ export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGe
       yield event
     }
     throwIfEnded(ending)
+    outcome = 'done'
   } catch (error) {
-    isFailed = true
+    outcome = 'failed'
     onFailure?.((error as Error).message)
     if (!(error instanceof HyperbyteError)) throw error
     throw withWrittenCount(
@@ -49,7 +50,9 @@ export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGe
       context.storage.writtenCount,
     )
   } finally {
-    record(isFailed)
+    if (outcome === 'abandoned')
+      onFailure?.(`the script was stopped after it had written ${context.storage.writtenCount} points`)
+    record(outcome === 'failed')
     finish()
   }
 }

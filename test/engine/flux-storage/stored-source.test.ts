@@ -86,6 +86,15 @@ describe('on stored points', () => {
     expect(await db.ask('SELECT sum(v) FROM copy')).toEqual(['copy | time=0 sum=11'])
   })
 
+  test('a script whose client leaves between two writes is reported as failed', async () => {
+    const failures: string[] = []
+    const observer = { onQuery: () => null, onStatement() {}, onChange: () => (text: string) => failures.push(text) }
+    const copy = (name: string) => `${of('m')} |> set(key: "_measurement", value: "${name}") |> to(bucket: "db")`
+    for await (const { kind } of db.engine.flux.run(fluxRequestOf(`${copy('one')}\n${copy('two')}`, { observer })))
+      if (kind === 'chunk') break
+    expect(failures).toEqual(['the script was stopped after it had written 3 points'])
+  })
+
   test('a killed script ends, also while its client does not read', async () => {
     const events = db.engine.flux.run(fluxRequestOf(of('m')))[Symbol.asyncIterator]()
     await events.next()
@@ -93,6 +102,46 @@ describe('on stored points', () => {
     await db.ask(`KILL QUERY ${/qid=(\d+)/.exec((await listed())[0])![1]}`)
     await expect.poll(listed).toEqual([])
     await expect(events.next()).rejects.toMatchObject({ code: 'query-interrupted' })
+  })
+})
+
+describe('the time of a selector behind a rollup', () => {
+  const LAST = `range(start: time(v: ${day(14)}), stop: time(v: ${day(2)})) |> last()`
+  const NO_TIME = 'drop(columns: ["_time"])'
+  const RECORD = 'findRecord(fn: (key) => key.host == "dead", idx: 0)'
+  const open = async () => (await RollupUnderTest.open(`${pointsOfDays(12, 4)}\ncpu,host=dead v=9 ${day(11) + 7n}`)).db
+
+  test('is not ordered, tested or stored', async () => {
+    const db = await open()
+    for (const steps of [
+      'group() |> sort(columns: ["_time"], desc: true) |> limit(n: 1)',
+      'to(bucket: "all")',
+      'monitor.deadman(t: now())',
+      'filter(fn: (r) => r._time > 2023-01-01)',
+      'map(fn: (r) => ({age: int(v: r._time)}))',
+      'rename(columns: {_time: "seen"})',
+      'group(columns: ["_time"]) |> sum()',
+      'findColumn(fn: (key) => key.host == "dead", column: "_time")',
+      RECORD,
+    ]) {
+      const script = `import "influxdata/influxdb/monitor"\nfrom(bucket: "db") |> ${LAST} |> ${steps}`
+      await expect(askFlux(db.engine, `${script} // _time`), steps).rejects.toThrow('uses the time of last()')
+    }
+  })
+
+  test('does not stop a script that needs only values, or the times of raw points', async () => {
+    const db = await open()
+    for (const script of [
+      `$ |> ${LAST} |> group() |> sum()`,
+      `$ |> ${LAST} |> group() |> top(n: 1) |> ${NO_TIME}`,
+      `$ |> ${LAST} |> filter(fn: (r) => r._value > 7.0) |> map(fn: (r) => ({r with _time: r._stop})) |> elapsed()`,
+      `$ |> ${LAST} |> ${NO_TIME} |> group() |> median()`,
+      `$ |> ${LAST.replace('last', 'group() |> last')} |> map(fn: (r) => ({at: int(v: r._time)}))`,
+      `import "array"\narray.from(rows: [{v: ($ |> ${LAST} |> ${RECORD})._value}])`,
+    ]) {
+      const ask = (bucket: string) => askFlux(db.engine, script.replace('$', `from(bucket: "${bucket}")`))
+      expect(await ask('db'), script).toEqual(await ask('all'))
+    }
   })
 })
 

@@ -27,6 +27,8 @@ export interface ScriptState {
   readonly library: Scope<Value>
   /** `to` stores nothing. */
   readonly isDry: boolean
+  /** The script names `_time`, or stores rows. Otherwise the time of a row that `findRecord` returns cannot matter. */
+  readonly mayUseTimes: boolean
   /** `option now` changes it. */
   nowNs: bigint
 }

@@ -12,6 +12,7 @@ import { describeResults } from '../streams/describe-results.js'
 import { Execution } from '../streams/execution.js'
 import { Graph } from '../streams/graph.js'
 import type { Stream } from '../streams/stream.js'
+import { ONLY_SHOWN } from '../streams/use.js'
 import type { Program, Statement } from '../syntax/ast.js'
 import type { FluxEvent } from '../table.js'
 import { requireReadable } from '../tables/chunks.js'
@@ -19,9 +20,10 @@ import { perform, type Work } from '../work.js'
 import type { Script } from './compile-script.js'
 
 /** Frees its memory and closes its sources when it ends, also through `return()`. */
-export async function* runScript({ program, text }: Script, context: ScriptContext): AsyncGenerator<FluxEvent> {
+export async function* runScript(script: Script, context: ScriptContext): AsyncGenerator<FluxEvent> {
+  const { program, text } = script
   const { pace } = context
-  const evaluation = startEvaluation(context, false)
+  const evaluation = startEvaluation(script, context, false)
   let execution: Execution | undefined
   try {
     const results = await perform(evaluateProgram(program, evaluation), pace)
@@ -30,7 +32,7 @@ export async function* runScript({ program, text }: Script, context: ScriptConte
     await execution.prepare()
     for (const [name, stream] of results) {
       yield { kind: 'result', name }
-      for await (const chunk of execution.read(stream, true)) {
+      for await (const chunk of execution.read(stream, ONLY_SHOWN)) {
         requireReadable(chunk)
         yield { kind: 'chunk', chunk }
         if (pace.isPauseDue) await pace.pause()
@@ -45,8 +47,9 @@ export async function* runScript({ program, text }: Script, context: ScriptConte
 }
 
 /** Reads only what `findRecord` and its kin need, and stores nothing. */
-export async function explainScript({ program, text }: Script, context: ScriptContext): Promise<string[]> {
-  const evaluation = startEvaluation(context, true)
+export async function explainScript(script: Script, context: ScriptContext): Promise<string[]> {
+  const { program, text } = script
+  const evaluation = startEvaluation(script, context, true)
   try {
     return describeResults(await perform(evaluateProgram(program, evaluation), context.pace))
   } catch (error) {
@@ -56,10 +59,11 @@ export async function explainScript({ program, text }: Script, context: ScriptCo
   }
 }
 
-function startEvaluation(context: ScriptContext, isDry: boolean): Evaluation {
+function startEvaluation({ text, mayWrite }: Script, context: ScriptContext, isDry: boolean): Evaluation {
   const { nowNs, lastSuccessNs = null } = context
   const library = new Scope(LIBRARY_SCOPE).define(LAST_SUCCESS_OPTION, scalar('time', lastSuccessNs))
-  const state: ScriptState = { context, graph: new Graph(), library, isDry, nowNs }
+  const mayUseTimes = mayWrite || text.includes('_time')
+  const state: ScriptState = { context, graph: new Graph(), library, isDry, mayUseTimes, nowNs }
   return new Evaluation(state, context.pace.memory.open(), 'statements')
 }
 

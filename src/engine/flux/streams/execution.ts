@@ -12,10 +12,8 @@ import { chunkBytes, piecesOf } from '../tables/chunks.js'
 import { tableBytes } from '../tables/schemas.js'
 import { Memory } from '../work.js'
 import { countReaders } from './graph.js'
-import { isChunk, type Operator, type Output, type Stream, type Transformation } from './stream.js'
-
-/** The columns with which later transformations calculate. Null if one of those counts, combines or stores rows. */
-type Use = readonly string[] | null
+import { isChunk, type Operator, type Output, type Stream } from './stream.js'
+import { ANY_USE, inputUse, toleranceOf, type Use } from './use.js'
 
 export class Execution {
   readonly #pace: Pace
@@ -36,26 +34,22 @@ export class Execution {
       await source!.prepare?.({ isOnlyRead: reads.length === 1 && readerCount === 1 })
   }
 
-  read(stream: Stream, allowsWiderWindows: boolean): Chunks {
-    return this.#read(stream, allowsWiderWindows ? [] : null)
+  read(stream: Stream, use: Use): Chunks {
+    if (stream.source !== null) return stream.source.read(toleranceOf(use))
+    return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
+      ? this.#readShared(stream)
+      : this.#run(stream, use)
   }
 
   close(): void {
     this.#memory.release()
   }
 
-  #read(stream: Stream, use: Use): Chunks {
-    if (stream.source !== null) return stream.source.read({ allowsWiderWindows: use?.includes('_value') === false })
-    return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
-      ? this.#readShared(stream)
-      : this.#run(stream, use)
-  }
-
   async *#readShared(stream: Stream): Chunks {
     let held = this.#held.get(stream)
     if (held === undefined) {
       held = { chunks: [], share: this.#memory.open() }
-      for await (const chunk of this.#run(stream, null)) {
+      for await (const chunk of this.#run(stream, ANY_USE)) {
         held.share.take(chunkBytes(chunk) + tableBytes(chunk.table))
         held.chunks.push(chunk)
       }
@@ -102,17 +96,11 @@ export class Execution {
 
   async *#feed(operator: Operator, inputs: readonly Stream[], use: Use): AsyncGenerator<Output> {
     for (const [index, input] of inputs.entries()) {
-      for await (const chunk of this.#read(input, use)) {
+      for await (const chunk of this.read(input, use)) {
         yield operator.add(chunk, index)
         if (this.#pace.isPauseDue) await this.#pace.pause()
       }
     }
     if (operator.end !== undefined) yield operator.end()
   }
-}
-
-function inputUse({ keepsRows, movesColumns, calculatesWith = [] }: Transformation, use: Use): Use {
-  if (use === null || !keepsRows) return null
-  // After `rename`, a calculation with any column may be one with `_value`.
-  return movesColumns && use.length > 0 ? null : [...new Set([...use, ...calculatesWith])]
 }

@@ -53,7 +53,8 @@ export class Graph {
   /** Adds a transformation that also does the work of `input`, and so reads the stream before that. */
   fuse(input: Stream, transformation: Transformation, site: Site): Stream {
     const fusedSites = [input.site, ...(transformation.fusedSites ?? [])]
-    return this.addTransformation(input.inputs, { ...transformation, fusedSites }, site)
+    const times = input.transformation!.times === 'passed' ? transformation.times : input.transformation!.times
+    return this.addTransformation(input.inputs, { ...transformation, times, fusedSites }, site)
   }
 
   addResult(stream: Stream, name: string): void {

@@ -33,12 +33,14 @@ export interface Transformation {
   readonly form?: Form
   /** The earlier calls whose work it does too. */
   readonly fusedSites?: readonly Site[]
-  /** It only gives rows new labels or values. See `Source.read`. */
+  /** It only gives rows new labels or values. See `Tolerance`. */
   readonly keepsRows?: boolean
   /** With `keepsRows`: the columns from which it computes new values. */
   readonly calculatesWith?: readonly string[]
   /** With `keepsRows`: it may put the values of one column into another. */
   readonly movesColumns?: boolean
+  /** What becomes of `_time`, if nothing else in its output depends on that column. See `Tolerance`. */
+  readonly times?: 'passed' | 'dropped' | undefined
   /** Two of its tables may differ only in their bounds. */
   readonly mixesBounds?: boolean
   readonly reduction?: Reduction

@@ -104,12 +104,15 @@ function reducing(reduction: Reduction): Transformation {
       },
     }
   }
-  const neededColumns = reduction.resultType === null ? null : [column]
-  const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns })
+  const selectsRows = reduction.resultType === null
+  const times = column === '_time' ? undefined : selectsRows ? 'passed' : 'dropped'
+  const neededColumns = selectsRows ? null : [column]
+  const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
   const pushWindows = afterWindow(reduction)
   return {
     start: perTable(reduce),
     reduction,
+    times,
     rewrite: (...place) => foldGroups(...place) ?? pushWindows(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }

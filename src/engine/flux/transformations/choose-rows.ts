@@ -4,6 +4,7 @@ import { composed, transformation } from '../declare/functions.js'
 import { column, columns, count, flag, int, or, positive, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { perChunk, perTable, perWholeTable } from '../streams/operators.js'
+import { passesTimesUnless } from '../streams/use.js'
 import type { Chunk } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkBytes, keepRows, sliceChunk } from '../tables/chunks.js'
@@ -23,6 +24,7 @@ const ranking = (end: 'top' | 'bottom', reducer: string) =>
 export const ROW_CHOICES = {
   sort: transformation('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
     keepsRows: true,
+    times: passesTimesUnless(columns),
     form: { kind: 'sort', order: { columns, isDescending: desc } },
     start: perWholeTable(function* (rows, memory) {
       const indexes = columns.map((name) => indexOf(rows.table, name))
@@ -43,10 +45,16 @@ export const ROW_CHOICES = {
     })
     if (n === 0) return start
     const pushdown = { kind: 'limit', count: n + offset } as const
-    return { start, rewrite: afterSort(n + offset, start), ...(offset === 0 ? { pushdown } : { narrowing: pushdown }) }
+    return {
+      start,
+      times: 'passed',
+      rewrite: afterSort(n + offset, start),
+      ...(offset === 0 ? { pushdown } : { narrowing: pushdown }),
+    }
   }),
   tail: transformation('The last rows of each table.', SLICE, ({ n, offset }) => ({
     narrowing: { kind: 'newest', count: n + offset },
+    times: 'passed',
     start: perTable((_, memory) => {
       const held: Chunk[] = []
       let heldCount = 0

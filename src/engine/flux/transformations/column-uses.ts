@@ -1,4 +1,4 @@
-/** Reads from the text of a `map` what it does with the columns. A rollup may widen windows only if nothing calculates with their values. */
+/** Reads from the text of a row function what it does with the columns. That decides how coarse a rollup's answer may be. */
 
 import type { Callable } from '../evaluate/value.js'
 import type { Transformation } from '../streams/stream.js'
@@ -17,6 +17,31 @@ export function columnUsesOf({ closure }: Callable): Pick<Transformation, 'calcu
     calculatesWith: computed.flatMap(columnsIn),
     movesColumns: properties.some(({ name, value }) => (copiedColumn(value) ?? name) !== name),
   }
+}
+
+/** What the function of a `filter` does with `_time`. */
+export function timesInFilter({ closure }: Callable): Transformation['times'] {
+  return closure === undefined || readsTimes(closure.node) ? undefined : 'passed'
+}
+
+/** What the function of a `map` does with `_time`. */
+export function timesInMap({ closure }: Callable): Transformation['times'] {
+  if (closure === undefined) return undefined
+  const { body, result } = closure.node
+  if (body.length > 0 || result.kind !== 'record') return readsTimes(closure.node) ? undefined : 'dropped'
+  const { base, properties } = result
+  const time = properties.find(({ name }) => name === '_time')
+  const isCopied = time !== undefined && propertyOf(time.value, 'r') === '_time'
+  const isExtended = base !== null && isName(base, 'r')
+  const computed = properties.filter((each) => each !== time || !isCopied).map(({ value }) => value)
+  if (base !== null && !isExtended) computed.push(base)
+  if (computed.some(readsTimes)) return undefined
+  return isCopied || (isExtended && time === undefined) ? 'passed' : 'dropped'
+}
+
+function readsTimes(node: Expression): boolean {
+  const name = isName(node, 'r') ? '_time' : propertyOf(node, 'r')
+  return name === null ? childrenOf(node).some(readsTimes) : name === '_time'
 }
 
 /** Returns `x` for `r.x` and for `float(v: r.x)`, else null. */

@@ -8,6 +8,7 @@ import { type Callable, cellOfValue, type Properties, scalar, type Value } from 
 import { fail } from '../script-error.js'
 import { merging, perChunk, perTable } from '../streams/operators.js'
 import type { OperatorFactory, Transformation } from '../streams/stream.js'
+import { passesTimesUnless } from '../streams/use.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { cellBytes, typeName } from '../tables/cells.js'
 import { chunkOf, columnAt, conform, piecesOf } from '../tables/chunks.js'
@@ -27,8 +28,15 @@ import { scanRows } from './scan-rows.js'
 type NewName = (name: string) => string | null
 
 const fn = optional(callback('column'))
-const keepingRows = (start: OperatorFactory): Transformation => ({ start, keepsRows: true })
-const moving = (start: OperatorFactory): Transformation => ({ start, keepsRows: true, movesColumns: true })
+const keepingRows = (start: OperatorFactory, times: Transformation['times']): Transformation => ({
+  start,
+  keepsRows: true,
+  times,
+})
+const moving = (start: OperatorFactory, times?: Transformation['times']): Transformation => ({
+  ...keepingRows(start, times),
+  movesColumns: true,
+})
 
 const choosing = (text: string, keepsChosen: boolean) =>
   transformation(text, { columns: optional(strings), fn }, ({ columns, fn }, state) => {
@@ -37,7 +45,8 @@ const choosing = (text: string, keepsChosen: boolean) =>
     const decide = (name: string, isChosen: boolean) => (isChosen === keepsChosen ? name : null)
     if (fn !== undefined) return renameBy(fn, state, (result, name) => decide(name, bool.read(result, state)))
     const start = merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name)))))
-    return { ...keepingRows(start), ...(keepsChosen && { form: { kind: 'keep', columns: [...chosen] } }) }
+    const times = chosen.has('_time') === keepsChosen ? 'passed' : 'dropped'
+    return { ...keepingRows(start, times), ...(keepsChosen && { form: { kind: 'keep', columns: [...chosen] } }) }
   })
 
 export const COLUMN_FUNCTIONS = {
@@ -52,6 +61,7 @@ export const COLUMN_FUNCTIONS = {
         for (const name of names.keys()) requireColumn(table, name)
         return renamer(table, (name) => names.get(name) ?? name)
       }),
+      passesTimesUnless([...names.keys()]),
     )
   }),
   duplicate: transformation(
@@ -66,7 +76,7 @@ export const COLUMN_FUNCTIONS = {
         ])
         return (chunk) => conform(chunk, output, new Map([[as, columnAt(chunk, index)]]))
       })
-      return moving(merging(copy))
+      return moving(merging(copy), as === '_time' && column !== as ? 'dropped' : passesTimesUnless([column]))
     },
   ),
   set: transformation('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>
@@ -90,7 +100,10 @@ export const COLUMN_FUNCTIONS = {
         const next = (cell: Cell) => (usePrevious ? (filler = cell ?? filler) : (cell ?? filler))
         return scanRows(table, [{ name, type, next }])
       })
-      return keepingRows(merging(fill, (table) => isInKey(table, name)))
+      return keepingRows(
+        merging(fill, (table) => isInKey(table, name)),
+        passesTimesUnless([name]),
+      )
     },
   ),
 }
@@ -165,5 +178,8 @@ function setting(properties: Properties): Transformation {
       },
     }
   })
-  return keepingRows(merging(set, (table) => constants.some(({ name }) => isInKey(table, name))))
+  return keepingRows(
+    merging(set, (table) => constants.some(({ name }) => isInKey(table, name))),
+    'passed',
+  )
 }

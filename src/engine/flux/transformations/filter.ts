@@ -10,6 +10,7 @@ import type { OperatorFactory, Stream } from '../streams/stream.js'
 import { conjunctsOf } from '../syntax/ast.js'
 import { keepRows } from '../tables/chunks.js'
 import type { Work } from '../work.js'
+import { timesInFilter } from './column-uses.js'
 import { PredicateTranslator } from './translate-predicate.js'
 
 export const filter = builtin(
@@ -28,7 +29,7 @@ export const filter = builtin(
         },
       }
     }
-    return streamValue(evaluation.addTransformation([input], { start }))
+    return streamValue(evaluation.addTransformation([input], { start, times: timesInFilter(rest) }))
   },
 )
 

@@ -19,7 +19,7 @@ const fn = callback('key')
 
 export const FINDERS = {
   tableFind: builtin('The first table whose key matches.', { tables, fn }, function* ({ tables, fn }, evaluation) {
-    const chunks = yield* waitFor(readTable(tables, fn, evaluation))
+    const chunks = yield* waitFor(readTable(tables, fn, evaluation, evaluation.state.mayUseTimes))
     if (chunks.length === 0) fail('no table found')
     return streamValue(evaluation.addTransformation([], { start: generating(() => chunks), bounds: tables.bounds }))
   }),
@@ -55,7 +55,7 @@ export const FINDERS = {
 
 function* findColumn(stream: Stream, fn: Callable | null, name: string, evaluation: Evaluation): Work<Value | null> {
   const values = []
-  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation))) {
+  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation, name === '_time'))) {
     const index = indexOf(chunk.table, name)
     if (index < 0) return null
     for (let row = 0; row < chunk.rowCount; row++)
@@ -67,7 +67,7 @@ function* findColumn(stream: Stream, fn: Callable | null, name: string, evaluati
 }
 
 function* findRecord(stream: Stream, fn: Callable | null, row: number, evaluation: Evaluation): Work<Value | null> {
-  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation, row + 1))) {
+  for (const chunk of yield* waitFor(readTable(stream, fn, evaluation, evaluation.state.mayUseTimes, row + 1))) {
     if (row >= 0 && row < chunk.rowCount) return rowRecord(chunk, row)
     row -= chunk.rowCount
   }
@@ -79,6 +79,7 @@ async function readTable(
   stream: Stream,
   fn: Callable | null,
   { state, memory: share }: Evaluation,
+  needsTimes: boolean,
   neededCount = Number.POSITIVE_INFINITY,
 ): Promise<Chunk[]> {
   const { pace } = state.context
@@ -91,7 +92,7 @@ async function readTable(
   const chunks: Chunk[] = []
   state.graph.readDepth++
   try {
-    for await (const chunk of execution.read(stream, false)) {
+    for await (const chunk of execution.read(stream, { columns: null, needsTimes })) {
       if (pace.isPauseDue) await pace.pause()
       if (chunks.length > 0 && chunk.table !== chunks[0].table) break
       if (chunks.length === 0 && predicate !== null && !(await perform(matchesKey(predicate, chunk.table), pace)))

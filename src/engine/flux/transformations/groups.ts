@@ -20,6 +20,7 @@ export const GROUPS = {
         form: { kind: 'group', columns: mode === 'by' ? columns : null, isKey },
         pushdown: mode === 'by' ? { kind: 'group', columns } : null,
         keepsRows: true,
+        times: names.has('_time') === (mode === 'by') ? undefined : 'passed',
       }
     },
   ),
@@ -28,7 +29,9 @@ export const GROUPS = {
     { tables: listOf(stream) },
     ({ tables }, evaluation) => {
       if (tables.length < 2) fail('must have at least two streams as input')
-      return streamValue(evaluation.addTransformation(tables, { start: merging(passOn), keepsRows: true }))
+      return streamValue(
+        evaluation.addTransformation(tables, { start: merging(passOn), keepsRows: true, times: 'passed' }),
+      )
     },
   ),
   yield: builtin(
@@ -38,7 +41,7 @@ export const GROUPS = {
       // A source stays one, so that later transformations can still be pushed down.
       const result =
         tables.source === null
-          ? evaluation.addTransformation([tables], { start: passOn, keepsRows: true })
+          ? evaluation.addTransformation([tables], { start: passOn, keepsRows: true, times: 'passed' })
           : { ...tables }
       evaluation.state.graph.addResult(result, name)
       return streamValue(result)

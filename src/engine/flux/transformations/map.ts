@@ -14,7 +14,7 @@ import type { Table } from '../table.js'
 import { chunkOf, conform } from '../tables/chunks.js'
 import { Regrouper } from '../tables/regrouper.js'
 import { dataColumn, isInKey, keyColumn, keyOf, tableOf, unite, withKeyedColumns } from '../tables/schemas.js'
-import { columnUsesOf } from './column-uses.js'
+import { columnUsesOf, timesInMap } from './column-uses.js'
 
 const converting = (cast: string) =>
   composed(
@@ -27,7 +27,7 @@ export const MAPS = {
   map: transformation(
     'Replaces each row by a record. The deprecated `mergeKey` has no effect.',
     { fn: callback('r'), mergeKey: flag },
-    ({ fn }, state) => ({ start: mapping(fn, state), keepsRows: true, ...columnUsesOf(fn) }),
+    ({ fn }, state) => ({ start: mapping(fn, state), keepsRows: true, times: timesInMap(fn), ...columnUsesOf(fn) }),
   ),
   reduce: transformation(
     'Folds each table into one row.',

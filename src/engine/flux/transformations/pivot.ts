@@ -10,6 +10,7 @@ import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
 import { merging } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'
+import { passesTimesUnless } from '../streams/use.js'
 import type { Cell, Chunk } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
 import { cellBytes, constantColumn, formatCell } from '../tables/cells.js'
@@ -49,7 +50,8 @@ export const pivot = transformation(
     // Storage can only put the fields of a point side by side, so `rowKey: ["_time", "host"]` must not be pushed down.
     const isOnly = (list: readonly string[], name: string) => list.length === 1 && list[0] === name
     const isByField = isOnly(rowKey, '_time') && isOnly(columnKey, '_field') && valueColumn === '_value'
-    return { start: pivoting(layout), pushdown: isByField ? { kind: 'pivot' } : null }
+    const times = passesTimesUnless([...columnKey, valueColumn])
+    return { start: pivoting(layout), times, pushdown: isByField ? { kind: 'pivot' } : null }
   },
 )
 

@@ -30,9 +30,9 @@ export function afterSort(count: number, cut: OperatorFactory): Rewrite {
     if (order === undefined) return null
     const fold = firstRows(order, count)
     const narrowing = narrowingOf(order, count)
-    const rewrite = afterGroup(fold, { narrowing, fusedSites: [input.site] })
-    const first = graph.fuse(input, { start: perTable(fold.start), narrowing, rewrite }, site)
-    return graph.addTransformation([first], { start: cut }, site)
+    const rewrite = afterGroup(fold, { narrowing, times: input.transformation!.times, fusedSites: [input.site] })
+    const first = graph.fuse(input, { start: perTable(fold.start), times: 'passed', narrowing, rewrite }, site)
+    return graph.addTransformation([first], { start: cut, times: 'passed' }, site)
   }
 }
 

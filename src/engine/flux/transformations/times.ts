@@ -94,6 +94,7 @@ export const TIMES = {
       return {
         start: duration.months === 0 ? shift : merging(shift),
         keepsRows: true,
+        times: 'passed',
         bounds: bounds && { startNs: next(bounds.startNs)!, endNs: next(bounds.endNs)! },
       }
     },

@@ -57,8 +57,11 @@ export async function routeSelect(
     if (seams === '') return plan
     const shortfall = await findShortfall(statement, routes, inspect, context.catalog)
     if (shortfall !== null) {
-      if (context.needsAllPoints)
-        throw refusal(shortfall, routes[0].rollup, 'aggregate right after the filters, or begin the range later')
+      if (context.needsAllPoints) {
+        const problem = plan.calls.length === 0 ? 'a script that reads single points needs raw points' : shortfall
+        const advice = 'put aggregateWindow or an aggregate right after the filters, or begin the range later'
+        throw refusal(problem, routes[0].rollup, advice)
+      }
       context.warnings?.push(`${shortfall}; ${seams}, and this result leaves it out`)
       return asked
     }

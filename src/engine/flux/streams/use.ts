@@ -1,0 +1,33 @@
+/** What the later steps do with the rows of a stream. It is traced from each result back to its sources, as in liveness analysis. */
+
+import type { Tolerance } from '../storage-port.js'
+import type { Transformation } from './stream.js'
+
+export interface Use {
+  /** The columns with which they calculate. Null if one of them counts, combines or stores rows. */
+  readonly columns: readonly string[] | null
+  readonly needsTimes: boolean
+}
+
+export const ONLY_SHOWN: Use = { columns: [], needsTimes: false }
+export const ANY_USE: Use = { columns: null, needsTimes: true }
+
+/** The use of a transformation's input, from that of its output. */
+export function inputUse(transformation: Transformation, { columns, needsTimes }: Use): Use {
+  const { keepsRows, movesColumns, calculatesWith = [], times } = transformation
+  // After `rename`, a calculation with any column may be one with `_value`.
+  const isTraced = columns !== null && keepsRows && !(movesColumns && columns.length > 0)
+  return {
+    columns: isTraced ? [...new Set([...columns, ...calculatesWith])] : null,
+    needsTimes: times === undefined || (times === 'passed' && needsTimes),
+  }
+}
+
+export function toleranceOf({ columns, needsTimes }: Use): Tolerance {
+  return { allowsWiderWindows: columns?.includes('_value') === false, allowsRoundedTimes: !needsTimes }
+}
+
+/** `Transformation.times` of one that reads only these columns, and keeps all. */
+export function passesTimesUnless(readColumns: readonly string[]): Transformation['times'] {
+  return readColumns.includes('_time') ? undefined : 'passed'
+}
