@@ -85,6 +85,7 @@ needs('chromium').test('a page that is not listed gets nothing', async () => {
 })
 
 needs('chromium').test('a listed page may do everything with the requests that name its origin', async () => {
-  const left = ['blind', 'link', 'image', 'rebound']
+  // `rebound` names it in `Referer`. The browser marks the others as cross-site.
+  const left = ['blind', 'link', 'image']
   expect(await visit((origin) => [origin])).toEqual({ statuses: '200 204 200', left, pointCount: 1 })
 })
