@@ -1,4 +1,4 @@
-/** Asks one server for each panel of `fleet`, `home` and `steps`, in InfluxQL and in Flux. The languages take turns in going first. */
+/** Asks our server for each panel of `fleet`, `home` and `steps` in InfluxQL and in Flux, and the peer in InfluxQL. They take turns in going first. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Random } from '../support/random.js'
@@ -14,16 +14,19 @@ import { DATABASE, type ServerKind } from './server-kinds.js'
 import { median } from './statistics.js'
 
 /** Medians. */
-export type FluxResult = { load: string; panel: string; influxqlMs: number; fluxMs: number }
+export type FluxResult = { load: string; panel: string; influxqlMs: number; fluxMs: number; peerMs?: number }
 
 const STEPS_DAYS = 31
 const WARM_UP_COUNT = 10
 const SAMPLE_COUNT = 20
+/** The peer gets no further query of a panel after this time. */
+const PEER_MS_MAX = 1500
 /** Grafana asks for this one. */
 const DIALECT = { annotations: ['datatype', 'group', 'default'] }
 
 export async function measureFlux(
-  kind: ServerKind,
+  /** Ours is the last. */
+  kinds: ServerKind[],
   options: Pick<LoadOptions, 'workDir' | 'seed' | 'scale'>,
 ): Promise<FluxResult[]> {
   const results: FluxResult[] = []
@@ -35,39 +38,48 @@ export async function measureFlux(
   }
   for (const [name, load] of Object.entries(loads)) {
     const file = writeRequests(join(options.workDir, `flux-${name}.txt`), load.requests())
-    const filled = await startEmpty(kind, join(options.workDir, `flux-${name}`))
-    await sendLoad(filled, file, load.connectionCount, { isRetried: true })
-    await filled.stop()
-    const server = await BenchServer.start(kind, filled.folder)
-    const connection = await HttpConnection.open(server.port)
-    for (const panel of load.panels) await timePanel(connection, panel, random, WARM_UP_COUNT)
+    const folders: string[] = []
+    for (const [index, kind] of kinds.entries()) {
+      const filled = await startEmpty(kind, join(options.workDir, `flux-${name}-${index}`))
+      await sendLoad(filled, file, load.connectionCount, { isRetried: true })
+      await filled.stop()
+      folders.push(filled.folder)
+    }
+    const servers = await Promise.all(kinds.map((kind, index) => BenchServer.start(kind, folders[index]!)))
+    const connections = await Promise.all(servers.map(({ port }) => HttpConnection.open(port)))
+    for (const panel of load.panels) await timePanel(connections, panel, random, WARM_UP_COUNT)
     for (const panel of load.panels)
-      results.push({ load: name, panel: panel.name, ...(await timePanel(connection, panel, random, SAMPLE_COUNT)) })
-    connection.close()
-    await server.kill()
-    for (const path of [file.path, server.folder]) rmSync(path, { recursive: true })
+      results.push({ load: name, panel: panel.name, ...(await timePanel(connections, panel, random, SAMPLE_COUNT)) })
+    for (const connection of connections) connection.close()
+    for (const server of servers) await server.kill()
+    for (const path of [file.path, ...folders]) rmSync(path, { recursive: true })
   }
   return results
 }
 
-async function timePanel(connection: HttpConnection, panel: Panel, random: Random, count: number) {
-  const samples: [number[], number[]] = [[], []]
+async function timePanel(connections: HttpConnection[], panel: Panel, random: Random, count: number) {
+  const [ours, peer] = connections.toReversed()
+  const [influxqlMs, fluxMs, peerMs]: number[][] = [[], [], []]
   for (let round = 0; round < count; round++) {
     const influxql = panel.query(random)
     const flux = Buffer.from(JSON.stringify({ query: fluxOfPanel(panel.name, influxql), dialect: DIALECT }))
-    const requests = [
-      [getHead(`${queryPath(DATABASE, influxql)}&epoch=ms`)],
-      [postHead('/api/v2/query', flux.length), flux],
+    const get = [getHead(`${queryPath(DATABASE, influxql)}&epoch=ms`)]
+    const turns = [
+      { connection: ours!, request: get, samples: influxqlMs! },
+      { connection: ours!, request: [postHead('/api/v2/query', flux.length), flux], samples: fluxMs! },
     ]
+    if (peer !== undefined && peerMs!.reduce((sum, ms) => sum + ms, 0) < PEER_MS_MAX)
+      turns.push({ connection: peer, request: get, samples: peerMs! })
     const bodies: Buffer[] = []
-    for (const language of round % 2 === 0 ? [0, 1] : [1, 0]) {
+    for (let turn = round; turn < round + turns.length; turn++) {
+      const { connection, request, samples } = turns[turn % turns.length]!
       const startMs = performance.now()
-      const { status, body } = await connection.send(requests[language]!)
-      samples[language]!.push(performance.now() - startMs)
+      const { status, body } = await connection.send(request)
+      samples.push(performance.now() - startMs)
       if (status !== 200 || body.includes('error')) throw new Error(`${panel.name} fails: ${body.subarray(-300)}`)
-      bodies[language] = body
+      bodies[turn % turns.length] = body
     }
     if (bodies[0]!.includes('"values"') && !bodies[1]!.includes('\n,,')) throw new Error(`no rows for ${flux}`)
   }
-  return { influxqlMs: median(samples[0]), fluxMs: median(samples[1]) }
+  return { influxqlMs: median(influxqlMs!), fluxMs: median(fluxMs!), ...(peer && { peerMs: median(peerMs!) }) }
 }

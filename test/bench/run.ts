@@ -207,7 +207,7 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   }
   if (has('flux')) {
     announce('panels in Flux')
-    measured.flux = await measureFlux(withoutStallProbe(kinds.at(-1)!), run)
+    measured.flux = await measureFlux(kinds, run)
   }
   if (has('buckets')) {
     announce('many buckets')
