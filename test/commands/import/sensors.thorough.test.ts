@@ -99,7 +99,10 @@ test('each cell of an energy download is a point, also in two joined downloads',
 })
 
 test('the energy of a day does not replace that of its first hour', async () => {
-  const place = await open({ 'a/m.csv': energy([8, 9], 'a,grid,kWh,1,'), 'b/m.csv': energy([8, 32], 'a,grid,kWh,24,') })
+  const place = await open({
+    'a/m.csv': energy([8, 9], 'a,grid,kWh,1,'),
+    'b/m.csv': energy([8, 32, 104], 'a,grid,kWh,24,,'),
+  })
   await place.run('a/m.csv')
   expect((await place.run('b/m.csv')).stderr).toContain('the field value_day')
   expect(await place.points()).toEqual([`m,entity_id=a,type=grid,unit=kWh value=1,value_day=24 ${T8}`])
@@ -118,7 +121,15 @@ test('a single period stops the import until a flag names its field', async () =
 
 test.each([
   ['2025-05-01T08:05:00.000Z', 'value_5min'],
-  ['13.05.2025 00:00,14.05.2025 00:00', 'value_day'],
+  ['13.05.2025 00:00,14.05.2025 00:00,17.05.2025 00:00', 'value_day'],
+  ['2025-05-01T08:00Z,2025-05-01T09:30Z', 'value_5min'],
+  ['2025-05-01T08:00Z,2025-05-02T14:00Z', 'value'],
+  ['2025-05-01T08:00Z,2025-05-02T08:00Z,2025-05-03T08:00Z', undefined],
+  ['2025-03-27T23:00Z,2025-03-29T23:00Z,2025-03-31T22:00Z', 'value_day'],
+  ['2025-05-10T22:00Z,2025-06-10T22:00Z', 'value_day'],
+  ['2025-04-30T22:00Z,2025-05-31T22:00Z', undefined],
+  ['2025-01-31T23:00Z,2025-02-28T23:00Z,2025-03-31T22:00Z', 'value_month'],
+  ['2025-02-01T08:00Z,2025-03-01T08:00Z,2025-04-01T07:00Z', 'value_month'],
   ['5/13/2025 8:00,5/13/2025 9:00', 'value'],
   ['01.05.2025,02.05.2025', undefined],
 ])('periods that start at %s have the field %s', async (starts, field) => {
@@ -239,6 +250,65 @@ test('only points of the same series are compared, and a corrected time or readi
   expect(exits).toEqual([0, 0, 0, 2])
 })
 
+/** A row for each label, from 08:00 on. */
+const labelled = (column: string, labels: string, temp: number) =>
+  table(
+    `${column},temp,time`,
+    labels.split(' ').map((label, index): Reading => [label, temp + index, 8 + index]),
+  )
+
+test.each([
+  ['room', '101', '102'],
+  ['sensorId', '1 2 3', '1 2 4'],
+  ['Meter No.', '7.0', '8.0'],
+  ['ip', '10.0.0.7', '10.0.0.8'],
+  ['Zähler', '101 101', '102 102'],
+  ['Zähler', '101', '102 102 102'],
+  ['Zähler', '101 101 103 103', '102 102 102 102'],
+  ['lat', '47.37 47.37', '46.95 46.95'],
+])('in the column %s, the stored numbers %s and the numbers %s are different sensors', async (column, stored, own) => {
+  const place = await open({ 'old.csv': labelled(column, stored, 4.5), 'new.csv': labelled(column, own, 20.5) })
+  expect((await place.run('old.csv -m m')).exit).toBe(0)
+  const before = await place.points()
+  const { exit, stderr } = await place.run('new.csv -m m')
+  expect(stderr).toContain(`the row with ${column} "`)
+  expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: before })
+})
+
+test.each([
+  ['room', '101 101', '101 101'],
+  ['room', '20.5 21.5', '21.5 22.5'],
+  ['humidity', '40', '41'],
+  ['humidity', '40 40 41 41', '42 42 43 43'],
+  ['errors', '0 9 0', '0 0 0'],
+  ['watts', '9001 9500 9900', '0 0 0'],
+  ['version', '1 1', '2 2'],
+])('in the column %s, the stored numbers %s are corrected to %s', async (column, stored, own) => {
+  const place = await open({ 'old.csv': labelled(column, stored, 4.5), 'new.csv': labelled(column, own, 20.5) })
+  await place.run('old.csv -m m')
+  expect(await place.run('new.csv -m m')).toMatchObject(QUIET)
+  const fresh = await open({ 'm.csv': labelled(column, own, 20.5) })
+  await fresh.run('m.csv')
+  expect(await place.points()).toEqual(await fresh.points())
+})
+
+test('numbers in JSON strings tell sensors apart, and the only field of a table does not', async () => {
+  const json = (row: object) => [8, 9].map((hour) => JSON.stringify({ time: iso(hour), ...row })).join('\n')
+  const place = await open({
+    'a.jsonl': json({ boiler: '1', temp: 60 }),
+    'b.jsonl': json({ boiler: '2', temp: 60 }),
+    'c.jsonl': json({ temp: 61 }),
+  })
+  const exits: number[] = []
+  for (const name of ['a', 'b', 'c']) exits.push((await place.run(`${name}.jsonl -m m`)).exit)
+  expect(exits).toEqual([0, 2, 0])
+})
+
+test('numbered sensors in one file are told which column to make a tag', async () => {
+  const place = await open({ 'm.csv': log(['101', 20, 8], ['102', 5, 8]) })
+  expect(await place.run('m.csv')).toMatchObject({ exit: 2, hint: expect.stringContaining('--tags room') })
+})
+
 const SEEDS = Array.from({ length: repetitions({ short: 8, long: 300 }) }, (_, seed) => seed)
 
 test.each(SEEDS)(
@@ -248,7 +318,8 @@ test.each(SEEDS)(
     const isHistory = seed % 2 === 0
     const values = isHistory ? [20, 21, -4.5, 1.125, 'on', 'off', 'unavailable', 'unknown'] : [20.5, -4.5]
     const hourCount = random.pick([4, 200])
-    const all = ['hall', 'living room', 'A7'].flatMap((sensor) =>
+    const sensors = seed % 4 === 3 ? ['101', '102', '7'] : ['hall', 'living room', 'A7']
+    const all = sensors.flatMap((sensor) =>
       random.sample(3, hourCount).map((hour): Reading => [sensor, random.pick(values), hour]),
     )
     const parts: Reading[][] = Array.from({ length: 2 + random.below(4) }, () => [])

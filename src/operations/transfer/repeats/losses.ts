@@ -11,10 +11,7 @@ import type { PointTable } from '../table/point-table.js'
 import { offsetsOf, repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
 import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
-
-/** A column with more different texts than this, and than half of the rows, would make a series of nearly every row. */
-const TAG_VALUES_FEW = 10
-const TAG_VALUES_MAX = 10_000
+import { areFewForTag, isIdentifierName, TAG_VALUES_MAX } from './tag-candidates.js'
 
 /** One zone for each rule by which clocks go back. */
 const ZONES = [
@@ -29,15 +26,11 @@ const ZONES = [
 const KEEP = '--duplicates keep'
 export const LAST = '--duplicates last'
 
-export function areFewForTag(differentCount: number, rowCount: number): boolean {
-  return differentCount <= Math.min(TAG_VALUES_MAX, Math.max(TAG_VALUES_FEW, rowCount / 2))
-}
-
 export class Losses {
   readonly #tables: readonly PointTable[]
   readonly #wishes: ReadingWishes
   readonly #isRepeatedHour: (ns: bigint) => boolean
-  /** Field of strings → some of its different values. */
+  /** Field of strings or identifiers → some of its different values. */
   readonly #texts = new Map<string, Set<string>>()
   /** Number of a field → the rows that change its value. */
   readonly #changes = new Map<number, number>()
@@ -59,11 +52,11 @@ export class Losses {
   /** Call it for all rows, to learn which columns may be tags. */
   watch({ fields, rowCount }: PointColumns): void {
     for (const field of fields) {
-      if (field.type !== 'string') continue
+      if (field.type !== 'string' && !isIdentifierName(field.name)) continue
       const texts = this.#texts.get(field.name) ?? new Set()
       this.#texts.set(field.name, texts)
       for (let row = 0; row < rowCount && texts.size <= TAG_VALUES_MAX; row++) {
-        if (isValid(field.validity, row)) texts.add(field.values[row].slice(0, 100))
+        if (isValid(field.validity, row)) texts.add(String(field.values[row]).slice(0, 100))
       }
     }
   }
@@ -120,10 +113,13 @@ export class Losses {
     const labels = [...this.#changes]
       .sort(([, a], [, b]) => b - a)
       .flatMap(([field, count]) => {
-        const fate = fates.find(({ name, isLabel }) => isLabel && name === fieldNames[field])
+        const fate = fates.find(
+          ({ name, isLabel }) => name === fieldNames[field] && (isLabel || isIdentifierName(name)),
+        )
         const texts = this.#texts.get(fieldNames[field]) ?? new Set<string>()
         const [first = ''] = texts
-        return fate === undefined ? [] : [{ column: fate.column, count, size: texts.size, time: parseStart(first) }]
+        if (fate === undefined) return []
+        return [{ column: fate.column, count, size: texts.size, time: fate.isLabel ? parseStart(first) : null }]
       })
     const isOfDays = this.#first!.ns % 86_400_000_000_000n === 0n || this.#wishes.time.zone !== ''
     const clock = times.length === 1 && isOfDays ? labels.find(({ time }) => time?.date === null) : undefined

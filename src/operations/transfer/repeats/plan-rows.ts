@@ -16,7 +16,7 @@ import { Losses } from './losses.js'
 import { RowFates } from './row-fates.js'
 import { RowSorter, type SortedRow, TARGET } from './row-sorter.js'
 import { isInDoubt, SeriesSpans } from './series-spans.js'
-import { StoredTexts } from './stored-texts.js'
+import { StoredLabels } from './stored-labels.js'
 import { readHashes, ValueHashes } from './value-hashes.js'
 
 export interface RepeatWishes {
@@ -37,12 +37,12 @@ export interface PlanRowsOptions extends RepeatWishes {
 /** Throws `TableFault` when rows would replace each other, or the stored points of something else. */
 export async function planRows(tables: readonly PointTable[], options: PlanRowsOptions): Promise<RowFates> {
   const { duplicates, keyColumn, reading, place, signal } = options
-  const stored = duplicates === 'check' && place !== null ? await StoredTexts.open(tables, place, signal) : null
+  const stored = duplicates === 'check' && place !== null ? await StoredLabels.open(tables, place, signal) : null
   const areAllWritten = keyColumn === '' && reading.dedupColumn === ''
   const fates = await planRepeats(tables, options, areAllWritten ? stored : null)
   if (stored !== null && !areAllWritten)
     await readAll(tables, options, (batch, file, row) => stored.add(fates.apply(batch, { file, row }), file))
-  await stored?.compare()
+  await stored?.finish()
   return fates
 }
 
@@ -50,7 +50,7 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
 async function planRepeats(
   tables: readonly PointTable[],
   options: PlanRowsOptions,
-  stored: StoredTexts | null,
+  stored: StoredLabels | null,
 ): Promise<RowFates> {
   const { duplicates, keyColumn, reading, place, signal, progress } = options
   const key = keyColumn === '' ? null : keyNameOf(tables, keyColumn)

@@ -1,12 +1,22 @@
 /**
  * Chooses the field for an energy download of Home Assistant. A month, its first day and its first hour begin at the
- * same time, so each length of period needs its own field. The download states only when its periods start. Pure.
+ * same time, so each length of period needs its own field. The download states only when its periods start,
+ * and omits those without a value. So two starts a day apart may be days, or hours of a meter that is read daily. Pure.
  */
 
 import { parseStart, wholeYear } from '../values/read-time.js'
 
 export const ENERGY_FIELDS = ['value', 'value_day', 'value_month', 'value_5min'] as const
 type EnergyField = (typeof ENERGY_FIELDS)[number]
+
+const HOUR_MINUTES = 60
+const DAY_MINUTES = 24 * HOUR_MINUTES
+/** The dashboard shows hours for up to three days, and months only for more than 36. Source: its `getSuggestedPeriod`. */
+const HOURLY_SPAN_MINUTES_MAX = 3 * DAY_MINUTES
+const DAILY_SPAN_MINUTES_MAX = 36 * DAY_MINUTES
+/** Zones are between 12 hours behind UTC and 14 hours ahead of it. */
+const ZONE_AHEAD_MINUTES_MAX = 14 * HOUR_MINUTES
+const ZONE_BEHIND_MINUTES_MAX = 12 * HOUR_MINUTES
 
 /** The places of year, month and day in a date. A spreadsheet may have rewritten the dates. */
 const ORDERS = [
@@ -34,11 +44,24 @@ function minutesOf(text: string, order: readonly number[]): number {
 }
 
 function fieldOfMinutes(starts: readonly number[]): EnergyField | null {
-  const sorted = [...new Set(starts)].sort((a, b) => a - b)
   // The file names no zone, and midnight of some zone may fall on any quarter of an hour.
-  if (sorted.length === 1) return sorted[0] % 15 === 0 ? null : 'value_5min'
-  const hours = sorted.slice(1).reduce((least, start, at) => Math.min(least, start - sorted[at]), Infinity) / 60
-  if (hours < 1) return 'value_5min'
-  // A day has at least 23 hours, and a month more than 27 days.
-  return hours < 23 ? 'value' : hours < 27 * 24 ? 'value_day' : 'value_month'
+  if (starts.some((start) => start % 15 !== 0)) return 'value_5min'
+  const sorted = [...new Set(starts)].sort((a, b) => a - b)
+  const gaps = sorted.slice(1).map((start, at) => start - sorted[at])
+  if (!gaps.every(isWholeDays)) return gaps.every((gap) => gap % HOUR_MINUTES === 0) ? 'value' : 'value_5min'
+  const span = sorted.at(-1)! - sorted[0]
+  if (span <= HOURLY_SPAN_MINUTES_MAX) return null
+  if (!sorted.every(mayStartMonth) || gaps.some((gap) => gap < 27 * DAY_MINUTES)) return 'value_day'
+  return span <= DAILY_SPAN_MINUTES_MAX ? null : 'value_month'
+}
+
+/** A change of clocks adds or takes up to an hour. */
+function isWholeDays(minutes: number): boolean {
+  const days = Math.round(minutes / DAY_MINUTES)
+  return days > 0 && Math.abs(minutes - days * DAY_MINUTES) <= HOUR_MINUTES
+}
+
+function mayStartMonth(minutes: number): boolean {
+  const latest = new Date((minutes + ZONE_AHEAD_MINUTES_MAX) * 60_000)
+  return minutes - Date.UTC(latest.getUTCFullYear(), latest.getUTCMonth()) / 60_000 <= ZONE_BEHIND_MINUTES_MAX
 }

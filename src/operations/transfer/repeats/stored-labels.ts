@@ -1,0 +1,162 @@
+/**
+ * Stops an import whose rows would replace the stored points of another thing, such as another sensor. The sign is a
+ * field that could be a tag, and that has another value in the stored point of the same series and time.
+ *
+ * Only the fields that the target already has are compared, so a new measurement costs nothing. The rows are collected
+ * while the import reads them anyway. The target is read once for each million of cells and each field in doubt.
+ */
+
+import { ClientError } from '../../../client/client-error.js'
+import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import type { PointColumns } from '../../../engine/index.js'
+import { upsert } from '../../upsert.js'
+import { TableFault } from '../table/cell.js'
+import { type TablePlace, typesIn } from '../table/open-tables.js'
+import type { PointTable } from '../table/point-table.js'
+import { readExisting, type TimeRange, widen } from './existing-keys.js'
+import { type Conflict, LabelColumn, type RowPlaces } from './label-column.js'
+import { LAST } from './losses.js'
+import { SeriesSpans } from './series-spans.js'
+
+/** 28 bytes for each cell, and its text if that is new. */
+const CELLS_MAX = 2 ** 20
+
+/** A field of the tables that the target has too. */
+interface SharedField {
+  readonly measurement: string
+  readonly name: string
+  /** The stored fields with that name, in any case. */
+  readonly storedNames: readonly string[]
+  readonly column: LabelColumn
+}
+
+export class StoredLabels {
+  readonly #tables: readonly PointTable[]
+  readonly #place: TablePlace
+  readonly #signal: AbortSignal
+  /** By measurement and name. */
+  readonly #fields = new Map<string, ReadonlyMap<string, SharedField>>()
+  /** Measurement → the indexes of the tables that have only one field of it. */
+  readonly #narrowFiles = new Map<string, Set<number>>()
+  readonly #ranges = new Map<string, TimeRange>()
+  #series = new SeriesSpans()
+  #cellCount = 0
+
+  private constructor(tables: readonly PointTable[], place: TablePlace, signal: AbortSignal) {
+    this.#tables = tables
+    this.#place = place
+    this.#signal = signal
+  }
+
+  /** null when there is nothing to compare. */
+  static async open(
+    tables: readonly PointTable[],
+    place: TablePlace,
+    signal: AbortSignal,
+  ): Promise<StoredLabels | null> {
+    const stored = new StoredLabels(tables, place, signal)
+    const names = new Map<string, Set<string>>()
+    for (const [file, table] of tables.entries()) {
+      for (const measurement of table.areTagsStated ? [] : table.measurements) {
+        const fates = table.describe(measurement)
+        const fields = fates.filter(({ role }) => role.startsWith('field '))
+        for (const { name } of fields) upsert(names, measurement, () => new Set<string>()).add(name)
+        if (fields.length === 1 && !fates.some(({ role }) => role === 'fieldValue'))
+          upsert(stored.#narrowFiles, measurement, () => new Set<number>()).add(file)
+      }
+    }
+    for (const [measurement, own] of names) {
+      const shared = shareFields(measurement, own, (await typesIn(place, measurement)).keys())
+      if (shared.size > 0) stored.#fields.set(measurement, shared)
+    }
+    return stored.#fields.size === 0 ? null : stored
+  }
+
+  /** `file`: the index of the table. Throws like `finish`. */
+  async add(points: PointColumns, file: number): Promise<void> {
+    const shared = this.#fields.get(points.measurement)
+    if (shared === undefined || points.rowCount === 0 || this.#tables[file].areTagsStated) return
+    widen(this.#ranges, points)
+    const places = this.#placesOf(points)
+    const isOnlyField = this.#narrowFiles.get(points.measurement)?.has(file) ?? false
+    for (const field of points.fields.filter(({ type }) => type !== 'boolean'))
+      this.#cellCount += shared.get(field.name)?.column.add(field, places, file, isOnlyField) ?? 0
+    if (this.#cellCount >= CELLS_MAX) await this.#compare()
+  }
+
+  /** Call it after the last `add`. Throws `TableFault` for the first row that would replace the point of another thing. */
+  async finish(): Promise<void> {
+    await this.#compare()
+    for (const shared of this.#fields.values()) {
+      for (const field of shared.values()) this.#refuse(field, field.column.findChangedConstant())
+    }
+  }
+
+  /** Compares the rows that were added since the last call. */
+  async #compare(): Promise<void> {
+    for (const [measurement, range] of this.#ranges) {
+      for (const field of this.#fields.get(measurement)!.values()) {
+        if (field.column.isInDoubt) await this.#compareField(field, range)
+        field.column.dropCells()
+      }
+    }
+    this.#ranges.clear()
+    this.#series = new SeriesSpans()
+    this.#cellCount = 0
+  }
+
+  async #compareField(field: SharedField, range: TimeRange): Promise<void> {
+    for await (const points of this.#read(field, range)) {
+      const series = points.series.map((tags) => tags.filter(([, value]) => value !== ''))
+      const places = this.#placesOf({ ...points, series })
+      for (const stored of points.fields) this.#refuse(field, field.column.compare(stored, places))
+    }
+  }
+
+  async *#read({ measurement, storedNames }: SharedField, range: TimeRange): AsyncGenerator<PointColumns> {
+    try {
+      for (const name of storedNames)
+        yield* readExisting(this.#place, measurement, { name, isTag: false }, this.#signal, { range })
+    } catch (cause) {
+      if (!(cause instanceof ClientError) || cause.kind !== 'rejected') throw cause
+      throw new TableFault(
+        `the rows cannot be compared with the points of ${measurement}: ${cause.message}; ${LAST} imports without that check`,
+        { answers: [LAST], cause },
+      )
+    }
+  }
+
+  #placesOf(points: PointColumns): RowPlaces {
+    const { rowCount, timestamps, seriesOfRow } = points
+    const series = this.#series.of(points)
+    const halves = new Int32Array(timestamps.buffer, timestamps.byteOffset, 2 * rowCount)
+    return { rowCount, timestamps, halves, seriesOf: (row) => series[seriesOfRow?.[row] ?? 0].id }
+  }
+
+  #refuse({ measurement, name }: SharedField, conflict: Conflict | null): void {
+    if (conflict === null) return
+    const { file, ns, own, stored } = conflict
+    const table = this.#tables[file]
+    const { column } = table.describe(measurement).find((fate) => fate.name === name)!
+    const shown = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text)
+    const time = new Date(Number(ns / 1_000_000n)).toISOString()
+    const tags = `--tags ${quoteForShell(column)}`
+    throw new TableFault(
+      `${table.path}: the row with ${column} ${shown(own)} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ` +
+        `${tags} keeps them apart (stored points get no tag, so import the earlier files too, with a new --measurement); ${LAST} replaces the stored values`,
+      { answers: [tags, LAST] },
+    )
+  }
+}
+
+/** `Room` in one file is `room` in another, unless the import has both. */
+function shareFields(measurement: string, own: ReadonlySet<string>, stored: Iterable<string>) {
+  const alike = new Map<string, string[]>()
+  for (const name of stored) upsert(alike, name.toLowerCase(), (): string[] => []).push(name)
+  const shared = new Map<string, SharedField>()
+  for (const name of own) {
+    const storedNames = (alike.get(name.toLowerCase()) ?? []).filter((other) => other === name || !own.has(other))
+    if (storedNames.length > 0) shared.set(name, { measurement, name, storedNames, column: new LabelColumn(name) })
+  }
+  return shared
+}
