@@ -61,6 +61,8 @@ const PATCHES = [
   ['undici/index.js', /^const fetchImpl = .*?(?=^module\.exports\.request =)/ms, ''],
   ['undici/index.js', /^const \{ EventSource \} = .*/ms, ''],
   ['undici/lib/dispatcher/client-h1.js', '= lazyllhttp()', `= (${optimizingLate})(lazyllhttp)`],
+  // The first `localeCompare` loads ICU's list of locales, which takes a twentieth of a command's time. The IDs are ASCII.
+  ['@oclif/core/lib/config/plugin.js', 'a.id.localeCompare(b.id)', '(a.id < b.id ? -1 : 1)'],
   // CommonJS has no top-level await. Ink has it for React's developer tools, and for the WebAssembly of Yoga.
   ['ink/build/reconciler.js', "await import('./devtools.js')", ''],
   ['ink/build/reconciler.js', 'await loadPackageJson()', '{}'],
