@@ -13,10 +13,10 @@ const BUILD_STAMP = path.join(ROOT, 'dist', '.hyperbyte-build')
 
 export function prepare() {
   checkMachine()
-  // npm chooses optional packages by these, and the bundle has code that this version of Node has compiled.
-  const runtime = `${process.version} ${process.platform} ${process.arch}`
+  // npm chooses optional packages by the platform. Each version of Node that passes the check gets the same ones.
+  const platform = `${process.platform} ${process.arch}`
   if (!isShared(path.join(ROOT, 'node_modules'))) {
-    stampedStep('installing packages', INSTALL_STAMP, `${runtime} ${hashFiles(['package-lock.json'])}`, () =>
+    stampedStep('installing packages', INSTALL_STAMP, `${platform} ${hashFiles(['package-lock.json'])}`, () =>
       run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error']),
     )
   }
@@ -30,7 +30,8 @@ export function prepare() {
     ...listFiles('scripts/notices'),
     ...listFiles('src'),
   ]
-  stampedStep('building', BUILD_STAMP, `${runtime} ${hashFiles(sources)}`, () =>
+  // The bundle has code that this version of Node has compiled.
+  stampedStep('building', BUILD_STAMP, `${process.version} ${platform} ${hashFiles(sources)}`, () =>
     run('npm', ['run', '--silent', 'build']),
   )
 }
