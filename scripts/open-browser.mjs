@@ -3,9 +3,12 @@
 import { execFileSync } from 'node:child_process'
 import { chromium } from 'playwright-core'
 
-export function openBrowser() {
+/** `prefersShell`: use Chromium's headless shell if it is installed. It has the same engine, but builds no window around each page. */
+export function openBrowser({ prefersShell = false } = {}) {
+  const names = prefersShell ? ['chromium-headless-shell', 'chromium'] : ['chromium']
+  const search = names.map((name) => `command -v ${name}`).join(' || ')
   return chromium.launch({
-    executablePath: execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim(),
+    executablePath: execFileSync('sh', ['-c', search], { encoding: 'utf8' }).trim(),
     args: [
       '--disable-gpu',
       '--disable-quic',

@@ -24,7 +24,7 @@ const MANUAL = await readFile(new URL('../../docs/start/console.md', import.meta
 
 let browser: Browser
 beforeAll(async () => {
-  if (has('chromium')) browser = await openBrowser()
+  if (has('chromium')) browser = await openBrowser({ prefersShell: true })
 })
 afterAll(() => browser?.close())
 
