@@ -125,8 +125,9 @@ test.each([
   ['2025-05-01T08:00Z,2025-05-01T09:30Z', 'value_5min'],
   ['2025-05-01T08:00Z,2025-05-02T14:00Z', 'value'],
   ['2025-05-01T08:00Z,2025-05-02T08:00Z,2025-05-03T08:00Z', undefined],
-  ['2025-03-27T23:00Z,2025-03-29T23:00Z,2025-03-31T22:00Z', 'value_day'],
-  ['2025-05-10T22:00Z,2025-06-10T22:00Z', 'value_day'],
+  ['2025-03-27T23:00Z,2025-03-28T23:00Z,2025-03-29T23:00Z,2025-03-30T22:00Z,2025-03-31T22:00Z', 'value_day'],
+  ['2025-05-10T22:00Z,2025-06-10T22:00Z', undefined],
+  ['2025-06-01T10:00Z,2025-06-02T11:00Z,2025-06-04T10:00Z,2025-06-07T11:00Z', undefined],
   ['2025-04-30T22:00Z,2025-05-31T22:00Z', undefined],
   ['2025-01-31T23:00Z,2025-02-28T23:00Z,2025-03-31T22:00Z', 'value_month'],
   ['2025-02-01T08:00Z,2025-03-01T08:00Z,2025-04-01T07:00Z', 'value_month'],
@@ -178,7 +179,7 @@ test('the target accepts the --map that a warning advises for a stored string', 
 test('a column in another case is compared with the stored points too', async () => {
   const place = await open({ 'old.csv': log(...SHED), 'new.csv': table('Room,temp,time', HALL) })
   await place.run('old.csv -m m')
-  expect(await place.run('new.csv -m m')).toMatchObject({ exit: 2, hint: expect.stringContaining('--tags Room') })
+  expect(await place.run('new.csv -m m')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags Room') })
   expect(await place.points()).toEqual(STORED)
 })
 
@@ -192,7 +193,7 @@ test('a history fits the measurement that 0.7.0 made, and says how to go on', as
   const { exit, stderr } = await place.run('later/m.csv')
   expect(exit).toBe(0)
   expect(stderr).toMatch(/entity_id is a field in the target.*new --measurement\n.*state is a string in the target/)
-  expect(await place.run('shed/m.csv')).toMatchObject({ exit: 2, hint: expect.stringContaining('--tags entity_id') })
+  expect(await place.run('shed/m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags entity_id') })
   expect(await place.points()).toEqual([`m entity_id="hall",state="20.5" ${T8}`, `m entity_id="hall",state="21" ${T9}`])
   for (const flags of ['--tags entity_id', ''])
     expect(await place.run(`shed/m.csv ${flags}`)).toMatchObject({
@@ -216,9 +217,9 @@ test.each(['new.csv', 'new.jsonl', 'new.parquet', 'new.csv --resume', 'new.csv -
     const parquet = selectParquet(`SELECT 'hall' AS room, 21.5::DOUBLE AS "temp", TIMESTAMPTZ '${iso(9)}' AS "time"`)
     const place = await open({ ...OTHERS, 'new.parquet': parquet })
     await place.run('old.csv -m m')
-    const { exit, stderr, hint } = await place.run(`${words} -m m`)
+    const { exit, stderr } = await place.run(`${words} -m m`)
     expect(stderr).toContain(`the row with room "hall" at ${iso(9)} would replace a point of m that has "shed"`)
-    expect(hint).toMatch(/--tags room {3}# or --duplicates last$/)
+    expect(stderr).toMatch(/--tags room and a new --measurement.* add --duplicates last/)
     expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: STORED })
   },
 )
@@ -262,9 +263,11 @@ test.each([
   ['sensorId', '1 2 3', '1 2 4'],
   ['Meter No.', '7.0', '8.0'],
   ['ip', '10.0.0.7', '10.0.0.8'],
-  ['Zähler', '101 101', '102 102'],
-  ['Zähler', '101', '102 102 102'],
-  ['Zähler', '101 101 103 103', '102 102 102 102'],
+  ['Kessel', '101 101', '102 102'],
+  ['Kessel', '101', '102 102 102'],
+  ['Kessel', '101 101 103 103', '102 102 102 102'],
+  ['Zählernummer', '11 12', '13 14'],
+  ['obis', '1.8.0 1.8.0', '2.8.0 2.8.0'],
   ['lat', '47.37 47.37', '46.95 46.95'],
 ])('in the column %s, the stored numbers %s and the numbers %s are different sensors', async (column, stored, own) => {
   const place = await open({ 'old.csv': labelled(column, stored, 4.5), 'new.csv': labelled(column, own, 20.5) })
@@ -302,6 +305,24 @@ test('numbers in JSON strings tell sensors apart, and the only field of a table 
   const exits: number[] = []
   for (const name of ['a', 'b', 'c']) exits.push((await place.run(`${name}.jsonl -m m`)).exit)
   expect(exits).toEqual([0, 2, 0])
+})
+
+test('the guessed tags of a pivoted Flux answer do not turn the comparison off', async () => {
+  const answer = (id: number) =>
+    `,result,table,_time,_measurement,site,meter_id,kwh\n,_result,0,${iso(8)},m,x,${id},1.5\n`
+  const place = await open({ 'a.csv': answer(1), 'b.csv': answer(2) })
+  await place.run('a.csv')
+  expect(await place.run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags meter_id') })
+  expect(await place.points()).toEqual([`m,site=x kwh=1.5,meter_id=1 ${T8}`])
+})
+
+test('a state that a float would round keeps its digits', async () => {
+  const place = await open({ 'm.csv': history(['sim', '8941012345678901234', 8], ...HALL) })
+  await place.run('m.csv')
+  expect(await place.points()).toEqual([
+    ...TWO_SERIES.slice(0, 2),
+    `m,entity_id=sim state_text="8941012345678901234" ${T8}`,
+  ])
 })
 
 test('numbered sensors in one file are told which column to make a tag', async () => {

@@ -77,6 +77,8 @@ test.each<[cells: string[], type: string, why: string]>([
   [['1.2 K'], '', 'kelvins or thousands'],
   [['900 KB', '2 MB'], '', '1000 or 1024'],
   [['5', '2 kW'], '', 'some numbers have no unit'],
+  [['21.5 °C', '70.1 °F'], '', 'in °C and in °F'],
+  [['5%', '3‰'], 'float', 'in % and in ‰'],
   [['250m'], 'float', 'metres, minutes or thousandths'],
   [['1 MB', '1 Mb'], 'float', 'different units'],
   [['3 apples'], 'float', 'no value of v can be read as float'],
@@ -116,6 +118,27 @@ test('a conversion into a stored field stops until its unit is named', async () 
   expect((await place.run('m.csv --map E=field:E:kB')).stderr).toContain('cannot be converted to kB')
   expect((await place.run('m.csv --map E=field:E:kWh')).exit).toBe(0)
   expect(await place.points()).toEqual([`m E=0.5 ${C}`, `m E=1.5 ${A}`, `m E=2 ${B}`])
+})
+
+test('a file that has only the base unit does not join stored numbers of another scale', async () => {
+  const place = await open({ 'sensor.lp': `m E=1.5 ${A}\n`, 'm.csv': 'time,E\n2025-05-01 09:00:00,900 Wh\n' })
+  await place.run('sensor.lp')
+  expect(await place.run('m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--map E=field:E:kWh') })
+  await place.run('m.csv --map E=field:E:kWh')
+  expect(await place.points()).toEqual([`m E=0.9 ${B}`, `m E=1.5 ${A}`])
+})
+
+test('the files of one measurement must have the same units below their names', async () => {
+  const place = await open({
+    'a.csv': 'time,E\n,kWh\n2025-05-01 08:00:00,1.5\n',
+    'b.csv': 'time,E\n,Wh\n2025-05-01 09:00:00,1500\n',
+  })
+  expect(await place.run('a.csv b.csv -m m')).toMatchObject({
+    exit: 2,
+    stderr: expect.stringContaining('in kWh and in Wh'),
+  })
+  await place.run('a.csv b.csv')
+  expect(await place.points()).toEqual([`a E=1.5 ${A}`, `b E=1500i ${B}`])
 })
 
 test('a unit in the new name of a field wins over that of its column', async () => {

@@ -161,9 +161,9 @@ function constantOf(value: unknown): Constant | null {
   return { value, replaced: new Set(), rowCount: 0, replacedCount: 0, first: null }
 }
 
-/** A whole number, or an IPv4 address. */
+/** A whole number, or a dotted one such as an IPv4 or KNX address. */
 function isCode(text: string): boolean {
-  return /^\d+(?:(?:\.\d+){3})?$/.test(text)
+  return /^(?:\d+|\d{1,3}(?:\.\d{1,3}){2,})$/.test(text)
 }
 
 /** False for readings, times and remarks, which a corrected file may change. `areFew`: the column repeats its texts. */

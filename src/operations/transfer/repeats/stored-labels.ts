@@ -141,10 +141,11 @@ export class StoredLabels {
     const shown = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text)
     const time = new Date(Number(ns / 1_000_000n)).toISOString()
     const tags = `--tags ${quoteForShell(column)}`
+    // It has no `answers`, because a pasted `--tags` would store a corrected file beside its old values.
     throw new TableFault(
       `${table.path}: the row with ${column} ${shown(own)} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ` +
-        `${tags} keeps them apart (stored points get no tag, so import the earlier files too, with a new --measurement); ${LAST} replaces the stored values`,
-      { answers: [tags, LAST] },
+        `If they are different things, import this file and the earlier ones with ${tags} and a new --measurement, because stored points get no tag. ` +
+        `If this file corrects those points, add ${LAST}`,
     )
   }
 }

@@ -5,9 +5,10 @@ const TAG_VALUES_FEW = 10
 export const TAG_VALUES_MAX = 10_000
 
 /** Alone, such a word names the thing that was measured. With another word it may be a reading, as `room_temp` is. */
-const THING = /^(?:sensor|device|room|station|node|channel|site|host|machine|zone|location|probe)(?:id)?$/
+const THING =
+  /^(?:sensor|device|room|station|node|channel|site|host|machine|zone|location|probe|meter|name|raum|gerät|zähler)(?:id)?$/
 /** `no` alone is nitric oxide. */
-const IDENTIFIER = /(?:^| )(?:id|nr|serial|sn|address|addr|ip)$| (?:no|num|number)$|^id /
+const IDENTIFIER = /(?:^| )(?:id|nr|serial|sn|address|addr|ip)$| (?:no|num|number)$|^(?:id|n[uú]m[eé]ro) |nummer$/
 const REVISION = /(?:^| )(?:version|revision|rev|updated|modified|exported|generated)(?: |$)/
 
 export function areFewForTag(differentCount: number, rowCount: number): boolean {

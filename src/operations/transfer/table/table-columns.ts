@@ -206,7 +206,9 @@ export class TableColumns {
   }
 }
 
-function areTagsStated({ roles }: Heading, { tags, maps }: RoleWishes): boolean {
+function areTagsStated(heading: Heading, { tags, maps }: RoleWishes): boolean {
+  // The roles of a pivoted answer without annotations are guesses.
+  const roles = heading.isBareAnswer && !heading.names.includes('_value') ? [null] : heading.roles
   const stated = [...roles, ...maps.map((text) => parseMap(text)[1])]
   return (
     tags.length > 0 || !roles.includes(null) || stated.some((role) => role?.kind === 'tag' || role?.kind === 'tags')

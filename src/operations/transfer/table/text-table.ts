@@ -103,13 +103,15 @@ export class TextTable implements PointTable {
           if (isNumeric(type)) profile.asked ??= new AskedNumbers(type)
           if (!source.isPointExpected) profile.isPointExpected = false
           if (heading.floats?.has(index)) profile.isWrittenAsFloat = true
+          const units = heading.units?.map((row) => row[index]?.replace(/^[[(]|[\])]$/g, ''))
+          for (const text of units ?? []) if (text) profile.droppedUnits.add(text.normalize('NFKC'))
           this.#fields.note({
             measurement: group.measurement,
             field: name,
             column: layout.fields.some((one) => one.index === index && one.name === '')
               ? group.field
               : heading.names[index],
-            units: heading.units?.map((row) => row[index]?.replace(/^[[(]|[\])]$/g, '')),
+            units,
             told: type,
             toldUnit: unit,
           })

@@ -2,9 +2,10 @@
 
 import type { FieldType } from '../../../../engine/index.js'
 import type { Cell } from '../cell.js'
-import { isUnavailable, KIND, KIND_COUNT, kindOf } from '../values/read-number.js'
+import { isRounded, isUnavailable, KIND, KIND_COUNT, kindOf } from '../values/read-number.js'
 import { splitQuantity, unitOf } from '../values/units.js'
 import type { AskedNumbers } from './asked-numbers.js'
+import { DroppedUnits } from './dropped-units.js'
 
 export type DecimalSign = 'point' | 'comma'
 
@@ -55,11 +56,6 @@ function specialOf(text: string, kind: number, isTyped: boolean): Special | null
   return QUANTITY.test(text) ? 'quantity' : null
 }
 
-/** Whether the text is an integer that a float cannot hold. */
-function isRounded(cell: Cell): boolean {
-  return typeof cell === 'string' && cell.length > 15 && /^-?\d{16,20}$/.test(cell) && String(Number(cell)) !== cell
-}
-
 export class ColumnProfile {
   /** The separator of the files suggests a decimal point. */
   isPointExpected = true
@@ -75,6 +71,7 @@ export class ColumnProfile {
   asked: AskedNumbers | null = null
   /** null = no cell has a unit. */
   units: UnitCells | null = null
+  readonly droppedUnits = new DroppedUnits()
   /** Units and nvidia-smi's marks are texts, as for `influx write`. */
   readonly #isStrict: boolean
   readonly #counts = new Uint32Array(KIND_COUNT)
@@ -92,6 +89,7 @@ export class ColumnProfile {
     if (cell === null || this.#isSettled) return
     let kind = kindOf(cell)
     this.asked?.add(cell)
+    if (kind & SOME_NUMBER && typeof cell === 'string') this.droppedUnits.addSignOf(cell)
     if (kind === KIND.text && !this.#isStrict) {
       if (isUnavailable(cell) && !isTyped) kind = KIND.none
       else this.#noteUnit(cell as string, line)

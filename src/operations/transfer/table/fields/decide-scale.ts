@@ -65,23 +65,28 @@ export function decideScale(question: FieldQuestion, profile: ColumnProfile, isW
   const name = target?.text ?? base
   const changes = [...factors].filter(([, factor]) => factor !== 1).map(([text, factor]) => `1 ${text} is ${factor}`)
   const start = `${field} is stored ${name === '' ? 'as a plain number' : `in ${name}`}`
-  if (changes.length === 0) return { factors, remark: start }
-  const choice = known.find(({ factor }) => factor !== 1)?.text
-  const isDefault = target === null && base !== ''
+  const choice = known.find(({ factor }) => factor !== 1)?.text ?? otherScaleOf(base)
+  const isDefault = target === null && base !== '' && choice !== undefined
   // A stored number has no unit, and its writer may have used any.
   if (isDefault && question.isStored) {
-    const flags = [base, choice!].map((unit) => mapTo(question, field, unit))
+    const flags = [base, choice].map((unit) => mapTo(question, field, unit))
     throw new TableFault(
       `${field} has stored numbers whose unit is not known, and cells such as ${shown(first)}; name the unit of the stored numbers, as in ${flags.join(' or ')}. Without that flag, an earlier import has stored ${base}`,
     )
   }
-  const way = isDefault ? `; ${mapTo(question, field, choice!)} stores it in ${choice}` : ''
+  if (changes.length === 0) return { factors, remark: start }
+  const way = isDefault ? `; ${mapTo(question, field, choice)} stores it in ${choice}` : ''
   return { factors, remark: `${start} (${changes.join(', ')}), only as exact as the file shows it${way}` }
 }
 
 /** Removes the error of a multiplication: 1.1 × 10^6 is 1100000, not 1100000.0000000002. */
 export function exact(value: number): number {
   return Number.isInteger(value) ? value : Number(value.toPrecision(15))
+}
+
+/** A usual prefixed form of the unit, if it takes prefixes. */
+function otherScaleOf(base: string): string | undefined {
+  return [`k${base}`, `m${base}`].find((text) => unitOf(text)?.base === base)
 }
 
 function hasCapitalKilo(text: string): boolean {

@@ -57,10 +57,17 @@ export class FieldSurvey {
   }
 
   /**
-   * Throws `TableFault` when it is not clear whether 1.234 is more than a thousand, and when the target has another
-   * type for the field.
+   * Throws `TableFault` when it is not clear whether 1.234 is more than a thousand, when the numbers have two scales, and
+   * when the target has another type for the field.
    */
-  decide(asked: FieldQuestion, existing: ExistingTypes): FieldDecision {
+  decide(question: FieldQuestion, existing: ExistingTypes): FieldDecision {
+    const { measurement, field } = question
+    const decision = this.#decideType(question, existing)
+    if (isNumeric(decision.type) && !this.#isStrict) this.profileOf(measurement, field).droppedUnits.check(field)
+    return decision
+  }
+
+  #decideType(asked: FieldQuestion, existing: ExistingTypes): FieldDecision {
     const { measurement, field, told } = asked
     const question = { isStored: existing.has(field), ...asked }
     const profile = this.profileOf(measurement, field)

@@ -51,8 +51,9 @@ function fieldOfMinutes(starts: readonly number[]): EnergyField | null {
   if (!gaps.every(isWholeDays)) return gaps.every((gap) => gap % HOUR_MINUTES === 0) ? 'value' : 'value_5min'
   const span = sorted.at(-1)! - sorted[0]
   if (span <= HOURLY_SPAN_MINUTES_MAX) return null
-  if (!sorted.every(mayStartMonth) || gaps.some((gap) => gap < 27 * DAY_MINUTES)) return 'value_day'
-  return span <= DAILY_SPAN_MINUTES_MAX ? null : 'value_month'
+  const nextDayCount = gaps.filter((gap) => gap === DAY_MINUTES).length
+  if (nextDayCount > 0) return 2 * nextDayCount >= gaps.length ? 'value_day' : null
+  return span > DAILY_SPAN_MINUTES_MAX && sorted.every(mayStartMonth) ? 'value_month' : null
 }
 
 /** A change of clocks adds or takes up to an hour. */

@@ -16,7 +16,7 @@
 import { parseMap, type RoleWishes, TIMESTAMP_NAMES } from '../assign-roles.js'
 import { type Cell, type Heading, type Role, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import type { ExistingTypes } from '../fields/field-types.js'
-import { isNoValue, KIND, kindOf } from '../values/read-number.js'
+import { isNoValue, isRounded, KIND, kindOf } from '../values/read-number.js'
 import { isDated, textOf } from './cell-shapes.js'
 import { ENERGY_FIELDS, energyFieldOf } from './energy-field.js'
 import { type Reshape, reshapeSource } from './reshape-source.js'
@@ -129,7 +129,7 @@ function firstOf(row: readonly Cell[], places: readonly number[]): Cell {
 function splitState(cells: Cell[], at: number, isText: boolean): boolean {
   const cell = cells[at]
   const kind = kindOf(cell)
-  const isNumber = !isText && (kind & NUMBER) !== 0 && (kind & (KIND.code | KIND.doubtful)) === 0
+  const isNumber = !isText && !isRounded(cell) && (kind & NUMBER) !== 0 && (kind & (KIND.code | KIND.doubtful)) === 0
   // `none` is a state of fans and selects, although it means no value in other tables.
   const isWord = !isNumber && !/^(?:unavailable|unknown|)$/i.test(textOf(cell))
   if (!isNumber) cells[at] = null
@@ -209,11 +209,10 @@ function energyColumnOf(starts: readonly string[], { wishes }: Aim, remarks: Set
   const field = energyFieldOf(starts)
   if (field === null) {
     if (askedRole(PERIOD, wishes) !== null) return PERIOD
-    const answers = ENERGY_FIELDS.map((name) => `--map ${PERIOD}=field:${name}`)
-    const [hour, day, month, minutes] = answers
+    const [hour, day, month, minutes] = ENERGY_FIELDS.map((name) => `--map ${PERIOD}=field:${name}`)
+    // It has no `answers`, because the hint would offer a guess as a command to paste.
     throw new TableFault(
       `how long is the period that starts at ${starts[0]}? Import this file by itself, with ${hour} for an hour, ${day} for a day, ${month} for a month, or ${minutes} for five minutes`,
-      { answers },
     )
   }
   if (field !== 'value') remarks.add(`its periods are not hours, so its numbers are stored in the field ${field}`)

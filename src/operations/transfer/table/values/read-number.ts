@@ -226,3 +226,8 @@ export function readBoolean(cell: Cell, isAsked: boolean): boolean | null {
   if (!isAsked) return null
   return /^(?:t|y|yes|on|1)$/.test(text) ? true : /^(?:f|n|no|off|0)$/.test(text) ? false : null
 }
+
+/** Whether the text is an integer that a float cannot hold. */
+export function isRounded(cell: Cell): boolean {
+  return typeof cell === 'string' && cell.length > 15 && /^-?\d{16,20}$/.test(cell) && String(Number(cell)) !== cell
+}
