@@ -92,13 +92,14 @@ export const STEP_KINDS: readonly Step['kind'][] = [
     'switch-layout',
     'jump-clock',
     'flux-to',
+    'flux-task',
   ] as const),
 ]
 
 /** `tuning` chooses the sizes and thresholds with which an engine in this process starts. `node` chooses a node of a cluster. */
 export type Step = { readonly node?: number } & (
   | { readonly kind: 'write'; readonly write: Write }
-  | { readonly kind: 'select-into' | 'flux-to'; readonly question: Question }
+  | { readonly kind: 'select-into' | 'flux-to' | 'flux-task'; readonly question: Question }
   | ({ readonly kind: 'delete' | 'drop-series'; readonly database: DatabaseName } & Deletion)
   | { readonly kind: 'drop-measurement'; readonly measurement: string }
   | { readonly kind: 'drop-shard'; readonly policy: string; readonly time: bigint }

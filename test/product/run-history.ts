@@ -73,7 +73,8 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
     case 'select-into':
       return await change.selectInto(run, step.question)
     case 'flux-to':
-      return await copyWithTo(run, step.question)
+    case 'flux-task':
+      return await copyWithTo(run, step.question, step.kind === 'flux-task')
     case 'delete':
     case 'drop-series':
       return await change.deleteRows(run, step.kind === 'delete' ? 'DELETE' : 'DROP SERIES', step.database, step)

@@ -39,8 +39,8 @@ function totalsAcrossSeam({ rollup, tablesWithPast }: Database): Check[] {
   )
 }
 
-/** Copies each field that the policy `side` accepts. */
-export async function copyWithTo(run: Run, wish: Question): Promise<boolean> {
+/** Copies each field that the policy `side` accepts. A second branch of the script reads that policy, and must not see the copy. */
+export async function copyWithTo(run: Run, wish: Question, isTask: boolean): Promise<boolean> {
   const { db } = run.model
   const [question] = afterSeam(wish, db.rollup)
   if (run.isInfluxd || question === undefined) return false
@@ -51,13 +51,27 @@ export async function copyWithTo(run: Run, wish: Question): Promise<boolean> {
       const point = { tags, time, fields: { [field]: value }, types: { [field]: type } }
       return [{ policy: 'side', name: measurement }, point] as const
     })
+    const [before] = answerFluxPoints({ ...question, policy: 'side' }, field, db.tables)
     if (points.length === 0 || !db.writeAll(points)) continue
-    const script = `${text} |> to(bucket: "db/side") |> count()`
-    run.transcript.push(`flux> ${script}`)
-    await askFlux(run.url, script)
+    const copy = `${text} |> to(bucket: "db/side") |> count()`
+    const script = before ? `${copy} |> filter(fn: (r) => false) |> yield(name: "copy")\n${before.text}` : copy
+    run.transcript.push(`${isTask ? 'task' : 'flux'}> ${script}`)
+    if (isTask) await runAsTask(run.url, script)
+    else if (before) compare(before, await askFlux(run.url, script))
+    else await askFlux(run.url, script)
     hasCopied = true
   }
   return hasCopied
+}
+
+/** The task is inactive, so it runs only this once. */
+async function runAsTask(url: string, script: string): Promise<void> {
+  const send = async (path: string, body: object) =>
+    JSON.parse(String(await post(`${url}/api/v2/${path}`, JSON.stringify(body))))
+  const { id } = await send('tasks', { flux: `option task = {name: "copy", every: 1d}\n${script}`, status: 'inactive' })
+  const result = await send(`tasks/${id}/runs`, { wait: true })
+  if (result.status !== 'success') throw new Error(`the task fails: ${JSON.stringify(result)}`)
+  await fetch(`${url}/api/v2/tasks/${id}`, { method: 'DELETE' })
 }
 
 const READERS: Record<string, (text: string) => Value> = {
