@@ -182,9 +182,12 @@ test.each([
 
   if (isLocked) {
     expect(await page.evaluate('[document.cookie, localStorage.length, sessionStorage.length]')).toEqual(['', 0, 0])
+    expect(problems).toEqual([])
     await click(page, 'Log out')
     await see(page, 'Log in')
     await page.reload()
+    // The page polls the server's health, and one such request may arrive just after the logout.
+    expect(problems.splice(0).filter((text) => !text.includes('status of 401'))).toEqual([])
     await fill(page, { 'User name': 'admin', Password: PASSWORD })
     await checkPage()
     await click(page, 'Log in')
