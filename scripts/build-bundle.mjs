@@ -7,6 +7,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { build } from 'rolldown'
+import { minifySync } from 'rolldown/utils'
 import { writeCache } from '../bin/load-bundle.js'
 import { buildConsole } from './build-console.mjs'
 import { listLibraries, printNotices, printSbom } from './build-notices.mjs'
@@ -137,9 +138,18 @@ for (const { fileName, moduleIds } of chunks) {
   // Node reads the stack trace of each error that ends a stream, as undici's do in every command. That must not load a map.
   if (!moduleIds.some((id) => id.startsWith(SOURCE))) rmSync(`${file}.map`, { force: true })
   // The operator starts rarely, and its library would have the largest cache and map. Its traces still name the functions.
-  if (moduleIds.some((id) => id.includes('/@kubernetes/'))) rmSync(`${file}.map`, { force: true })
+  if (moduleIds.some((id) => id.includes('/@kubernetes/'))) shrink(file)
   else writeCache(file)
   if (existsSync(`${file}.map`)) compress(`${file}.map`)
+}
+
+/** Removes the file's whitespace and its map, and shortens the names of its variables. */
+function shrink(file) {
+  const mangle = { keepNames: { function: true, class: true } }
+  const { code, errors } = minifySync(file, readFileSync(file, 'utf8'), { compress: false, mangle })
+  if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
+  writeFileSync(file, code)
+  rmSync(`${file}.map`, { force: true })
 }
 
 function compress(file) {
