@@ -2,11 +2,12 @@
 
 import { readFileSync } from 'node:fs'
 import { load } from 'js-yaml'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { outcomeOf, spawnBin } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
-import { faultsOfCluster, type StoredObject } from './api-server.js'
+import { ApiServer, faultsOfCluster, type StoredObject } from './api-server.js'
 import { ModelNodes } from './model-nodes.js'
-import { startOperator } from './start-operator.js'
+import { startOperator, writeKubeconfig } from './start-operator.js'
 
 async function start(spec: object = {}) {
   const nodes = new ModelNodes()
@@ -36,6 +37,22 @@ test('a new resource becomes a cluster, and says so', async () => {
   expect(server.get('Pod', 'm-0').spec.containers[0].image).toBe('registry/hyperbyte:1')
   expect(server.get('ConfigMap', 'm-nodes').data.join).toBe('m-0.m-nodes:9086,m-1.m-nodes:9086,m-2.m-nodes:9086')
   expect(Buffer.from(server.get('Secret', 'm-secret').data['cluster-secret'], 'base64')).toHaveLength(64)
+})
+
+test('the built command, whose library is minified, creates the objects of a resource', async () => {
+  const server = new ApiServer()
+  const child = spawnBin(['operator'], { environment: { KUBECONFIG: writeKubeconfig(await server.open()) } })
+  const ended = outcomeOf(child)
+  onTestFinished(() => {
+    child.kill('SIGKILL')
+    server.close()
+  })
+  const spec = { size: 3, version: '1', storage: { size: '1Gi' } }
+  server.put({ apiVersion: 'hyperbyte.io/v1alpha1', kind: 'HyperbyteCluster', metadata: { name: 'm' }, spec })
+  await expect.poll(() => namesOf(server.list('StatefulSet'))).toEqual(['m'])
+  expect(namesOf(server.list('Service'))).toEqual(['m', 'm-nodes'])
+  child.kill()
+  expect(await ended).toMatchObject({ exit: 0 })
 })
 
 test('nodes join and leave with its size, and the volumes of those that left go too', async () => {

@@ -54,8 +54,9 @@ export async function startOperator(machines: Machines, spec: object = {}) {
 }
 
 /** The client reads where the server is from a file that `KUBECONFIG` names. */
-async function connect(server: string): Promise<Kubernetes> {
+export function writeKubeconfig(server: string): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-operator-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = path.join(folder, 'config')
   const [clusters, users] = [
     [{ name: 'c', cluster: { server, 'insecure-skip-tls-verify': true } }],
@@ -63,13 +64,16 @@ async function connect(server: string): Promise<Kubernetes> {
   ]
   const contexts = [{ name: 'x', context: { cluster: 'c', user: 'u' } }]
   writeFileSync(file, JSON.stringify({ clusters, users, contexts, 'current-context': 'x' }))
+  return file
+}
+
+async function connect(server: string): Promise<Kubernetes> {
   const before = process.env['KUBECONFIG']
-  process.env['KUBECONFIG'] = file
+  process.env['KUBECONFIG'] = writeKubeconfig(server)
   try {
     return await Kubernetes.open()
   } finally {
     if (before === undefined) delete process.env['KUBECONFIG']
     else process.env['KUBECONFIG'] = before
-    rmSync(folder, { recursive: true })
   }
 }
