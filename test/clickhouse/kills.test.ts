@@ -11,6 +11,7 @@ import { pollUntil } from '../support/poll-until.js'
 import { seededRandom } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
+import { SEED } from '../support/seed.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { LocalClickHouse } from './local-clickhouse.js'
 import { TestDatabase } from './test-database.js'
@@ -29,7 +30,7 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
   const environment = () => ({ ...database.environment, HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum' })
   const cluster = await TestCluster.start(environment())
   await cluster.ask(1, 'CREATE DATABASE db')
-  const random = seededRandom(1)
+  const random = seededRandom(SEED)
   const pick = (count: number): number => Math.floor(random() * count)
   /** By client, then by host and time. All clients share the measurement, and so its names. */
   const expected = new Map(CLIENTS.map((client) => [client, new Map<string, number>()]))

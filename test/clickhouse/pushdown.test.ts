@@ -3,6 +3,7 @@ import type { HttpPost } from '../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { SEED } from '../support/seed.js'
 import { TestDatabase } from './test-database.js'
 
 /** A Monday, six days before Europe's clocks change. */
@@ -96,7 +97,7 @@ test('generated statements have the answers of Parquet files, also when a series
   const { database, db } = await openCounted('all')
   const parquet = await openTestEngine()
   onTestFinished(() => parquet.remove())
-  const random = new Random(1)
+  const random = new Random(SEED)
   // So many series go to ClickHouse as a table.
   const crowd = linesOf(800, (i) =>
     drawLine(random)

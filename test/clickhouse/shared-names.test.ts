@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { TestNodes } from './test-nodes.js'
 
 const INSERT_VALUES = /^INSERT INTO \S+\.points/
@@ -150,7 +151,7 @@ test('a node that has missed more renewals than the metadata keeps reads all nam
   await expectEverywhere(nodes, 'SELECT * FROM m', ['m | time=2 h=a v=x'])
 })
 
-test.each(Array.from({ length: repetitions({ short: 2, long: 30 }) }, (_, i) => i + 1))(
+test.each(seedsFrom(1, repetitions({ short: 2, long: 30 })))(
   'random writes and deletes through three nodes leave no row without names, seed %i',
   async (seed) => {
     const nodes = await TestNodes.open(3)

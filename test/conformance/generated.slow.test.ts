@@ -16,6 +16,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { needs } from '../support/needs.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { SEED } from '../support/seed.js'
 import { type GeneratedData, generateData, printPoint } from './generate/generate-data.js'
 import {
   generateQuestion,
@@ -30,7 +31,6 @@ import { type ShrinkCase, shrinkCase } from './generate/shrink.js'
 import { Tally } from './generate/tally.js'
 import type { Difference } from './harness/compare-answers.js'
 
-const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
 const SEEDS = Number(process.env['HYPERBYTE_SEEDS'] ?? repetitions({ short: 1, long: 3 }))
 const STATEMENTS = Number(process.env['HYPERBYTE_STATEMENTS'] ?? 200)
 const SHRINK = Number(process.env['HYPERBYTE_SHRINK'] ?? 5)

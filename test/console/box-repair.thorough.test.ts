@@ -12,13 +12,14 @@ import {
 import { quoteName } from '../../src/engine/client.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { awkwardName, distinct, spell } from './awkward-text.js'
 import { POLICY, shareConsoleServer } from './open-console-server.js'
 
 const shared = shareConsoleServer()
 const START_MS = 1_699_000_000_000
 const START_NS = BigInt(START_MS) * 1_000_000n
-const SEEDS = Array.from({ length: repetitions({ short: 25, long: 1000 }) }, (_, seed) => seed)
+const SEEDS = seedsFrom(0, repetitions({ short: 25, long: 1000 }))
 const DELETE: Correction = { action: 'delete', operand: '' }
 
 type Value = number | bigint

@@ -11,12 +11,13 @@ import { joinStates, tracesOf } from '../../src/console/model/traces.js'
 import { LANGUAGES, type Language, parseView, printView } from '../../src/console/model/view.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { awkwardName, awkwardString, distinct, spell } from './awkward-text.js'
 import { POLICY, shareConsoleServer } from './open-console-server.js'
 
 const shared = shareConsoleServer()
 const START_MS = 1_699_000_000_000
-const SEEDS = Array.from({ length: repetitions({ short: 25, long: 1000 }) }, (_, seed) => seed)
+const SEEDS = seedsFrom(0, repetitions({ short: 25, long: 1000 }))
 
 interface Point {
   /** A value for each tag key; '' = the series lacks it. */

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { EngineState } from '../../src/engine/state/engine-state.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { BY_SQL, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'
 import { valuesByRule, writtenValues } from './written-values.js'
@@ -113,7 +114,7 @@ class Round {
 
 test('all nodes show the value with the highest stamp, whatever the order of the records', async () => {
   const members = await openMembers()
-  for (let seed = 0; seed < ROUNDS; seed++) {
+  for (const seed of seedsFrom(0, ROUNDS)) {
     const round = new Round(members, seed)
     await round.run()
     const expected = new Map([...(await round.expected())].sort())

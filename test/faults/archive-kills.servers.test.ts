@@ -17,8 +17,9 @@ import { BUCKET, startMinio } from '../support/local-minio.js'
 import { needs } from '../support/needs.js'
 import { Random } from '../support/random.js'
 import { runHere } from '../support/run-here.js'
+import { SEED } from '../support/seed.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
-import { countOf, SEED } from './harness/counts.js'
+import { countOf } from './harness/counts.js'
 
 const KILLS = countOf('ARCHIVE_KILLS', { short: 4, long: 50 })
 const TIMEOUT = { timeout: 300_000 + KILLS * 20_000 }

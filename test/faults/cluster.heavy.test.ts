@@ -19,7 +19,8 @@ import { requireBuild, runBin } from '../support/built-bin.js'
 import { has } from '../support/needs.js'
 import { pollUntil } from '../support/poll-until.js'
 import { Random } from '../support/random.js'
-import { countOf, repeatWith, SEED } from './harness/counts.js'
+import { SEED } from '../support/seed.js'
+import { countOf, repeatWith } from './harness/counts.js'
 import { fillDisk, mountMemory, openPlace } from './harness/place.js'
 
 const FAULTS = countOf('CLUSTER_FAULTS', { short: 5, long: 300 })

@@ -13,7 +13,8 @@ import { statusOf } from '../../src/cli/debug/server-status.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
 import { Random } from '../support/random.js'
-import { countOf, repeatWith, SEED } from './harness/counts.js'
+import { SEED } from '../support/seed.js'
+import { countOf, repeatWith } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 
 const DAMAGES = countOf('DAMAGES', { short: 12, long: 500 })

@@ -8,8 +8,9 @@
 import { afterAll, expect, test } from 'vitest'
 import { exchange } from '../conformance/harness/exchange.js'
 import { Random } from '../support/random.js'
+import { SEED } from '../support/seed.js'
 import { auditAll, Client, expectLossIsFound, workUntil } from './harness/client.js'
-import { countOf, repeatWith, SEED } from './harness/counts.js'
+import { countOf, repeatWith } from './harness/counts.js'
 import { openPlace } from './harness/place.js'
 import { ask, serve, serveBriefly } from './harness/server.js'
 

@@ -19,7 +19,8 @@ import { lastingPort } from '../support/lasting-port.js'
 import { pollUntil } from '../support/poll-until.js'
 import { Random } from '../support/random.js'
 import { runHere } from '../support/run-here.js'
-import { countOf, SEED } from './harness/counts.js'
+import { SEED } from '../support/seed.js'
+import { countOf } from './harness/counts.js'
 
 const KILLS = countOf('RESTORE_KILLS', { short: 2, long: 30 })
 const BUCKET_ROWS = countOf('BUCKET_ROWS', { short: 5000, long: 20_000 })

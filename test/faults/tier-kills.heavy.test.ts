@@ -17,6 +17,7 @@ import { needs } from '../support/needs.js'
 import { seededRandom } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { S3Proxy } from '../support/s3-proxy.js'
+import { SEED } from '../support/seed.js'
 
 const KILL_COUNT = repetitions({ short: 3, long: 50 })
 const DAY_NS = 86_400_000_000_000n
@@ -123,7 +124,7 @@ needs('minio').test(
       await minio.stop()
       rmSync(dataDir, { recursive: true, force: true })
     })
-    const random = seededRandom(Number(process.env['HYPERBYTE_SEED'] ?? 1))
+    const random = seededRandom(SEED)
     const below = (count: number): number => Math.floor(random() * count)
     const history = new History(below)
     let unconfirmed: Command | null = ['query', 'CREATE DATABASE db']

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { DATA_PLANTS, type DataPlant } from './data-plants.js'
 import { runDataWorld } from './data-world.js'
 import { BrokenRule } from './raft-judge.js'
@@ -11,7 +12,7 @@ const PLANTED_SEED_COUNT = 200
 
 test('all nodes end with what was confirmed and not deleted, whatever is cut off, killed or lost', async () => {
   let confirmedCount = 0
-  for (let seed = 1; seed <= SEED_COUNT; seed++) {
+  for (const seed of seedsFrom(1, SEED_COUNT)) {
     const failure = await failureOf(async () => {
       confirmedCount += (await runDataWorld({ seed })).confirmedCount
     })

@@ -9,6 +9,7 @@ import type { MetaCommand, Replica } from '../../src/engine/index.js'
 import { TestMembers } from '../engine/test-members.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { AUTOGEN, HOUR_NS } from './data-cluster.js'
 import type { DataPlant } from './data-plants.js'
 import { placeOf } from './newest-values.js'
@@ -125,7 +126,7 @@ async function compare(seed: number, plants: readonly DataPlant[] = []): Promise
   return valueCount
 }
 
-test.each([1, 2, 3].slice(0, repetitions({ short: 1, long: 3 })))(
+test.each(seedsFrom(1, repetitions({ short: 1, long: 3 })))(
   'the model and the real engine show the same after each step, seed %i',
   async (seed) => {
     expect(await compare(seed)).toBeGreaterThan(3 * STEP_COUNT)

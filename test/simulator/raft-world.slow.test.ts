@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { RAFT_PLANTS, type RaftPlant } from './raft-plants.js'
 import { type RaftRun, runRaftWorld } from './raft-world.js'
 import { failureOf, shrinkFaults } from './shrink.js'
@@ -7,7 +8,7 @@ import { failureOf, shrinkFaults } from './shrink.js'
 test('members agree on one log, whatever is lost, late, cut off or killed', async () => {
   let appliedCount = 0
   const seedCount = repetitions({ short: 60, long: 400 })
-  for (let seed = 1; seed <= seedCount; seed++) {
+  for (const seed of seedsFrom(1, seedCount)) {
     const failure = await failureOf(() => (appliedCount += runRaftWorld({ seed }).appliedCount))
     if (failure !== null)
       throw new Error(`npm run simulate -- --world raft --seed ${seed}: ${failure.message}`, { cause: failure })

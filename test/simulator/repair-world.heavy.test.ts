@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { repairsOf } from '../../src/engine/metadata/repair-changes.js'
 import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
 import { REPAIR_PLANTS } from './data-plants.js'
 import { BrokenRule } from './raft-judge.js'
 import { runRepairWorld } from './repair-world.js'
@@ -12,7 +13,7 @@ const PLANTED_SEED_COUNT = 20
 
 test('a repair changes each value once and loses no write, whatever is cut off or killed', async () => {
   let [acknowledgedCount, readCount] = [0, 0]
-  for (let seed = 1; seed <= SEED_COUNT; seed++) {
+  for (const seed of seedsFrom(1, SEED_COUNT)) {
     const outcome = await runRepairWorld({ seed }).catch((cause) => {
       throw new Error(`npm run simulate -- --world repair --seed ${seed}: ${cause.message}`, { cause })
     })

@@ -3,7 +3,8 @@
  */
 
 import fc from 'fast-check'
+import { SEED } from './seed.js'
 
-fc.configureGlobal({ seed: Number(process.env['HYPERBYTE_SEED'] ?? 1) })
+fc.configureGlobal({ seed: SEED })
 
 export { fc }

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine } from '../../engine/open-test-engine.js'
 import { selectParquet } from '../../operations/transfer/table/make-parquet.js'
 import { repetitions } from '../../support/repetitions.js'
+import { shiftSeed } from '../../support/seed.js'
 import { at, serveImports } from './run-import.js'
 
 const open = serveImports()
@@ -112,7 +113,7 @@ test('--duplicates keep stores every row, moves only repeated ones, and gives th
       expect(await place.points()).toEqual(expected.sort())
     },
   )
-  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 6, long: 20 }) })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: repetitions({ short: 6, long: 20 }) })
 })
 
 test('--duplicates keep warns when its series have points in its time range', async () => {

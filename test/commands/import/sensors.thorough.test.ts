@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { selectParquet } from '../../operations/transfer/table/make-parquet.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { seedsFrom } from '../../support/seed.js'
 import { at, serveImports } from './run-import.js'
 
 const open = serveImports()
@@ -330,7 +331,7 @@ test('numbered sensors in one file are told which column to make a tag', async (
   expect(await place.run('m.csv')).toMatchObject({ exit: 2, hint: expect.stringContaining('--tags room') })
 })
 
-const SEEDS = Array.from({ length: repetitions({ short: 8, long: 300 }) }, (_, seed) => seed)
+const SEEDS = seedsFrom(0, repetitions({ short: 8, long: 300 }))
 
 test.each(SEEDS)(
   'sensors split in any way give the points of one file, or a stop before a write (seed %i)',

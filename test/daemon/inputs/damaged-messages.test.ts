@@ -16,6 +16,7 @@ import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-se
 import { encryptPacket, promReadRequest, promWriteRequest, signPacket } from '../../bench/input-encoders.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { shiftSeed } from '../../support/seed.js'
 import * as generate from './generate-messages.js'
 import { TYPES_DB, writeTemporary } from './open-test-inputs.js'
 
@@ -85,7 +86,7 @@ function damage(message: Buffer, random: Random): Buffer {
 test.each(PARSERS)(
   `the %s parser survives ${MESSAGE_COUNT} damaged messages, and no line affects the next`,
   (_, make, parse) => {
-    const random = new Random(7)
+    const random = new Random(shiftSeed(7))
     let table = new MemorySeriesTable()
     let refusedCount = 0
     for (let i = 0; i < MESSAGE_COUNT; i++) {

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { TestEngine } from '../../engine/open-test-engine.js'
 import { repetitions } from '../../support/repetitions.js'
+import { shiftSeed } from '../../support/seed.js'
 import {
   int16s,
   message,
@@ -118,7 +119,7 @@ test('damaged and cut sequences of messages cause no internal error, and leave n
     await closed
   }
   await fc.assert(fc.asyncProperty(sequences, edits, fc.boolean(), run), {
-    seed: 27,
+    seed: shiftSeed(27),
     numRuns: repetitions({ short: 200, long: 10_000 }),
   })
   await expectNothingLeft()
@@ -139,7 +140,7 @@ test('any sequence of words gets an answer, and no internal error', async () => 
   ] as const
   await fc.assert(
     fc.asyncProperty(...texts, async (first, rest) => void (await run(first, rest))),
-    { seed: 27, numRuns: repetitions({ short: 500, long: 20_000 }) },
+    { seed: shiftSeed(27), numRuns: repetitions({ short: 500, long: 20_000 }) },
   )
   client.socket.destroy()
   await expectNothingLeft()

@@ -16,6 +16,7 @@ import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 import { freeInputPort, section, writeTemporary } from '../inputs/open-test-inputs.js'
 import { generateExchange, PASSWORD, type Protocol, type SocketExchange, secondsOf } from './generate-exchange.js'
@@ -120,7 +121,7 @@ needs('influxd').test.each<[Protocol, number]>([
   ['telnet', repetitions({ short: 25, long: 250 })],
   ['graphite', repetitions({ short: 25, long: 250 })],
 ])('%s stores the points that influxd stores, in %i exchanges', async (protocol, count) => {
-  const random = new Random(Number(process.env['HYPERBYTE_SEED'] ?? 1))
+  const random = new Random(SEED)
   const exchanges = Array.from({ length: count }, (_, i) => generateExchange(random, protocol, i))
   const optional = new Set<unknown>(exchanges.flatMap(({ optionalValues }) => optionalValues.map(secondsOf)))
   const required = exchanges.flatMap(({ values }) => values).filter((value) => !optional.has(secondsOf(value)))

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { BY_SQL, openTestEngine } from '../open-test-engine.js'
 import { askFlux, fluxRequestOf } from './ask-flux.js'
 
@@ -80,7 +81,7 @@ test.each([
     expect(expected).not.toEqual([])
     expect(await ask('db')).toEqual(expected)
   })
-  await fc.assert(property, { seed: 1, numRuns: repetitions({ short: place === 'DuckDB' ? 8 : 30, long: 500 }) })
+  await fc.assert(property, { seed: SEED, numRuns: repetitions({ short: place === 'DuckDB' ? 8 : 30, long: 500 }) })
 })
 
 /** Reads the first table, makes the change, and returns the values of all tables. */

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { BY_SQL, openTestEngine } from '../open-test-engine.js'
 import { askFlux, fluxRequestOf } from './ask-flux.js'
 
@@ -132,7 +133,7 @@ test.each([
       else expect([[], 'invalid']).toContainEqual(pushed)
     },
   )
-  await fc.assert(property, { seed: 1, numRuns })
+  await fc.assert(property, { seed: SEED, numRuns })
   expect(answeredCount).toBeGreaterThan(numRuns / 2)
 })
 

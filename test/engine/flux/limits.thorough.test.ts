@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { EXAMPLES } from './examples/read-examples.js'
 import { run, series, testContext } from './run-flux.js'
 
@@ -78,7 +79,7 @@ test('with more rows than memory, streaming steps finish, and the others fail by
 })
 
 test('a mutated script gives tables or an error of the script', async () => {
-  const random = new Random(1)
+  const random = new Random(SEED)
   const pick = (list) => list[random.below(list.length)]
   const scripts = EXAMPLES.filter(({ script }) => !script.includes('holtWinters')).map(
     ({ script }) => script.match(/"[^"]*"|\d[\w.:-]*|\w+|\|>|=>|[=!][=~]|\s+|./g)!,

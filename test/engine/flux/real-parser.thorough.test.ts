@@ -8,6 +8,7 @@ import { parseScript } from '../../../src/engine/flux/syntax/parse-script.js'
 import { readExtern } from '../../../src/engine/flux/syntax/read-extern.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED, shiftSeed } from '../../support/seed.js'
 import { EXAMPLES } from './examples/read-examples.js'
 import { complete } from './run-flux.js'
 
@@ -75,7 +76,7 @@ function print(program): string {
 }
 
 test('both parsers make the same trees', () => {
-  const random = new Random(1)
+  const random = new Random(SEED)
   const generated = Array.from({ length: repetitions({ short: 200, long: 3000 }) }, () =>
     generate(random, 'import p "q/r"\noption p.o = O\nx = E', 4),
   )
@@ -88,7 +89,7 @@ test('both parsers make the same trees', () => {
 })
 
 test('we accept the scripts that the real type checker accepts', () => {
-  const random = new Random(2)
+  const random = new Random(shiftSeed(2))
   const forms = ['a = 1 é_1 = 2 f = (a=<-) => a x = E', 'x = (a, f) => (O)', 'a = O x = O']
   const scripts = Array.from({ length: repetitions({ short: 30, long: 300 }) }, (_, i) =>
     generate(random, forms[i % forms.length], 2),

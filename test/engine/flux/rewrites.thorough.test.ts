@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { run, series, testContext } from './run-flux.js'
 
 const FROM = 'from(bucket: "x") |> range(start: 0, stop: 100000)'
@@ -43,7 +44,7 @@ test('with little memory, they give what the separate transformations give', asy
     const plain = await run(script.replaceAll(' |> ', BARRIER), testContext({ chunks }))
     expect(await run(script, testContext({ chunks, chunkRows: 100, memoryBytes: 150_000 }))).toBe(plain)
   })
-  await fc.assert(property, { seed: 1, numRuns: repetitions({ short: 60, long: 600 }) })
+  await fc.assert(property, { seed: SEED, numRuns: repetitions({ short: 60, long: 600 }) })
 })
 
 test.each([

@@ -24,6 +24,7 @@ import { openCodecs } from '../../../src/engine/parquet/open-codecs.js'
 import { encodeRows } from '../../../src/engine/storage/write/encode-rows.js'
 import { listSeries } from '../../../src/engine/storage/write/series-list.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 
 type Value = number | bigint | string | boolean | null
 
@@ -145,7 +146,7 @@ function expectSame(found: readonly unknown[], expected: readonly unknown[]): vo
   expect({ length: found.length, at, value: found[at] }).toEqual({ length: expected.length, at: -1 })
 }
 
-const RUNS = { seed: 1, numRuns: repetitions({ short: 12, long: 300 }) }
+const RUNS = { seed: SEED, numRuns: repetitions({ short: 12, long: 300 }) }
 
 test('DuckDB, hyparquet and the block reader all read the values that were encoded', async () => {
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'encode-')), 'rows.parquet')

@@ -6,6 +6,7 @@ import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { needs } from '../../support/needs.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { day } from '../views/open-view.js'
 import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
 
@@ -15,7 +16,7 @@ const SEAM_MINUTE = Number(SEAM_NS / MINUTE_NS)
 needs('influxd').test(
   'an answer across the seam equals that from raw points to nine digits, or is an error by the table',
   async () => {
-    const random = new Random(1)
+    const random = new Random(SEED)
     const lines = unevenPoints(random)
     const rollup = await RollupUnderTest.open(lines)
     const { server } = await openServerFor(rollup.db.engine)

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED } from '../../support/seed.js'
 import { BY_SQL } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
 import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
@@ -23,7 +24,7 @@ test.each([
   ['blocks', {}],
   ['SQL', { readLimits: BY_SQL }],
 ])('fill(prior) equals a model on sparse series, read by %s, with and without a seam', async (_, options) => {
-  const random = new Random(1)
+  const random = new Random(SEED)
   const points = HOSTS.flatMap((host, i) =>
     Array.from({ length: 3 ** i }, (_, k) => ({
       host,

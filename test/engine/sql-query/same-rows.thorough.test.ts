@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { fc } from '../../support/fixed-random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { shiftSeed } from '../../support/seed.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 import { askSql } from './ask-sql.js'
@@ -69,7 +70,10 @@ const select = fc.record({
 
 async function expectSameNumbers(db: TestEngine, seed: number): Promise<void> {
   let filledCount = 0
-  for (const { field, call, conditions, tags, bucketHours } of fc.sample(select, { numRuns: SELECT_COUNT, seed })) {
+  for (const { field, call, conditions, tags, bucketHours } of fc.sample(select, {
+    numRuns: SELECT_COUNT,
+    seed: shiftSeed(seed),
+  })) {
     const hours = call === null ? null : bucketHours
     const time =
       call === null ? '_time_ns' : hours === null ? '0' : `epoch_ns(time_bucket(INTERVAL ${hours} HOUR, time))`
@@ -94,7 +98,7 @@ async function expectSameNumbers(db: TestEngine, seed: number): Promise<void> {
 /** Each round is late, and overwrites some points. The last one stays in memory. */
 async function writeRounds(nodes: readonly TestEngine[], seed: number, exchange = async () => {}): Promise<void> {
   const round = fc.record({ points: fc.array(point, { minLength: 300, maxLength: 400 }), deletion })
-  for (const [i, { points, deletion }] of fc.sample(round, { numRuns: 5, seed }).entries()) {
+  for (const [i, { points, deletion }] of fc.sample(round, { numRuns: 5, seed: shiftSeed(seed) }).entries()) {
     for (const node of nodes) await node.engine.flush()
     if (i === 2) await nodes[0].engine.requireFiles().compact()
     for (const [n, node] of nodes.entries())

@@ -5,12 +5,13 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Storage } from '../../../src/engine/storage/storage.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { seedsFrom } from '../../support/seed.js'
 import { BY_SQL, openTestEngine } from '../open-test-engine.js'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 const DAY_NS = 86_400_000_000_000
 const QUERIES = ['SELECT * FROM /./ GROUP BY *', 'SELECT count(*) FROM /./', 'SHOW SERIES', 'SHOW FIELD KEYS']
-const SEEDS = Array.from({ length: repetitions({ short: 2, long: 24 }) }, (_, i) => i + 1)
+const SEEDS = seedsFrom(1, repetitions({ short: 2, long: 24 }))
 
 test.each(SEEDS)('shared files change no answer, with seed %i', async (seed) => {
   const random = new Random(seed)

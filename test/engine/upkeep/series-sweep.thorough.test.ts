@@ -10,6 +10,7 @@ import { TableReader } from '../../../src/engine/storage/table-reader.js'
 import { Wal } from '../../../src/engine/wal/wal.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
+import { SEED, shiftSeed } from '../../support/seed.js'
 import { BY_SQL, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
@@ -224,8 +225,8 @@ const QUERIES = [
 ] as const
 
 test.each([
-  { seed: 1, readLimits: {} },
-  { seed: 2, readLimits: BY_SQL },
+  { seed: SEED, readLimits: {} },
+  { seed: shiftSeed(2), readLimits: BY_SQL },
 ])('beside writes, drops, merges and queries, no row is lost or shown under another series: %o', async (setup) => {
   const random = new Random(setup.seed)
   const errors: unknown[] = []

@@ -3,8 +3,9 @@ import { decompressLz4Raw } from 'hyparquet-compressors'
 import { expect, test } from 'vitest'
 import { compressedBytesMax, compressRecord, decompressRecord } from '../../../src/engine/wal/compress-record.js'
 import { repetitions } from '../../support/repetitions.js'
+import { shiftSeed } from '../../support/seed.js'
 
-const RUNS = { seed: 40, numRuns: repetitions({ short: 300, long: 20_000 }) }
+const RUNS = { seed: shiftSeed(40), numRuns: repetitions({ short: 300, long: 20_000 }) }
 
 /** Pieces that repeat: near and far, for one byte and over the ends of blocks. */
 const records = fc

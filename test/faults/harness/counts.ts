@@ -4,8 +4,7 @@
  */
 
 import { repetitions } from '../../support/repetitions.js'
-
-export const SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
+import { SEED } from '../../support/seed.js'
 
 /** HYPERBYTE_NAME=N wins over both forms. */
 export function countOf(name: string, counts: { readonly short: number; readonly long: number }): number {

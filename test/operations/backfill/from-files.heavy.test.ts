@@ -10,6 +10,7 @@ import { needs } from '../../support/needs.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
+import { SEED } from '../../support/seed.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 import { query, write } from './from-influxd.js'
 import { InfluxHistory } from './influx-history.js'
@@ -18,7 +19,7 @@ import { fingerprintOf, OldServer, RESTLESS } from './old-server.js'
 const SERVER_COUNT = repetitions({ short: 1, long: 5 })
 const HISTORIES_PER_SERVER = repetitions({ short: 2, long: 10 })
 const KILL_COUNT = repetitions({ short: 1, long: 20 })
-const FIRST_SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1) * 1000
+const FIRST_SEED = SEED * 1000
 
 const TSM = /\.tsm$/
 const WAL = /\.wal$/

@@ -15,6 +15,7 @@ import { needs } from '../../support/needs.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
+import { SEED, seedsFrom } from '../../support/seed.js'
 import { argumentsOf } from '../../support/split-shell-words.js'
 import { query, write } from '../backfill/from-influxd.js'
 
@@ -67,7 +68,7 @@ needs('influxd').describe('backfill replay', () => {
   }
 
   test('panels and generated statements raise no false alarm while writes arrive', async () => {
-    const load = { hostCount: 8, hours: repetitions({ short: 1, long: 13 }), seed: 1 }
+    const load = { hostCount: 8, hours: repetitions({ short: 1, long: 13 }), seed: SEED }
     const lines = [...generateLines(load)]
     // The panel over five minutes is compared an hour earlier.
     await fill('panels', [...lines, lines[0].trim().replace(/\d+$/, minutesAgo(60))])
@@ -76,7 +77,7 @@ needs('influxd').describe('backfill replay', () => {
       'SELECT mean(usage_user) FROM cpu WHERE time > now() - 5m GROUP BY time(1s, now())',
     ])
     const arriving = [['panels', 'autogen', lines[0].trim()]]
-    for (let seed = 1; seed <= repetitions({ short: 1, long: 20 }); seed++) {
+    for (const seed of seedsFrom(1, repetitions({ short: 1, long: 20 }))) {
       const random = new Random(seed)
       const { shape, points } = generateData(random)
       for (const policy of shape.policies) {

@@ -12,9 +12,9 @@ import { version2Client } from '../../daemon/http/v2/version-2-client.js'
 import { openAt } from '../../engine/open-test-engine.js'
 import { repetitions } from '../../support/repetitions.js'
 import { runHere } from '../../support/run-here.js'
+import { seedsFrom } from '../../support/seed.js'
 import { type BucketWorld, runBucketHistory } from './run-bucket-history.js'
 
-const FIRST_SEED = Number(process.env['HYPERBYTE_SEED'] ?? 1)
 const LOGIN = 'ada:secret'
 const TIMEOUT = { timeout: repetitions({ short: 300_000, long: 3_600_000 }) }
 
@@ -42,7 +42,7 @@ async function optIn(url: string): Promise<void> {
 
 async function runHistories(world: BucketWorld, count: number, stepCount: number): Promise<Set<string>> {
   const taken = new Set<string>()
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + count; seed++) {
+  for (const seed of seedsFrom(1, count)) {
     for (const step of await runBucketHistory(world, seed, stepCount)) taken.add(step)
   }
   for (const url of world.urls()) expect((await fetch(`${url}/api/v2/buckets`)).status).toBe(401)

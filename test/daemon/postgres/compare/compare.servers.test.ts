@@ -12,6 +12,7 @@ import { psql, withPostgres } from '../../../bench/reference-postgres.js'
 import { openTestEngine } from '../../../engine/open-test-engine.js'
 import { needs } from '../../../support/needs.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { SEED } from '../../../support/seed.js'
 import { openTestPostgres } from '../open-test-postgres.js'
 import { compareAnswers, type Outcome, runStatement } from './compare-answers.js'
 import { COVERED_FUNCTIONS, ENTRIES } from './entries.js'
@@ -20,7 +21,7 @@ import { generateStatements, type Statement, ZONES } from './generate-statements
 import { compileTable, LINES } from './rows.js'
 
 const STATEMENTS = generateStatements({
-  seed: Number(process.env['HYPERBYTE_SEED'] ?? 1),
+  seed: SEED,
   count: Number(
     process.env['HYPERBYTE_STATEMENTS'] ?? Math.max(ENTRIES.length, repetitions({ short: 600, long: 5000 })),
   ),

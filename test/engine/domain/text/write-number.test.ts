@@ -3,6 +3,7 @@ import { writeFloat, writeInt64, writeUint64 } from '../../../../src/engine/doma
 import { fc } from '../../../support/fixed-random.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { SEED } from '../../../support/seed.js'
 
 const bytes = Buffer.alloc(64)
 
@@ -32,7 +33,7 @@ test('decimals with few digits take the short way to the same text', () => {
 })
 
 test('floats of up to 17 digits, powers, ties and their neighbours have the text of JavaScript', () => {
-  const random = new Random(1)
+  const random = new Random(SEED)
   const float = new Float64Array(1)
   const bits = new BigInt64Array(float.buffer)
   const wrong: number[] = []

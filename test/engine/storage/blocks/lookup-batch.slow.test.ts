@@ -2,9 +2,10 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { QuickReads } from '../../../../src/engine/storage/files/read-bytes.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { seedsFrom } from '../../../support/seed.js'
 import { BY_PAGES, BY_SQL, openTestEngine } from '../../open-test-engine.js'
 
-const SEEDS = Array.from({ length: repetitions({ short: 1, long: 6 }) }, (_, i) => i + 1)
+const SEEDS = seedsFrom(1, repetitions({ short: 1, long: 6 }))
 const END = 30_000
 
 /** Most of the 600 series are short, and one fills several row groups. No two share a time. */

@@ -6,12 +6,13 @@ import { expect, onTestFinished, test } from 'vitest'
 import { FileLayout } from '../../../../src/engine/parquet/file-layout.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { SEED, shiftSeed } from '../../../support/seed.js'
 import { BY_PAGES, BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 /** Has fields of each encoding, and sparse ones. Host `h` has `rowCounts[h]` rows, ten nanoseconds apart. */
 async function openFilled(rowCounts: readonly number[], jitter = 9): Promise<TestEngine> {
   const db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default' })
-  const random = new Random(1)
+  const random = new Random(SEED)
   for (const [host, length] of rowCounts.entries()) {
     const line = (_: unknown, i: number) => {
       const rare = `${i % 7 === 0 ? `,seventh=${i}i` : ''}${i % 5000 > 4000 ? `,burst="b${i}"` : ''}`
@@ -41,7 +42,7 @@ test.each([9, 1])(
     await db.write(Array.from({ length: 3000 }, (_, i) => `m,host=0 v=${i} ${20 * i}`).join('\n'))
     await db.ask('DELETE WHERE time >= 9000 AND time < 21000')
     await db.engine.flush()
-    const random = new Random(2)
+    const random = new Random(shiftSeed(2))
     const questions = Array.from({ length: repetitions({ short: 12, long: 200 }) }, () => {
       const start = random.below(2) === 0 ? 10_240 * random.below(14) : random.below(60_000)
       const range = `time >= ${start} AND time <= ${start + random.below(3) * random.below(9000)}`
@@ -138,7 +139,7 @@ test('a flipped bit gives the right answer or an error, and a query that does no
   const indexStart = new FileLayout(intact, true).pageIndexOf(0).offset
   const questions = ["SELECT v FROM m WHERE host = '1' AND time > 30000 AND time < 30100", 'SELECT sum(*) FROM m']
   const expected = [await db.ask(questions[0]), await db.ask(questions[1])]
-  const random = new Random(3)
+  const random = new Random(shiftSeed(3))
   const outcomes = new Set<string>()
   for (let flip = 0; flip < repetitions({ short: 24, long: 500 }); flip++) {
     const bytes = Buffer.from(intact)

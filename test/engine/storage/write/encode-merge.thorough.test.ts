@@ -15,6 +15,7 @@ import { openCodecs } from '../../../../src/engine/parquet/open-codecs.js'
 import { encodeMerge } from '../../../../src/engine/storage/write/encode-merge.js'
 import type { MergedFile } from '../../../../src/engine/storage/write/merge-input.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { SEED } from '../../../support/seed.js'
 
 const TABLE = { database: 'd', retentionPolicy: 'r', measurement: 'm' }
 const OPTIONS = { codecs: await openCodecs(), compression: DEFAULT_COMPRESSION, isHurried: () => false }
@@ -164,7 +165,7 @@ test('a merged file has the visible rows of its inputs, and the newest value of 
       const names = new Set(expected.flatMap(Object.keys))
       expect(new Set(['time', '_series', ...written!.columns.map(({ column }) => column)])).toEqual(names)
     }),
-    { seed: 1, numRuns: repetitions({ short: 25, long: 400 }) },
+    { seed: SEED, numRuns: repetitions({ short: 25, long: 400 }) },
   )
 })
 

@@ -2,7 +2,8 @@
 
 import path from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { countOf, SEED } from '../../../faults/harness/counts.js'
+import { countOf } from '../../../faults/harness/counts.js'
+import { seedsFrom } from '../../../support/seed.js'
 import { openLab } from './open-lab.js'
 import { RepositoryHistory } from './repository-history.js'
 import { startCluster, startInProcess, startProcess } from './sites.js'
@@ -19,7 +20,7 @@ describe.each([
   const exits: number[] = []
   let newPointCount = 0
 
-  test.each(Array.from({ length: count }, (_, i) => SEED + i).concat(startServer === startInProcess ? KEPT_SEEDS : []))(
+  test.each(seedsFrom(1, count).concat(startServer === startInProcess ? KEPT_SEEDS : []))(
     'each restore of history %i is right, or fails',
     async (seed) => {
       const history = new RepositoryHistory(openLab(startServer, RELEASE), seed, RELEASE)

@@ -5,6 +5,7 @@ import { unlessMalformed } from '../../../../src/operations/influx-files/shard/b
 import { decodeBlock, TSM_TYPES } from '../../../../src/operations/influx-files/shard/decode-block.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { SEED, seedsFrom } from '../../../support/seed.js'
 import { type Contents, read, recordedShard, surveyOf, withFiles } from './read-files.js'
 import { type Key, tsmFile, walWrite } from './write-files.js'
 
@@ -14,8 +15,7 @@ const tsm = recorded[TSM]
 const indexOffset = Number(tsm.readBigUInt64BE(tsm.length - 8))
 const alone = (bytes: Buffer): Contents => ({ [TSM]: bytes, 'fields.idx': recorded['fields.idx'] })
 const whole = read(alone(tsm)).values
-const rounds = (short: number) =>
-  Array.from({ length: repetitions({ short, long: 5 * short }) }, (_, seed) => new Random(seed))
+const rounds = (short: number) => seedsFrom(0, repetitions({ short, long: 5 * short })).map((seed) => new Random(seed))
 
 function flip(bytes: Buffer, at: number, bit: number): Buffer {
   const changed = Buffer.from(bytes)
@@ -67,7 +67,7 @@ describe('TSM files', () => {
   })
 
   test('a block with a right checksum and random damage is decoded or refused', () => {
-    const random = new Random(1)
+    const random = new Random(SEED)
     let refusedCount = 0
     for (let at = indexOffset; at < tsm.length - 8; ) {
       at += 2 + tsm.readUInt16BE(at) + 3

@@ -8,6 +8,7 @@ import { expect, test } from 'vitest'
 import { encodeLines } from '../../../../src/client/codec/encode-line-protocol.js'
 import type { PointColumns } from '../../../../src/engine/index.js'
 import { repetitions } from '../../../support/repetitions.js'
+import { shiftSeed } from '../../../support/seed.js'
 import { readTables, refusalOf } from './read-tables.js'
 
 interface Row {
@@ -149,7 +150,7 @@ test('a table is read right in every dialect, or refused with the flag that deci
       expect(refused).toEqual([])
       expect(lines).toEqual(linesOf(rows, dialect.decimals))
     }),
-    { numRuns: runs, seed: 7 },
+    { numRuns: runs, seed: shiftSeed(7) },
   )
   expect(refusedCount).toBeLessThan(runs / 10)
 })

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
+import { shiftSeed } from '../../../support/seed.js'
 import { readTables, refusalOf } from './read-tables.js'
 
 /** For each column: its data type, and the cell and the value that a number gives. */
@@ -88,7 +89,7 @@ function spell({ tables, timeName, separator, isAnnotated }: File) {
   return { text: `${lines.join('\n')}\n`, rows }
 }
 
-const RUNS = { seed: 7, endOnFailure: true, numRuns: repetitions({ short: 100, long: 400 }) }
+const RUNS = { seed: shiftSeed(7), endOnFailure: true, numRuns: repetitions({ short: 100, long: 400 }) }
 
 test('each value is under its own name, and no row is rejected', async () => {
   const check = fc.asyncProperty(FILE, async (file) => {

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
+import { shiftSeed } from '../../../support/seed.js'
 import { makeWorkbook } from './make-workbook.js'
 import { refusalOf } from './read-tables.js'
 
@@ -21,7 +22,7 @@ async function survives(name: string, contents: fc.Arbitrary<string | Buffer>, n
       /Cannot read prop|is not a function|is not iterable/,
     )
   })
-  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: numRuns / 4, long: numRuns }) })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: repetitions({ short: numRuns / 4, long: numRuns }) })
 }
 
 test('JSON that is nearly an answer of InfluxDB, Grafana or Telegraf', async () => {

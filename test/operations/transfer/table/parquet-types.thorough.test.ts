@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
+import { shiftSeed } from '../../../support/seed.js'
 import { makeParquet, type ParquetType, selectParquet } from './make-parquet.js'
 import { readTables, refusalOf } from './read-tables.js'
 
@@ -136,7 +137,7 @@ test('the values of every flat type come back equal, beside times of every unit'
     }))
     expect((await readTables({ 'm.parquet': bytes })).rows).toEqual(expected)
   })
-  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 6, long: 15 }), endOnFailure: true })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: repetitions({ short: 6, long: 15 }), endOnFailure: true })
 })
 
 const SECOND = [{ type: 'INT64' }, [1_700_000_000n]] as const
@@ -155,7 +156,7 @@ test('a long decimal is a float with its digits, or is refused; as text it keeps
     else expect(refusal).toContain(`v has more digits than a float keeps, such as ${text}`)
     expect((await readTables(files, { maps: ['v=field:v:string'] })).rows).toEqual([{ ns: NS, v: text }])
   })
-  await fc.assert(check, { seed: 24, numRuns: 6, endOnFailure: true })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: 6, endOnFailure: true })
 })
 
 test('decimals without a fraction are integers when a float would change a digit and all of them fit', async () => {
@@ -184,7 +185,7 @@ test('members of structs are fields, and lists and maps are JSON', async () => {
     ])
     expect(warnings).toContain('l is a string, because it has lists or maps; they are stored as JSON')
   })
-  await fc.assert(check, { seed: 24, numRuns: 4, endOnFailure: true })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: 4, endOnFailure: true })
 })
 
 test.each<[string, () => Buffer | Promise<Buffer>]>([

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { repetitions } from '../../../../support/repetitions.js'
+import { shiftSeed } from '../../../../support/seed.js'
 import { makeWorkbook, type SheetCell, type WorkbookOptions } from '../make-workbook.js'
 import { readTables, refusalOf } from '../read-tables.js'
 
@@ -108,7 +109,7 @@ test('every millisecond, number, text and duration comes back, in both date syst
     )
     expect(found).toEqual(expected)
   })
-  await fc.assert(check, { seed: 24, numRuns: repetitions({ short: 50, long: 150 }) })
+  await fc.assert(check, { seed: shiftSeed(24), numRuns: repetitions({ short: 50, long: 150 }) })
 })
 
 test.each<[string, SheetCell, string]>([
