@@ -10,6 +10,8 @@ import { LongestFirst } from './test/support/longest-first.js'
 const mode = process.env['HYPERBYTE_TEST']
 const isBuilt = mode === 'built' || process.env['HYPERBYTE_TEST_BUILT'] !== undefined
 const isSlowIncluded = mode !== undefined
+/** A machine that does other things as well makes a test slow, not wrong. A long form does up to hundreds of times the work. */
+const SLOW_TIMEOUT_MS = mode === 'long' ? 3_600_000 : 300_000
 
 /** These need a ClickHouse; see vitest.clickhouse.config.ts. */
 const CLICKHOUSE = 'clickhouse/**'
@@ -51,9 +53,8 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32', ...FEWER_COLLECTIONS],
       experimental: { fsModuleCache: !isBuilt },
       server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
-      // A machine that does other things as well makes a test slow, not wrong.
-      testTimeout: isSlowIncluded ? 300_000 : 120_000,
-      hookTimeout: 300_000,
+      testTimeout: isSlowIncluded ? SLOW_TIMEOUT_MS : 120_000,
+      hookTimeout: SLOW_TIMEOUT_MS,
       expect: {
         poll: {
           timeout: isSlowIncluded ? 90_000 : 30_000,

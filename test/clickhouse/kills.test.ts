@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { pollUntil } from '../support/poll-until.js'
 import { seededRandom } from '../support/random.js'
-import { repetitions } from '../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
 import { SEED } from '../support/seed.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
@@ -22,7 +22,7 @@ const CLIENTS = ['a', 'b', 'c']
 const DAY_NS = 86_400_000_000_000
 
 test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and bring nothing back`, {
-  timeout: 1_200_000,
+  timeout: scaleTimeout(1_200_000),
 }, async () => {
   const clickhouse = await LocalClickHouse.start(2)
   onTestFinished(() => clickhouse.stop())

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { HttpPost } from '../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 import { Random } from '../support/random.js'
-import { repetitions } from '../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../support/repetitions.js'
 import { SEED } from '../support/seed.js'
 import { TestDatabase } from './test-database.js'
 
@@ -93,7 +93,9 @@ async function answerOf(db: TestEngine, text: string): Promise<string[]> {
   return rows.map((row) => row.replace(/(?<=stddev\w*=)\d\S*/g, (value) => Number(value).toPrecision(9)))
 }
 
-test('generated statements have the answers of Parquet files, also when a series spans shards', async () => {
+test('generated statements have the answers of Parquet files, also when a series spans shards', {
+  timeout: scaleTimeout(600_000),
+}, async () => {
   const { database, db } = await openCounted('all')
   const parquet = await openTestEngine()
   onTestFinished(() => parquet.remove())
@@ -124,7 +126,7 @@ test('generated statements have the answers of Parquet files, also when a series
     if (expected.length > 1) answeredCount++
   }
   expect(answeredCount).toBeGreaterThan(STATEMENT_COUNT / 2)
-}, 600_000)
+})
 
 test('one statement serves a thousand measurements', async () => {
   const { db, measure } = await openCounted('one')

@@ -12,7 +12,7 @@ afterEach(async () => {
   opened = null
 })
 
-test('many series are flushed, deleted and forgotten', { timeout: 300_000 }, async () => {
+test('many series are flushed, deleted and forgotten', async () => {
   let db = (opened = await openTestEngine())
   for (let from = 0; from < SERIES; from += SLICE) {
     const lines = Array.from(

@@ -122,7 +122,7 @@ test('all nodes show the value with the highest stamp, whatever the order of the
       expect(new Map([...(await round.shownBy(node))].sort()), `seed ${seed}, node ${i + 1}`).toEqual(expected)
     }
   }
-}, 300_000)
+})
 
 test('files with many rows keep the rule', async () => {
   const members = await openMembers()

@@ -9,7 +9,7 @@ import { SHARING_LIMITS } from '../../src/engine/compaction/pack-tables.js'
 import { NO_RULES } from '../../src/operations/backup/plan-retention.js'
 import { diskUsageOf } from '../bench/disk-usage.js'
 import { openTestRepository, type TestRepository } from '../operations/backup/open-test-repository.js'
-import { isLongTest, repetitions } from '../support/repetitions.js'
+import { isLongTest, repetitions, scaleTimeout } from '../support/repetitions.js'
 import { runTurns } from './views/run-turns.js'
 
 const DAY_COUNT = repetitions({ short: 18, long: 364 })
@@ -19,7 +19,7 @@ const DAY_MS = 86_400_000 - 60_000
 const GROWTH_MAX = 1.2
 
 test('with churn, retention, a finite rollup and nightly backups, everything levels off', {
-  timeout: 1_200_000,
+  timeout: scaleTimeout(1_200_000),
 }, async () => {
   const site = await openTestRepository({
     hasHousekeeping: false,

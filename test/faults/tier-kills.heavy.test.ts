@@ -15,7 +15,7 @@ import { queryRequestOf, TEST_NOW_NS, testEngineOptions } from '../engine/open-t
 import { BUCKET, startMinio } from '../support/local-minio.js'
 import { needs } from '../support/needs.js'
 import { seededRandom } from '../support/random.js'
-import { repetitions } from '../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../support/repetitions.js'
 import { S3Proxy } from '../support/s3-proxy.js'
 import { SEED } from '../support/seed.js'
 
@@ -114,7 +114,7 @@ class History {
 
 needs('minio').test(
   `${KILL_COUNT} kills lose, double and change no row, and leave no orphan`,
-  { timeout: 900_000 },
+  { timeout: scaleTimeout(900_000) },
   async () => {
     const minio = await startMinio()
     const proxy = await S3Proxy.start(minio.url)

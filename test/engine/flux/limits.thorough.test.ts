@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Random } from '../../support/random.js'
-import { repetitions } from '../../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
 import { EXAMPLES } from './examples/read-examples.js'
 import { run, series, testContext } from './run-flux.js'
@@ -78,7 +78,7 @@ test('with more rows than memory, streaming steps finish, and the others fail by
     await expect(count(steps)).rejects.toThrow('memory.limit')
 })
 
-test('a mutated script gives tables or an error of the script', async () => {
+test('a mutated script gives tables or an error of the script', { timeout: scaleTimeout(600_000) }, async () => {
   const random = new Random(SEED)
   const pick = (list) => list[random.below(list.length)]
   const scripts = EXAMPLES.filter(({ script }) => !script.includes('holtWinters')).map(
@@ -106,4 +106,4 @@ test('a mutated script gives tables or an error of the script', async () => {
   }
   expect([...crashes]).toEqual([])
   expect(answerCount).toBeGreaterThan(50)
-}, 600_000)
+})

@@ -5,7 +5,7 @@ import { startInfluxd } from '../../conformance/influxd.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { needs } from '../../support/needs.js'
 import { Random } from '../../support/random.js'
-import { repetitions } from '../../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
 import { day } from '../views/open-view.js'
 import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
@@ -48,7 +48,7 @@ needs('influxd').test(
     expect(otherwise.length).toBeLessThan(QUERY_COUNT / 1000)
     expect(equalCount).toBeGreaterThan(QUERY_COUNT / 2)
   },
-  1_200_000,
+  scaleTimeout(1_200_000),
 )
 
 /** Host a has a point in each hour. The others have gaps, and the counter has resets. */

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { fc } from '../../support/fixed-random.js'
-import { repetitions } from '../../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../../support/repetitions.js'
 import { shiftSeed } from '../../support/seed.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
@@ -114,13 +114,13 @@ async function open(): Promise<TestEngine> {
   return db
 }
 
-test('with many late rows', async () => {
+test('with many late rows', { timeout: scaleTimeout(300_000) }, async () => {
   const db = await open()
   await writeRounds([db], 1)
   await expectSameNumbers(db, 1)
-}, 300_000)
+})
 
-test('after a merge and a restart', async () => {
+test('after a merge and a restart', { timeout: scaleTimeout(300_000) }, async () => {
   const first = await openTestEngine()
   await writeRounds([first], 2)
   await first.engine.requireFiles().compact()
@@ -128,9 +128,9 @@ test('after a merge and a restart', async () => {
   const db = await first.reopen()
   onTestFinished(() => db.remove())
   await expectSameNumbers(db, 2)
-}, 300_000)
+})
 
-test('with rows in order, and a few overwrites', async () => {
+test('with rows in order, and a few overwrites', { timeout: scaleTimeout(300_000) }, async () => {
   const db = await open()
   for (let from = 0; from < SLOT_COUNT; from += 100) {
     await db.engine.flush()
@@ -141,9 +141,9 @@ test('with rows in order, and a few overwrites', async () => {
   }
   await db.write([lineOf('a', 299, 2), lineOf('c', 299, 5)].join('\n'))
   await expectSameNumbers(db, 3)
-}, 300_000)
+})
 
-test('on a node of a cluster, where stamps decide', async () => {
+test('on a node of a cluster, where stamps decide', { timeout: scaleTimeout(300_000) }, async () => {
   const members = await TestMembers.open(2)
   await writeRounds(members.nodes, 4, async () => {
     await members.bring(1, 2)
@@ -152,4 +152,4 @@ test('on a node of a cluster, where stamps decide', async () => {
   await expectSameNumbers(members.at(2), 4)
   const all = 'FROM m ORDER BY ALL'
   expect(await askSql(members.at(1).engine, all)).toEqual(await askSql(members.at(2).engine, all))
-}, 300_000)
+})

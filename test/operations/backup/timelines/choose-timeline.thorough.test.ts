@@ -2,19 +2,21 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RULES } from '../../../../src/operations/backup/timelines/clock-rules.js'
-import { repetitions } from '../../../support/repetitions.js'
+import { repetitions, scaleTimeout } from '../../../support/repetitions.js'
 import { seedsFrom } from '../../../support/seed.js'
 import { checkModelHistory, type Findings } from './check-model-history.js'
 
 const HISTORY_COUNT = 10_000
 
-test('a restore never takes a wrong timeline, and succeeds wherever the manual promises it', () => {
+test('a restore never takes a wrong timeline, and succeeds wherever the manual promises it', {
+  timeout: scaleTimeout(300_000),
+}, () => {
   const findings: Findings = { faults: [], restoreCount: 0, promisedCount: 0 }
   const count = repetitions({ short: 1000, long: HISTORY_COUNT })
   for (const seed of seedsFrom(0, count)) checkModelHistory(seed, findings)
   expect(findings.faults.slice(0, 3)).toEqual([])
   expect(findings.promisedCount).toBeGreaterThan(findings.restoreCount / 5)
-}, 300_000)
+})
 
 test.each(Object.keys(RULES) as (keyof typeof RULES)[])('some history needs the rule %s', (name) => {
   const rule = vi.spyOn(RULES, name).mockReturnValue(false)
