@@ -9,8 +9,8 @@ import { RepositoryHistory } from './repository-history.js'
 import { startCluster, startInProcess, startProcess } from './sites.js'
 
 const RELEASE = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter).at(-1)
-/** Each of these has once found a fault. */
-const KEPT_SEEDS = RELEASE === undefined ? [7006] : [8102, 8160, 8477]
+/** Each of these has once found a fault, in the program or in the model. */
+const KEPT_SEEDS = RELEASE === undefined ? [7006, 270_147] : [8102, 8160, 8477]
 
 describe.each([
   ['in this process', startInProcess, countOf('REPOSITORIES', { short: 5, long: 500 })],

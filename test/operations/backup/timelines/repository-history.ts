@@ -202,7 +202,10 @@ export class RepositoryHistory {
       if (line.states.has(step)) return [line.states.get(step)!]
       const family = ancestryOf(line)
       if (family.some(isKnown) && this.#release === undefined)
-        return [...allowed(family), ...(isNamed ? family.flatMap((each) => pointsOnDisk(each, step)) : [])]
+        return [
+          ...allowed(family),
+          ...(isNamed ? family.flatMap((each) => pointsOnDisk(each, step)) : inheritedPoints(line, step)),
+        ]
       // Without backups of an ancestor, a start from its snapshot looks like its restart.
       for (const other of this.#lines)
         if (other.source?.isSnapshot && family.includes(other.source.line)) family.push(other)
@@ -282,6 +285,12 @@ export class RepositoryHistory {
 
 function ancestryOf(line: ModelLine): ModelLine[] {
   return line.source === null ? [line] : [line, ...ancestryOf(line.source.line)]
+}
+
+/** The past that a server has inherited. A snapshot carries its WAL, so a descendant can archive an ancestor that had no backup. */
+function inheritedPoints({ source }: ModelLine, step: number): Points[] {
+  if (source === null || step >= source.step) return []
+  return source.line.states.has(step) ? [source.line.states.get(step)!] : inheritedPoints(source.line, step)
 }
 
 /** The points of a running server, or of the snapshot from which it will start. */
