@@ -44,6 +44,7 @@ import { closedBefore } from '../../src/engine/views/rollup-seams.js'
 import { parquetRows } from '../../src/engine/write/parquet-rows.js'
 import type { WritePath } from '../../src/engine/write/store-points.js'
 import { writeInCluster } from '../../src/engine/write/write-in-cluster.js'
+import { WritePauses } from '../../src/engine/write/write-pauses.js'
 import { writePoints } from '../../src/engine/write/write-points.js'
 import type { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { testEngineOptions } from '../engine/open-test-engine.js'
@@ -283,7 +284,9 @@ export class DataNode {
     const lateWrites = new LateWrites(state, path)
     await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
-    const replica = new WatchedReplica({ state, changes, flusher, disk, digests, turns, lateWrites }, judge, plants)
+    const pauses = new WritePauses(state, state.options.monotonicMs)
+    const parts = { state, changes, flusher, disk, digests, turns, lateWrites, pauses }
+    const replica = new WatchedReplica(parts, judge, plants)
     if (plants.has('handed-on-over-a-gap')) state.received.startOf = () => wal.truncatedSequence
     const identity = this.#raftDisk.stored.identity ?? (await this.#join(process))
     const member = new Member({
