@@ -24,7 +24,7 @@ test('a repair changes each value once and loses no write, whatever is cut off o
 })
 
 /** Each of them has found a fault of the program. */
-test.each([34])('seed %i stays clean', async (seed) => {
+test.each([34, 270_113])('seed %i stays clean', async (seed) => {
   expect(await failureOf(() => runRepairWorld({ seed }))).toBeNull()
 })
 

@@ -3,6 +3,7 @@
  * is unchanged, and a failure gives up the lock. After that the slice stays locked, and any leader repeats the delete and the write.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { intersection, isInside, type TimeRange } from '../domain/time-range.js'
@@ -79,7 +80,7 @@ export class SliceRun {
 
   async #resume(copy: SliceCopy): Promise<void> {
     await checkRoom(this.#parts.state, 0)
-    await this.#advance({ kind: 'lock', runId: this.#attempt.runId, regions: [] })
+    await this.#claim([])
     await this.#parts.state.options.agreement?.catchUp('confirmed-rows', PURPOSE)
     await this.#finish(copy, null)
   }
@@ -99,14 +100,24 @@ export class SliceRun {
     return await findSlice(this.#reader, this.#repair, this.#attempt.lengthOf)
   }
 
+  /**
+   * Takes the lock, and validates the state from which this attempt has planned (optimistic concurrency control). A new leader may not
+   * have applied the last steps of its predecessor then. The lock follows those steps in the Raft log, and shuts out later ones.
+   */
+  async #claim(regions: readonly Region[]): Promise<void> {
+    await this.#advance({ kind: 'lock', runId: this.#attempt.runId, regions })
+    const current = findRepair(this.#parts.state.meta, this.#repair.id)
+    if (current !== undefined && isDeepStrictEqual(progressOf(current), progressOf(this.#repair))) return
+    throw new HyperbyteError('conflict', 'an earlier attempt has advanced the repair; it continues from there')
+  }
+
   /** Each node confirms its own writes before it is ready. So a majority has all rows of the slice then. */
   async #lock(regions: readonly Region[]): Promise<void> {
     const { state } = this.#parts
     const { agreement } = state.options
-    const { runId, waitFor } = this.#attempt
-    await this.#advance({ kind: 'lock', runId, regions })
+    await this.#claim(regions)
     const lacking = (): number[] => (agreement?.voters ?? [0]).filter((node) => !this.#slice.ready.includes(node))
-    await waitFor(() => lacking().length === 0)
+    await this.#attempt.waitFor(() => lacking().length === 0)
     if (lacking().length > 0) {
       const text = `a query still reads these points${agreement ? ` on node ${lacking().join(', ')}, or that node is slow` : ''}`
       throw new HyperbyteError('unavailable', `${text}; SHOW QUERIES lists it`)
@@ -260,6 +271,10 @@ export class SliceRun {
   #advance(step: RepairStep): Promise<void> {
     return this.#parts.rows.writer.applyMeta({ kind: 'advance-repair', id: this.#repair.id, step })
   }
+}
+
+function progressOf({ cursor, slice }: Repair) {
+  return { cursor, copy: slice?.copy ?? null }
 }
 
 function withoutDropped(rows: SeriesRows, target: WriteTarget, drop: RemovedRows): SeriesRows {
