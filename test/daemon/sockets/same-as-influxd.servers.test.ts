@@ -98,8 +98,8 @@ async function ask(peer: Peer, q: string): Promise<unknown[][]> {
   return JSON.parse(body).results[0].series?.[0].values ?? []
 }
 
-/** Returns the number of acknowledged writes. */
-async function send(peer: Peer, protocol: Protocol, { packets, ending }: SocketExchange): Promise<number> {
+/** Returns all responses. */
+async function send(peer: Peer, protocol: Protocol, { packets, ending }: SocketExchange): Promise<string> {
   const socket = await open(peer, protocol)
   const responses: Buffer[] = []
   // A server may close the connection before the stray bytes are sent.
@@ -112,7 +112,7 @@ async function send(peer: Peer, protocol: Protocol, { packets, ending }: SocketE
   if (ending === 'close') socket.destroy()
   else socket.end()
   await closed
-  return responses.join('').split(' 204 ').length - 1
+  return responses.join('')
 }
 
 needs('influxd').test.each<[Protocol, number]>([
@@ -136,9 +136,10 @@ needs('influxd').test.each<[Protocol, number]>([
     const rest = exchanges.values()
     const runClient = async () => {
       for (const exchange of rest) {
-        const acknowledgedCount = await send(peer, protocol, exchange)
-        if (protocol === 'http' && exchange.ending === 'half-close')
-          expect(acknowledgedCount, exchange.packets.join('|')).toBe(exchange.values.length)
+        const responses = await send(peer, protocol, exchange)
+        if (protocol !== 'http' || exchange.ending !== 'half-close') continue
+        const message = JSON.stringify({ server: index, responses, packets: exchange.packets.map(String) })
+        expect(responses.split(' 204 ').length - 1, message).toBe(exchange.values.length)
       }
     }
     await Promise.all(Array.from({ length: CLIENT_COUNT }, runClient))
