@@ -59,13 +59,15 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
     return output
   }
 
-  /** influxd still lists a field or measurement whose points were all deleted. Only such names may differ. */
+  /** influxd still lists a measurement, a field or a type whose points were all deleted. Only those may differ. */
   async function expectEqual(name: string, histories: readonly InfluxHistory[] = []): Promise<void> {
     const args = ['debug', 'diff', old.process.url, join(folder, name), '--level', 'row', '--json']
     const { stdout, stderr } = await runHere(args)
     const { differences, rows } = JSON.parse(stdout)
     const real = []
     for (const difference of differences ?? [stdout + stderr]) {
+      // The rows are compared with the types of both sides, so a lost value would be a further difference.
+      if (histories.length > 0 && hasFewerTypes(difference)) continue
       const history = histories.find(({ database }) => difference.place?.startsWith(`${database}.`))
       if (difference.b !== null || !(await history?.isEmptyName(old.process, difference.place))) real.push(difference)
     }
@@ -257,4 +259,9 @@ function parquetCountOf(dataDir: string): number {
   } catch {
     return 0
   }
+}
+
+function hasFewerTypes({ level, a, b }: { level: string; a: string | null; b: string | null }): boolean {
+  if (level !== 'field' || a === null || b === null) return false
+  return b.split(' and ').every((type) => a.includes(type))
 }
