@@ -61,6 +61,22 @@ test('a client that half-closes gets a response to each pipelined write', async 
   expect(bodies()).toEqual(['a', 'b', 'c'])
 })
 
+test('a write that outlasts the timeout for headers gets its response, although a stray byte follows it', async () => {
+  await target.server.close()
+  target = await openTestServer({ headersTimeoutMs: 1500 })
+  target.engine.writeAnswer = async () => {
+    // When a later client has timed out, so has the stray byte.
+    const later = open().resume()
+    later.write(HEAD)
+    await once(later, 'close')
+    return { writtenCount: 1, rejectedCount: 0, message: null }
+  }
+  const responses = await open()
+    .end(`${write('a')}\0`)
+    .toArray()
+  expect(responses.join('').match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 204', 'HTTP/1.1 400'])
+})
+
 test.each(LEAVINGS)(
   'a silent query is cancelled when its client %s, and the next write is stored',
   async (_, leave) => {

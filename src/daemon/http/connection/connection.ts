@@ -54,8 +54,9 @@ export class Connection {
 
   fail(error: ClientError): void {
     if (!isParseError(error)) {
-      // The parser that has failed still waits for the end of the headers.
-      const isOutdated = error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && this.#normalised?.hasHead
+      // The parser that has failed still waits for the end of the headers. Only a normalised request can lack them.
+      const isSettled = this.#normalised?.hasHead ?? this.#hasParserFailed
+      const isOutdated = error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && isSettled
       if (!isOutdated) dropConnection(this.#socket, error, this.#handler)
       return
     }
