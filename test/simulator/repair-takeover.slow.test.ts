@@ -50,7 +50,8 @@ async function openWithLagAt(step: 'copy' | 'unlock') {
     cluster.time.after(0, () => leader.start())
     // Repairs get a turn each second.
     await cluster.wait(2)
-    lag.release()
+    // Outside the turn of its process, the node would go on with real timers.
+    await cluster.on(successor, async () => lag.release())
     await cluster.waitFor(() => !isRunning(repairOn(successor)!))
     const shown = await cluster.on(successor, () => successor.ask('SELECT * FROM m GROUP BY *', 'all'))
     return shown.map(({ series, value }) => `${series} ${value}`)
