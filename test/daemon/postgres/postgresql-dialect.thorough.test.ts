@@ -43,6 +43,7 @@ test.each([
   ['SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY errs::numeric) FROM net_io WHERE errs < 20', '14.5'],
   ["SELECT format('%-6s.', host) FROM net_io ORDER BY time LIMIT 1", 'web_1 .'],
   ['SELECT user', 'ann'],
+  ["SELECT '中' ~* '[[:upper:]]', '中' ~* '[^[:lower:]]', '中' ~ '[[:upper:]]', 'U' ~* '[:upper:]'", 't|f|f|t'],
   ['SELECT count(n.*), count(n), count(*) FROM generate_series(12, 13) e LEFT JOIN net_io n ON errs = e', '1|1|2'],
   ["SELECT current_setting('default_table_access_method')", 'heap'],
   [

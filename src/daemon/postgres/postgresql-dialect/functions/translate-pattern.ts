@@ -73,12 +73,10 @@ export function translatePattern(written: string, givenFlags: string): Pattern {
   const tokens = flags.includes('q')
     ? [...text].map((each) => (/\W/.test(each) ? `\\${each}` : each))
     : (text.match(TOKEN) ?? [])
-  const reader = new PatternReader(tokens, 'nmp'.includes(lines))
+  const ignoresCase = flags.lastIndexOf('i') > flags.lastIndexOf('c')
+  const reader = new PatternReader(ignoresCase ? tokens.map(widenCaseClasses) : tokens, 'nmp'.includes(lines))
   const whole = reader.readAll()
-  const modes =
-    (flags.lastIndexOf('i') > flags.lastIndexOf('c') ? 'i' : '') +
-    ('nmw'.includes(lines) ? 'm' : '') +
-    ('sw'.includes(lines) ? 's' : '')
+  const modes = (ignoresCase ? 'i' : '') + ('nmw'.includes(lines) ? 'm' : '') + ('sw'.includes(lines) ? 's' : '')
   const isAmbiguous = reader.hasOpenChoice || reader.greeds.size > 1
   return {
     source: (modes === '' ? '' : `(?${modes})`) + whole.source,
@@ -87,6 +85,11 @@ export function translatePattern(written: string, givenFlags: string): Pattern {
     hasWordBoundary: tokens.some((token) => /^\\y$/i.test(token)),
     isAmbiguous,
   }
+}
+
+/** When PostgreSQL ignores case, these classes also match letters that have none, such as 中. A `]` at the end closes the set, not a class. */
+function widenCaseClasses(token: string): string {
+  return token.replace(/\[:(?:upper|lower):\](?!$)/g, '[:alpha:]')
 }
 
 class PatternReader {
