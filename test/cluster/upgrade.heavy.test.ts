@@ -222,7 +222,7 @@ test.for(BINS_WITH_VIEWS)(
 )
 
 test.for(BINS_WITH_VIEWS.slice(1, 2))(
-  'a rollup and repairs go on during an upgrade from %s, and their new forms wait for the last node',
+  'a rollup goes on during an upgrade from %s, and its new forms and repairs wait for the last node',
   { timeout: 900_000 },
   async (bin) => {
     const older = { bin }
@@ -239,10 +239,12 @@ test.for(BINS_WITH_VIEWS.slice(1, 2))(
     const double = 'REPAIR m SET v = v * 2 WITH ROLLUPS'
     for (const node of [1, 2]) {
       await restart(cluster, node, NEWER)
-      await change(cluster, node, `REPAIR m SET v = ${5 + node} WHERE time > 0`)
+      // The older node still starts a repair, and the others take part in it.
+      await change(cluster, 3, `REPAIR m SET v = ${5 + node} WHERE time > 0`)
       await expectSum(106 + node)
       for (const text of [
         double,
+        'REPAIR m SET v = 9',
         'REPAIR m SET time = time + 1h',
         'UNDO REPAIR 1',
         'STOP REPAIR 1',

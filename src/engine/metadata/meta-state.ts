@@ -208,6 +208,8 @@ export const ALIASES_LEVEL = 9
 export const VERSION_2_LEVEL = 10
 /** From this level on, nodes can pause the writes to a database. */
 export const WRITE_PAUSES_LEVEL = 10
+/** From this level on, a new leader validates its plan of a repair's slice. An older one could lose the slice, so no repair starts before. */
+export const SAFE_TAKEOVER_LEVEL = 10
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000

@@ -13,7 +13,7 @@ import { parseStatement } from '../influxql/parse-query.js'
 import { quoteName } from '../influxql/print-expr.js'
 import { printStatement } from '../influxql/print-statement.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
-import { JOURNALS_LEVEL, OVERLAPS_LEVEL, REPAIRS_LEVEL } from '../metadata/meta-state.js'
+import { JOURNALS_LEVEL, REPAIRS_LEVEL, SAFE_TAKEOVER_LEVEL } from '../metadata/meta-state.js'
 import { isRunning, isUndoable, type Repair, type RepairDefinition } from '../metadata/repair.js'
 import { checkNewRepair, findRepair, repairsOf } from '../metadata/repair-changes.js'
 import type { QueryRequest } from '../query/catalog.js'
@@ -66,6 +66,7 @@ export class RepairStatements {
     field: string,
     group: TimeRange,
   ): Promise<void> {
+    this.#requireLevel(SAFE_TAKEOVER_LEVEL, `converting the rollup's field ${quoteName(field)} to floats`)
     const text = `REPAIR ${[database, retentionPolicy, measurement].map(quoteName).join('.')} CAST ${quoteName(field)} AS float`
     const stages = [{ policy: retentionPolicy, kind: 'buckets', range: group } as const]
     const definition = { text, nowNs: this.#parts.state.options.nowNs(), names: [], stages, isAutomatic: true } as const
@@ -78,7 +79,7 @@ export class RepairStatements {
   async #repair(statement: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
     const { state, catalog } = this.#parts
     const { isPreview, hasRollups } = statement
-    this.#requireLevel(REPAIRS_LEVEL, 'REPAIR')
+    this.#requireLevel(isPreview ? REPAIRS_LEVEL : SAFE_TAKEOVER_LEVEL, 'REPAIR')
     if (hasRollups || statement.timeZone !== null || shiftOf(statement.action))
       this.#requireLevel(JOURNALS_LEVEL, 'this form of REPAIR')
     const defined = defineRepair(statement, withRollups(catalog, { isStoredOnly: !hasRollups }), request)
@@ -107,13 +108,10 @@ export class RepairStatements {
         )
       return previewFrames(previews, hasRollups)
     }
-    // An older leader would add the buckets up.
-    if (plan.onConflict === 'ADD' || previews.some(({ conflicts }) => conflicts.hasOverlaps))
-      this.#requireLevel(OVERLAPS_LEVEL, 'a REPAIR of overlapping buckets')
     for (const { conflicts } of previews) conflicts.refuse()
     const id = await this.#inTurn(plan.database, hasRollups, request, () => {
       this.#checkNotTwice(plan, lastId)
-      if (stages !== undefined && !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
+      if (!isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
       return this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
     })
     return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]
@@ -121,7 +119,7 @@ export class RepairStatements {
 
   async #undo(undoneId: number, { request, pace }: RepairRequest): Promise<SeriesFrame> {
     const { state } = this.#parts
-    this.#requireLevel(JOURNALS_LEVEL, 'UNDO REPAIR')
+    this.#requireLevel(SAFE_TAKEOVER_LEVEL, 'UNDO REPAIR')
     const { database, tables } = this.#find(undoneId, request)
     const hasRollups = tables.some(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy).length > 0)
     await this.#awaitTurn(database, hasRollups, request)
@@ -218,9 +216,7 @@ export class RepairStatements {
       endedNs: null,
     }
     // The buckets before the seam either stay as they are, or are in the journals of their own stage.
-    const rollups = definition.stages
-      ? tables.flatMap(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy))
-      : []
+    const rollups = tables.flatMap(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy))
     const saved = new Map(
       rollups.map(({ name, seamNs }) => [
         name,

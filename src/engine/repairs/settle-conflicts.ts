@@ -20,8 +20,6 @@ interface Place {
 }
 
 export class Conflicts {
-  /** Whether any buckets overlap, even equal ones. */
-  hasOverlaps = false
   readonly #rule: ConflictRule | null
   readonly #values = new Tally()
   readonly #buckets = new Tally()
@@ -40,7 +38,6 @@ export class Conflicts {
   }
 
   addOverlap(overlap: Overlap, place: Place): void {
-    this.hasOverlaps = true
     if (overlap !== 'equal' || this.#rule === 'ADD') this.#buckets.add(place)
     if (overlap === 'partial') this.#partial.add(place)
   }
