@@ -29,9 +29,11 @@ export async function becomeMember(options: EngineOptions): Promise<void> {
     const { groups, lastId } = await registry.shardGroups()
     const meta = ((await registry.metaState()) as MetaState | null) ?? EMPTY_META_STATE
     const { shardNumbers = { lastId, groups: groups as ShardGroup[] } } = meta
+    // Bounds are positions in the WALs of an earlier cluster. A new removal would inherit them, and take writes that came after it.
+    const removals = meta.removals?.map(({ bounds: _, ...removal }) => removal)
     await registry.apply([
       // The level of an earlier cluster says nothing of this one.
-      { kind: 'set-meta', state: { ...meta, shardNumbers, level: undefined } },
+      { kind: 'set-meta', state: { ...meta, shardNumbers, removals, level: undefined } },
       await registry.withFeature('stamps'),
       // The nodes of this cluster have the numbers of those of an earlier one, and other logs.
       { kind: 'forget-cluster' },

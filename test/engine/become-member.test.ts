@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Agreement, becomeMember, type Engine } from '../../src/engine/index.js'
+import { allRowsOf } from '../../src/engine/metadata/row-removals.js'
 import { openAt, openTestEngine, testEngineOptions } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'
 
@@ -66,4 +67,38 @@ test('a node that was in a cluster begins a new one: it knows no logs, and clien
   expect(members.at(2).engine.replica.positionOf(1)).toBe(0n)
   expect(await members.at(2).ask('SHOW SHARD GROUPS')).toEqual(numbers)
   expect(await members.at(2).ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=2'])
+})
+
+test('the WAL positions in a delete of the earlier cluster take no write that follows a delete of the new one', async () => {
+  const members = await TestMembers.open(2)
+  const deleteAll = (measurement: string, positions: bigint[]) =>
+    members.agreement(1).change({
+      kind: 'remove-rows',
+      rows: { ...allRowsOf('db'), measurement, isDrop: false },
+      bounds: { positions: positions.map((position, i) => [i + 1, position]), timeNs: 0n },
+    })
+  // The earlier node 2 had a much longer WAL than its namesake.
+  await deleteAll('earlier', [0n, 1000n])
+  const errors: string[] = []
+  const log = { info() {}, warn() {}, error: (text: string) => void errors.push(text) }
+  await members.at(1).write('other v=1 1')
+  for (const node of [1, 2]) {
+    await members.at(node).engine.close()
+    await becomeMember(testEngineOptions(members.at(node).dataDir))
+    await members.restart(node, { log })
+  }
+  // A copy of the files gives a new node these positions.
+  const ends = members.nodes.map(({ engine }) => engine.replica.logEnd)
+  members.at(2).engine.replica.passLog(1, ends[0])
+  members.at(1).engine.replica.passLog(2, ends[1])
+
+  members.late.add(2)
+  await deleteAll('m', ends)
+  await members.at(2).write('m v=7 1')
+  members.late.clear()
+  await members.at(1).ask('CREATE DATABASE later')
+  for (const { engine } of members.nodes) await engine.replica.lateWrites.rewrite(() => false)
+  await members.bring(1, 2)
+  const rows = await Promise.all(members.nodes.map(({ ask }) => ask('SELECT v FROM m')))
+  expect({ rows, errors }).toEqual({ rows: [['m | time=1 v=7'], ['m | time=1 v=7']], errors: [] })
 })
