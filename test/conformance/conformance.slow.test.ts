@@ -78,12 +78,13 @@ function describeTheme(theme: string): void {
   const recordedPath = path.join(FOLDER, 'recorded', `${theme}.txt`)
   const recording = existsSync(recordedPath) ? parseRecording(readFileSync(recordedPath, 'utf8')) : new Map()
   const fresh = new Map<string, Answer>()
-  const nowNs = BigInt(Date.now()) * 1_000_000n
   const clickhouse = SHARDS && TestDatabase.shared(SHARDS === 'one' ? 'one' : 'all')
   let ours: RunContext
   let influxd: RunContext
 
   beforeAll(async () => {
+    // The themes are collected at once, but the last one may run an hour later.
+    const nowNs = BigInt(Date.now()) * 1_000_000n
     const open = async (start: Promise<ServerProcess>): Promise<RunContext> => {
       const context = { server: await start, nowNs }
       for (const name of file.dataSets) await loadDataSet(context, name)
