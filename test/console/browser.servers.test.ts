@@ -20,6 +20,8 @@ const { test } = needs('chromium', 'curl', 'nginx')
 const LOCKED = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
 const PASSWORD = 'größte Sorge'
 const ADMIN = { authorization: `Basic ${Buffer.from(`admin:${PASSWORD}`).toString('base64')}` }
+/** Longer than completion waits for names. */
+const BUSY_SERVER_MS = 800
 const MANUAL = await readFile(new URL('../../docs/start/console.md', import.meta.url), 'utf8')
 
 let browser: Browser
@@ -56,11 +58,29 @@ async function visit(url: string, fragment = '', options = {}) {
   return { page, problems }
 }
 
-const click = (page: Page, name: string | RegExp, role: 'button' | 'link' | 'radio' = 'button') =>
+const click = (page: Page, name: string | RegExp, role: 'button' | 'link' = 'button') =>
   page.getByRole(role, { name, exact: true }).first().click()
 const see = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
 const cellsOf = (page: Page, table: string) =>
   page.getByRole('region', { name: table, exact: true }).locator('td').allTextContents()
+
+/** The page follows its address, so it shows the choice a moment after the click. */
+async function choose(page: Page, name: string): Promise<void> {
+  await page.getByRole('radio', { name, exact: true }).click()
+  await page.getByRole('radio', { name, exact: true, checked: true }).waitFor()
+}
+
+/** Completion does not wait long for a busy server; a later key has the answer. */
+async function completeTo(page: Page, name: string): Promise<void> {
+  const option = page.getByRole('option', { name, exact: true })
+  const isOffered = async () => {
+    if (await option.isVisible()) return true
+    await page.keyboard.press('Control+Space')
+    return false
+  }
+  await expect.poll(isOffered, { interval: 1000 }).toBe(true)
+  await option.click()
+}
 
 async function fill(page: Page, values: Record<string, string>): Promise<void> {
   for (const [label, value] of Object.entries(values))
@@ -159,19 +179,19 @@ test.each([
     JSON.parse(await ask(url, 'SELECT max(celsius) FROM heat', isLocked ? ADMIN : {})).results[0].series[0].values[0][1]
   expect(await highest()).toBe(20)
   await page.reload()
-  await click(page, 'Repairs', 'radio')
+  await choose(page, 'Repairs')
   await click(page, 'Undo')
   await see(page, 'undone')
   expect(await highest()).toBe(850)
 
-  await click(page, 'Query', 'radio')
-  await click(page, 'Table', 'radio')
+  await choose(page, 'Query')
+  await choose(page, 'Table')
   for (const [language, variable] of [
     ['InfluxQL', '$timeFilter'],
     ['Flux', 'v.timeRangeStart'],
     ['SQL', '$__timeFilter'],
   ]) {
-    await click(page, language, 'radio')
+    await choose(page, language)
     await see(page, 'Copy for Grafana')
     expect(await copied(page, 'Copy for Grafana')).toContain(variable)
     await click(page, 'Run')
@@ -230,7 +250,7 @@ test('a reader and a narrow token see and change nothing beyond their rights', a
 
   await ask(url, "SET PASSWORD FOR reader = 'other'", ADMIN)
   await click(page, 'Back to the choice')
-  await click(page, 'Token', 'radio')
+  await choose(page, 'Token')
   await fill(page, { Token: tokens[0].value })
   await click(page, 'Log in')
   await see(page, 'This login may read no database')
@@ -254,11 +274,11 @@ test('names and values stay text, in the page and in its CSV', async () => {
   await page.locator('main summary').click()
   await page.getByRole('checkbox').click()
   await page.keyboard.press('Escape')
-  await click(page, 'Table', 'radio')
+  await choose(page, 'Table')
   await expect.poll(async () => (await cellsOf(page, 'Rows')).slice(1)).toEqual([state, value])
   const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'CSV')])
   expect(await readFile(await download.path(), 'utf8')).toContain(`"'${state.replaceAll('"', '""')}"`)
-  await click(page, 'Series', 'radio')
+  await choose(page, 'Series')
   await expect.poll(async () => (await cellsOf(page, 'Series'))[0]).toBe(`${key}=${value}`)
   expect(await page.evaluate('[document.images.length, document.documentElement.scrollWidth]')).toEqual([1, 390])
   expect(problems).toEqual([])
@@ -284,18 +304,22 @@ test('an empty answer and an error say why, and a link changes nothing', async (
     ['Flux', '1\nwrong()'],
     ['SQL', 'SELECT 1\nFROM b c wrong'],
   ]) {
-    await click(page, language, 'radio')
+    await choose(page, language)
     await runText(page, text)
     await expect.poll(() => page.locator('.editor .error').allTextContents(), { message: language }).toEqual(['wrong'])
   }
   await expectAccessible(page)
-  await click(page, 'InfluxQL', 'radio')
+  await choose(page, 'InfluxQL')
+  await fill(page, { 'Query text': 'SE' })
+  await page.keyboard.type('L')
+  await page.getByRole('option', { name: 'SELECT', exact: true }).waitFor()
+  await page.route('**/query*', (route) => setTimeout(() => route.continue(), BUSY_SERVER_MS))
   await fill(page, { 'Query text': 'SELECT * FROM ' })
   await page.keyboard.type('h')
-  await page.getByRole('option', { name: 'heat', exact: true }).click()
+  await completeTo(page, 'heat')
   expect(await page.getByRole('textbox', { name: 'Query text' }).textContent()).toBe('SELECT * FROM heat')
 
-  await click(page, 'SQL', 'radio')
+  await choose(page, 'SQL')
   await runText(page, 'SELECT sum(a.range * b.range) FROM range(1000000) a, range(1000000) b')
   const isRunning = async () => (await ask(url, 'SHOW QUERIES')).includes('range(')
   await expect.poll(isRunning).toBe(true)
