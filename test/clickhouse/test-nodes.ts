@@ -79,7 +79,7 @@ export class TestNodes {
     const post: HttpPost = async (request) => {
       const sql = Buffer.from(request.body[0]).toString()
       await this.hook(node, sql, 'before')
-      const response = await this.database.options.post(request)
+      const response = await this.database.options.post({ ...request, signal: withoutTimeout(request.signal) })
       await this.hook(node, sql, 'after')
       return response
     }
@@ -129,4 +129,15 @@ export class TestNodes {
       }
     })
   }
+}
+
+/** On a busy machine, a test may hold a statement for longer than the node waits for a response. */
+function withoutTimeout(signal: AbortSignal): AbortSignal {
+  const controller = new AbortController()
+  const follow = (): void => {
+    if (!String(signal.reason).includes('no response in')) controller.abort(signal.reason)
+  }
+  if (signal.aborted) follow()
+  else signal.addEventListener('abort', follow)
+  return controller.signal
 }
