@@ -89,7 +89,7 @@ function spell({ tables, timeName, separator, isAnnotated }: File) {
   return { text: `${lines.join('\n')}\n`, rows }
 }
 
-const RUNS = { seed: shiftSeed(7), endOnFailure: true, numRuns: repetitions({ short: 100, long: 400 }) }
+const RUNS = { seed: shiftSeed(7), endOnFailure: true, numRuns: repetitions({ short: 100, long: 2000 }) }
 
 test('each value is under its own name, and no row is rejected', async () => {
   const check = fc.asyncProperty(FILE, async (file) => {

@@ -55,6 +55,10 @@ test.each([
   ['percentages', 'Timestamp,Clients,99%\n1704067200,1,2', ['Clients=1i,99%=2i']],
   ['numbers', `time,400,550\n${T},1,2`, ['400=1i,550=2i']],
   ['numbers beside an unknown name', `Zeit,400,550\n${T},1,2`, ['400=1i,550=2i']],
+  ['one number above its unit', `Zeit,400\n,kW\n${T},1`, ['400=1i']],
+  ['one number and its unit before the time', `400,Zeit\n°C,\n1,${T}`, ['400=1i']],
+  ['two columns and their units', `Zeit,a\nUTC,°C\n${T},1`, ['a=1i']],
+  ['more blank lines than rows', `\nZeit,a\n\n${T},1\n\n`, ['a=1i']],
   ['units', LOGGER, ['Wind=4i']],
   ['two files of a logger', `${LOGGER}\n${LOGGER.replace('Wind', 'Gust')}`, ['Gust=4i', 'Wind=4i']],
   ['two levels', PANDAS, ['Open=1i,High=2i']],
@@ -100,6 +104,23 @@ test('of two lines that name the time, the user picks the heading', async () => 
   expect(await refusalOf(files)).toContain('--header-line')
   expect((await readTables(files, { headingLine: 1 })).lines).toEqual([`m a=1i ${NS}`])
   expect((await readTables(files, { headingLine: 2 })).lines).toEqual([`m b=1i ${NS}`])
+})
+
+test.each(['power', 'A'])('%s below a number may be a name or a unit, so the user picks the heading', async (word) => {
+  const files = { 'm.csv': `Intervall,10\n,${word}\n${T},1\n` }
+  expect(await refusalOf(files)).toContain('is line 2 a new header?')
+  expect((await readTables(files, { headingLine: 2 })).lines).toEqual([`m ${word}=1i ${NS}`])
+})
+
+test.each([
+  ['Ort,Dach\nZeit,Wert', 'Wert'],
+  ['Ort,Dach\n\nZeit,kW', 'kW'],
+  ['Ort,Dach,\nZeit,kW,', 'kW'],
+])('a detail is not taken for the heading of two columns: %j', async (top, name) => {
+  const files = { 'm.csv': `${top}\n${T},1\n` }
+  expect(await refusalOf(files)).toContain('does the header begin with "Ort" or with "Zeit"?')
+  for (const wishes of [{ headingLine: top.split('\n').length }, { timestampColumn: 'Zeit' }])
+    expect((await readTables(files, wishes)).lines).toEqual([`m ${name}=1i ${NS}`])
 })
 
 test('the offset in a heading overrides --timezone, with a warning', async () => {

@@ -3,6 +3,7 @@
  */
 
 import { type Cell, TableFault, widthOf } from '../cell.js'
+import { unitOf } from '../values/units.js'
 import { isClock, isDated, isValue, isWord, textOf } from './cell-shapes.js'
 import { isDayHeading } from './day-rows.js'
 import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
@@ -48,7 +49,7 @@ function clearestNamesIn(rows: Rows, { isTimeName }: NameTests): number {
   const numbered = rows.findIndex((row, at) => timeIn(row) !== -1 && hasNumbersAsNames(rows, at, timeIn(row)))
   if (numbered !== -1) return numbered
   const width = tableWidth(rows)
-  const usual = Math.min(width, usualWidth(rows.map((row) => row.slice(0, widthOf(row)))))
+  const usual = Math.min(width, usualWidth(withoutBlank(rows).map((row) => row.slice(0, widthOf(row)))))
   const firstData = rows.findIndex((row) => widthOf(row) >= usual && widthOf(row) <= width && row.some(isValue))
   const above = rows.slice(0, firstData === -1 ? 1 : firstData)
   // Rows of group names or units have fewer different texts than the heading.
@@ -63,22 +64,50 @@ function clearestNamesIn(rows: Rows, { isTimeName }: NameTests): number {
       ?.findIndex(isDated) ?? -1
   const isNumbered = firstData !== -1 && hasNumbersAsNames(rows, firstData, timeAt)
   if (isNumbered && (most === 0 || (most < usual && isWord(rows[firstData][timeAt])))) return firstData
+  if (most === 2) refuseUnclearPair(above.slice(counts.indexOf(most)))
   return most > 0 ? counts.indexOf(most) : -1
+}
+
+/** A detail such as `Site,Roof` has the form of a heading of two columns. */
+function refuseUnclearPair([pair, ...below]: Rows): void {
+  const isOtherName = (cell: Cell): boolean => isWord(cell) && !pair.includes(cell)
+  const other = below.find((row) => row.filter(isOtherName).length === 2 && row.filter(isUnit).length < 2)
+  if (other === undefined) return
+  const [upper, lower] = [pair, other].map((row) => JSON.stringify(textOf(row.find(isWord))))
+  throw new TableFault(`does the header begin with ${upper} or with ${lower}? Name its line with --header-line`, {
+    answers: ['--header-line N'],
+  })
+}
+
+/** A zone is the unit of the time. A single letter is as often a name. */
+function isUnit(cell: Cell = null): boolean {
+  const text = textOf(cell)
+  return /^(?:[°%[(]|UTC\b|GMT\b)/.test(text) || (text.length > 1 && unitOf(text) !== null)
 }
 
 /** Whether a row such as `time,10,20,50%` stands above data whose time is in the column `timeAt`. */
 function hasNumbersAsNames(rows: Rows, index: number, timeAt: number): boolean {
   const row = rows[index]
   if (!row.some(isValue) || row.some(isDated) || row.some(isClock) || isValue(row[timeAt])) return false
-  const below = rows.slice(index + 1).filter((one) => widthOf(one) > 0)
+  const below = withoutBlank(rows.slice(index + 1))
   // A pair such as `Time,10` above another row of names is a detail of the export.
-  const data = (widthOf(row) > 2 ? below.find((one) => one.some(isValue)) : below[0]) ?? []
+  const mayBeDetail = widthOf(row) <= 2 && !isUnitOfPair(below[0] ?? [], timeAt)
+  const data = (mayBeDetail ? below[0] : below.find((one) => one.some(isValue))) ?? []
   return isValue(data[timeAt]) && widthOf(data) <= widthOf(row)
+}
+
+/** In a table of two columns, `,kW` gives a unit, but `,power` may be a heading of pandas. */
+function isUnitOfPair(row: readonly Cell[], timeAt: number): boolean {
+  return timeAt === 0 ? textOf(row[0]) === '' && isUnit(row[1]) : widthOf(row) === 1
+}
+
+function withoutBlank(rows: Rows): Rows {
+  return rows.filter((row) => widthOf(row) > 0)
 }
 
 /** Rows may end with empty cells, in which some have a remark. */
 function tableWidth(rows: Rows): number {
-  return Math.min(usualWidth(rows), Math.max(...rows.map(widthOf)))
+  return Math.min(usualWidth(withoutBlank(rows)), Math.max(...rows.map(widthOf)))
 }
 
 function countFilled(row: readonly Cell[]): number {
