@@ -139,7 +139,8 @@ for (const { fileName, moduleIds } of chunks) {
   if (!moduleIds.some((id) => id.startsWith(SOURCE))) rmSync(`${file}.map`, { force: true })
   // The operator starts rarely, and its library would have the largest cache and map. Its traces still name the functions.
   if (moduleIds.some((id) => id.includes('/@kubernetes/'))) shrink(file)
-  else writeCache(file)
+  // The caches of the AWS SDK would take megabytes, and save little beside its requests.
+  else if (!moduleIds.some((id) => id.includes('/@aws-sdk/'))) writeCache(file)
   if (existsSync(`${file}.map`)) compress(`${file}.map`)
 }
 
