@@ -342,8 +342,11 @@ export class ModelStorage implements StoragePart {
   drop(scope: TableName): ReturnType<Storage['drop']> {
     const dropped = this.#tables.within(scope)
     for (const { key } of dropped) for (const { tables } of [...this.#frozen, this.#current]) tables.delete(key)
-    const { removed, tombstones } = this.#tables.drop(dropped)
-    return { removed, tombstones, finish: () => this.#retire(removed) }
+    const complete = this.#tables.drop(dropped)
+    return () => {
+      const { removed, tombstones } = complete()
+      return { removed, tombstones, finish: () => this.#retire(removed) }
+    }
   }
 
   tables(): ReturnType<Storage['tables']> {

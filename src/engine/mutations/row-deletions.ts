@@ -21,7 +21,7 @@ import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { EngineState } from '../state/engine-state.js'
 import { forgetStored, takeTypeChanges } from '../state/stored-facts.js'
-import type { FileRemoval } from '../storage/write/file-change.js'
+import type { DropInTurn } from '../storage/write/file-change.js'
 import type { RowsOfTable } from '../storage/write/flush-memtable.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
 
@@ -190,13 +190,13 @@ export class RowDeletions {
   recordDrop(
     runtime: DatabaseRuntime,
     measurements: readonly string[],
-    removal: FileRemoval,
+    drop: DropInTurn,
     facts: () => readonly MetaChange[],
   ): Promise<void> {
     return this.#state.commits.takeTurn(async () => {
       const gone: Uint32Array[] = []
       for (const name of measurements) gone.push(await this.#removeGone(runtime, name, null, false))
-      await this.#state.commits.recordInTurn(removal, [...facts(), ...forgetGone(runtime, gone)])
+      await this.#state.commits.recordInTurn(drop(), [...facts(), ...forgetGone(runtime, gone)])
     })
   }
 

@@ -9,7 +9,7 @@ import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { Registry } from '../registry/registry.js'
 import type { RemovedFile } from '../registry/registry-entry.js'
-import type { FileChange, FileRemoval } from '../storage/write/file-change.js'
+import type { DropInTurn, FileChange, FileRemoval } from '../storage/write/file-change.js'
 import type { Wal } from '../wal/wal.js'
 
 interface CommitParts {
@@ -95,8 +95,8 @@ export class FileCommits {
   }
 
   /** Records changes that are in force already. If the disk refuses them, the next change records them too. */
-  recordRemoval(removal: FileRemoval, facts: readonly MetaChange[]): Promise<void> {
-    return this.takeTurn(() => this.recordInTurn(removal, facts))
+  recordRemoval(drop: DropInTurn, facts: readonly MetaChange[]): Promise<void> {
+    return this.takeTurn(() => this.recordInTurn(drop(), facts))
   }
 
   /** As `recordRemoval`, for a caller that is inside `takeTurn`. */

@@ -33,7 +33,7 @@ import type { TableState } from './table-state.js'
 import { type FileGroup, joinRemoved, type RemovedFiles, Tables } from './tables.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
 import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
-import type { FileChange, FileRemoval } from './write/file-change.js'
+import type { DropInTurn, FileChange, FileRemoval } from './write/file-change.js'
 import { FilesWriter, type Preparation } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
 import type { WriteKind } from './write/lease-thread.js'
@@ -265,11 +265,12 @@ export class Storage {
     return shardGroupsOf(this.#parts.tables)
   }
 
-  /** Removes tables, and returns their files. */
-  drop(scope: TableScope): FileRemoval {
+  /** Removes tables at once. */
+  drop(scope: TableScope): DropInTurn {
     const dropped = this.tablesWithin(scope)
     for (const { key } of dropped) this.#parts.generations.drop(key)
-    return this.#removal(this.#parts.tables.drop(dropped))
+    const complete = this.#parts.tables.drop(dropped)
+    return () => this.#removal(complete())
   }
 
   /** Forgets the database's tables that have no rows. No other change of the set of files may be under way. */

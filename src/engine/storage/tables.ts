@@ -179,30 +179,36 @@ export class Tables {
     const covered = this.removeFiles(table.files.filter(isCovered))
     const touched = table.name.measurement === '' ? [] : table.filesIn(tombstone.range)
     if (touched.length === 0) return covered
-    const added = table.addTombstone({ ...tombstone, fileIds: idsOf(touched) })
-    this.#policyOf(table.name)!.hiding.add(table)
-    for (const file of touched) this.groupOf(file)!.revision++
-    const deserted = this.removeFiles(touched.filter((file) => isShared(file) && this.#isDeserted(file)))
-    return joinRemoved([covered, { removed: [], tombstones: added }, deserted])
+    return joinRemoved([covered, this.#hideIn(touched, table, tombstone), this.#removeDeserted(touched)])
   }
 
-  /** Removes the tables with their files. A table that still has rows in shared files begins anew, with a tombstone for these. */
-  drop(dropped: readonly TableState[]): RemovedFiles {
+  /**
+   * Removes the tables with their files. A table that still has rows in shared files begins anew, with a tombstone for these.
+   *
+   * The returned function removes the shared files that no member is left in. That changes the tombstones of other tables, as the commit of
+   * a flush or merge does. So call it in the turn that records the drop, or the registry would get these changes out of order.
+   */
+  drop(dropped: readonly TableState[]): () => RemovedFiles {
     const tombstones = dropped
       .flatMap((table) => table.tombstones)
       .map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
     const removed = dropped.flatMap(({ files }) => files)
     this.replaceFiles(removed, [])
     const all: RemovedFiles[] = [{ removed, tombstones }]
+    const renewed: TableState[] = []
     for (const table of dropped) {
       const { name, sharedFiles } = table
       this.forget(table)
       if (sharedFiles.length === 0) continue
       const next = this.open(name)
+      renewed.push(next)
       pushAll(next.sharedFiles, sharedFiles)
-      all.push(this.hide(next, this.tombstoneOfAll(name, sharedFiles)))
+      all.push(this.#hideIn(sharedFiles, next, this.tombstoneOfAll(name, sharedFiles)))
     }
-    return joinRemoved(all)
+    return () => {
+      const left = renewed.flatMap(({ sharedFiles }) => sharedFiles).filter((file) => this.has(file))
+      return joinRemoved([...all, this.#removeDeserted(left)])
+    }
   }
 
   forget(table: TableState): void {
@@ -256,6 +262,17 @@ export class Tables {
     else this.columns.remove(columns)
     this.counts.fileCount += step
     this.counts.memberCount += step * (members?.names.length ?? 0)
+  }
+
+  #hideIn(files: readonly FileEntry[], table: TableState, tombstone: Tombstone): RemovedFiles {
+    const tombstones = table.addTombstone({ ...tombstone, fileIds: idsOf(files) })
+    this.#policyOf(table.name)!.hiding.add(table)
+    for (const file of files) this.groupOf(file)!.revision++
+    return { removed: [], tombstones }
+  }
+
+  #removeDeserted(files: readonly FileEntry[]): RemovedFiles {
+    return this.removeFiles(files.filter((file) => isShared(file) && this.#isDeserted(file)))
   }
 
   #isDeserted(file: FileEntry): boolean {

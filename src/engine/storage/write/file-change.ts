@@ -37,3 +37,6 @@ export interface FileChange {
 export interface FileRemoval extends RemovedFiles {
   finish(): void
 }
+
+/** Completes a drop that is in force already, and returns its files. Call it in the turn that records it. */
+export type DropInTurn = () => FileRemoval
