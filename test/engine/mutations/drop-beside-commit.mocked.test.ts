@@ -33,7 +33,7 @@ test.each([
   ['before', 'merge'],
   ['during', 'merge'],
 ])('deleted rows stay deleted when a neighbour is dropped %s the commit of a %s', async (moment, change) => {
-  let db = await openTestEngine({ sharingLimits: SHARING_LIMITS })
+  let db = await openTestEngine({ sharingLimits: SHARING_LIMITS, hasHousekeeping: false })
   onTestFinished(async () => {
     vi.restoreAllMocks()
     await db.remove()
@@ -58,6 +58,6 @@ test.each([
 
   const left = [`b | time=${WEEK_NS + 1} v=3`]
   expect(await db.ask('SELECT v FROM a, b')).toEqual(left)
-  db = await db.crash()
+  db = await db.reopen()
   expect(await db.ask('SELECT v FROM a, b')).toEqual(left)
 })
