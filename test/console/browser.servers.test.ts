@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process'
 import { mkdtemp, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
@@ -313,10 +314,11 @@ test('an empty answer and an error say why, and a link changes nothing', async (
   await fill(page, { 'Query text': 'SE' })
   await page.keyboard.type('L')
   await page.getByRole('option', { name: 'SELECT', exact: true }).waitFor()
-  await page.route('**/query*', (route) => setTimeout(() => route.continue(), BUSY_SERVER_MS))
+  await page.route('**/query*', (route) => sleep(BUSY_SERVER_MS).then(() => route.continue()))
   await fill(page, { 'Query text': 'SELECT * FROM ' })
   await page.keyboard.type('h')
   await completeTo(page, 'heat')
+  await page.unrouteAll({ behavior: 'wait' })
   expect(await page.getByRole('textbox', { name: 'Query text' }).textContent()).toBe('SELECT * FROM heat')
 
   await choose(page, 'SQL')
