@@ -116,10 +116,15 @@ test.each([
   ['Ort,Dach\nZeit,Wert', 'Wert'],
   ['Ort,Dach\n\nZeit,kW', 'kW'],
   ['Ort,Dach,\nZeit,kW,', 'kW'],
+  ['Ort,Dach\nEinheit,kWh\n\nZeit,Wert', 'Wert'],
+  ['Ort,Dach\nEinheit,kWh\nAnzahl,3\nZeit,Wert', 'Wert'],
+  ['Ort,Dach\nStand,2024-02-02\nOrt,Dach\nZeit,Wert', 'Wert'],
+  [`${'Ort,Dach\n'.repeat(20)}Zeit,Wert`, 'Wert'],
 ])('a detail is not taken for the heading of two columns: %j', async (top, name) => {
   const files = { 'm.csv': `${top}\n${T},1\n` }
-  expect(await refusalOf(files)).toContain('does the header begin with "Ort" or with "Zeit"?')
-  for (const wishes of [{ headingLine: top.split('\n').length }, { timestampColumn: 'Zeit' }])
+  const headingLine = top.split('\n').length
+  expect(await refusalOf(files)).toContain(`line ${headingLine} "Zeit,${name}", or another line?`)
+  for (const wishes of [{ headingLine }, { timestampColumn: 'Zeit' }])
     expect((await readTables(files, wishes)).lines).toEqual([`m ${name}=1i ${NS}`])
 })
 

@@ -74,7 +74,7 @@ export class CsvSource implements TableSource {
     if (headingLine === null && rows[0].some((cell) => /^#datatype\b/i.test(String(cell)))) {
       throw new TableFault('its annotation #datatype must be at the start of the line')
     }
-    const found = findHeading(rows, headingLine === null ? null : lines.indexOf(headingLine), options)
+    const found = findHeading({ rows, lines }, headingLine, options)
     this.unnamed = found.unnamed
     this.#firstLine = found.end === 0 ? firstLine : lines[found.end - 1] + 1
     this.#first = tableStart(found, rows)

@@ -11,18 +11,28 @@ import { isEnergyHeading } from './home-assistant.js'
 
 type Rows = readonly (readonly Cell[])[]
 
-/** `told`: the index of the row that the user named, -1 if there is no such row; null = find it. */
-export function findHeading(rows: Rows, told: number | null, tests: NameTests): FoundHeading {
+interface FirstRows {
+  readonly rows: Rows
+  /** The line of each row in its file. */
+  readonly lines: readonly number[]
+}
+
+/** A question offers the lines that are nearest to the data. */
+const OFFERED_LINES_MAX = 6
+
+/** `toldLine`: the line that the user named; null = find it. */
+export function findHeading({ rows, lines }: FirstRows, toldLine: number | null, tests: NameTests): FoundHeading {
+  const told = toldLine === null ? null : lines.indexOf(toldLine)
   if (told === -1) throw new TableFault('the line of --header-line is empty, or too far down')
-  const index = told ?? firstNamesIn(rows, tests)
+  const index = told ?? firstNamesIn({ rows, lines }, tests)
   if (index !== -1) return headingAt(rows, index, tests, told !== null)
   const names = Array.from({ length: tableWidth(rows) }, (_, column) => `column${column}`)
   return { start: 0, end: 0, names, unnamed: names }
 }
 
 /** The clearest heading may be that of a later table. -1 = the first table has none. */
-function firstNamesIn(rows: Rows, tests: NameTests): number {
-  const index = clearestNamesIn(rows, tests)
+function firstNamesIn({ rows, lines }: FirstRows, tests: NameTests): number {
+  const index = clearestNamesIn({ rows, lines }, tests)
   const above = rows.slice(0, Math.max(0, index))
   const data = above.filter((row) => widthOf(row) > 1 && row.some(isDated))
   if (data.length === 0) return index
@@ -37,10 +47,10 @@ function firstNamesIn(rows: Rows, tests: NameTests): number {
   const timed = data.filter(
     ([first, ...rest]) => isDated(first) && rest.some((cell) => isValue(cell) && !isDated(cell) && !isClock(cell)),
   )
-  return hasLikeNames || timed.length > 1 ? firstNamesIn(above, tests) : index
+  return hasLikeNames || timed.length > 1 ? firstNamesIn({ rows: above, lines }, tests) : index
 }
 
-function clearestNamesIn(rows: Rows, { isTimeName }: NameTests): number {
+function clearestNamesIn({ rows, lines }: FirstRows, { isTimeName }: NameTests): number {
   const timeIn = (row: readonly Cell[]): number => row.findIndex((cell) => isTimeName(textOf(cell)))
   const named = rows.findIndex((row) => countFilled(row) > 1 && timeIn(row) !== -1 && !row.some(isValue))
   if (named !== -1) return named
@@ -64,17 +74,22 @@ function clearestNamesIn(rows: Rows, { isTimeName }: NameTests): number {
       ?.findIndex(isDated) ?? -1
   const isNumbered = firstData !== -1 && hasNumbersAsNames(rows, firstData, timeAt)
   if (isNumbered && (most === 0 || (most < usual && isWord(rows[firstData][timeAt])))) return firstData
-  if (most === 2) refuseUnclearPair(above.slice(counts.indexOf(most)))
+  if (most === 2) refuseUnclearPair({ rows, lines }, counts.indexOf(most), firstData)
   return most > 0 ? counts.indexOf(most) : -1
 }
 
-/** A detail such as `Site,Roof` has the form of a heading of two columns. */
-function refuseUnclearPair([pair, ...below]: Rows): void {
-  const isOtherName = (cell: Cell): boolean => isWord(cell) && !pair.includes(cell)
-  const other = below.find((row) => row.filter(isOtherName).length === 2 && row.filter(isUnit).length < 2)
-  if (other === undefined) return
-  const [upper, lower] = [pair, other].map((row) => JSON.stringify(textOf(row.find(isWord))))
-  throw new TableFault(`does the header begin with ${upper} or with ${lower}? Name its line with --header-line`, {
+/** A detail such as `Site,Roof` has the form of a heading of two columns. `start`: the first such row. */
+function refuseUnclearPair({ rows, lines }: FirstRows, start: number, firstData: number): void {
+  // Details such as `Count,3` do not end the search.
+  const firstPoint = rows.findIndex((row) => isDated(row[0]) || row.filter(isValue).length > 1)
+  const pairs = rows
+    .map((row, at) => ({ words: row.filter(isWord), line: lines[at] }))
+    .slice(start, Math.max(firstData, firstPoint, 0))
+    .filter(({ words }) => words.length === 2 && !words.every(isUnit))
+  if (pairs.every(({ words }) => words.some((word) => rows[start].includes(word)))) return
+  const offered = pairs.slice(-OFFERED_LINES_MAX)
+  const choices = offered.map(({ words, line }) => `line ${line} ${JSON.stringify(words.map(textOf).join())}`)
+  throw new TableFault(`is the header ${choices.join(', ')}, or another line? Name it with --header-line`, {
     answers: ['--header-line N'],
   })
 }

@@ -41,8 +41,7 @@ export class SheetSource implements TableSource {
     const width = sheet.rows.reduce((most, { cells }) => Math.max(most, cells.length), 0)
     const first = sheet.rows.slice(0, 200)
     const rows = first.map((row) => cellsOf(row, width))
-    const told = first.findIndex(({ line }) => line === headingLine)
-    const found = findHeading(rows, headingLine === null ? null : told, options)
+    const found = findHeading({ rows, lines: first.map(({ line }) => line) }, headingLine, options)
     const { names, unnamed } = found
     this.#options = options
     this.#rules = {
