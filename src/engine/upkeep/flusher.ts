@@ -149,7 +149,7 @@ export class Flusher {
 
   /**
    * Flushes all memtables in one step, and gives up the rows for which `isLeftOut` is true. When the disk refuses that, memory has all
-   * rows as before.
+   * rows as before. No delete may run meanwhile: each memtable would record its own version of the tombstone.
    */
   flushWithout(isLeftOut: (rows: RowsOfTable) => boolean): Promise<void> {
     return this.#runSoon(async () => {

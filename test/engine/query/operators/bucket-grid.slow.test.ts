@@ -35,6 +35,19 @@ test('so do centuries of microseconds', () => {
   expect(grid.timeAt(grid.indexOf(0))).toBe(point)
 })
 
+test.each(['Europe/Berlin', 'Asia/Tokyo'])('the grid of a century in %s is made in short steps', (zone) => {
+  const offsetAt = zoneOffsetOf(zone)
+  const lookupsByStep = [0]
+  const zoneOffset = (timeNs: bigint): bigint => {
+    lookupsByStep[lookupsByStep.length - 1]++
+    return offsetAt(timeNs)
+  }
+  const range = { startNs: 0n, endNs: 3_155_760_000n * SECOND }
+  const steps = gridOf(seriesAt(SPRING), { intervalNs: SECOND, offsetNs: 0n, zoneOffset }, range, false)
+  while (!steps.next().done) lookupsByStep.push(0)
+  expect(Math.max(...lookupsByStep)).toBeLessThan(2000)
+})
+
 test.each([1n, 2n, 3n, 5n, 24n, 36n])(
   'steps of %i hours go on through changes of clocks, whatever the offset',
   (hours) => {
