@@ -18,7 +18,12 @@ export function concatColumns(pieces: readonly ColumnPiece[], index: number, row
   const { type } = column
   const validity = concatValidity(pieces, index, rowCount)
   if (type === 'string') {
-    const values = pieces.flatMap(({ columns, from, to }) => (columns[index].values as string[]).slice(from, to))
+    const values = new Array<string>(rowCount)
+    let at = 0
+    for (const { columns, from, to } of pieces) {
+      const texts = columns[index].values as string[]
+      for (let row = from; row < to; row++) values[at++] = texts[row]
+    }
     return { type, values, validity }
   }
   const values = new (column.values.constructor as new (length: number) => NumericValues)(rowCount)

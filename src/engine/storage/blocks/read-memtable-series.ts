@@ -15,6 +15,7 @@ import { hidesSeries } from '../../domain/tombstone.js'
 import { eachInSteps, mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
 import type { HiddenRows, MemtableTable } from '../../memtable/memtable-table.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
+import { concatColumns } from '../concat-columns.js'
 import type { MemtableSource } from '../source-set.js'
 import type { SeriesRead } from './first-rows.js'
 import { gather, type SeriesSegment } from './series-segment.js'
@@ -27,6 +28,7 @@ interface FoundRows {
 }
 
 const WALKED_PER_STEP = 16_384
+const COPIED_PER_STEP = 32_768
 const BOUNDS = new BigInt64Array(2)
 const BOUND_HALVES = halvesOf(BOUNDS)
 
@@ -102,11 +104,36 @@ function firstFrom(rows: MemtableTable, ascending: readonly number[], timeNs: bi
   return firstNotBelow((i) => timeOf(rows, ascending[i]), 0, ascending.length, timeNs)
 }
 
-export function* copyMemtableRows(
+export function copyMemtableRows(
   { rows }: MemtableSource,
   found: readonly number[],
   fields: readonly ScanField[],
 ): Steps<SeriesSegment> {
+  return found.length > COPIED_PER_STEP ? copyInPieces(rows, found, fields) : copyPiece(rows, found, fields)
+}
+
+function* copyInPieces(
+  rows: MemtableTable,
+  found: readonly number[],
+  fields: readonly ScanField[],
+): Steps<SeriesSegment> {
+  const times = new BigInt64Array(found.length)
+  const piecesByField = fields.map((): Column[] => [])
+  for (let from = 0; from < found.length; from += COPIED_PER_STEP) {
+    const piece = yield* copyPiece(rows, found.slice(from, from + COPIED_PER_STEP), fields)
+    times.set(piece.times, from)
+    for (const [field, column] of piece.columns.entries()) piecesByField[field].push(column)
+    yield null
+  }
+  const columns = yield* mapColumnsInSteps(piecesByField, found.length, (pieces) => {
+    // Emptying the list frees the pieces, so that only one field is in memory twice.
+    const parts = pieces.splice(0).map((column) => ({ columns: [column], from: 0, to: column.values.length }))
+    return concatColumns(parts, 0, found.length)
+  })
+  return { times, columns }
+}
+
+function* copyPiece(rows: MemtableTable, found: readonly number[], fields: readonly ScanField[]): Steps<SeriesSegment> {
   const list = new RowList(rows.shapes)
   const times = listRows(rows, found, list)
   const columns = yield* mapColumnsInSteps(fields, found.length, ({ name, type }) => {

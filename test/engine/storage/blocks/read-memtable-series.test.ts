@@ -1,4 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { RowList } from '../../../../src/engine/domain/points/row-list.js'
 import { Random } from '../../../support/random.js'
 import { openTestEngine } from '../../open-test-engine.js'
 
@@ -35,4 +36,25 @@ test.each([
       expect(await db.ask(`SELECT s ${source} ORDER BY time DESC LIMIT ${limit}`)).toEqual(rows.slice(-limit).reverse())
     }
   }
+})
+
+test('a long series is copied in pieces, whichever of them have a field', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  const fieldsAt = (time: number): string[] => [
+    ...(time < 10 ? ['early=true'] : []),
+    ...(time > 69_000 ? [`late="t${time}"`] : []),
+    ...(time % 3 === 0 ? [`some=${-time - 1}`] : []),
+    `v=${time}`,
+  ]
+  const times = Array.from({ length: 70_001 }, (_, time) => time)
+  await db.write(times.map((time) => `m ${fieldsAt(time).join()} ${time}`).join('\n'))
+  const read = vi.spyOn(RowList.prototype, 'read')
+  onTestFinished(() => read.mockRestore())
+
+  const rows = (await db.ask('SELECT * FROM m')).map((row) => row.replace(/ \w+=null/g, ''))
+  const printRow = (time: number): string => `m | time=${time} ${fieldsAt(time).join(' ').replaceAll('"', '')}`
+  expect(rows).toHaveLength(times.length)
+  expect(rows.find((row, time) => row !== printRow(time))).toBeUndefined()
+  expect(Math.max(...read.mock.contexts.map((list) => (list as RowList).rowCount))).toBe(32_768)
 })
