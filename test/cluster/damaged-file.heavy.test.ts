@@ -73,7 +73,16 @@ test('a damaged file and a missing one are repaired while the node serves', asyn
   const repair = () => runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
   const { node } = (await (await fetch(`${cluster.urlOf(2)}/api/v1/cluster`)).json()) as { node: number }
   await flipByte(await largestFileOf(cluster, 2))
-  const healed = await repair()
+  let healed = await repair()
+  // A day is left out while its files are being merged or replaced.
+  const isLeftOut = (): boolean => healed.exit === 3 && healed.stdout.includes('run the command again later')
+  await pollUntil(
+    async () => {
+      if (isLeftOut()) healed = await repair()
+      return !isLeftOut()
+    },
+    () => healed.stdout,
+  )
   // The node may have replaced the file before the command reaches it.
   expect(healed.stdout).toMatch(new RegExp(`^(node ${node} had damaged.*\n)?all nodes have the same points\n`))
   expect(healed).toMatchObject({ exit: 0, stdout: expect.stringContaining(`compared ${count - 1} points`) })
