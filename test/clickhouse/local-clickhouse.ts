@@ -13,9 +13,9 @@ export const CLUSTER = 'test'
 export const SMALL_CLUSTER = 'small'
 
 const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
-/** The server lives while this runs: for two hours, in case nobody stops it. */
+/** The server lives while this runs: for a day, in case nobody stops it. The long forms take hours on a busy machine. */
 const LISTEN = `SYSTEM START LISTEN TCP; SYSTEM START LISTEN HTTP;
-  SELECT sleepEachRow(1) FROM numbers(7200) SETTINGS max_block_size = 1 FORMAT Null`
+  SELECT sleepEachRow(1) FROM numbers(86400) SETTINGS max_block_size = 1 FORMAT Null`
 /** The default of a real server. With the two threads of this program, a mutation of 200 parts waits for 25 s. */
 const POOL = '<background_pool_size>16</background_pool_size>'
 
