@@ -106,6 +106,31 @@ test('of two lines that name the time, the user picks the heading', async () => 
   expect((await readTables(files, { headingLine: 2 })).lines).toEqual([`m b=1i ${NS}`])
 })
 
+test.each([
+  [`time,v\n${T},1\n${T},2`, 2],
+  [`time,v\n${T},1\n${T},2`, 3],
+  [`${T},1\n${T},2`, 1],
+  [`room,Zeit,v\nhall,${T},error\n\nshed,${T},12345678`, 2],
+  [`time,v,ended\n${T},1,open\n${T},2,${T}`, 2],
+  ['time,v\n1704067200,1\n1704067201,2', 2],
+  ['Datum;Uhrzeit;v\n13.01.2024;10:00;1,5\n13.01.2024;11:00;2,5', 2],
+  ['day,00:00,12:00\n2024-01-01,1,2\n2024-01-02,3,4', 2],
+])('in %j, line %i is data, and is refused as the heading', async (text, headingLine) => {
+  const book = makeWorkbook({ S: text.split('\n').map((line) => line.split(text.includes(';') ? ';' : ',')) })
+  for (const files of [{ 'm.csv': `${text}\n` }, { 'm.xlsx': book }])
+    expect(await refusalOf(files, { headingLine })).toContain(`line ${headingLine}, which is a row of data`)
+})
+
+test.each([
+  [`Zeit,20240101\n${T},87654321`, 'm 20240101=87654321i'],
+  [`12345678,Zeit\n87654321,${T}`, 'm 12345678=87654321i'],
+  ['time,12345678\n1704067200,87654321', 'm 12345678=87654321i'],
+  [`0,1\n${T},5`, 'm 1=5i'],
+  [`entity_id,type,unit,${T},2024-01-01T01:00Z\na,b,Wh,87654321,`, 'm,entity_id=a,type=b,unit=Wh value=87654321'],
+])('the user may name the heading of %j, whose names look like values', async (text, point) => {
+  expect((await readTables({ 'm.csv': `${text}\n` }, { headingLine: 1 })).lines).toEqual([`${point} ${NS}`])
+})
+
 test.each(['power', 'A'])('%s below a number may be a name or a unit, so the user picks the heading', async (word) => {
   const files = { 'm.csv': `Intervall,10\n,${word}\n${T},1\n` }
   expect(await refusalOf(files)).toContain('is line 2 a new header?')
