@@ -14,8 +14,9 @@ import { TableFault } from '../table/cell.js'
 import { type TablePlace, typesIn } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
 import { readExisting, type TimeRange, widen } from './existing-keys.js'
-import { type Conflict, LabelColumn, type RowPlaces } from './label-column.js'
+import { LabelColumn, type RowPlaces } from './label-column.js'
 import { LAST } from './losses.js'
+import type { Conflict } from './number-labels.js'
 import { SeriesSpans } from './series-spans.js'
 
 /** 28 bytes for each cell, and its text if that is new. */
@@ -88,7 +89,7 @@ export class StoredLabels {
   async finish(): Promise<void> {
     await this.#compare()
     for (const shared of this.#fields.values()) {
-      for (const field of shared.values()) this.#refuse(field, field.column.findChangedConstant())
+      for (const field of shared.values()) this.#refuse(field, field.column.findChangedNumbers())
     }
   }
 
@@ -110,6 +111,7 @@ export class StoredLabels {
       const series = points.series.map((tags) => tags.filter(([, value]) => value !== ''))
       const places = this.#placesOf({ ...points, series })
       for (const stored of points.fields) this.#refuse(field, field.column.compare(stored, places))
+      if (!field.column.isInDoubt) return
     }
   }
 

@@ -26,6 +26,11 @@ export function isRevisionName(name: string): boolean {
   return REVISION.test(wordsOf(name))
 }
 
+/** A whole number, or a dotted one such as an IPv4 or KNX address. */
+export function isCode(text: string): boolean {
+  return /^(?:\d+|\d{1,3}(?:\.\d{1,3}){2,})$/.test(text)
+}
+
 function wordsOf(name: string): string {
   return name
     .replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
