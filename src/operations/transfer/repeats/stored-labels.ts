@@ -97,7 +97,7 @@ export class StoredLabels {
   async #compare(): Promise<void> {
     for (const [measurement, range] of this.#ranges) {
       for (const field of this.#fields.get(measurement)!.values()) {
-        if (field.column.isInDoubt) await this.#compareField(field, range)
+        for (const part of splitOffProbe(range)) if (field.column.isInDoubt) await this.#compareField(field, part)
         field.column.dropCells()
       }
     }
@@ -111,7 +111,6 @@ export class StoredLabels {
       const series = points.series.map((tags) => tags.filter(([, value]) => value !== ''))
       const places = this.#placesOf({ ...points, series })
       for (const stored of points.fields) this.#refuse(field, field.column.compare(stored, places))
-      if (!field.column.isInDoubt) return
     }
   }
 
@@ -150,6 +149,12 @@ export class StoredLabels {
         `If this file corrects those points, add ${LAST}`,
     )
   }
+}
+
+/** One equal number shows that a column has readings. So the first hundredth of the range usually spares reading the rest. */
+function splitOffProbe({ firstNs, lastNs }: TimeRange): TimeRange[] {
+  const probe = { firstNs, lastNs: firstNs + (lastNs - firstNs) / 100n }
+  return probe.lastNs === lastNs ? [probe] : [probe, { firstNs: probe.lastNs + 1n, lastNs }]
 }
 
 /** `Room` in one file is `room` in another, unless the import has both. */
