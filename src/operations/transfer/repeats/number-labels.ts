@@ -1,6 +1,6 @@
 /**
  * Decides whether the numbers of one column in one file are labels, whatever the column's name. Pure. They are if they
- * repeat, and the stored values that they would replace repeat too, and the two sets are disjoint:
+ * repeat, and the stored values that they would replace are few too, and the two sets are disjoint:
  *
  *   47.4, 47.4, 47.4    →  46.9, 46.9, 46.9      another place
  *   101, 103, 101, 103  →  102, 104, 102, 104    other sensors
@@ -56,7 +56,8 @@ export class NumberLabels {
   findConflict(): Conflict | null {
     if (!this.#arePossible || this.#own.size > this.#rowCount / 2) return null
     // One point shows a changed constant. Among varying numbers, it may be a count that the last export took too early.
-    const differentMax = Math.max(this.#own.size === 1 ? 1 : 0, this.#replacedCount / 2)
+    if (this.#replacedCount === 1 && this.#own.size > 1) return null
+    const differentMax = Math.max(this.#own.size, this.#replacedCount / 2)
     return this.#replaced.size <= Math.min(TAG_VALUES_MAX, differentMax) ? this.#first : null
   }
 

@@ -103,7 +103,22 @@ export async function openTables(
     existing.set(measurement, await typesIn(place!, measurement))
   }
   for (const table of tables) await naming(table.path, async () => table.decide(survey, existing))
+  if (wishes.headingLine !== null) requireLikeHeadings(tables)
   return tables
+}
+
+/** One line number serves all files. In a file with a longer or shorter title, it would name a title or the units. */
+function requireLikeHeadings(tables: readonly PointTable[]): void {
+  const columnsOf = (table: PointTable): string[] =>
+    table.measurements.slice(0, 1).flatMap((name) => table.describe(name).map(({ column }) => column.toLowerCase()))
+  const [first, ...others] = tables.filter((table) => columnsOf(table).length > 0)
+  if (others.length === 0) return
+  const known = new Set(columnsOf(first))
+  const unlike = others.find((table) => !columnsOf(table).some((column) => known.has(column)))
+  if (unlike === undefined) return
+  throw new TableFault(
+    `${unlike.path}: the line of --header-line shares no name with that line of ${first.path}; leave the flag out, or import the files one by one`,
+  )
 }
 
 async function naming(path: string, run: () => Promise<void>): Promise<void> {

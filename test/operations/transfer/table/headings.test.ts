@@ -114,6 +114,9 @@ test.each([
   [`time,v,ended\n${T},1,open\n${T},2,${T}`, 2],
   ['time,v\n1704067200,1\n1704067201,2', 2],
   ['Datum;Uhrzeit;v\n13.01.2024;10:00;1,5\n13.01.2024;11:00;2,5', 2],
+  [`time,a,b\n,19.5,39\n${T},1,2`, 2],
+  ['time,v\n45714.5,1\n45715.5,2', 2],
+  ['time,v\n2025年03月14日,1\n2025年03月15日,2', 2],
   ['day,00:00,12:00\n2024-01-01,1,2\n2024-01-02,3,4', 2],
 ])('in %j, line %i is data, and is refused as the heading', async (text, headingLine) => {
   const book = makeWorkbook({ S: text.split('\n').map((line) => line.split(text.includes(';') ? ';' : ',')) })
@@ -129,6 +132,21 @@ test.each([
   [`entity_id,type,unit,${T},2024-01-01T01:00Z\na,b,Wh,87654321,`, 'm,entity_id=a,type=b,unit=Wh value=87654321'],
 ])('the user may name the heading of %j, whose names look like values', async (text, point) => {
   expect((await readTables({ 'm.csv': `${text}\n` }, { headingLine: 1 })).lines).toEqual([`${point} ${NS}`])
+})
+
+test.each([
+  ['is empty', `Log\nRoof\n\ntime,v\n${T},1`],
+  ['has no data below it', `time,v\n${T},1\nTotal,1`],
+  ['repeats the header', `time,v\n${T},1\ntime,v\n${T},2`],
+])('a line that %s is refused as the heading', async (fault, text) => {
+  expect(await refusalOf({ 'm.csv': `${text}\n` }, { headingLine: 3 })).toContain(`line 3, which ${fault}`)
+})
+
+test('one line is the heading of several files only if they share a name there', async () => {
+  const beside = (top: string) => ({ 'a.csv': `Log\ntime,v\n${T},1\n`, 'b.csv': `${top}\n${T},2\n` })
+  for (const top of ['Log,\nSite,Roof\ntime,v', 'time,v\nUTC,°C'])
+    expect(await refusalOf(beside(top), { headingLine: 2 })).toMatch(/b\.csv: .* shares no name .*a\.csv/)
+  expect((await readTables(beside('Log\nTime,w'), { headingLine: 2 })).lines).toEqual([`a v=1i ${NS}`, `b w=2i ${NS}`])
 })
 
 test.each(['power', 'A'])('%s below a number may be a name or a unit, so the user picks the heading', async (word) => {

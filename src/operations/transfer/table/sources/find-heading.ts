@@ -5,6 +5,7 @@
 import { type Cell, TableFault, widthOf } from '../cell.js'
 import { unitOf } from '../values/units.js'
 import { isClock, isDated, isValue, isWord, textOf } from './cell-shapes.js'
+import { checkToldHeading } from './check-told-heading.js'
 import { isDayHeading } from './day-rows.js'
 import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
 import { isEnergyHeading } from './home-assistant.js'
@@ -24,28 +25,16 @@ const OFFERED_LINES_MAX = 6
 export function findHeading({ rows, lines }: FirstRows, toldLine: number | null, tests: NameTests): FoundHeading {
   const told = toldLine === null ? null : lines.indexOf(toldLine)
   if (told === -1) throw new TableFault('the line of --header-line is empty, or too far down')
-  if (told !== null && isDataRow(rows, told, tests)) {
+  const fault = told === null ? null : checkToldHeading(rows, told, tests)
+  if (fault !== null) {
     throw new TableFault(
-      `--header-line names line ${toldLine}, which is a row of data; name the line with the columns' names, or leave the flag out`,
+      `--header-line names line ${toldLine}, which ${fault}; name the line with the columns' names, or leave the flag out`,
     )
   }
   const index = told ?? firstNamesIn({ rows, lines }, tests)
   if (index !== -1) return headingAt(rows, index, tests, told !== null)
   const names = Array.from({ length: tableWidth(rows) }, (_, column) => `column${column}`)
   return { start: 0, end: 0, names, unnamed: names }
-}
-
-/** A name may look like a date, as a meter's serial number does. But a heading has no date above the times. */
-function isDataRow(rows: Rows, index: number, { isTimeName }: NameTests): boolean {
-  const row = rows[index]
-  if (isEnergyHeading(row)) return false
-  const below = rows.slice(index + 1).find((each) => each.some(isDated))
-  if (below === undefined) return row.some(isDated) && !row.some((cell) => isTimeName(textOf(cell)))
-  // A large reading looks like a Unix time, so written dates count first.
-  const isWrittenDate = (cell: Cell): boolean => isDated(cell) && !/^\d+(?:[.,]\d+)?$/.test(textOf(cell))
-  const isTime = below.some(isWrittenDate) ? isWrittenDate : isDated
-  const aboveTimes = row.filter((_, at) => isTime(below[at] ?? null))
-  return aboveTimes.some(isDated) && !aboveTimes.some((cell) => isTimeName(textOf(cell)))
 }
 
 /** The clearest heading may be that of a later table. -1 = the first table has none. */
