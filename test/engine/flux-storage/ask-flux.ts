@@ -10,9 +10,12 @@ export function fluxRequestOf(text: string, more: Partial<FluxRequest> = {}): Fl
 
 /** One line `KEY | ROW; ROW` for each table, sorted. As in CSV, a null equals an empty string. Both are left out, like the bounds. */
 export async function askFlux(engine: Engine, text: string, more: Partial<FluxRequest> = {}): Promise<string[]> {
-  const tables = new Map<object, { key: string; rows: string[] }>()
+  // Two results may share a table's object.
+  const results: Map<object, { key: string; rows: string[] }>[] = []
   for await (const event of engine.flux.run(fluxRequestOf(text, more))) {
+    if (event.kind === 'result') results.push(new Map())
     if (event.kind !== 'chunk') continue
+    const tables = results.at(-1)!
     const { table, rowCount, columns } = event.chunk
     const print = (cells: readonly unknown[]): string =>
       table.schema
@@ -27,5 +30,8 @@ export async function askFlux(engine: Engine, text: string, more: Partial<FluxRe
     for (let row = 0; row < rowCount; row++)
       rows.push(print(columns.map((column) => (column && isValid(column.validity, row) ? column.values[row] : null))))
   }
-  return Array.from(tables.values(), ({ key, rows }) => `${key} | ${rows.join('; ')}`).sort()
+  return results
+    .flatMap((tables) => [...tables.values()])
+    .map(({ key, rows }) => `${key} | ${rows.join('; ')}`)
+    .sort()
 }
