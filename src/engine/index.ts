@@ -2,6 +2,7 @@
 
 export type { Checkpoint, CheckpointInfo } from './backup/checkpoint.js'
 export {
+  countRegisteredFiles,
   type DirectoryContent,
   inspectDataDirectory,
   isDataDirectory,

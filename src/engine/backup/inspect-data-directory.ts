@@ -92,6 +92,11 @@ export async function readTokenNames(dataDir: string): Promise<string[]> {
   return meta?.tokens?.map(({ name }) => name) ?? []
 }
 
+export async function countRegisteredFiles(dataDir: string): Promise<number> {
+  const store = await Registry.open(path.join(dataDir, 'meta'))
+  return (await store.allFiles().finally(() => store.close())).length
+}
+
 async function readContent(metaDirectory: string): Promise<readonly DirectoryContent[]> {
   const store = await Registry.open(metaDirectory)
   try {

@@ -14,6 +14,7 @@ import {
   abandonWal,
   assert,
   type Checkpoint,
+  countRegisteredFiles,
   decodeRegistry,
   type Engine,
   type EngineOptions,
@@ -389,13 +390,14 @@ class DirectoryRestore {
     const isRenamed = renames.database !== null || renames.retentionPolicy !== null
     if (!isVerified && !isRenamed && tier === undefined) return
     pace.begin('open', null, 0)
+    // Count before the start: it replays deletes and finishes drops, which removes the files that have no row left.
+    const fileCount = await countRegisteredFiles(this.#stage)
+    if (fileCount < expected) {
+      throw new BackupError('damaged', `the restored database has ${fileCount} files instead of ${expected}`)
+    }
     const check = async (engine: Engine): Promise<void> => {
       // The catalog in the bucket is still that of the upload directory, which has no tombstones.
       await engine.files?.tier?.settle()
-      const { parquetFileCount } = engine.observe.stats()
-      if (parquetFileCount < expected) {
-        throw new BackupError('damaged', `the restored database has ${parquetFileCount} files instead of ${expected}`)
-      }
       const missingIds = this.#missingFiles.map(({ id }) => id)
       // The restore is worth more than the number.
       this.#rowCount = await countRows(engine, missingIds, pace.signal).catch((error: Error) => {
