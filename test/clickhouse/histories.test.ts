@@ -1,7 +1,7 @@
 /** The generated test of the whole product, with the rows in ClickHouse. docs/internals/generated-test.md describes it. */
 
-import { expect, onTestFinished, test } from 'vitest'
-import { checkHistories, timeoutOf } from '../product/check-histories.js'
+import { onTestFinished, test } from 'vitest'
+import { checkHistories, expectStep, timeoutOf } from '../product/check-histories.js'
 import { generateGrowingHistory } from '../product/generate/generate-growing-history.js'
 import { RESTORES } from '../product/history.js'
 import { inProcess } from '../product/sites/in-process.js'
@@ -31,13 +31,13 @@ const CLICKHOUSE: World = {
 }
 
 test('after any history, every reader of ClickHouse agrees with the model', timeoutOf(PLAN), async () => {
-  expect(await checkHistories(CLICKHOUSE, PLAN)).toContain('read')
+  expectStep(await checkHistories(CLICKHOUSE, PLAN), 'read')
 })
 
 needs('a spare shard').test(
   'every reader agrees with the model when shards are added',
   timeoutOf(GROWING),
   async () => {
-    expect(await checkHistories(CLICKHOUSE, GROWING)).toContain('add-shards')
+    expectStep(await checkHistories(CLICKHOUSE, GROWING), 'add-shards')
   },
 )

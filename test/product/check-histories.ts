@@ -6,6 +6,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { expect } from 'vitest'
 import { generateHistory } from './generate/generate-history.js'
 import { type History, parseHistory, printHistory } from './history.js'
 import { type Failure, runHistory } from './run-history.js'
@@ -50,6 +51,11 @@ export async function checkHistories(world: World, plan: Plan): Promise<Set<stri
   }
   if (seconds > 0) console.log(`${plan.name}: ${count} histories of ${plan.roundCount} rounds, from seed ${firstSeed}`)
   return done
+}
+
+/** Generated histories must reach this kind of step. A saved history has been shrunk, and may lack it. */
+export function expectStep(done: ReadonlySet<string>, kind: string): void {
+  if (!process.env['HYPERBYTE_HISTORY']) expect(done).toContain(kind)
 }
 
 async function report(world: World, history: History, first: Failure, name: string): Promise<string> {

@@ -1,10 +1,10 @@
 /** The generated test of the whole product on real processes: the built program, and InfluxDB as a check of the model. */
 
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, test } from 'vitest'
 import { requireBuild } from '../support/built-bin.js'
 import { needs } from '../support/needs.js'
 import { repetitions } from '../support/repetitions.js'
-import { checkHistories, type Plan, timeoutOf } from './check-histories.js'
+import { checkHistories, expectStep, type Plan, timeoutOf } from './check-histories.js'
 import { generateSeamHistory } from './seam/generate-seam-history.js'
 import { INFLUXD } from './sites/influxd.js'
 import { ONE_PROCESS, THREE_NODES } from './sites/processes.js'
@@ -20,21 +20,21 @@ const [ONE, THREE, REFERENCE] = [planOf('process', 200), planOf('cluster', 300),
 const SEAM = { generate: generateSeamHistory, ...planOf('cluster-seam', 150) }
 
 needs('the long form').test('one process agrees with the model, through kill -9', timeoutOf(ONE), async () => {
-  expect(await checkHistories(ONE_PROCESS, ONE)).toContain('read')
+  expectStep(await checkHistories(ONE_PROCESS, ONE), 'read')
 })
 
 test('each of three nodes agrees with the model', timeoutOf(THREE), async () => {
-  expect(await checkHistories(THREE_NODES, THREE)).toContain('read')
+  expectStep(await checkHistories(THREE_NODES, THREE), 'read')
 })
 
 needs('the long form').test('expiry changes no number on three nodes, through kill -9', timeoutOf(SEAM), async () => {
-  expect(await checkHistories(THREE_NODES, SEAM)).toContain('seam-expire')
+  expectStep(await checkHistories(THREE_NODES, SEAM), 'seam-expire')
 })
 
 needs('influxd').test(
   'influxd agrees with the model, and so does a backfill from it',
   timeoutOf(REFERENCE),
   async () => {
-    expect(await checkHistories(INFLUXD, REFERENCE)).toContain('read')
+    expectStep(await checkHistories(INFLUXD, REFERENCE), 'read')
   },
 )
