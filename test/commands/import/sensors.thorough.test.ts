@@ -324,6 +324,44 @@ test('the guessed tags of a pivoted Flux answer do not turn the comparison off',
   expect(await place.points()).toEqual([`m,site=x kwh=1.5,meter_id=1 ${T8}`])
 })
 
+test.each(['--tags site', '--map site=tag:site'])('%s does not let one sensor replace another', async (flags) => {
+  const file = (id: number) => `site,sensor,temp,time\nx,${id},${id}.5,${iso(8)}\n`
+  const place = await open({ 'a.csv': file(1), 'b.csv': file(2) })
+  await place.run(`a.csv -m m ${flags}`)
+  const stderr = expect.stringContaining('--tags sensor beside the present tags')
+  expect(await place.run(`b.csv -m m ${flags}`)).toMatchObject({ exit: 2, stderr })
+  expect(await place.points()).toEqual([`m,site=x sensor=1i,temp=1.5 ${T8}`])
+})
+
+test.each([
+  ['1.5', '2.5'],
+  ['true', 'false'],
+  ['9007199254740993', '9007199254740992'],
+  ['a remark', 'another remark'],
+])('--duplicates keep does not replace a stored %s with %s', async (first, second) => {
+  const file = (...values: string[]) => `v,time\n${values.map((value) => `${value},${iso(8)}\n`).join('')}`
+  const place = await open({ 'a.csv': file(first, second), 'b.csv': file(first, first) })
+  const run = (files: string) => place.run(`${files} -m m --duplicates keep`)
+  await run('a.csv')
+  const stored = await place.points()
+  expect(await run('a.csv')).toMatchObject({ exit: 0 })
+  expect(await run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('name the earlier files first') })
+  expect(await place.points()).toEqual(stored)
+  expect(await run('a.csv b.csv')).toMatchObject({ exit: 0 })
+  expect(await place.points()).toHaveLength(4)
+})
+
+test('--duplicates keep compares a table with a row for each field', async () => {
+  const file = (value: number) => `,result,table,_time,_measurement,_field,_value\n,_result,0,${iso(8)},m,v,${value}\n`
+  const place = await open({ 'a.csv': file(1.5), 'b.csv': file(2.5) })
+  await place.run('a.csv')
+  expect(await place.run('b.csv --duplicates keep')).toMatchObject({
+    exit: 2,
+    stderr: expect.stringContaining('"1.5"'),
+  })
+  expect(await place.points()).toEqual([`m v=1.5 ${T8}`])
+})
+
 test('a state that a float would round keeps its digits', async () => {
   const place = await open({ 'm.csv': history(['sim', '8941012345678901234', 8], ...HALL) })
   await place.run('m.csv')

@@ -6,7 +6,7 @@
  *   a whole number differs under an identifier's name  sensor_id 7  →  sensor_id 8
  *   a file repeats numbers that those points lack      boiler 1, 2, 1, 2  →  boiler 3, 4, 3, 4
  *
- * Any other difference is a correction.
+ * Any other difference is a correction, unless all rows are to be kept.
  */
 
 import { type FieldColumn, isValid } from '../../../engine/index.js'
@@ -33,11 +33,13 @@ export class LabelColumn {
   /** By file. */
   readonly #numbers = new Map<number, NumberLabels>()
   readonly #isRevision: boolean
+  readonly #keepsAll: boolean
   #isIdentifier: boolean
   #hasStrings = false
   #cells = new TextCells()
 
-  constructor(name: string) {
+  constructor(name: string, keepsAll: boolean) {
+    this.#keepsAll = keepsAll
     this.#isIdentifier = isIdentifierName(name)
     this.#isRevision = isRevisionName(name)
   }
@@ -45,7 +47,7 @@ export class LabelColumn {
   /** False when no stored value could show a conflict with the cells that are held. */
   get isInDoubt(): boolean {
     if (this.#cells.count === 0) return false
-    return this.#hasStrings || this.#isIdentifier || [...this.#numbers.values()].some((each) => each.arePossible)
+    return this.#comparesPairs || [...this.#numbers.values()].some((each) => each.arePossible)
   }
 
   /**
@@ -57,7 +59,7 @@ export class LabelColumn {
     this.#hasStrings ||= field.type === 'string'
     const numbers = isOnlyField || this.#isRevision ? null : upsert(this.#numbers, file, () => new NumberLabels())
     numbers?.add(field, places.rowCount)
-    if (!numbers?.arePossible && !this.#isIdentifier && !this.#hasStrings) return 0
+    if (!numbers?.arePossible && !this.#comparesPairs) return 0
     const countBefore = this.#cells.count
     eachText(field, places.rowCount, (text, row) => {
       this.#cells.add(places.seriesOf(row), places.halves, row, text, file)
@@ -75,7 +77,7 @@ export class LabelColumn {
       const file = cells.fileOf(cell)
       const own = cells.textOf(cell)
       const pair = { file, ns: places.timestamps[row], own, stored }
-      if (own !== stored && this.#areLabels([own, stored], field.type === 'string')) found = pair
+      if (own !== stored && (this.#keepsAll || this.#areLabels([own, stored], field.type === 'string'))) found = pair
       else this.#numbers.get(file)?.compare(pair)
     })
     return found
@@ -89,6 +91,11 @@ export class LabelColumn {
   /** Call it after all comparisons. Returns the first conflict that only a whole file shows. */
   findChangedNumbers(): Conflict | null {
     return [...this.#numbers.values()].map((each) => each.findConflict()).find((each) => each !== null) ?? null
+  }
+
+  /** A single pair of values may show a conflict. */
+  get #comparesPairs(): boolean {
+    return this.#keepsAll || this.#hasStrings || this.#isIdentifier
   }
 
   #areLabels(pair: readonly string[], areStrings: boolean): boolean {

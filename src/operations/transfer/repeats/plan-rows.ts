@@ -37,10 +37,12 @@ export interface PlanRowsOptions extends RepeatWishes {
 /** Throws `TableFault` when rows would replace each other, or the stored points of something else. */
 export async function planRows(tables: readonly PointTable[], options: PlanRowsOptions): Promise<RowFates> {
   const { duplicates, keyColumn, reading, place, signal } = options
-  const stored = duplicates === 'check' && place !== null ? await StoredLabels.open(tables, place, signal) : null
-  const areAllWritten = keyColumn === '' && reading.dedupColumn === ''
-  const fates = await planRepeats(tables, options, areAllWritten ? stored : null)
-  if (stored !== null && !areAllWritten)
+  const keepsAll = duplicates === 'keep'
+  const stored =
+    duplicates !== 'last' && place !== null ? await StoredLabels.open(tables, place, signal, keepsAll) : null
+  const areWrittenAsRead = !keepsAll && keyColumn === '' && reading.dedupColumn === ''
+  const fates = await planRepeats(tables, options, areWrittenAsRead ? stored : null)
+  if (stored !== null && !areWrittenAsRead)
     await readAll(tables, options, (batch, file, row) => stored.add(fates.apply(batch, { file, row }), file))
   await stored?.finish()
   return fates
@@ -123,7 +125,7 @@ async function refusePartlyStored(
   )
 }
 
-/** `--duplicates keep` knows only the rows of the files, so it cannot keep a point of the target. */
+/** `--duplicates keep` knows only the rows of the files, so it cannot tell a second run from a new, equal row. */
 async function warnOfOverlap(
   ranges: ReadonlyMap<string, TimeRange>,
   spans: SeriesSpans,
@@ -134,7 +136,7 @@ async function warnOfOverlap(
     for await (const points of readExisting(place, measurement, { name: '', isTag: true }, signal, { range })) {
       if (!spans.of(points).some(({ rowCount }) => rowCount > 0)) continue
       progress.warn(
-        `${measurement} already has points in the series and time range of this import, and --duplicates keep replaces those with the time of a row; --skip-existing COLUMN keeps them, given a column that identifies a row`,
+        `${measurement} already has points in the series and time range of this import, and --duplicates keep takes an equal row for the stored one; --skip-existing COLUMN tells them apart, given a column that identifies a row`,
       )
       break
     }

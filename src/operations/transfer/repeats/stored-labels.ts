@@ -1,6 +1,7 @@
 /**
  * Stops an import whose rows would replace the stored points of another thing, such as another sensor. The sign is a
  * field that could be a tag, and that has another value in the stored point of the same series and time.
+ * `--duplicates keep` makes no corrections, so there any other value stops the import.
  *
  * Only the fields that the target already has are compared, so a new measurement costs nothing. The rows are collected
  * while the import reads them anyway. The target is read once for each million of cells and each field in doubt.
@@ -35,6 +36,7 @@ export class StoredLabels {
   readonly #tables: readonly PointTable[]
   readonly #place: TablePlace
   readonly #signal: AbortSignal
+  readonly #keepsAll: boolean
   /** By measurement and name. */
   readonly #fields = new Map<string, ReadonlyMap<string, SharedField>>()
   /** Measurement → the indexes of the tables that have only one field of it. */
@@ -43,7 +45,8 @@ export class StoredLabels {
   #series = new SeriesSpans()
   #cellCount = 0
 
-  private constructor(tables: readonly PointTable[], place: TablePlace, signal: AbortSignal) {
+  private constructor(tables: readonly PointTable[], place: TablePlace, signal: AbortSignal, keepsAll: boolean) {
+    this.#keepsAll = keepsAll
     this.#tables = tables
     this.#place = place
     this.#signal = signal
@@ -54,20 +57,24 @@ export class StoredLabels {
     tables: readonly PointTable[],
     place: TablePlace,
     signal: AbortSignal,
+    keepsAll: boolean,
   ): Promise<StoredLabels | null> {
-    const stored = new StoredLabels(tables, place, signal)
+    const stored = new StoredLabels(tables, place, signal, keepsAll)
     const names = new Map<string, Set<string>>()
     for (const [file, table] of tables.entries()) {
-      for (const measurement of table.areTagsStated ? [] : table.measurements) {
+      for (const measurement of stored.#compares(table) ? table.measurements : []) {
         const fates = table.describe(measurement)
         const fields = fates.filter(({ role }) => role.startsWith('field '))
-        for (const { name } of fields) upsert(names, measurement, () => new Set<string>()).add(name)
+        const own = upsert(names, measurement, () => new Set<string>())
+        for (const { name } of fields) own.add(name)
         if (fields.length === 1 && !fates.some(({ role }) => role === 'fieldValue'))
           upsert(stored.#narrowFiles, measurement, () => new Set<number>()).add(file)
       }
     }
     for (const [measurement, own] of names) {
-      const shared = shareFields(measurement, own, (await typesIn(place, measurement)).keys())
+      const storedNames = new Set((await typesIn(place, measurement)).keys())
+      // A table with a row for each field names its fields only in the rows.
+      const shared = shareFields(measurement, keepsAll ? storedNames : own, storedNames, keepsAll)
       if (shared.size > 0) stored.#fields.set(measurement, shared)
     }
     return stored.#fields.size === 0 ? null : stored
@@ -76,11 +83,11 @@ export class StoredLabels {
   /** `file`: the index of the table. Throws like `finish`. */
   async add(points: PointColumns, file: number): Promise<void> {
     const shared = this.#fields.get(points.measurement)
-    if (shared === undefined || points.rowCount === 0 || this.#tables[file].areTagsStated) return
+    if (shared === undefined || points.rowCount === 0 || !this.#compares(this.#tables[file])) return
     widen(this.#ranges, points)
     const places = this.#placesOf(points)
     const isOnlyField = this.#narrowFiles.get(points.measurement)?.has(file) ?? false
-    for (const field of points.fields.filter(({ type }) => type !== 'boolean'))
+    for (const field of points.fields.filter(({ type }) => this.#keepsAll || type !== 'boolean'))
       this.#cellCount += shared.get(field.name)?.column.add(field, places, file, isOnlyField) ?? 0
     if (this.#cellCount >= CELLS_MAX) await this.#compare()
   }
@@ -91,6 +98,10 @@ export class StoredLabels {
     for (const shared of this.#fields.values()) {
       for (const field of shared.values()) this.#refuse(field, field.column.findChangedNumbers())
     }
+  }
+
+  #compares(table: PointTable): boolean {
+    return this.#keepsAll || !table.areTagsStated
   }
 
   /** Compares the rows that were added since the last call. */
@@ -138,15 +149,18 @@ export class StoredLabels {
     if (conflict === null) return
     const { file, ns, own, stored } = conflict
     const table = this.#tables[file]
-    const { column } = table.describe(measurement).find((fate) => fate.name === name)!
+    const fates = table.describe(measurement)
+    const column = fates.find((fate) => fate.name === name)?.column ?? name
     const shown = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text)
     const time = new Date(Number(ns / 1_000_000n)).toISOString()
-    const tags = `--tags ${quoteForShell(column)}`
+    const others = fates.some(({ role }) => role.startsWith('tag ')) ? ' beside the present tags,' : ''
+    const advice = this.#keepsAll
+      ? `To keep both, name the earlier files first in the same run, or add --skip-existing with a column that identifies a row. To replace the point, use ${LAST}`
+      : `If they are different things, import this file and the earlier ones with --tags ${quoteForShell(column)}${others} and a new --measurement, because stored points get no tag. ` +
+        `If this file corrects those points, add ${LAST}`
     // It has no `answers`, because a pasted `--tags` would store a corrected file beside its old values.
     throw new TableFault(
-      `${table.path}: the row with ${column} ${shown(own)} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ` +
-        `If they are different things, import this file and the earlier ones with ${tags} and a new --measurement, because stored points get no tag. ` +
-        `If this file corrects those points, add ${LAST}`,
+      `${table.path}: the row with ${column} ${shown(own)} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ${advice}`,
     )
   }
 }
@@ -158,13 +172,14 @@ function splitOffProbe({ firstNs, lastNs }: TimeRange): TimeRange[] {
 }
 
 /** `Room` in one file is `room` in another, unless the import has both. */
-function shareFields(measurement: string, own: ReadonlySet<string>, stored: Iterable<string>) {
+function shareFields(measurement: string, own: ReadonlySet<string>, stored: Iterable<string>, keepsAll: boolean) {
   const alike = new Map<string, string[]>()
   for (const name of stored) upsert(alike, name.toLowerCase(), (): string[] => []).push(name)
   const shared = new Map<string, SharedField>()
   for (const name of own) {
     const storedNames = (alike.get(name.toLowerCase()) ?? []).filter((other) => other === name || !own.has(other))
-    if (storedNames.length > 0) shared.set(name, { measurement, name, storedNames, column: new LabelColumn(name) })
+    if (storedNames.length > 0)
+      shared.set(name, { measurement, name, storedNames, column: new LabelColumn(name, keepsAll) })
   }
   return shared
 }

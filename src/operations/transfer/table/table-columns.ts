@@ -54,7 +54,7 @@ export class TableColumns {
   #layout: { readonly heading: Heading; readonly layout: RowLayout; readonly zone: string } | null = null
   /** Unit of times, when the file itself tells it. */
   timeUnit: TimeUnit = 'auto'
-  /** The file or a flag says which columns are tags, in all headings so far. */
+  /** The file itself says which columns are tags, in all headings so far. */
   areTagsStated = true
   readonly remarks = new Set<string>()
 
@@ -127,7 +127,7 @@ export class TableColumns {
     }
     if (this.#timeNames.length === 0) this.#timeNames = layout.times.map((index) => heading.names[index])
     for (const index of layout.times) this.#found.add(heading.names[index])
-    this.areTagsStated &&= areTagsStated(heading, wishes)
+    this.areTagsStated &&= areTagsStated(heading)
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
     this.#layout = { heading, layout, zone: this.#zoneOf(heading, layout) }
     return layout
@@ -206,13 +206,10 @@ export class TableColumns {
   }
 }
 
-function areTagsStated(heading: Heading, { tags, maps }: RoleWishes): boolean {
+function areTagsStated(heading: Heading): boolean {
   // The roles of a pivoted answer without annotations are guesses.
   const roles = heading.isBareAnswer && !heading.names.includes('_value') ? [null] : heading.roles
-  const stated = [...roles, ...maps.map((text) => parseMap(text)[1])]
-  return (
-    tags.length > 0 || !roles.includes(null) || stated.some((role) => role?.kind === 'tag' || role?.kind === 'tags')
-  )
+  return !roles.includes(null) || roles.some((role) => role?.kind === 'tag' || role?.kind === 'tags')
 }
 
 function missingColumn(name: string, names: readonly string[], answers: readonly string[] = []): TableFault {
