@@ -101,7 +101,7 @@ async function readablePlace(
     if (!(error instanceof ClientError) || error.kind !== 'denied' || error.status === 401 || keyColumn !== '')
       return place
     progress.warn(
-      `this login may not read ${place.database}, so the import cannot see its tags and types, or whether rows replace other points; name the tags with --tags`,
+      `this login may not read ${place.database}, so the import cannot see its tags and types, or whether rows replace other points; --tags must name every column that identifies a sensor`,
     )
     return null
   }

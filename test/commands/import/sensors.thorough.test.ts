@@ -320,7 +320,7 @@ test('the guessed tags of a pivoted Flux answer do not turn the comparison off',
     `,result,table,_time,_measurement,site,meter_id,kwh\n,_result,0,${iso(8)},m,x,${id},1.5\n`
   const place = await open({ 'a.csv': answer(1), 'b.csv': answer(2) })
   await place.run('a.csv')
-  expect(await place.run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags meter_id') })
+  expect(await place.run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags site,meter_id') })
   expect(await place.points()).toEqual([`m,site=x kwh=1.5,meter_id=1 ${T8}`])
 })
 
@@ -328,9 +328,10 @@ test.each(['--tags site', '--map site=tag:site'])('%s does not let one sensor re
   const file = (id: number) => `site,sensor,temp,time\nx,${id},${id}.5,${iso(8)}\n`
   const place = await open({ 'a.csv': file(1), 'b.csv': file(2) })
   await place.run(`a.csv -m m ${flags}`)
-  const stderr = expect.stringContaining('--tags sensor beside the present tags')
-  expect(await place.run(`b.csv -m m ${flags}`)).toMatchObject({ exit: 2, stderr })
-  expect(await place.points()).toEqual([`m,site=x sensor=1i,temp=1.5 ${T8}`])
+  const { exit, stderr } = await place.run(`b.csv -m m ${flags}`)
+  expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: [`m,site=x sensor=1i,temp=1.5 ${T8}`] })
+  expect(await place.run(`a.csv b.csv -m n ${/--tags \S+/.exec(stderr)}`)).toMatchObject(QUIET)
+  expect((await place.points()).slice(1)).toEqual([1, 2].map((id) => `n,sensor=${id},site=x temp=${id}.5 ${T8}`))
 })
 
 test.each([
@@ -345,11 +346,63 @@ test.each([
   await run('a.csv')
   const stored = await place.points()
   expect(await run('a.csv')).toMatchObject({ exit: 0 })
-  expect(await run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('name the earlier files first') })
+  expect(await run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('add --skip-existing') })
   expect(await place.points()).toEqual(stored)
   expect(await run('a.csv b.csv')).toMatchObject({ exit: 0 })
   expect(await place.points()).toHaveLength(4)
 })
+
+test('each advice of --duplicates keep stores every row of a changed file once', async () => {
+  const file = (...rows: string[]) => `id,amount,time\n${rows.map((row) => `${row},${iso(8)}\n`).join('')}`
+  const place = await open({ 'a.csv': file('B,2.5', 'A,1.5'), 'grown.csv': file('C,3.5', 'B,2.5', 'A,1.5') })
+  const amounts = async (measurement: string) =>
+    (await place.points()).filter((point) => point[0] === measurement).map((point) => /amount=([\d.]+)/.exec(point)![1])
+  await place.run('a.csv -m m --duplicates keep')
+  const { exit, stderr } = await place.run('grown.csv -m m --duplicates keep')
+  expect([exit, /would replace.*/.exec(stderr)![0].match(/--[a-z-]+/g)]).toEqual([
+    2,
+    ['--skip-existing', '--measurement'],
+  ])
+  await place.run('grown.csv -m m --duplicates keep --skip-existing id')
+  await place.run('grown.csv -m n --duplicates keep')
+  expect(await amounts('m')).toEqual(['1.5', '2.5', '3.5'])
+  expect(await amounts('n')).toEqual(['1.5', '2.5', '3.5'])
+})
+
+test('--duplicates keep moves no row onto a point with other fields', async () => {
+  const file = (...rows: string[]) => `in,out,time\n${rows.map((row) => `${row},${iso(8)}\n`).join('')}`
+  const place = await open({ 'in.csv': file('10.5,', '11.5,'), 'out.csv': file(',7.5', ',8.5') })
+  const run = (words: string) => place.run(`${words} -m m --duplicates keep`)
+  await run('in.csv')
+  expect(await run('out.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('the row with no in') })
+  expect(await run('in.csv out.csv')).toMatchObject({ exit: 0 })
+  expect(await place.points()).toEqual([
+    `m in=10.5,out=7.5 ${T8}`,
+    `m in=11.5 ${BigInt(T8) + 1n}`,
+    `m out=8.5 ${BigInt(T8) + 2n}`,
+  ])
+})
+
+test.each(seedsFrom(1, repetitions({ short: 5, long: 100 })))(
+  'any runs of --duplicates keep store each value of their files once, with the seed %i',
+  async (seed) => {
+    const random = new Random(seed)
+    let count = 0
+    const row = () => [...random.pick(['x-', '-x', 'xx'])].map((cell) => (cell === 'x' ? `${count++}.5` : ''))
+    const rows = () => Array.from({ length: 1 + random.below(3) }, () => `${row()},${iso(8 + random.below(2))}\n`)
+    const files = Object.fromEntries(['a', 'b', 'c'].map((name) => [`${name}.csv`, `in,out,time\n${rows().join('')}`]))
+    const valuesIn = (texts: string[]) => (texts.join().match(/\d+\.5/g) ?? []).toSorted()
+    const place = await open(files)
+    const imported = new Set<string>()
+    for (let run = 0; run < 5; run++) {
+      const names = [...new Set([1, 2].map(() => random.pick(Object.keys(files))))]
+      const { exit } = await place.run(`${names.join(' ')} -m m --duplicates keep`)
+      expect(run === 0 ? [0] : [0, 2]).toContain(exit)
+      if (exit === 0) for (const name of names) imported.add(files[name])
+      expect(valuesIn(await place.points())).toEqual(valuesIn([...imported]))
+    }
+  },
+)
 
 test('--duplicates keep compares a table with a row for each field', async () => {
   const file = (value: number) => `,result,table,_time,_measurement,_field,_value\n,_result,0,${iso(8)},m,v,${value}\n`

@@ -67,6 +67,11 @@ export class LabelColumn {
     return this.#cells.count - countBefore
   }
 
+  /** Holds an empty cell for each of these rows, which a later `add` may fill. Any stored value differs from it. */
+  reserve(rows: readonly number[], places: RowPlaces, file: number): void {
+    for (const row of rows) this.#cells.add(places.seriesOf(row), places.halves, row, '', file)
+  }
+
   /** Compares stored values with the cells that are held. Returns the first conflict that a single pair shows. */
   compare(field: FieldColumn, places: RowPlaces): Conflict | null {
     const cells = this.#cells

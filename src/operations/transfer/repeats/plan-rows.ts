@@ -42,8 +42,11 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
     duplicates !== 'last' && place !== null ? await StoredLabels.open(tables, place, signal, keepsAll) : null
   const areWrittenAsRead = !keepsAll && keyColumn === '' && reading.dedupColumn === ''
   const fates = await planRepeats(tables, options, areWrittenAsRead ? stored : null)
-  if (stored !== null && !areWrittenAsRead)
-    await readAll(tables, options, (batch, file, row) => stored.add(fates.apply(batch, { file, row }), file))
+  if (stored !== null && !areWrittenAsRead) {
+    await readAll(tables, options, (batch, file, row) =>
+      stored.add(fates.apply(batch, { file, row }), file, fates.movedRows(batch, { file, row })),
+    )
+  }
   await stored?.finish()
   return fates
 }

@@ -36,12 +36,22 @@ export class RowFates {
 
   /** `first`: the place of the first of these rows. */
   apply(points: PointColumns, first: RowPlace): PointColumns {
-    const moves = this.#moves.get(first.file)?.subarray(first.row, first.row + points.rowCount)
+    const moves = this.#movesOf(points, first)
     if (moves === undefined || moves.every((move) => move === 0)) return points
     const kept = [...moves.keys()].filter((row) => moves[row] !== LEFT_OUT)
     const picked = pickRows(points, kept)
     for (const [at, row] of kept.entries()) picked.timestamps[at] += BigInt(moves[row])
     return picked
+  }
+
+  /** The indexes of the moved rows in the result of `apply`. */
+  movedRows(points: PointColumns, first: RowPlace): number[] {
+    const moves = this.#movesOf(points, first)?.filter((move) => move !== LEFT_OUT) ?? []
+    return [...moves.keys()].filter((row) => moves[row] > 0)
+  }
+
+  #movesOf({ rowCount }: PointColumns, { file, row }: RowPlace): Uint32Array | undefined {
+    return this.#moves.get(file)?.subarray(row, row + rowCount)
   }
 
   #set({ file, row }: RowPlace, move: number): void {

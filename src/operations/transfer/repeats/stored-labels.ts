@@ -1,7 +1,8 @@
 /**
  * Stops an import whose rows would replace the stored points of another thing, such as another sensor. The sign is a
  * field that could be a tag, and that has another value in the stored point of the same series and time.
- * `--duplicates keep` makes no corrections, so there any other value stops the import.
+ * `--duplicates keep` makes no corrections, so there any other value stops the import. A moved row must find its new time free,
+ * or its own copy there. Otherwise an earlier run has moved the rows differently, and a value could count twice.
  *
  * Only the fields that the target already has are compared, so a new measurement costs nothing. The rows are collected
  * while the import reads them anyway. The target is read once for each million of cells and each field in doubt.
@@ -73,7 +74,7 @@ export class StoredLabels {
     }
     for (const [measurement, own] of names) {
       const storedNames = new Set((await typesIn(place, measurement)).keys())
-      // A table with a row for each field names its fields only in the rows.
+      // A moved row is compared with every stored field.
       const shared = shareFields(measurement, keepsAll ? storedNames : own, storedNames, keepsAll)
       if (shared.size > 0) stored.#fields.set(measurement, shared)
     }
@@ -81,11 +82,13 @@ export class StoredLabels {
   }
 
   /** `file`: the index of the table. Throws like `finish`. */
-  async add(points: PointColumns, file: number): Promise<void> {
+  async add(points: PointColumns, file: number, movedRows: readonly number[] = []): Promise<void> {
     const shared = this.#fields.get(points.measurement)
     if (shared === undefined || points.rowCount === 0 || !this.#compares(this.#tables[file])) return
     widen(this.#ranges, points)
     const places = this.#placesOf(points)
+    for (const { column } of shared.values()) column.reserve(movedRows, places, file)
+    this.#cellCount += shared.size * movedRows.length
     const isOnlyField = this.#narrowFiles.get(points.measurement)?.has(file) ?? false
     for (const field of points.fields.filter(({ type }) => this.#keepsAll || type !== 'boolean'))
       this.#cellCount += shared.get(field.name)?.column.add(field, places, file, isOnlyField) ?? 0
@@ -153,14 +156,16 @@ export class StoredLabels {
     const column = fates.find((fate) => fate.name === name)?.column ?? name
     const shown = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text)
     const time = new Date(Number(ns / 1_000_000n)).toISOString()
-    const others = fates.some(({ role }) => role.startsWith('tag ')) ? ' beside the present tags,' : ''
+    const cell = own === '' ? `no ${column}` : `${column} ${shown(own)}`
+    const tags = [...fates.filter(({ role }) => role.startsWith('tag ')).map((fate) => fate.column), column]
+    // After rows were moved, `last` would merge them into the first one's point.
     const advice = this.#keepsAll
-      ? `To keep both, name the earlier files first in the same run, or add --skip-existing with a column that identifies a row. To replace the point, use ${LAST}`
-      : `If they are different things, import this file and the earlier ones with --tags ${quoteForShell(column)}${others} and a new --measurement, because stored points get no tag. ` +
+      ? 'To add only the new rows, add --skip-existing with a column that identifies a row. Otherwise import all rows in one run with a new --measurement, and let no row occur in two files'
+      : `If they are different things, import this file and the earlier ones with --tags ${quoteForShell(tags.join())} and a new --measurement, because stored points get no tag. ` +
         `If this file corrects those points, add ${LAST}`
     // It has no `answers`, because a pasted `--tags` would store a corrected file beside its old values.
     throw new TableFault(
-      `${table.path}: the row with ${column} ${shown(own)} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ${advice}`,
+      `${table.path}: the row with ${cell} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ${advice}`,
     )
   }
 }
