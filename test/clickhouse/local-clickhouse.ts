@@ -13,9 +13,10 @@ export const CLUSTER = 'test'
 export const SMALL_CLUSTER = 'small'
 
 const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
-/** The server lives while this runs: for a day, in case nobody stops it. The long forms take hours on a busy machine. */
+/** clickhouse-local.c says why the program is interactive. The last statement keeps it from its prompt. */
+const INTERACTIVE = ['--interactive', '--progress=off', '--progress-table=off']
 const LISTEN = `SYSTEM START LISTEN TCP; SYSTEM START LISTEN HTTP;
-  SELECT sleepEachRow(1) FROM numbers(86400) SETTINGS max_block_size = 1 FORMAT Null`
+  SELECT sleepEachRow(1) FROM system.numbers SETTINGS max_block_size = 1 FORMAT Null`
 /** The default of a real server. With the two threads of this program, a mutation of 200 parts waits for 25 s. */
 const POOL = '<background_pool_size>16</background_pool_size>'
 
@@ -73,7 +74,8 @@ export class LocalClickHouse {
         ${POOL}<backups><allowed_path>${tmpdir()}</allowed_path></backups>${more}
       </clickhouse>`,
     )
-    const args = [`--config-file=${file}`, `--path=${path.join(this.folder, String(shard))}`, '--query', LISTEN]
+    const data = path.join(this.folder, String(shard))
+    const args = [`--config-file=${file}`, `--path=${data}`, ...INTERACTIVE, '--query', LISTEN]
     // Its S3 client must not look for a cloud's metadata service.
     const env = { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' }
     const child = spawn(PROGRAM, args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
@@ -85,10 +87,6 @@ export class LocalClickHouse {
       () => `shard ${shard} does not listen`,
       () => [child],
     )
-    // ClickHouse 26.7 may abort when another shard resets a connection. A service manager would start it again.
-    child.once('exit', () => {
-      if (this.#processes.get(shard) === child) this.startShard(shard, more).catch(() => {})
-    })
   }
 
   /** Starts one more server. The others have it in their `remote_servers` after their next start. */
