@@ -24,7 +24,7 @@ const ELEMENT_TYPES: Record<number, number> = { 1021: FLOAT4, 1022: FLOAT8, 1231
 /** name, bpchar and varchar count as text, also in arrays. */
 const TEXT_TYPES: Record<number, number> = { 19: 25, 1042: 25, 1043: 25, 1003: 1009, 1014: 1009, 1015: 1009 }
 
-export async function runStatement(client: pg.Client, { text, values }: Statement): Promise<Answer> {
+async function runStatement(client: pg.Client, { text, values }: Statement): Promise<Answer> {
   try {
     const { fields, rows } = await client.query({
       text,
@@ -43,7 +43,24 @@ export async function runStatement(client: pg.Client, { text, values }: Statemen
   }
 }
 
-export function compareAnswers({ theirs, ours }: { theirs: Answer; ours: Answer }, slack: number): Outcome {
+/**
+ * PostgreSQL folds constants while it plans, so an invalid one fails even if no row meets the condition. Such a statement is compared
+ * again without its condition, where our server must fail too.
+ */
+export async function compareStatement(
+  clients: { readonly theirs: pg.Client; readonly ours: pg.Client },
+  statement: Statement,
+): Promise<Outcome> {
+  const [theirs, ours] = await Promise.all([clients.theirs, clients.ours].map((each) => runStatement(each, statement)))
+  const { unfiltered, slack } = statement
+  if (theirs.kind === 'error' && ours.kind === 'rows' && unfiltered !== undefined) {
+    const plan = await runStatement(clients.theirs, { ...unfiltered, text: `EXPLAIN ${unfiltered.text}` })
+    if (plan.kind === 'error' && plan.message === theirs.message) return await compareStatement(clients, unfiltered)
+  }
+  return compareAnswers({ theirs, ours }, slack)
+}
+
+function compareAnswers({ theirs, ours }: { theirs: Answer; ours: Answer }, slack: number): Outcome {
   if (theirs.kind === 'error') {
     const message = `${theirs.state} ${theirs.message}`
     if (ours.kind === 'error') return { kind: 'bothFail', message }

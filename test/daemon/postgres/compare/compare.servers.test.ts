@@ -14,7 +14,7 @@ import { needs } from '../../../support/needs.js'
 import { repetitions } from '../../../support/repetitions.js'
 import { SEED } from '../../../support/seed.js'
 import { openTestPostgres } from '../open-test-postgres.js'
-import { compareAnswers, type Outcome, runStatement } from './compare-answers.js'
+import { compareStatement, type Outcome } from './compare-answers.js'
 import { COVERED_FUNCTIONS, ENTRIES } from './entries.js'
 import { type Finding, formatReport } from './format-report.js'
 import { generateStatements, type Statement, ZONES } from './generate-statements.js'
@@ -74,6 +74,23 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     expect(countOf(findings, 'refused', 'refusedWithOtherState') / findings.length).toBeLessThanOrEqual(0.05)
   })
 
+  test('an invalid constant fails as soon as a row needs it, and in PostgreSQL already in the plan', async () => {
+    const ours = await connectToOurs('SET hyperbyte.dialect = postgresql')
+    const theirs = await connectToReference('forward')
+    const text = "SELECT CAST(int8 '3000000000' AS int2) FROM m"
+    await expect(theirs['UTC'].query(`${text} WHERE id < 0`)).rejects.toMatchObject({ code: '22003' })
+    expect((await ours['UTC'].query(`${text} WHERE id < 0`)).rows).toEqual([])
+    await expect(ours['UTC'].query(`${text} WHERE id = 1`)).rejects.toThrow(/3000000000 .* out of range/)
+  })
+
+  test('the comparison notices an invalid constant that only PostgreSQL refuses for all rows', async () => {
+    const unfiltered = { zone: 'UTC', text: 'SELECT 1 / 0 FROM m', values: [], slack: 0 }
+    const statement = { ...unfiltered, text: `${unfiltered.text} WHERE id < 0`, unfiltered }
+    const kindIn = async (dialect: string) =>
+      (await compare([statement], await connectToOurs(`SET hyperbyte.dialect = ${dialect}`)))[0].kind
+    expect([await kindIn('postgresql'), await kindIn('duckdb')]).toEqual(['bothFail', 'different'])
+  })
+
   test('a function that PostgreSQL has is accepted only if the comparison covers it', async () => {
     const { rows } = await (await connectToReference('forward'))['UTC'].query('SELECT DISTINCT proname FROM pg_proc')
     const golden = readFileSync(new URL('../../../golden/sql/functions.txt', import.meta.url), 'utf8')
@@ -99,10 +116,8 @@ async function compare(statements: readonly Statement[], clients: Clients): Prom
   const reference = await connectToReference('forward')
   const findings: Finding[] = []
   for (const statement of statements) {
-    const [theirs, ours] = await Promise.all(
-      [reference, clients].map((each) => runStatement(each[statement.zone], statement)),
-    )
-    findings.push({ ...compareAnswers({ theirs, ours }, statement.slack), statement })
+    const [theirs, ours] = [reference, clients].map((each) => each[statement.zone])
+    findings.push({ ...(await compareStatement({ theirs, ours }, statement)), statement })
   }
   const kinds = ['equal', 'bothFail', 'refused', 'refusedWithOtherState', 'different'] as const
   const counts = kinds.map((kind) => `${kind} ${countOf(findings, kind)}`)

@@ -15,6 +15,8 @@ export interface Statement {
   readonly values: string[]
   /** The relative difference that is allowed in numbers. */
   readonly slack: number
+  /** The same statement for all rows; absent if it has no generated condition. */
+  readonly unfiltered?: Statement
 }
 
 interface Parts {
@@ -91,14 +93,22 @@ function generateStatement(entry: Entry, random: Random): Statement {
   // Equal intervals can have different texts, and a group could show any of them.
   const isKey = entry.kind === 'scalar' && slack === 0 && !/interval|regtype/.test(entry.type)
   const shape = random.pick<Shape>(isKey && random.chance(0.25) ? KEY_SHAPES : SHAPES[entry.kind])
+  const condition = expressions.exact('bool', 1)
   const marked = shape({
     top: sql,
-    condition: expressions.exact('bool', 1),
+    condition,
     key: expressions.exact(random.pick(['bool', 'text', 'int4', 'date']), 1),
     direction: random.pick(CHOICES['direction']),
     random,
   })
+  const common = { zone: random.pick(ZONES), slack }
+  const statement = { ...common, ...withParameters(marked) }
+  const forAllRows = marked.replace(`FROM m WHERE ${condition}`, 'FROM m')
+  if (forAllRows === marked) return statement
+  return { ...statement, unfiltered: { ...common, ...withParameters(forAllRows) } }
+}
+
+function withParameters(marked: string): Pick<Statement, 'text' | 'values'> {
   const values: string[] = []
-  const text = marked.replace(/«(.*?)»/g, (_, value) => `$${values.push(value)}`)
-  return { zone: random.pick(ZONES), text, values, slack }
+  return { text: marked.replace(/«(.*?)»/g, (_, value) => `$${values.push(value)}`), values }
 }
