@@ -13,8 +13,9 @@ export const CLUSTER = 'test'
 export const SMALL_CLUSTER = 'small'
 
 const PROGRAM = path.resolve('build', 'clickhouse', 'clickhouse-local')
-/** clickhouse-local.c says why the program is interactive. The last statement keeps it from its prompt. */
+/** clickhouse-local.c says why the program is interactive. */
 const INTERACTIVE = ['--interactive', '--progress=off', '--progress-table=off']
+/** The last statement keeps the program from its prompt. */
 const LISTEN = `SYSTEM START LISTEN TCP; SYSTEM START LISTEN HTTP;
   SELECT sleepEachRow(1) FROM system.numbers SETTINGS max_block_size = 1 FORMAT Null`
 /** The default of a real server. With the two threads of this program, a mutation of 200 parts waits for 25 s. */

@@ -5,6 +5,8 @@ import pg from 'pg'
 import { type Row, titleOf, type Value } from './model/values.js'
 
 const OUTAGE_STATUSES = [503, 504]
+/** A failed statement or run of a task reports an outage with status 200. */
+const OUTAGE_MESSAGES = /no leader|ClickHouse at \S+ no response in \d+ s/
 const ATTEMPT_COUNT_MAX = 30
 const RETRY_MS = 500
 
@@ -57,12 +59,12 @@ export async function askPostgres(port: number, database: string, statement: str
   return new Map(known.length === 0 ? [] : [[titleOf('', {}), known]])
 }
 
-/** Repeats the request while nodes of a cluster miss each other, as they do on a busy machine. */
+/** Repeats the request while a node misses its peers or its ClickHouse, as it does on a busy machine. */
 export async function post(url: string, body: string | URLSearchParams = ''): Promise<Buffer> {
   for (let attempt = 1; ; attempt++) {
     const response = await fetch(url, { method: 'POST', body, headers: { accept: 'application/x-msgpack' } })
     const bytes = Buffer.from(await response.arrayBuffer())
-    const isOutage = response.ok ? bytes.includes('no leader') : OUTAGE_STATUSES.includes(response.status)
+    const isOutage = response.ok ? OUTAGE_MESSAGES.test(String(bytes)) : OUTAGE_STATUSES.includes(response.status)
     if (isOutage && attempt < ATTEMPT_COUNT_MAX) await sleep(RETRY_MS)
     else if (response.ok) return bytes
     else throw new Error(`${new URL(url).pathname} responds with ${response.status}: ${bytes}`)
