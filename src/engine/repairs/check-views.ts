@@ -8,7 +8,7 @@ import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptByMeasurement } from '../metadata/kept-list.js'
 import type { MaterializedView } from '../metadata/materialized-view.js'
-import { printSeam } from '../query/rollups/rollup.js'
+import { bucketsAround, printSeam } from '../query/rollups/rollup.js'
 import { checkViewPolicies } from '../query/views/check-view.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { boundsOf } from '../state/views/view-bounds.js'
@@ -49,9 +49,10 @@ export function checkViews(state: ViewState, plan: RepairPlan, measurement: stri
 function checkShiftedBuckets(state: ViewState, plan: RepairPlan, moved: TimeRange): void {
   const rollups = rollupsOf(state, plan.database, plan.statement.source.retentionPolicy)
   const rollup = rollups.find(({ name }) => name === plan.sourcePolicy)!
-  // A finite rollup would lack the buckets that come from before its oldest one.
-  for (const { name, keptNs } of rollups) {
-    if (plan.shiftNs < 0n || !intersects(moved, { startNs: keptNs, endNs: keptNs + plan.shiftNs })) continue
+  // A finite rollup would lack the points that come from before its oldest bucket. A bucket stands for all times of its interval.
+  const covered = bucketsAround(moved, rollup.intervalNs)
+  for (const { name, keptNs, intervalNs } of plan.shiftNs > 0n ? rollups : []) {
+    if (!intersects(covered, bucketsAround({ startNs: keptNs, endNs: keptNs + plan.shiftNs }, intervalNs))) continue
     const problem = `rollup ${name} has expired before ${formatTime(keptNs)}, so no bucket can move past that time`
     throw new HyperbyteError('invalid', `${problem}; leave these times out with WHERE`)
   }
