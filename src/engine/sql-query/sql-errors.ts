@@ -29,6 +29,7 @@ const STATES: readonly (readonly [RegExp, string])[] = [
   [/^Catalog Error/, '42704'],
   [/^(Binder|Syntax|Parameter Not \w+) Error/, '42000'],
   [/^(Mismatch Type|Invalid type) Error/, '42804'],
+  [/^Conversion Error: .* out of range for the destination type/s, '22003'],
   [/^Conversion Error/, '22P02'],
   [/^(Out of Range|Decimal) Error/, '22003'],
   [/^Invalid Input Error/, '22023'],

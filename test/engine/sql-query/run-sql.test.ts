@@ -187,6 +187,7 @@ test.each([
   ['SELECT mean_of(usage) FROM cpu', '42883', null, /mean_of/],
   ['SELECT host, max(usage) FROM cpu', '42803', null, /GROUP BY/],
   ['SELECT host::INT FROM cpu', '22P02', null, /^Could not convert[^\n]*$/],
+  ['SELECT 3000000000::SMALLINT', '22003', null, /out of range/],
   ["FROM cpu WHERE time > 'soon'", '22P02', null, /soon/],
   ['FROM cpu WHERE usage > $1', '42P02', null, /\$1/],
   [`SELECT ${'1 + '.repeat(900)}1`, '54001', null, /nested/],

@@ -80,7 +80,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     const text = "SELECT CAST(int8 '3000000000' AS int2) FROM m"
     await expect(theirs['UTC'].query(`${text} WHERE id < 0`)).rejects.toMatchObject({ code: '22003' })
     expect((await ours['UTC'].query(`${text} WHERE id < 0`)).rows).toEqual([])
-    await expect(ours['UTC'].query(`${text} WHERE id = 1`)).rejects.toThrow(/3000000000 .* out of range/)
+    await expect(ours['UTC'].query(`${text} WHERE id = 1`)).rejects.toMatchObject({ code: '22003' })
   })
 
   test('the comparison notices an invalid constant that only PostgreSQL refuses for all rows', async () => {
