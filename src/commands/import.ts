@@ -156,7 +156,7 @@ EXIT CODES
     duplicates: Flags.option({ options: ['keep', 'last'] as const })({
       helpGroup: TABLE,
       summary:
-        'For rows of the same series and time: keep all, a nanosecond apart, or the last value of each field [default: stop if a value would be lost].',
+        'For rows of the same series and time: keep all values, a nanosecond apart where they collide, or the last value of each field [default: stop if a value would be lost].',
     }),
     'skip-existing': Flags.string({
       helpGroup: TABLE,
