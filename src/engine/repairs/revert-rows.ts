@@ -79,9 +79,11 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
   for (const name of new Set([...current.keys(), ...before.keys()])) {
     const [now, old, made] = [current.get(name), before.get(name), after.get(name)]
     const slackAt = kind === 'bucket' ? slackOf(name, current) : null
+    const isRecounted = kind === 'bucket' ? recountOf(name, current, before, after) : null
     const isReverted = (row: number): boolean => {
       const [value, oldValue, madeValue] = [valueIn(now, row), valueIn(old, row), valueIn(made, row)]
       if (versions.after === null) return oldValue !== undefined
+      if (isRecounted?.(row)) return !isIdentical(old, now, row)
       if (isIdentical(old, made, row) || isIdentical(old, now, row)) return false
       if (isSameValue(value, madeValue) || Math.abs(Number(value) - Number(madeValue)) <= (slackAt?.(row) ?? -1))
         return true
@@ -159,4 +161,15 @@ function slackOf(name: string, columns: Columns): ((row: number) => number) | nu
     SUM_TOLERANCE *
     Math.max(sizeAt('min', row), sizeAt('max', row)) *
     (parsed.value === 'sum' ? sizeAt('count', row) : sizeAt('end', row) / 1e9)
+}
+
+/**
+ * For a fingerprint of late values, tells whether its bucket gets another count back. A fingerprint that outlived the points for which
+ * it was made would keep the same late values out of the bucket.
+ */
+function recountOf(name: string, current: Columns, before: Columns, after: Columns): ((row: number) => boolean) | null {
+  const parsed = parseRollupField(name)
+  if (parsed?.value !== 'late') return null
+  const [now, old, made] = [current, before, after].map((columns) => columns.get(rollupField('count', parsed.field)))
+  return (row) => isIdentical(now, made, row) && !isIdentical(old, made, row)
 }

@@ -104,3 +104,22 @@ test('late history gives no gap to a rollup that was created after raw data had 
   await rollup.settle(`${HOURLY} ${clause}; ${daily}; ${KEEP_A_WEEK}`)
   expect(await rollup.totals(`WHERE time >= ${day(25)}`)).toBe('count=4 sum=4')
 })
+
+test.each([
+  ['removes', [], 'count=720 sum=7200'],
+  ['shrinks', [hourly('m v=1', 50)], 'count=1440 sum=7920'],
+])('values that KEEP has left out can be imported again after an undo %s their bucket', async (_, own, totals) => {
+  const rollup = await RollupUnderTest.open([hourly('old v=1'), hourly('old v=1', 40), ...own].join('\n'))
+  const importLate = async (): Promise<void> => {
+    await rollup.db.ask(REOPEN)
+    await rollup.db.write(hourly('m v=10', 20))
+    await rollup.settle(`${HOURLY} ON CONFLICT KEEP`)
+    await rollup.settle(KEEP_A_WEEK)
+  }
+  await rollup.db.ask('REPAIR old MOVE TO m WITH ROLLUPS')
+  await importLate()
+  await rollup.settle('UNDO REPAIR 1')
+  expect(await rollup.db.ask('SELECT late_v FROM autogen_1h.m')).toEqual([])
+  await importLate()
+  expect(await rollup.row(TOTALS)).toBe(totals)
+})
