@@ -10,6 +10,7 @@ import { type FieldType, isNumeric } from '../domain/field-type.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { ResultColumn } from '../query/result.js'
+import { UNKNOWN } from '../query/rollups/bucket-rows.js'
 import { parseRollupField, type RollupValue, rollupField } from '../query/rollups/rollup.js'
 import { valueIn } from '../query/rollups/scan-buckets.js'
 import { isSameValue, SUM_TOLERANCE } from '../query/rollups/summary.js'
@@ -79,11 +80,11 @@ export function revertRows(versions: Versions, { kind, types }: RevertRules): Re
   for (const name of new Set([...current.keys(), ...before.keys()])) {
     const [now, old, made] = [current.get(name), before.get(name), after.get(name)]
     const slackAt = kind === 'bucket' ? slackOf(name, current) : null
-    const isRecounted = kind === 'bucket' ? recountOf(name, current, before, after) : null
+    const followsBucket = kind === 'bucket' ? followerOf(name, current, before, after) : null
     const isReverted = (row: number): boolean => {
       const [value, oldValue, madeValue] = [valueIn(now, row), valueIn(old, row), valueIn(made, row)]
       if (versions.after === null) return oldValue !== undefined
-      if (isRecounted?.(row)) return !isIdentical(old, now, row)
+      if (followsBucket?.(row)) return !isIdentical(old, now, row)
       if (isIdentical(old, made, row) || isIdentical(old, now, row)) return false
       if (isSameValue(value, madeValue) || Math.abs(Number(value) - Number(madeValue)) <= (slackAt?.(row) ?? -1))
         return true
@@ -164,12 +165,22 @@ function slackOf(name: string, columns: Columns): ((row: number) => number) | nu
 }
 
 /**
- * For a fingerprint of late values, tells whether its bucket gets another count back. A fingerprint that outlived the points for which
- * it was made would keep the same late values out of the bucket.
+ * Tells whether a value goes back with its bucket, although it differs from what the repair made. An unknown value may be absent in one
+ * version and a sentinel in the other. And a newer fingerprint must not outlive the points for which it was made, because it would keep
+ * the same late values out of the bucket.
  */
-function recountOf(name: string, current: Columns, before: Columns, after: Columns): ((row: number) => boolean) | null {
+function followerOf(
+  name: string,
+  current: Columns,
+  before: Columns,
+  after: Columns,
+): ((row: number) => boolean) | null {
   const parsed = parseRollupField(name)
-  if (parsed?.value !== 'late') return null
+  if (parsed === null || !(parsed.value in UNKNOWN)) return null
+  const sentinel = UNKNOWN[parsed.value as keyof typeof UNKNOWN]
   const [now, old, made] = [current, before, after].map((columns) => columns.get(rollupField('count', parsed.field)))
-  return (row) => isIdentical(now, made, row) && !isIdentical(old, made, row)
+  const isUnknown = (row: number): boolean =>
+    [current, after].every((columns) => Number(valueIn(columns.get(name), row) ?? sentinel) === sentinel)
+  return (row) =>
+    isIdentical(now, made, row) && (isUnknown(row) || (parsed.value === 'late' && !isIdentical(old, made, row)))
 }

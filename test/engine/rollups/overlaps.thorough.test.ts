@@ -54,6 +54,16 @@ test('buckets that overlap in part are refused, until ADD declares their points 
   await rollup.expectAsRaw('SELECT count(v), sum(v) FROM m GROUP BY *')
 })
 
+test('the undo of ADD gives a bucket its area back, also after a copy has restored the bucket', async () => {
+  const rollup = await RollupUnderTest.open(
+    [on([20], 'm,host=old v=1', [5, 15]), on([20], 'm,host=new v=2')].join('\n'),
+  )
+  await rollup.settle(`${JOIN} ON CONFLICT ADD WITH ROLLUPS; REPAIR m DELETE WHERE host = 'new' WITH ROLLUPS`)
+  await rollup.settle('SELECT *::field INTO db.autogen.:MEASUREMENT FROM _repairs."2"./.*/ GROUP BY *')
+  await rollup.settle('DROP REPAIR 2; UNDO REPAIR 1')
+  await rollup.expectAsRaw(TOTALS)
+})
+
 test('a bucket between two others is no conflict', async () => {
   const rollup = await RollupUnderTest.open(
     [0, 40, 20].map((minute, i) => on([20, 2], `m,id=${i} v=${i}`, [minute, minute + 5])).join('\n'),
