@@ -145,7 +145,16 @@ function aggregatesOf(readings: readonly Reading[]): Record<string, Cell> {
   const [{ field, value }] = readings
   const names = typeof value === 'string' ? ['first', 'last'] : AGGREGATES
   const cells = names.map((name) => [name, reduce({ name, field }, 'float', readings, false)])
-  return { ...Object.fromEntries(cells), count: readings.length }
+  return { ...Object.fromEntries(cells), ...tiedEndsOf(readings), count: readings.length }
+}
+
+/** ADD can give one series two values at one time. A bucket keeps only one as its first or last, and a later SET may reverse their order. */
+function tiedEndsOf(readings: readonly Reading[]): Record<string, Cell> {
+  const ends = Object.entries({ first: readings[0], last: readings.at(-1)! }).flatMap(([name, { time }]) => {
+    const tied = readings.filter((each) => each.time === time)
+    return tied.some(({ isOverlapping }) => isOverlapping) ? [[name, new AnyOf(tied.map(({ value }) => value))]] : []
+  })
+  return Object.fromEntries(ends)
 }
 
 function storedRow(readings: readonly Reading[], bucket: bigint): Row {
