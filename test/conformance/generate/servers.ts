@@ -200,8 +200,9 @@ function withoutShardNumber(answer: Answer): Answer {
   return { ...answer, body: answer.body.replace(/"error":"shard \d+: /g, '"error":"') }
 }
 
+/** A mutation of the text may have cut a surrogate pair, which UTF-8 cannot encode. */
 async function query(server: ServerProcess, { database, epoch, text }: Request): Promise<Answer> {
-  return post(server, `/query?db=${database}&epoch=${epoch}`, `q=${encodeURIComponent(text)}`, {
+  return post(server, `/query?db=${database}&epoch=${epoch}`, `q=${encodeURIComponent(text.toWellFormed())}`, {
     'Content-Type': 'application/x-www-form-urlencoded',
   })
 }
