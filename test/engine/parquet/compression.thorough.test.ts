@@ -43,7 +43,8 @@ test.each([
     db = await db.reopen({ readLimits: BY_SQL })
     expect(await db.ask(query)).toEqual(answer)
     await db.engine.requireFiles().compact()
-    expect(await storedCodecs()).toEqual(['SNAPPY'])
+    // The inputs of a merge are deleted in the background.
+    await expect.poll(storedCodecs).toEqual(['SNAPPY'])
     expect(await db.ask(query)).toEqual(answer)
   },
 )
