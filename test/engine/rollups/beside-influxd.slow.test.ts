@@ -35,7 +35,7 @@ needs('influxd').test(
         continue
       }
       expect(error, text).toBeUndefined()
-      const raw = (await ask(influxd.url, 'db', fitted)).series
+      const raw = (await ask(influxd.url, 'db', fitted)).series?.map(withOneType)
       if (isNear(series, raw)) equalCount += Number(raw !== undefined)
       else {
         // At a change of clocks, a few answers from raw points differ from influxd's too.
@@ -133,7 +133,18 @@ function localMinute(minute: number, zone: string): number {
   return Date.parse(`${new Date(minute * 60_000).toLocaleString('sv', { timeZone: zone || 'UTC' })}Z`) / 60_000
 }
 
-async function ask(url: string, db: string, q: string): Promise<{ series?: unknown; error?: string }> {
+interface Series {
+  readonly values: readonly unknown[][]
+}
+
+/** In a row that only another function has, influxd puts the 0 of fill(0) among strings or booleans. compatibility.md has this difference. */
+function withOneType(series: Series): Series {
+  const zeroOf = (column: number): unknown =>
+    ['', false].find((zero) => series.values.some((row) => typeof row[column] === typeof zero)) ?? 0
+  return { ...series, values: series.values.map((row) => row.map((cell, i) => (cell === 0 ? zeroOf(i) : cell))) }
+}
+
+async function ask(url: string, db: string, q: string): Promise<{ series?: Series[]; error?: string }> {
   const response = await fetch(`${url}/query`, { method: 'POST', body: new URLSearchParams({ db, q }) })
   return (await response.json()).results[0]
 }
