@@ -17,6 +17,7 @@ import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
 import { foldCase } from '../sql-query/column-names.js'
 import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
+import { withoutWideCasts } from '../sql-query/narrow-casts.js'
 import {
   emptyTables,
   type OpenedTables,
@@ -221,7 +222,7 @@ export class SqlRunner implements SqlEngine {
     const { catalog, duckdb } = this.#parts
     // The positions in errors are those of the user's text.
     for (const use of written.tables) requireTable(catalog, request, use)
-    const text = adaptText(request.text, written)
+    const text = adaptText(request, written)
     const facts = text === request.text ? written : readStatement(await parseSql(duckdb, text), text)
     return { request, text, facts, query, tables: facts.tables.map((use) => requireTable(catalog, request, use)) }
   }
@@ -354,5 +355,5 @@ function asParameter(text: string): SqlParameter {
 }
 
 function renameColumn({ name, type }: SqlColumn): SqlColumn {
-  return { name: withoutRelations(name), type }
+  return { name: withoutWideCasts(withoutRelations(name)), type }
 }

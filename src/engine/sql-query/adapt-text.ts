@@ -6,9 +6,10 @@
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
+import { widenCast } from './narrow-casts.js'
 import { type Expression, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
-import { SqlError } from './sql.js'
+import { SqlError, type SqlRequest } from './sql.js'
 import { TokenEditor } from './token-editor.js'
 
 /** DuckDB's NUMERIC has three decimals. Here a float stays a float, and an integer or a decimal stays exact. */
@@ -30,11 +31,12 @@ const BY_TIME: Readonly<Record<string, string>> = { first: 'arg_min', last: 'arg
 const GROWTH_MAX = 2 ** 20
 
 /** Throws `SqlError`. */
-export function adaptText(text: string, facts: StatementFacts): string {
+export function adaptText({ text, parameters }: SqlRequest, facts: StatementFacts): string {
   const editor = new TokenEditor(text, GROWTH_MAX)
   const interpolated = new Set(facts.expressions.flatMap(interpolatedBy))
   for (const node of facts.expressions) {
     if (node.class === 'CAST') adaptCast(editor, node, interpolated.has(node))
+    if (node.class === 'CAST') widenCast(editor, node, parameters)
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)
     const operands = [node.left, node.right, node.input, node.lower, node.upper, node.child]
     if (!operands.some(isTimeColumn) && node.cast_type?.id !== 'TIMESTAMP WITH TIME ZONE') continue

@@ -40,12 +40,18 @@ export interface Expression extends SyntaxNode {
     readonly value?: unknown
   }
   readonly child?: Expression
-  readonly cast_type?: { readonly id: string; readonly type_info?: { readonly name?: string } }
+  readonly cast_type?: CastType
   readonly left?: Expression
   readonly right?: Expression
   readonly input?: Expression
   readonly lower?: Expression
   readonly upper?: Expression
+}
+
+export interface CastType {
+  readonly id: string
+  /** `child_type` is the type of the items of a list. */
+  readonly type_info?: { readonly name?: string; readonly child_type?: CastType }
 }
 
 export interface TableRef extends SyntaxNode {

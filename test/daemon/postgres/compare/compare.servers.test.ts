@@ -83,6 +83,35 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     await expect(ours['UTC'].query(`${text} WHERE id = 1`)).rejects.toMatchObject({ code: '22003' })
   })
 
+  test.each([
+    '32767.6::float8::int2',
+    '2147483647.6::float8::int4',
+    '2147483647.5::int4',
+    '1e19::int8',
+    '999.995::numeric(5, 2)',
+    '1e-300::float8::float4',
+    '1e-50::float4',
+    "('1e4' || '00')::float8",
+    "('1e-4' || '00')::float8",
+    "('1e' || '300')::float4",
+    "('99999' || '999999')::int4",
+    "('1e4' || 'x')::float8",
+    "('-in' || 'f')::float8",
+    "('0.0' || 'e5')::float4",
+    "('1e-' || '310')::float8",
+    "('1' || NULL)::int4",
+    '(-32768.4)::float8::int2',
+  ])('%s at the end of its range has the value or the state of PostgreSQL', async (cast) => {
+    const clients = [await connectToOurs('SET hyperbyte.dialect = postgresql'), await connectToReference('forward')]
+    const outcomeOf = ({ UTC }: (typeof clients)[number]) =>
+      UTC.query({ text: `SELECT (${cast})::text`, rowMode: 'array' }).then(
+        ({ rows }) => rows,
+        ({ code }) => code,
+      )
+    const [ours, theirs] = await Promise.all(clients.map(outcomeOf))
+    expect(ours).toEqual(theirs)
+  })
+
   test('the comparison notices an invalid constant that only PostgreSQL refuses for all rows', async () => {
     const unfiltered = { zone: 'UTC', text: 'SELECT 1 / 0 FROM m', values: [], slack: 0 }
     const statement = { ...unfiltered, text: `${unfiltered.text} WHERE id < 0`, unfiltered }

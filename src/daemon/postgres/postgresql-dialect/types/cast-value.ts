@@ -117,14 +117,24 @@ function castScalar(value: Value, to: Type, context: Context): Value | null {
     return plain()
   if (!NUMBER_TYPES.includes(from) || !NUMBER_TYPES.includes(to)) return castTime(value, to, context)
   if (from === 'numeric') {
-    if (isFloat(to)) return plain(toDouble(value))
+    if (isFloat(to)) return to === 'float4' ? toFloat4(toDouble(value)) : plain(toDouble(value))
     const whole = value.digits?.scale === 0 ? value : round(value, 0, 'round')
     return plain(whole.units ?? whole.sql)
   }
+  if (from === 'float8' && to === 'float4') return toFloat4(sql)
   if (to !== 'numeric') return plain()
   if (isInteger(from)) return ofUnits(sql, WIDTH_OF_INTEGER[from]!, 0)
   const finite = fill(failIf('NOT isfinite($1)', '0A000', 'a numeric cannot be NaN or infinite here', '$1'), sql)
   return typed(to, `printf('%.${from === 'float4' ? 6 : 15}g', ${finite}::DOUBLE)::DOUBLE`)
+}
+
+/** DuckDB refuses only an overflow. */
+function toFloat4(double: string): Value {
+  const narrow = `$1::${duckdbTypeOf({ type: 'float4' })}`
+  return typed(
+    'float4',
+    fill(failIf(`${narrow} = 0 AND $1 <> 0`, '22003', 'value out of range: underflow', narrow), double),
+  )
 }
 
 function castTime(value: Value, to: Type, { zone }: Context): Value | null {

@@ -25,7 +25,16 @@ export function readText(sql: string, type: Type, context: Context): Value {
   const read = (form: string, convert = plain, state = '22P02') => typed(type, readIf(sql, form, type, convert, state))
   const part = (text: string, group: number) => `regexp_extract(${text}, '${MOMENT}', ${group})`
   const local = (text: string) => `(${part(text, 1)}::DATE + coalesce(nullif(${part(text, 2)}, ''), '00:00:00')::TIME)`
-  if (isInteger(type)) return read('^\\s*[-+]?\\d+\\s*$')
+  // DuckDB reports an integer beyond the range as invalid, and takes a float beyond it for infinity or zero.
+  const inRange = (isBeyond: (text: string, number: string) => string) => (text: string) => {
+    const condition = isBeyond(text, `TRY_CAST(trim(${text}) AS ${duckdbTypeOf({ type })})`)
+    return `CASE WHEN ${condition} THEN ${raiseAbout(text, '22003', `value out of range for type ${titleOf(type)}`)} ELSE ${plain(text)} END`
+  }
+  if (isInteger(type))
+    return read(
+      '^\\s*[-+]?\\d+\\s*$',
+      inRange((text, number) => `${number} IS NULL AND ${text} IS NOT NULL`),
+    )
   switch (type) {
     case 'bool':
       return read(
@@ -34,7 +43,10 @@ export function readText(sql: string, type: Type, context: Context): Value {
       )
     case 'float4':
     case 'float8':
-      return read(`(?i)${NUMBER_FORM.source}|${SPECIAL_FLOAT_FORM.source}`)
+      return read(
+        `(?i)${NUMBER_FORM.source}|${SPECIAL_FLOAT_FORM.source}`,
+        inRange((text, number) => `(isinf(${number}) OR ${number} = 0) AND regexp_matches(${text}, '^[^eE]*[1-9]')`),
+      )
     case 'numeric':
       return read(NUMBER_FORM.source, (text) => {
         const digits = `trim(regexp_replace(${text}, '[eE].*|\\D', '', 'g'), '0')`
