@@ -135,8 +135,6 @@ export interface CreateView {
   readonly asked?: {
     readonly frozenNs: bigint | null
     readonly keptRanges: readonly TimeRange[]
-    /** Of a rollup: the buckets that have more than their raw points, although the statement does not name them. */
-    readonly lacking?: readonly TimeRange[]
   }
   /** `lost`: buckets that may lack raw data. Absent below `KEPT_ROWS_LEVEL`. */
   readonly start?: {

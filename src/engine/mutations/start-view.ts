@@ -2,8 +2,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
-import { ALL_TIME, intersection, intersects, later, type TimeRange } from '../domain/time-range.js'
-import { formatTime, quoteIdent } from '../influxql/print-expr.js'
+import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import type { CreateView } from '../metadata/materialized-view.js'
 import { REWIND_LEVEL } from '../metadata/meta-state.js'
@@ -21,7 +20,6 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
       'FROZEN BEFORE and KEEP ROWS need a newer version on all nodes of the cluster; finish the upgrade first'
     throw new HyperbyteError('unsupported', text)
   }
-  refuseDeletedPoints(state, command, asked?.lacking ?? [])
   const view = viewQueryOf(definition)
   const { fieldTypes } = state.runtime(database)
   const frozenNs = asked?.frozenNs ?? null
@@ -49,26 +47,6 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
   const frozen = { ...ALL_TIME, endNs: frozenNs ?? ALL_TIME.startNs }
   const gaps = rangeSetOf([frozen, ...named.map((range) => wholeBuckets(view.window, range))])
   return { start, ...command, definition: { history: { gaps, isFloorKnown }, ...definition } }
-}
-
-/** A rollup would take the points that were deleted while it was dropped for expired ones, and count them again. */
-function refuseDeletedPoints(
-  state: ViewState,
-  { database, definition }: CreateView,
-  lacking: readonly TimeRange[],
-): void {
-  const { name, targetPolicy, window } = viewQueryOf(definition)
-  for (const measurement of state.measurementsOf(database, targetPolicy)) {
-    for (const deleted of state.changedBuckets.droppedViews.deletedIn(database, definition, measurement)) {
-      const stale = lacking.find((range) => intersects(range, deleted))
-      if (stale === undefined) continue
-      const { startNs, endNs } = wholeBuckets(window, intersection(stale, deleted))
-      const [start, end] = [startNs, endNs].map(formatTime)
-      const problem = `its buckets from ${start} to ${end} may count points of ${quoteIdent(measurement)} that were deleted while it was dropped`
-      const advice = `delete these buckets from ${quoteIdent(targetPolicy)}, or add FROZEN BEFORE '${end}' to keep them`
-      throw new HyperbyteError('invalid', `cannot create rollup ${name}: ${problem}; ${advice}`)
-    }
-  }
 }
 
 /** FROZEN BEFORE comes from a copy. The source has refused those of its points that were older than the policy's duration. */

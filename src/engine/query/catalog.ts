@@ -43,6 +43,12 @@ export interface Catalog {
   readonly areBucketsTimed: boolean
   /** The time by which a policy of this duration expires its rows. See `TrustedClock`. */
   trustedNowNs(durationNs: bigint): bigint
+  /** The times in which statements have deleted raw points since a view with these policies was dropped. */
+  deletedWhileDropped(
+    database: string,
+    policies: Record<'sourcePolicy' | 'targetPolicy', string>,
+    measurement: string,
+  ): readonly TimeRange[]
   /** The rollups of a policy, finest first. */
   rollupsOf(database: string, retentionPolicy: string): readonly Rollup[]
   database(name: string): Database | undefined

@@ -11,6 +11,7 @@ import { hasPoints } from '../query/rollups/rollup-points.js'
 import { keptSince } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
+import { droppedRollupsOf } from './dropped-rollups.js'
 import { listJournals, type StateReader } from './journals.js'
 import { findDeletedMoves } from './later-deletes.js'
 import { settledRollups } from './plan-stages.js'
@@ -74,9 +75,10 @@ export async function previewUndo(reader: StateReader, undone: Repair): Promise<
   )
   if (gone !== undefined)
     throw undoRefusal(undone, `it has changed the buckets of ${gone.policy}; create that rollup again first`)
-  for (const { policy } of stages) {
-    await checkLaterRepairs(reader, undone, policy)
-    await checkSavedBuckets(reader, undone, policy)
+  for (const stage of stages) {
+    await checkLaterRepairs(reader, undone, stage.policy)
+    await checkSavedBuckets(reader, undone, stage.policy)
+    await checkDroppedRollups(reader, undone, stage)
   }
   let pointCount = 0
   for (const unit of listUndoUnits(state, undone, stages, null)) {
@@ -126,6 +128,24 @@ async function checkSavedBuckets(reader: StateReader, undone: Repair, policy: st
           `${printSeam(rollup)}, and its old buckets from ${formatTime(changed.startNs)} on were not saved; write the copy back`,
         )
       }
+    }
+  }
+}
+
+/** The undo passes over expired points, so a dropped rollup would keep their repaired values. */
+async function checkDroppedRollups(reader: StateReader, undone: Repair, { policy, range }: Stage): Promise<void> {
+  const expired = { ...ALL_TIME, endNs: range.startNs }
+  for (const [measurement, journals] of listJournals(reader.state, undone, policy)) {
+    const table = { database: undone.database, retentionPolicy: policy, measurement }
+    for (const rollup of droppedRollupsOf(reader.state, table)) {
+      const changed = await findChanges(reader, { table, range: expired, journals })
+      if (
+        changed === null ||
+        !(await hasPoints(tableIn(rollup, table), bucketsAround(changed, rollup.intervalNs), reader))
+      )
+        continue
+      const problem = `its points from ${formatTime(changed.startNs)} on have expired into the dropped rollup ${rollup.name}`
+      throw undoRefusal(undone, `${problem}; create that rollup again first, or drop its retention policy`)
     }
   }
 }

@@ -10,12 +10,13 @@ import { varRefsOf } from '../influxql/walk-expr.js'
 import type { RepairDefinition, Stage } from '../metadata/repair.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { Coverage } from '../query/rollups/bucket-condition.js'
-import { bucketsAround, commonInterval, parseRollupField, type Rollup } from '../query/rollups/rollup.js'
+import { bucketsAround, commonInterval, parseRollupName, type Rollup } from '../query/rollups/rollup.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
 import { offsetIn } from '../query/rollups/scan-buckets.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
 import { rawFieldsOf, summaryColumns } from './covered-buckets.js'
+import { holdsBuckets } from './dropped-rollups.js'
 import type { StateReader } from './journals.js'
 import { openSource, readPieces, wholeSource } from './read-pieces.js'
 import { plansOf, type RepairPlan } from './repair-plan.js'
@@ -61,13 +62,12 @@ export function settledRollups(state: ViewState, database: string, policy: strin
 function hasBuckets(state: ViewState, plan: RepairPlan, retentionPolicy: string): boolean {
   const { name: database, views = [], retentionPolicies } = state.database(plan.database)!
   if (views.some(({ definition }) => definition.rollup && definition.targetPolicy === retentionPolicy)) return true
-  if (retentionPolicies.every(({ name }) => name !== /^(.+)_\d+[smhd]$/s.exec(retentionPolicy)?.[1])) return false
-  return state.measurementsOf(database, retentionPolicy).some((measurement) => {
-    const values = [...state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME).keys()].map(
-      (name) => parseRollupField(name)?.value,
+  if (retentionPolicies.every(({ name }) => name !== parseRollupName(retentionPolicy)?.sourcePolicy)) return false
+  return state
+    .measurementsOf(database, retentionPolicy)
+    .some(
+      (measurement) => plan.isSource(measurement) && holdsBuckets(state, { database, retentionPolicy, measurement }),
     )
-    return plan.isSource(measurement) && !values.includes(undefined) && values.includes('start')
-  })
 }
 
 /**

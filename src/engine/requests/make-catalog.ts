@@ -54,6 +54,8 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     },
     checkRollupRoom: (database, policies) => state.metadataMemory.checkJob(rollupGrowth(state, database, policies)),
     trustedNowNs: (durationNs) => state.trustedClock.nowNs(durationNs),
+    deletedWhileDropped: (database, policies, measurement) =>
+      state.changedBuckets.droppedViews.deletedIn(database, policies, measurement),
     rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,

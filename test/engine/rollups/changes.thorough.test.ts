@@ -235,3 +235,17 @@ test.each([
   await rollup.settle(choice)
   expect(await rollup.totals()).toBe(totals)
 })
+
+test.each([
+  ['before the first bucket', 'cpu', day(40)],
+  ['between two buckets', 'cpu', day(25)],
+  ['beside the buckets of another measurement', 'disk', day(20)],
+])('a delete %s while it was dropped does not stop a rollup', async (_, measurement, timeNs) => {
+  const rollup = await RollupUnderTest.byDay(
+    `cpu v=1 ${day(30)}\ncpu v=2 ${day(20)}\ncpu v=4 ${day(1)}\ndisk v=1 ${day(30)}`,
+  )
+  await rollup.db.ask(`ALTER RETENTION POLICY autogen ON db DURATION INF; ${DROP}`)
+  await rollup.db.write(`${measurement} v=8 ${timeNs}`)
+  await rollup.settle(`DELETE FROM autogen.${measurement} WHERE time = ${timeNs}; ${HOURLY}`)
+  expect(await rollup.totals()).toBe('count=3 sum=7')
+})

@@ -191,6 +191,27 @@ test('a rollup follows a repair before it is dropped, so the next one brings no 
   await rollup.expectAsRaw(SUMMARY)
 })
 
+test.each([
+  ['before', KEEP_A_WEEK, '', 'UNDO REPAIR 1'],
+  ['after', '', KEEP_A_WEEK, WRITE_BACK],
+])('an undo waits for a dropped rollup whose raw points expired %s the drop', async (_, before, after, remedy) => {
+  const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(1)}`, HOURLY)
+  for (const step of ['REPAIR m SET v = v * 2', before, 'DROP MATERIALIZED VIEW autogen_1h ON db', after])
+    await rollup.settle(step)
+  await expect(rollup.db.ask('UNDO REPAIR 1')).rejects.toThrow('have expired into the dropped rollup autogen_1h')
+  await rollup.settle(HOURLY)
+  expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=22')
+  await rollup.settle(remedy)
+  expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=11')
+})
+
+test('a dropped rollup does not stop the undo of points that have not expired', async () => {
+  const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(1)}`)
+  await rollup.settle('REPAIR m SET v = v * 2')
+  await rollup.settle(`DROP MATERIALIZED VIEW autogen_1h ON db; UNDO REPAIR 1; ${HOURLY}`)
+  expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=11')
+})
+
 test('writing the copy back costs a bucket none of its late history', async () => {
   const rollup = await RollupUnderTest.open(`m v=1 ${day(20)}\nm v=1 ${day(1)}`)
   await rollup.settle('REPAIR m SET v = v * 3 WITH ROLLUPS')

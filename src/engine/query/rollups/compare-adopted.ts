@@ -28,6 +28,8 @@ export interface Adoption extends Pick<Rollup, 'name' | 'intervalNs'> {
   /** The buckets to compare. */
   readonly ranges: RangeSet
   readonly rules: LateRules
+  /** Absent: all. */
+  readonly measurement?: string
 }
 
 export interface Adopted {
@@ -46,10 +48,8 @@ export interface Adopted {
 export async function compareAdopted(adoption: Adoption, context: SelectContext): Promise<Adopted> {
   const { catalog, pace } = context
   const { source } = adoption
-  const adopted = catalog.measurementsOf(source.database, adoption.name)
-  const raw = adopted.length === 0 ? [] : catalog.measurementsOf(source.database, source.retentionPolicy)
   const found: Adopted = { lacking: [], goneNs: ALL_TIME.startNs, wholeUpToNs: ALL_TIME.endNs, needsMerge: false }
-  for (const measurement of new Set([...adopted, ...raw])) {
+  for (const measurement of measurementsOf(adoption, catalog)) {
     const table = { measurement, ...source }
     for (const slice of slicesOf(table, adoption, catalog)) {
       for (const range of adoption.ranges.filter((each) => intersects(each, slice))) {
@@ -59,6 +59,14 @@ export async function compareAdopted(adoption: Adoption, context: SelectContext)
     }
   }
   return found
+}
+
+function measurementsOf({ source, name, measurement }: Adoption, catalog: Catalog): Iterable<string> {
+  if (measurement !== undefined) return [measurement]
+  const adopted = catalog.measurementsOf(source.database, name)
+  return adopted.length === 0
+    ? []
+    : new Set([...adopted, ...catalog.measurementsOf(source.database, source.retentionPolicy)])
 }
 
 /** Covers all times. Each shard group with raw points has its own slices, in which each field has one type. */

@@ -4,7 +4,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../../domain/range-set.js'
 import { ALL_TIME, earlier, floorToInterval, intersection, later, type TimeRange } from '../../domain/time-range.js'
 import type { CreateRollup, SelectStatement } from '../../influxql/ast.js'
-import { formatDuration, parseDuration } from '../../influxql/duration.js'
+import { formatDuration } from '../../influxql/duration.js'
 import { parseStatement } from '../../influxql/parse-query.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
@@ -23,7 +23,16 @@ import { checkViewPolicies } from '../views/check-view.js'
 import { printView, viewQueryOf } from '../views/view-query.js'
 import { compareAdopted } from './compare-adopted.js'
 import { NO_LATE_RULES, printDispute } from './late-values.js'
-import { bucketsAround, ceilToInterval, parseRollupField, printRollupSelect, printSeam, rollupField } from './rollup.js'
+import { refuseDeletedPoints } from './refuse-deleted-points.js'
+import {
+  bucketsAround,
+  ceilToInterval,
+  parseRollupField,
+  parseRollupName,
+  printRollupSelect,
+  printSeam,
+  rollupField,
+} from './rollup.js'
 import { firstTime } from './rollup-points.js'
 import { selectAllOf } from './summarise-points.js'
 
@@ -134,7 +143,7 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
   if ((statement.frozenNs ?? 0n) > context.request.nowNs) throw refusal(name, 'FROZEN BEFORE is in the future')
   checkFields(defined, context.catalog)
   const frozenNs = await planFrozen(statement, defined, context)
-  const { rollup, found } = await adopt(
+  const { rollup, adoption, found } = await adopt(
     statement,
     defined,
     { ...ALL_TIME, startNs: frozenNs ?? ALL_TIME.startNs },
@@ -144,6 +153,8 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
   if (adoptedNs > ALL_TIME.startNs) {
     if (frozenNs === null) await refuseGap(defined, adoptedNs, context)
   } else warnOfOlderRollups(defined, context)
+  const named = rangeSetOf([{ ...ALL_TIME, endNs: statement.frozenNs ?? ALL_TIME.startNs }])
+  await refuseDeletedPoints(adoption, subtractRanges(found.lacking, named), context)
   return {
     kind: 'create-view',
     database: database.name,
@@ -152,10 +163,6 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
     asked: {
       frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(found.goneNs, found.wholeUpToNs)),
       keptRanges: rollup.isTimed ? keptRanges : [...keptRanges, ...found.lacking],
-      lacking: subtractRanges(
-        found.lacking,
-        rangeSetOf([{ ...ALL_TIME, endNs: statement.frozenNs ?? ALL_TIME.startNs }]),
-      ),
     },
   }
 }
@@ -261,7 +268,8 @@ async function adopt(
   )
   const ranges = subtractRanges([range], rangeSetOf(passed))
   const place = { database: database.name, retentionPolicy: source.name }
-  const found = await compareAdopted({ source: place, name, intervalNs, ranges, rules: late }, context)
+  const adoption = { source: place, name, intervalNs, rules: late }
+  const found = await compareAdopted({ ...adoption, ranges }, context)
   const { lacking, dispute, needsMerge } = found
   const adoptedNs = lacking.at(-1)?.endNs ?? ALL_TIME.startNs
   if (adoptedNs > nowNs)
@@ -279,7 +287,7 @@ async function adopt(
     ...(isTimed && { isTimed, late }),
     ...(dispute && { dispute }),
   }
-  return { rollup, found }
+  return { rollup, adoption, found }
 }
 
 /** Its owner may think that the older rollup can now be shortened. */
@@ -345,9 +353,8 @@ async function findEarlyGap(
   const { database, source, target, definition } = defined
   const { catalog } = context
   for (const { name } of database.retentionPolicies) {
-    const every = name.startsWith(source.name) && /^_(\d+[smhd])$/.exec(name.slice(source.name.length))
-    const intervalNs = every ? parseDuration(every[1]) : 0n
-    if (typeof intervalNs !== 'bigint' || intervalNs <= definition.rollup!.intervalNs) continue
+    const { sourcePolicy, intervalNs = 0n } = parseRollupName(name) ?? {}
+    if (sourcePolicy !== source.name || intervalNs <= definition.rollup!.intervalNs) continue
     let firstNs = ALL_TIME.endNs
     for (const measurement of catalog.measurementsOf(database.name, target.name)) {
       const table = { database: database.name, retentionPolicy: target.name, measurement }

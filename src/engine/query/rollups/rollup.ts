@@ -6,7 +6,7 @@
 import type { RangeSet } from '../../domain/range-set.js'
 import type { TableName } from '../../domain/table-name.js'
 import { ALL_TIME, floorToInterval, intersection, type TimeRange } from '../../domain/time-range.js'
-import { formatDuration } from '../../influxql/duration.js'
+import { formatDuration, parseDuration } from '../../influxql/duration.js'
 import { formatTime } from '../../influxql/print-expr.js'
 
 export interface Rollup {
@@ -84,4 +84,11 @@ export function bucketsBeforeSeam({ intervalNs, seamNs }: Rollup, { startNs, end
 /** Each error and warning about a rollup has these words. */
 export function printSeam({ name, seamNs }: Pick<Rollup, 'name' | 'seamNs'>): string {
   return `before ${formatTime(seamNs).replace('T00:00:00Z', '')} only rollup ${name} has data`
+}
+
+/** Null for a name that no rollup can have. */
+export function parseRollupName(name: string): { readonly sourcePolicy: string; readonly intervalNs: bigint } | null {
+  const [, sourcePolicy, interval = ''] = /^(.+)_(\d+[smhd])$/s.exec(name) ?? []
+  const intervalNs = parseDuration(interval)
+  return typeof intervalNs === 'bigint' && intervalNs > 0n ? { sourcePolicy, intervalNs } : null
 }
