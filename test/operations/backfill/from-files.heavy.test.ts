@@ -118,12 +118,12 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
         await expect.poll(() => old.files(TSM)).not.toEqual(before)
       } while (old.files(COMPACTED).length === 0)
       for (const how of ['kill', 'cleanly', 'kill'] as const) {
-        await old.stop(how)
-        await old.start()
+        await old.restartWithoutBrokenShards(how)
         await live(6)
         await old.backup(mkdtempSync(join(folder, 'snapshot-')), '-portable')
         await live(6)
       }
+      await old.restartWithoutBrokenShards('cleanly')
       // influxd merges a file with its tombstones within seconds.
       do for (const history of histories) await history.delete(old.process)
       while (old.files(/\.tombstone$/).length === 0)

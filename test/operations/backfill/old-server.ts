@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { listeningPorts } from '../../conformance/harness/listening-ports.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
 import { startInfluxd } from '../../conformance/influxd.js'
+import { query } from './from-influxd.js'
 
 /** Every second, influxd then writes its cache to a TSM file and merges the files of idle shards. */
 export const RESTLESS = {
@@ -42,6 +43,17 @@ export class OldServer {
     if (how === 'kill') await this.#process?.kill()
     await this.#process?.stop()
     this.#process = null
+  }
+
+  /**
+   * A DROP MEASUREMENT can leave points behind. If the measurement returns with other types, influxd fails to open that
+   * shard at its next start, and answers nothing from it. This drops such shards, as an operator would have to.
+   */
+  async restartWithoutBrokenShards(how: 'cleanly' | 'kill'): Promise<void> {
+    await this.stop(how)
+    await this.start()
+    for (const [, id] of this.process.output().matchAll(/\[shard (\d+)\] field type conflict/g))
+      await query(this.process, `DROP SHARD ${id}`)
   }
 
   /** Also moves the cache of each saved shard into a TSM file. */
