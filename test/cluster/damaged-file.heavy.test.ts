@@ -21,7 +21,10 @@ async function largestFileOf(cluster: TestCluster, node: number): Promise<string
   await pollUntil(
     async () => {
       const now = [...filesBelow(directory)]
-      if (now.join() !== names.join()) settledMs = performance.now()
+      // The output of a running merge is not live yet, and the inputs of a finished one are no longer.
+      const metrics = await (await fetch(`${cluster.urlOf(node)}/metrics`)).text()
+      const areLive = metrics.includes(`\nhyperbyte_parquet_files ${now.length}\n`)
+      if (!areLive || now.join() !== names.join()) settledMs = performance.now()
       names = now
       return names.length > 0 && performance.now() - settledMs > 3000
     },

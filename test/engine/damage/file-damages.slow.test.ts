@@ -1,6 +1,8 @@
+import { createHash } from 'node:crypto'
 import { copyFile, readdir, readFile, rename, rm, utimes, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { DiskFiles } from '../../../src/engine/storage/files/disk-files.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine
@@ -149,4 +151,41 @@ test('merges leave damaged files alone and do not reach over them', async () => 
   await db.engine.requireFiles().compact()
   expect(filesOf('other')).toHaveLength(1)
   expect(await db.ask('SELECT v FROM other')).toEqual(['other | time=1 v=8'])
+})
+
+test('a merge is discarded if an input is damaged after its hash', async () => {
+  // The texts do not compress, so the flipped bit is a part of one, and decoding it fails nowhere.
+  const texts = Array.from({ length: 8 }, (_, i) =>
+    createHash('shake256', { outputLength: 150_000 }).update(String(i)).digest('base64'),
+  )
+  for (const [time, text] of texts.entries()) {
+    await db.write(`texts s="${text}" ${time}`)
+    await db.engine.flush()
+  }
+  const [input] = filesOf('texts')
+  const intact = await readFile(input)
+  const { rehash } = DiskFiles.prototype
+  const spy = vi.spyOn(DiskFiles.prototype, 'rehash').mockImplementation(async function (this: DiskFiles, file, pause) {
+    const bytes = await rehash.call(this, file, pause)
+    if (this.pathOf(file) === input) {
+      spy.mockRestore()
+      await flipBit(input)
+    }
+    return bytes
+  })
+  await db.engine
+    .requireFiles()
+    .compact()
+    .catch(() => {})
+  await expect(db.ask('SELECT s FROM texts')).rejects.toThrow('its SHA-256 is not what was written')
+  expect(db.engine.damages.list()).toMatchObject([{ kind: 'damaged-file', table: { measurement: 'texts' } }])
+  const stored = (await readdir(path.dirname(input))).map((name) => path.join(path.dirname(input), name))
+  expect(stored.sort()).toEqual(filesOf('texts').sort())
+
+  await writeFile(input, intact)
+  const expected = texts.map((text, time) => `texts | time=${time} s=${text}`)
+  await vi.waitFor(async () => expect(await db.ask('SELECT s FROM texts')).toEqual(expected), 60_000)
+  await db.engine.requireFiles().compact()
+  expect(filesOf('texts')).toHaveLength(1)
+  expect(await db.ask('SELECT s FROM texts')).toEqual(expected)
 })

@@ -98,6 +98,11 @@ export class StoredFiles {
     return this.disk.verify(this.#local(files), signal)
   }
 
+  /** As `verify`, but also notices a change of the last second. */
+  verifyNow(files: readonly FileEntry[]): Promise<void> {
+    return this.disk.verify(this.#local(files), null, 0)
+  }
+
   /** As `verify`, for a reader that verifies its own reads. A file with a known fault is hashed, because it may have been put back. */
   watch(file: FileEntry): Promise<void> {
     return isCold(file) || this.#options.faults.isFaulty(file) ? this.verify([file]) : this.disk.watch(file)

@@ -62,7 +62,10 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
       async (context) => {
         const outputs = await finishWith(planning, context.pause)
         safety.enforce('merge', await finishWith(checkOutputs(merge.plan, outputs), context.pause))
-        return await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety })
+        const written = await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety })
+        // So would damage during the merge, which may take minutes.
+        await files.verifyNow(merge.plan)
+        return written
       },
       'merge',
     ),
