@@ -20,6 +20,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { pollUntil } from '../support/poll-until.js'
 import { runHere } from '../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../support/serve-bin.js'
 import { clientFor } from './influx-files/version2/expect-migrated.js'
@@ -71,6 +72,13 @@ describe.each(['data', 'restored', 'opted in'])('a released server that has repl
     expect([before.length > 0, listFiles()]).toEqual([true, expect.arrayContaining(before)])
   }
 
+  /** The task has missed each day since the fixture was written. The server is degraded until it has caught up. */
+  async function waitForMissedRuns(): Promise<void> {
+    const today = new Date().setUTCHours(0, 0, 0, 0)
+    const readTask = async () => await (await as(TOKENS.admin).send(`/api/v2/tasks/${idOf(50)}`)).json()
+    await pollUntil(async () => Date.parse((await readTask()).latestCompleted) >= today, server.log)
+  }
+
   afterAll(async () => {
     await stopServed(server)
     rmSync(folder, { recursive: true, force: true })
@@ -116,6 +124,7 @@ describe.each(['data', 'restored', 'opted in'])('a released server that has repl
   })
 
   test('the status has the version, and a switched directory suggests version 2 until it opts in', async () => {
+    await waitForMissedRuns()
     const { exit, stdout } = await runHere(['debug', 'status', '--check', '--host', server.url], {
       environment: { HYPERBYTE_TOKEN: TOKENS.admin },
     })
