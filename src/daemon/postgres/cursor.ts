@@ -76,6 +76,8 @@ export class Cursor {
       result.reader.encodedBytes += out.length
       await this.#wire.flush(result.reader)
     }
+    // The client may never ask for the rest.
+    if (!this.#isAtEnd) await result.checkFiles().catch(this.#fail)
     this.#pause(result)
     return rowCount
   }

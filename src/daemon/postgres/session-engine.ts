@@ -81,6 +81,7 @@ export class SessionEngine {
       pauseMsMax: request.limits.timeoutMs,
       next: () => result.next().then((chunk) => chunk && plan.finish(chunk)),
       checkPrivileges: () => result.checkPrivileges(),
+      checkFiles: () => result.checkFiles(),
       close: () => result.close(),
     }
   }

@@ -251,6 +251,9 @@ class RunningStatement implements SqlResult {
   #rows: StatementRows | null = null
   #ended: Promise<void> | null = null
   #isClosed = false
+  #hasAnswered = false
+  /** The check of the files; null if DuckDB has read since. */
+  #checked: Promise<void> | null = null
 
   constructor(admitted: Admitted, onError: () => void) {
     this.#admitted = admitted
@@ -280,6 +283,10 @@ class RunningStatement implements SqlResult {
     const { ending, progress } = this.#admitted.query
     try {
       const chunk = this.#ended === null ? ((await this.#rows?.next()) ?? null) : null
+      this.#checked = null
+      // Most statements have read all their input before their first row.
+      if (chunk === null || !this.#hasAnswered) await this.#recheck()
+      this.#hasAnswered = true
       if (this.#isClosed) return null
       if (ending.aborted) throw reasonOfEnd(ending)
       if (chunk === null) await this.close()
@@ -299,10 +306,25 @@ class RunningStatement implements SqlResult {
     }
   }
 
+  async checkFiles(): Promise<void> {
+    try {
+      await this.#recheck()
+    } catch (error) {
+      throw await this.#fail(error)
+    }
+  }
+
   close(): Promise<void> {
     this.#isClosed = true
     this.#admitted.query.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
     return this.#end(false)
+  }
+
+  #recheck(): Promise<void> {
+    this.#checked ??= (async () => {
+      for (const relation of this.#relations) if (this.#ended === null) await relation.recheck()
+    })()
+    return this.#checked
   }
 
   async #fail(cause: unknown): Promise<SqlError> {
@@ -316,6 +338,8 @@ class RunningStatement implements SqlResult {
   #end(isFailed: boolean): Promise<void> {
     this.#ended ??= (async () => {
       await this.#rows?.close()
+      // A file that is removed during its check would count as missing.
+      await this.#checked?.catch(() => {})
       for (const relation of this.#relations) await relation.release()
       this.#record(isFailed)
       this.#admitted.query.finish()

@@ -54,6 +54,11 @@ export interface SqlResult {
   next(): Promise<SqlChunk | null>
   /** Throws `SqlError` when the user may no longer read the tables of the statement. */
   checkPrivileges(): void
+  /**
+   * Throws `SqlError` when a file was damaged while the rows so far were read. `next` does this for the first chunk and at the
+   * end, so only a caller that answers with a part of the rows needs it. Call it only while `next` does not run.
+   */
+  checkFiles(): Promise<void>
   /** Ends the statement, also during `next`. Idempotent; never rejects. */
   close(): Promise<void>
 }

@@ -35,7 +35,7 @@ import type { BlockContext } from './blocks/series-reader.js'
 import { aggregateSparse } from './blocks/sparse/aggregate-sparse.js'
 import { measureDensity } from './blocks/sparse/measure-density.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
-import type { FileNeeds } from './cold/cold-reads.js'
+import type { FileNeeds, OpenedFiles } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
 import { growingRanges } from './cold/growing-ranges.js'
@@ -210,7 +210,7 @@ export class TableReader implements Scanner {
       opened.release()
       pinned.release()
     }
-    return await openRelation(this.#parts, { set: opened.set, release }, request, this.#pauseOf(signal))
+    return await openRelation(this.#parts, { ...opened, release }, request, this.#pauseOf(signal))
   }
 
   /** Counts what a scan of the table reads: whole files and memtables that overlap the range. */
@@ -522,16 +522,19 @@ export class TableReader implements Scanner {
     releases.push(opened.release)
     for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
     const { options, nextTableName } = this.#parts
-    return { context: { duckdb: options.duckdb, seriesTable, nextTableName, pause }, set: opened.set }
+    return {
+      context: { duckdb: options.duckdb, recheck: opened.recheck, seriesTable, nextTableName, pause },
+      set: opened.set,
+    }
   }
 
   /** Returns pinned sources with the paths at which DuckDB can read them. */
-  async #openForSql(set: SourceSet, needs: FileNeeds): Promise<HeldSources> {
-    const { pathOf, release } = await this.#parts.files.open(filesOf(set), needs)
+  async #openForSql(set: SourceSet, needs: FileNeeds): Promise<HeldSources & Pick<OpenedFiles, 'recheck'>> {
+    const { pathOf, recheck, release } = await this.#parts.files.open(filesOf(set), needs)
     const sources = set.sources.map((source) =>
       source.kind === 'file' ? { ...source, path: pathOf(source.file) } : source,
     )
-    return { set: { ...set, sources }, release }
+    return { set: { ...set, sources }, recheck, release }
   }
 
   /** Returns the sources of a table, pinned. */

@@ -22,6 +22,7 @@ import {
   type FileNeeds,
   filesAtATime,
   isFetchedWhole,
+  lostError,
   type OpenedFiles,
   RANGES_AT_A_TIME,
   untilEnded,
@@ -119,8 +120,11 @@ export class ColdFiles implements FileBytes {
     await this.cache.load()
     const unpin = this.cache.pin(file)
     try {
-      await this.#fill(file, isFetchedWhole(file) ? [wholeOf(file)] : [...ranges(), await this.#tailOf(file)])
-      return await work(this.cache.pathOf(file))
+      const needed = isFetchedWhole(file) ? [wholeOf(file)] : [...ranges(), await this.#tailOf(file)]
+      await this.#fill(file, needed)
+      const result = await work(this.cache.pathOf(file))
+      if (!(await this.#hasRanges(file, needed))) throw lostError(file)
+      return result
     } finally {
       unpin()
     }
@@ -132,7 +136,9 @@ export class ColdFiles implements FileBytes {
     if (this.cache.bytesOf(file) < file.byteCount) return null
     const unpin = this.cache.pin(file)
     try {
-      return this.cache.isWhole(file) || (await this.#checkWhole(file)) ? await work(this.cache.pathOf(file)) : null
+      if (!(await this.#isWhole(file))) return null
+      const result = await work(this.cache.pathOf(file))
+      return (await this.#isWhole(file)) ? result : null
     } finally {
       unpin()
     }
@@ -174,24 +180,37 @@ export class ColdFiles implements FileBytes {
         if (await this.#checkWhole(file)) return void this.requests.counts.cacheHitCount++
         await this.#fill(file, [wholeOf(file)], signal)
         // Somebody may have deleted the first ranges meanwhile, and DuckDB checks nothing.
-        if (!(await this.#checkWhole(file)))
-          throw new HyperbyteError('unavailable', `the cache has lost the cold file ${file.path}; try again`)
+        if (!(await this.#checkWhole(file))) throw lostError(file)
       })
-      return { pathOf: (file) => this.cache.pathOf(file), release }
+      const recheck = async (): Promise<void> => {
+        for (const file of files) if (!(await this.#isWhole(file))) throw lostError(file)
+      }
+      return { pathOf: (file) => this.cache.pathOf(file), recheck, release }
     } catch (error) {
       release()
       throw error
     }
   }
 
+  /** As `#checkWhole`, but reads the file only if it has changed since that. */
+  async #isWhole(file: FileEntry): Promise<boolean> {
+    return this.cache.isWhole(file) || (await this.#checkWhole(file))
+  }
+
   /** Reads a file that is pinned in the cache. Returns whether all its pages are right. */
   async #checkWhole(file: FileEntry): Promise<boolean> {
+    if (!(await this.#hasRanges(file, [wholeOf(file)]))) return false
+    this.cache.markWhole(file)
+    return true
+  }
+
+  /** Whether the cache has the right bytes in these ranges of a pinned file. */
+  async #hasRanges(file: FileEntry, ranges: readonly ByteRange[]): Promise<boolean> {
     const sums = await this.objects.sumsOf(file)
-    for (const range of requestsFor(file, [wholeOf(file)])) {
+    for (const range of requestsFor(file, ranges)) {
       const bytes = await this.cache.read(file, range)
       if (bytes === null || wrongPages(sums, range.start, bytes).length > 0) return false
     }
-    this.cache.markWhole(file)
     return true
   }
 

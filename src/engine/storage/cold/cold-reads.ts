@@ -1,5 +1,6 @@
 /** What readers of cold files ask for and get, and how much they fetch at a time. */
 
+import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import { reasonOfEnd } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -25,7 +26,14 @@ export interface FileNeeds {
 /** Files that DuckDB may read until `release`. */
 export interface OpenedFiles {
   pathOf(file: FileEntry): string
+  /** Throws if a file has been damaged since it was opened. DuckDB checks nothing, so call it before you use what was read. */
+  recheck(): Promise<void>
   release(): void
+}
+
+/** The bytes on the local disk are no longer those of the object. The next read fetches them again. */
+export function lostError({ path }: FileEntry): HyperbyteError {
+  return new HyperbyteError('unavailable', `the cache has lost the cold file ${path}; try again`)
 }
 
 export function isFetchedWhole({ byteCount }: FileEntry): boolean {

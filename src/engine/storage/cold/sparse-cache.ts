@@ -175,9 +175,14 @@ export class SparseCache {
   }
 
   #statOf(file: FileEntry): string | null {
-    const stat = statOf(this.pathOf(file))
-    return stat === null ? null : `${stat.size} ${stat.mtimeMs} ${stat.ino}`
+    return stampOf(this.pathOf(file))
   }
+}
+
+/** The size, modification time and inode of a file; null if it is missing. A changed file has others. */
+export function stampOf(file: string): string | null {
+  const stat = statOf(file)
+  return stat === null ? null : `${stat.size} ${stat.mtimeMs} ${stat.ino}`
 }
 
 export function diskBytesOf(byteCount: number): number {

@@ -15,8 +15,15 @@ import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
 import type { ByteRange } from '../../tier/tier-options.js'
 import { bytesIn, chunksOf, joinRanges, requestsFor, wholeOf } from './cold-index.js'
 import { coldNameOf } from './cold-name.js'
-import { type FileNeeds, filesAtATime, isFetchedWhole, type OpenedFiles, RANGES_AT_A_TIME } from './cold-reads.js'
-import { diskBytesOf, writeSparse } from './sparse-cache.js'
+import {
+  type FileNeeds,
+  filesAtATime,
+  isFetchedWhole,
+  lostError,
+  type OpenedFiles,
+  RANGES_AT_A_TIME,
+} from './cold-reads.js'
+import { diskBytesOf, stampOf, writeSparse } from './sparse-cache.js'
 
 /** The rest stays for the WAL, new files and DuckDB's sorts. */
 const FREE_SHARE = 0.5
@@ -60,8 +67,15 @@ export class ThinCopies {
     this.#promisedBytes += byteCount
     try {
       await makeDirectory(folder).catch(refuse)
-      await eachAtOnce(files, filesAtATime(files), (file) => this.#copy(file, wanted.get(file)!, pathOf(file), needs))
-      return { pathOf, release }
+      const stamps = new Map<FileEntry, string | null>()
+      await eachAtOnce(files, filesAtATime(files), async (file) => {
+        await this.#copy(file, wanted.get(file)!, pathOf(file), needs)
+        stamps.set(file, stampOf(pathOf(file)))
+      })
+      const recheck = async (): Promise<void> => {
+        for (const [file, stamp] of stamps) if (stampOf(pathOf(file)) !== stamp) throw lostError(file)
+      }
+      return { pathOf, recheck, release }
     } catch (error) {
       release()
       throw error

@@ -15,7 +15,7 @@ export function digestFiles(
   query: DigestQuery,
 ): Promise<string[]> {
   return parts.files.withPinned(files, async () => {
-    const { pathOf, release } = await parts.files.open(files, {})
+    const { pathOf, recheck, release } = await parts.files.open(files, {})
     const inputs = files.map((file, i) => ({
       path: pathOf(file),
       byteCount: file.byteCount,
@@ -23,9 +23,13 @@ export function digestFiles(
       columns: [...file.columns],
       members: new Map(query.measurements.map((name) => [name, hidden[i]])),
     }))
-    return await runJob({ ...query, files: inputs, decodedBytesMax: parts.options.mergeBytesMax }, parts).finally(
-      release,
-    )
+    try {
+      const digests = await runJob({ ...query, files: inputs, decodedBytesMax: parts.options.mergeBytesMax }, parts)
+      await recheck()
+      return digests
+    } finally {
+      release()
+    }
   })
 }
 

@@ -136,7 +136,9 @@ export class DiskFiles implements FileBytes {
 
   async withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
     await this.verify([file], null)
-    return await work(this.pathOf(file))
+    const result = await work(this.pathOf(file))
+    await this.check(file)
+    return result
   }
 
   async *stream(file: FileEntry): AsyncGenerator<Uint8Array> {

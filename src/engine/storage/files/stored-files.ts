@@ -98,11 +98,6 @@ export class StoredFiles {
     return this.disk.verify(this.#local(files), signal)
   }
 
-  /** As `verify`, but also notices a change of the last second. */
-  verifyNow(files: readonly FileEntry[]): Promise<void> {
-    return this.disk.verify(this.#local(files), null, 0)
-  }
-
   /** As `verify`, for a reader that verifies its own reads. A file with a known fault is hashed, because it may have been put back. */
   watch(file: FileEntry): Promise<void> {
     return isCold(file) || this.#options.faults.isFaulty(file) ? this.verify([file]) : this.disk.watch(file)
@@ -118,7 +113,14 @@ export class StoredFiles {
     if (needs.isRechecked) for (const file of this.#local(files)) await this.disk.rehash(file)
     else await this.verify(files, needs.signal)
     const cold = files.some(isCold) ? await this.cold!.open(files.filter(isCold), needs) : null
-    return { pathOf: (file) => (isCold(file) ? cold! : this).pathOf(file), release: () => cold?.release() }
+    return {
+      pathOf: (file) => (isCold(file) ? cold! : this).pathOf(file),
+      recheck: async () => {
+        await this.disk.verify(this.#local(files), null, 0)
+        await cold?.recheck()
+      },
+      release: () => cold?.release(),
+    }
   }
 
   /** Calls `work` with the files pinned. It must verify those that it reads. */

@@ -19,6 +19,7 @@ import { FITS_BIGINT, wrapped } from './compile-field.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
+import { streamChecked } from './stream-checked.js'
 
 /** Whether DuckDB computes this request as the operators would. */
 export function isPushable(request: AggregateRequest, { filter }: GroupSurvey): boolean {
@@ -63,7 +64,7 @@ export function aggregateBySql(
 ): AsyncGenerator<GroupAggregates> {
   const aggregate = (selection: string | null): AsyncGenerator<GroupAggregates> => {
     const { sql, values, types, startOf } = compileAggregate(context, set, request, survey, selection)
-    return groupsInOrder(context.duckdb.stream(sql, values, types, signal), { request, startOf, pause: context.pause })
+    return groupsInOrder(streamChecked(context, sql, values, types, signal), { request, startOf, pause: context.pause })
   }
   const { groups } = request
   const isSelected = survey.seriesCount >= allSeriesCount || seriesPredicate(groups, survey, context.seriesTable) !== ''

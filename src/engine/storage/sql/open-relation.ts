@@ -33,6 +33,8 @@ export interface OpenRelation {
   /** Of all series, as if rows were evenly spread over time. */
   readonly estimatedRowCount: number
   readonly hasTimesBefore1970: boolean
+  /** See `OpenedFiles.recheck`. */
+  recheck(): Promise<void>
   /** Returns the fault of a file that has changed since it was opened, else the error itself. */
   explain(error: unknown): Promise<unknown>
   /** Call it once, after the statement has ended. Never rejects. */
@@ -42,7 +44,7 @@ export interface OpenRelation {
 /** Takes over `acquired`, also when it throws. */
 export async function openRelation(
   { options, files, nextTableName }: StorageParts,
-  acquired: { readonly set: SourceSet; release(): void },
+  acquired: { readonly set: SourceSet; recheck(): Promise<void>; release(): void },
   { table, range, series, fields, tagKeys }: RelationRequest,
   pause: () => Promise<void>,
 ): Promise<OpenRelation> {
@@ -75,6 +77,7 @@ export async function openRelation(
       sql,
       estimatedRowCount: estimateRows(set.sources, range),
       hasTimesBefore1970: set.sources.some((source) => spanOf(source).minNs < 0n),
+      recheck: acquired.recheck,
       explain: (error) => files.explain(entries, error),
       release,
     }

@@ -17,6 +17,7 @@ import type { SourceSet } from '../source-set.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
 import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
+import { streamChecked } from './stream-checked.js'
 
 /**
  * The rows of a group are returned in pieces of this size, so that answers are streamed. With many fields, pieces are
@@ -40,7 +41,7 @@ export function scanBySql(
     const narrowed = await narrowToFirstRows(context, set, request, survey, selection, signal)
     const { sql, values, isFiltered } = compileScan(context, set, narrowed, survey, selection)
     const types = ['integer' as const, 'integer' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
-    const chunks = context.duckdb.stream(sql, values, types, signal)
+    const chunks = streamChecked(context, sql, values, types, signal)
     yield* groupChunks(chunks, request, isFiltered ? null : request.groups)
   })
 }
@@ -57,7 +58,7 @@ export async function hasRowsToSort(
   const counts = withSelection(context, request.groups, (selection) => {
     const { sql, values } = compileRows(context, set, { ...request, outputFieldCount: 0 }, survey, selection)
     const counting = `SELECT count(*)::BIGINT FROM (SELECT 1 ${sql} LIMIT ${rowCount})`
-    return context.duckdb.stream(counting, values, ['integer'], signal)
+    return streamChecked(context, counting, values, ['integer'], signal)
   })
   for await (const { columns } of counts) return Number(columns[0].values[0]) === rowCount
   return false
@@ -137,7 +138,7 @@ async function narrowToFirstRows(
   const sql =
     `SELECT ${furthest}(bound) FROM (SELECT ${nearest}(r."time", ${limit})[-1] AS bound ` +
     `FROM (${relation}) AS r JOIN ${selection} USING (_series) GROUP BY _series)`
-  for await (const { columns } of context.duckdb.stream(sql, [], ['time'], signal)) {
+  for await (const { columns } of streamChecked(context, sql, [], ['time'], signal)) {
     const [bound] = columns[0].values as BigInt64Array
     if (columns[0].validity !== null) return request
     const narrowed = isDescending
@@ -160,7 +161,7 @@ async function hasEmptyRows(
   const relation = compileRelation(set, deciding, range, '')
   const isEmpty = deciding.map((_, i) => `f${i} IS NULL`).join(' AND ')
   const sql = `SELECT count(*)::BIGINT FROM (${relation}) WHERE ${isEmpty === '' ? 'false' : isEmpty}`
-  for await (const { columns } of context.duckdb.stream(sql, [], ['integer'], signal)) {
+  for await (const { columns } of streamChecked(context, sql, [], ['integer'], signal)) {
     return (columns[0].values as BigInt64Array)[0] > 0n
   }
   return false

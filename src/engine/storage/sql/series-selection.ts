@@ -38,6 +38,8 @@ const COLUMNS = '_series UBIGINT, ord BIGINT, grp BIGINT, position BIGINT'
 
 export interface SelectionContext {
   readonly duckdb: Duckdb
+  /** See `OpenedFiles.recheck`. */
+  readonly recheck: () => Promise<void>
   readonly seriesTable: SeriesTable
   /** Returns an unused name for a table. */
   readonly nextTableName: () => string

@@ -56,7 +56,7 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
   const hiddenIn = ({ id }: FileEntry, measurement: string) =>
     members.get(measurement)!.applied.filter(({ fileIds }) => fileIds.has(id))
   // Damage since the last hash would get into the new files, and have a valid hash there.
-  const merged = await files.withRehashed(merge.plan, ({ pathOf }) =>
+  const merged = await files.withRehashed(merge.plan, ({ pathOf, recheck }) =>
     filesWriter.write(
       { merged: [] },
       async (context) => {
@@ -64,7 +64,7 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
         safety.enforce('merge', await finishWith(checkOutputs(merge.plan, outputs), context.pause))
         const written = await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety })
         // So would damage during the merge, which may take minutes.
-        await files.verifyNow(merge.plan)
+        await recheck()
         return written
       },
       'merge',

@@ -1,0 +1,138 @@
+/** DuckDB checks no bytes. So each reader that uses it must notice a file that is damaged after it was verified. */
+
+import { createHash } from 'node:crypto'
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
+import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
+import { BY_SQL, type TestEngine } from '../open-test-engine.js'
+import { askSql } from '../sql-query/ask-sql.js'
+import { moveAll, Tiered } from '../tier/open-tiered.js'
+
+afterEach(() => void vi.restoreAllMocks())
+
+/** They do not compress, so a flipped bit is a part of one, and decoding it fails nowhere. */
+function textsOf(count: number, byteCount: number): string[] {
+  return Array.from({ length: count }, (_, i) =>
+    createHash('shake256', { outputLength: byteCount }).update(String(i)).digest('base64'),
+  )
+}
+
+function linesOf(texts: readonly string[]): string {
+  return texts.map((text, time) => `m s="${text}" ${time}`).join('\n')
+}
+
+/** Returns a function that puts the bytes back. */
+function flipBit(file: string): () => void {
+  const bytes = readFileSync(file)
+  const flip = (): void => {
+    bytes[bytes.length >> 1] ^= 1
+    writeFileSync(file, bytes)
+    // The clock of the file system is coarse.
+    utimesSync(file, 0, bytes[bytes.length >> 1])
+  }
+  flip()
+  return flip
+}
+
+/** Damages the largest file of a folder just before the first statement that matches. Returns a function that undoes it. */
+function damageAt(statement: RegExp, tiered: Tiered, folder: string): () => void {
+  const { chunks } = Duckdb.prototype
+  let undo = (): void => expect.unreachable('no statement has matched')
+  const spy = vi.spyOn(Duckdb.prototype, 'chunks').mockImplementation(function (this: Duckdb, sql, ...more) {
+    if (statement.test(sql)) {
+      spy.mockRestore()
+      undo = flipBit(largestIn(tiered, folder))
+    }
+    return chunks.call(this, sql, ...more)
+  })
+  return () => undo()
+}
+
+function largestIn(tiered: Tiered, folder: string): string {
+  return tiered.filesIn(folder).sort((a, b) => readFileSync(b).length - readFileSync(a).length)[0]
+}
+
+const textsIn = (rows: readonly string[]): string[] => rows.map((row) => row.split(' s=')[1])
+
+interface Reader {
+  readonly name: string
+  readonly texts: readonly string[]
+  readonly readLimits?: typeof BY_SQL
+  readonly statement: RegExp
+  read(db: TestEngine): Promise<unknown[]>
+}
+
+const READERS: Reader[] = [
+  {
+    name: 'SQL',
+    texts: textsOf(3000, 600),
+    statement: /query\(\$1\)/,
+    read: async ({ engine }) => (await askSql(engine, 'SELECT s FROM m ORDER BY time')).flat(),
+  },
+  {
+    name: 'a scan by DuckDB',
+    texts: textsOf(3000, 600),
+    readLimits: BY_SQL,
+    statement: /ORDER BY s\.grp/,
+    read: async (db) => textsIn(await db.ask('SELECT s FROM m')),
+  },
+  {
+    name: 'a read of long strings',
+    texts: textsOf(1, 5_000_000),
+    statement: /file_row_number|ORDER BY s\.grp/,
+    read: async (db) => textsIn(await db.ask('SELECT s FROM m')),
+  },
+]
+
+describe.each(READERS)('$name', ({ texts, readLimits, statement, read }) => {
+  const options = readLimits ? { readLimits } : {}
+
+  test('fails if a local file is damaged meanwhile, and keeps none of its values', async () => {
+    const tiered = await Tiered.open({}, options)
+    await tiered.restart(null)
+    await tiered.db.write(linesOf(texts))
+    await tiered.db.engine.flush()
+    await tiered.restart(null)
+    const undo = damageAt(statement, tiered, 'data')
+    await expect(read(tiered.db).then(() => 'an answer')).rejects.toThrow('its SHA-256 is not what was written')
+    expect(tiered.db.engine.damages.list()).toMatchObject([{ kind: 'damaged-file' }])
+    undo()
+    await vi.waitFor(async () => expect(await read(tiered.db)).toEqual(texts), 60_000)
+  })
+
+  test.each([
+    ['cache', 2 ** 26],
+    ['tmp.cold', 2 ** 20],
+  ])('fails once if the copy of a cold file in %s is damaged meanwhile', async (folder, cacheBytesMax) => {
+    const tiered = await Tiered.open({}, options)
+    await tiered.writeCold(linesOf(texts))
+    await tiered.restart({ cacheBytesMax })
+    damageAt(statement, tiered, folder)
+    await expect(read(tiered.db).then(() => 'an answer')).rejects.toThrow(/the cache has lost .*; try again/)
+    expect(await read(tiered.db)).toEqual(texts)
+    expect(tiered.db.engine.damages.list()).toEqual([])
+  })
+})
+
+test.each(['ALL', '3000'])('FETCH %s fails if a file was damaged after the first rows of its cursor', async (count) => {
+  const tiered = await Tiered.open()
+  await tiered.restart(null)
+  await tiered.db.write(linesOf(textsOf(10_000, 60)))
+  await tiered.db.engine.flush()
+  const postgres = await openTestPostgres(tiered.db)
+  onTestFinished(postgres.close)
+  const client = await postgres.connect()
+  await client.query('BEGIN; DECLARE c CURSOR FOR SELECT s FROM m; FETCH c')
+  flipBit(largestIn(tiered, 'data'))
+  await expect(client.query(`FETCH ${count} c`)).rejects.toThrow('its SHA-256 is not what was written')
+})
+
+test('a file that is damaged while its index is made stays local', async () => {
+  const tiered = await Tiered.open()
+  await tiered.db.write(linesOf(textsOf(3000, 600)))
+  damageAt(/SELECT _series, min\("time"\)/, tiered, 'data')
+  await expect(moveAll(tiered.db.engine)).rejects.toThrow('its SHA-256 is not what was written')
+  expect(tiered.db.engine.damages.list()).toMatchObject([{ kind: 'damaged-file' }])
+  expect(tiered.db.engine.observe.inspection.files().map(({ file }) => file.cold)).toEqual([undefined])
+})
