@@ -9,25 +9,31 @@ import type { TokenEditor } from './token-editor.js'
 
 const NARROW = 'U?(?:TINYINT|SMALLINT|INTEGER)'
 const NARROW_ID = new RegExp(`^${NARROW}$`)
+/** All names that DuckDB has for these types. */
+const NARROW_NAME = new RegExp(`^("?)(?:${NARROW}|int(?:1|2|4|16|32|egral)?|uint(?:8|16|32)|short|signed)\\1$`, 'i')
+/** In the name of a column: the end of an added cast. */
+const ADDED_END = ` AS BIGINT(?:\\[\\])*\\)(?= AS ${NARROW}\\b)| AS (STRUCT|MAP)\\((?:(?! AS ).)*\\)(?= AS \\1\\()`
 /** In the name of a column: quoted text, an opening parenthesis, the end of an added cast, or another closing parenthesis. */
-const NAME_PART = new RegExp(
-  `'[^']*'|"[^"]*"|(?:TRY_)?CAST\\(|\\(| AS BIGINT(?:\\[\\])*\\)(?= AS ${NARROW}\\b)|\\)`,
-  'g',
-)
+const NAME_PART = new RegExp(`'[^']*'|"[^"]*"|(?:TRY_)?CAST\\(|\\(|${ADDED_END}|\\)`, 'g')
 
 /** Throws `SqlError`. */
 export function widenCast(editor: TokenEditor, cast: Expression, parameters: readonly SqlParameter[]): void {
-  const wide = wideTypeOf(cast.cast_type!)
-  if (wide === null || !mayBeFloat(cast.child!, parameters)) return
+  const { id, brackets } = innermostOf(cast.cast_type!)
+  const hasMembers = id === 'STRUCT' || id === 'MAP'
+  if (!(hasMembers || NARROW_ID.test(id)) || !mayBeFloat(cast.child!, parameters)) return
   editor.requireOffsets()
   const at = editor.indexOf(cast)
   const word = editor.word(at)
-  if (word === '::') editor.replace(at, `::${wide}::`)
-  if (word !== 'cast' && word !== 'try_cast') return
-  let asAt = editor.partnerOf(at + 1)
+  if (!['::', 'cast', 'try_cast'].includes(word)) return
+  let asAt = word === '::' ? at : editor.partnerOf(at + 1)
   while (asAt > at && editor.word(asAt) !== 'as') asAt--
-  editor.replace(at, `${word}(${word}`)
-  editor.replace(asAt, `AS ${wide}) AS`)
+  const wide = hasMembers ? widenMembers(editor, asAt + 1) : 'BIGINT'
+  if (wide === null) return
+  if (word === '::') editor.replace(at, `::${wide}${brackets}::`)
+  else {
+    editor.replace(at, `${word}(${word}`)
+    editor.replace(asAt, `AS ${wide}${brackets}) AS`)
+  }
 }
 
 /** DuckDB names a column after its expression. Returns the name that it has without the added casts. */
@@ -48,11 +54,27 @@ export function withoutWideCasts(name: string): string {
   return rest + name.slice(from)
 }
 
-/** Null for a type that needs no other cast. */
-function wideTypeOf({ id, type_info: info }: CastType): string | null {
-  if (info?.child_type === undefined) return NARROW_ID.test(id) ? 'BIGINT' : null
-  const item = id === 'MAP' ? null : wideTypeOf(info.child_type)
-  return item && `${item}[]`
+/** The type of the items of a list, with a pair of brackets for each of its levels. */
+function innermostOf({ id, type_info: info }: CastType, brackets = ''): { id: string; brackets: string } {
+  return info?.child_type === undefined || id === 'MAP'
+    ? { id, brackets }
+    : innermostOf(info.child_type, `${brackets}[]`)
+}
+
+/** Returns the STRUCT or MAP at `from` with BIGINT for its narrow members; null if it has none. A UNION takes no float for an integer. */
+function widenMembers(editor: TokenEditor, from: number): string | null {
+  const texts: string[] = []
+  let isChanged = false
+  let unionEnd = -1
+  for (let at = from; at <= editor.partnerOf(from + 1); at++) {
+    if (editor.word(at) === 'union') unionEnd = Math.max(unionEnd, editor.partnerOf(at + 1))
+    // The name of a member is followed by its type.
+    const isType = [',', ')', '[', 'array'].includes(editor.word(at + 1))
+    const isNarrow = at > unionEnd && isType && NARROW_NAME.test(editor.word(at))
+    isChanged ||= isNarrow
+    texts.push(isNarrow ? 'BIGINT' : editor.text(at))
+  }
+  return isChanged ? texts.join(' ') : null
 }
 
 /** A cast gives its type to a parameter that has none, and reads a BIT by its own width. */

@@ -44,6 +44,11 @@ export class TokenEditor {
     return foldCase(this.#bytes.slice(start, end))
   }
 
+  /** As it is written. */
+  text(at: number): string {
+    return this.#decode(this.#tokens[at].start, this.#tokens[at].end)
+  }
+
   /** Whether the token can be a part of a name. DuckDB takes a string as well. */
   isName(at: number): boolean {
     return ['word', 'name', 'string'].includes(this.#tokens[at]?.kind)

@@ -19,6 +19,10 @@ test.each([
   'over::float4::int2',
   '[over]::int2[]',
   'CAST([[over]] AS int2[1][])',
+  '{a: over}::struct(a int2)',
+  'CAST([{a: s, "°C": [over]}] AS row(a text, "°C" SMALLINT[])[])',
+  '{a: {short: over}}::struct(a struct(short short))',
+  'map([s], [over])::map(text, "int16")',
   '3.27676e4::int2',
   '(over - 32640)::tinyint',
   '(over - 32512)::utinyint',
@@ -43,13 +47,25 @@ test('values within the range convert as before', async () => {
   expect(await askSql(db.engine, `SELECT ${casts} FROM m`)).toEqual([[-32768, null, 2, 12, 1, -1]])
 })
 
+test('members within the range convert as before', async () => {
+  const casts = [
+    '{int: half, n: half}::struct(int int, n decimal(3, 1))',
+    'TRY_CAST({a: over} AS struct(a int2))',
+    '{u: 1, a: under}::struct(u union(i int, t text), a int2)',
+  ]
+  expect(await askSql(db.engine, `SELECT ${casts.map((cast) => `${cast}::text`)} FROM m`)).toEqual([
+    ["{'int': 2, 'n': 2.5}", "{'a': NULL}", "{'u': 1, 'a': -32768}"],
+  ])
+})
+
 test('a column is named after the cast that the statement has', async () => {
-  const text = `SELECT half::int, TRY_CAST(half AS int2) + 1, half::bigint::int, (s || ')')::int::int2, [half]::int[]::text FROM m`
+  const text = `SELECT half::int, TRY_CAST(half AS int2) + 1, half::bigint::int, (s || ')')::int::int2, [half]::int[]::text, {a: half}::struct(a int)::text FROM m`
   expect((await db.engine.sql.describe(sqlRequestOf(text))).columns.map(({ name }) => name)).toEqual([
     'CAST(half AS INTEGER)',
     '(TRY_CAST(half AS SMALLINT) + 1)',
     'CAST(CAST(half AS BIGINT) AS INTEGER)',
     "CAST(CAST((s || ')') AS INTEGER) AS SMALLINT)",
     'CAST(CAST(main.list_value(half) AS INTEGER[]) AS VARCHAR)',
+    'CAST(CAST(main.struct_pack(a := half) AS STRUCT(a INTEGER)) AS VARCHAR)',
   ])
 })
