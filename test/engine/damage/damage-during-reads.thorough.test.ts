@@ -1,12 +1,13 @@
 /** DuckDB checks no bytes. So each reader that uses it must notice a file that is damaged after it was verified. */
 
 import { createHash } from 'node:crypto'
-import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { linkSync, readFileSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, type TestEngine } from '../open-test-engine.js'
-import { askSql } from '../sql-query/ask-sql.js'
+import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'
 import { moveAll, Tiered } from '../tier/open-tiered.js'
 
 afterEach(() => void vi.restoreAllMocks())
@@ -36,13 +37,13 @@ function flipBit(file: string): () => void {
 }
 
 /** Damages the largest file of a folder just before the first statement that matches. Returns a function that undoes it. */
-function damageAt(statement: RegExp, tiered: Tiered, folder: string): () => void {
+function damageAt(statement: RegExp, tiered: Tiered, folder: string, damage = flipBit): () => void {
   const { chunks } = Duckdb.prototype
   let undo = (): void => expect.unreachable('no statement has matched')
   const spy = vi.spyOn(Duckdb.prototype, 'chunks').mockImplementation(function (this: Duckdb, sql, ...more) {
     if (statement.test(sql)) {
       spy.mockRestore()
-      undo = flipBit(largestIn(tiered, folder))
+      undo = damage(largestIn(tiered, folder))
     }
     return chunks.call(this, sql, ...more)
   })
@@ -51,6 +52,15 @@ function damageAt(statement: RegExp, tiered: Tiered, folder: string): () => void
 
 function largestIn(tiered: Tiered, folder: string): string {
   return tiered.filesIn(folder).sort((a, b) => readFileSync(b).length - readFileSync(a).length)[0]
+}
+
+/** The only file is local (`data`) or cold (`cache`). */
+async function openFilled(folder: string, texts: readonly string[]): Promise<Tiered> {
+  const tiered = await Tiered.open()
+  if (folder === 'data') await tiered.restart(null)
+  await tiered.db.write(linesOf(texts))
+  await (folder === 'data' ? tiered.db.engine.flush() : moveAll(tiered.db.engine))
+  return tiered
 }
 
 const textsIn = (rows: readonly string[]): string[] => rows.map((row) => row.split(' s=')[1])
@@ -115,11 +125,56 @@ describe.each(READERS)('$name', ({ texts, readLimits, statement, read }) => {
   })
 })
 
+test.each(['data', 'cache'])(
+  'a stream of rows fails if a file in %s is damaged and repaired meanwhile',
+  async (folder) => {
+    const texts = textsOf(10_000, 60)
+    const tiered = await openFilled(folder, texts)
+    const result = await tiered.db.engine.sql.run(sqlRequestOf('SELECT s FROM m'))
+    await result.next()
+    const undo = flipBit(largestIn(tiered, folder))
+    if (folder === 'data') undo()
+    else expect(textsIn(await tiered.db.ask('SELECT s FROM m'))).toEqual(texts)
+    await expect(readRows(result).then(() => 'an answer')).rejects.toThrow('try again')
+    expect((await askSql(tiered.db.engine, 'SELECT s FROM m ORDER BY time')).flat()).toEqual(texts)
+  },
+)
+
+test.each(['data', 'cache'])('SQL does not use a change in %s that keeps the modification time', async (folder) => {
+  const texts = textsOf(10_000, 60)
+  const tiered = await openFilled(folder, texts)
+  const ask = async () => (await askSql(tiered.db.engine, 'SELECT s FROM m ORDER BY time')).flat()
+  const file = largestIn(tiered, folder)
+  utimesSync(file, 1, 1)
+  await vi.waitFor(ask, 60_000)
+  const { ctimeMs } = statSync(file)
+  flipBit(file)
+  await vi.waitUntil(() => {
+    utimesSync(file, 1, 1)
+    return statSync(file).ctimeMs !== ctimeMs
+  })
+  if (folder === 'data') await expect(ask().then(() => 'an answer')).rejects.toThrow('is damaged')
+  else expect(await ask()).toEqual(texts)
+})
+
+test.each(['data', 'cache'])('a hard link to a file in %s does not disturb a stream of rows', async (folder) => {
+  const tiered = await openFilled(folder, textsOf(10_000, 60))
+  const result = await tiered.db.engine.sql.run(sqlRequestOf('SELECT s FROM m'))
+  linkSync(largestIn(tiered, folder), path.join(tiered.db.dataDir, 'snapshot'))
+  expect(await readRows(result)).toHaveLength(10_000)
+})
+
+test('an error of DuckDB about a damaged copy of a cold file names the way out', async () => {
+  const tiered = await openFilled('cache', textsOf(10_000, 60))
+  damageAt(/query\(\$1\)/, tiered, 'cache', (file) => {
+    truncateSync(file, 100)
+    return () => {}
+  })
+  await expect(askSql(tiered.db.engine, 'SELECT s FROM m')).rejects.toThrow(/the cache has lost .*; try again/)
+})
+
 test.each(['ALL', '3000'])('FETCH %s fails if a file was damaged after the first rows of its cursor', async (count) => {
-  const tiered = await Tiered.open()
-  await tiered.restart(null)
-  await tiered.db.write(linesOf(textsOf(10_000, 60)))
-  await tiered.db.engine.flush()
+  const tiered = await openFilled('data', textsOf(10_000, 60))
   const postgres = await openTestPostgres(tiered.db)
   onTestFinished(postgres.close)
   const client = await postgres.connect()

@@ -122,9 +122,9 @@ export class ColdFiles implements FileBytes {
     try {
       const needed = isFetchedWhole(file) ? [wholeOf(file)] : [...ranges(), await this.#tailOf(file)]
       await this.#fill(file, needed)
-      const result = await work(this.cache.pathOf(file))
-      if (!(await this.#hasRanges(file, needed))) throw lostError(file)
-      return result
+      return await work(this.cache.pathOf(file)).finally(async () => {
+        if (!(await this.#hasRanges(file, needed))) throw lostError(file)
+      })
     } finally {
       unpin()
     }
@@ -182,8 +182,12 @@ export class ColdFiles implements FileBytes {
         // Somebody may have deleted the first ranges meanwhile, and DuckDB checks nothing.
         if (!(await this.#checkWhole(file))) throw lostError(file)
       })
+      const lossCounts = files.map((file) => this.cache.lossCountOf(file))
       const recheck = async (): Promise<void> => {
-        for (const file of files) if (!(await this.#isWhole(file))) throw lostError(file)
+        for (const [i, file] of files.entries()) {
+          // Another reader may have found damage, and fetched the pages again.
+          if (!(await this.#isWhole(file)) || this.cache.lossCountOf(file) !== lossCounts[i]) throw lostError(file)
+        }
       }
       return { pathOf: (file) => this.cache.pathOf(file), recheck, release }
     } catch (error) {
@@ -243,10 +247,12 @@ export class ColdFiles implements FileBytes {
 
   async #loadPinned(file: FileEntry, range: ByteRange, isKept: boolean): Promise<Loaded> {
     const sums = await this.objects.sumsOf(file)
+    const noteLoss = this.cache.watchForLoss(file)
     const cached = await this.cache.read(file, range)
     const holes = cached && wrongPages(sums, range.start, cached)
     this.requests.counts[holes?.length === 0 ? 'cacheHitCount' : 'cacheMissCount']++
     if (holes?.length === 0) return { bytes: cached!, refusal: null }
+    noteLoss()
     const lacking = holes ? { start: holes[0], end: Math.min(range.end, holes.at(-1)! + PAGE_BYTES) } : range
     const fetched = await this.objects.download(file, lacking)
     cached?.set(fetched, lacking.start - range.start)

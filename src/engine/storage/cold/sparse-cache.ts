@@ -20,8 +20,10 @@ const DISK_BLOCK_BYTES = 4096
 interface CachedFile {
   byteCount: number
   pinCount: number
-  /** Size, modification time and inode when all pages were checked last. */
+  /** Its `stampOf` when all pages were checked last. */
   wholeStat: string | null
+  /** How often pages were wrong after the file had been whole. */
+  lossCount: number
 }
 
 export class SparseCache {
@@ -55,7 +57,7 @@ export class SparseCache {
   /** The file stays until the returned function is called. `read`, `write` and `markWhole` need that. */
   pin(file: FileEntry): () => void {
     const name = coldNameOf(file)
-    const cached = this.#files.get(name) ?? { byteCount: 0, pinCount: 0, wholeStat: null }
+    const cached = this.#files.get(name) ?? { byteCount: 0, pinCount: 0, wholeStat: null, lossCount: 0 }
     this.#files.delete(name)
     this.#files.set(name, cached)
     cached.pinCount++
@@ -107,6 +109,20 @@ export class SparseCache {
     this.#files.get(coldNameOf(file))!.wholeStat = this.#statOf(file)
   }
 
+  /** Call it before you read a pinned file, and call its result if pages were wrong. Those of a file that was never whole are just holes. */
+  watchForLoss(file: FileEntry): () => void {
+    const cached = this.#files.get(coldNameOf(file))!
+    const wasWhole = cached.wholeStat !== null
+    return () => {
+      if (wasWhole) cached.lossCount++
+    }
+  }
+
+  /** Of a pinned file. */
+  lossCountOf(file: FileEntry): number {
+    return this.#files.get(coldNameOf(file))!.lossCount
+  }
+
   async forget(file: FileEntry): Promise<void> {
     await this.load()
     this.#remove(coldNameOf(file))
@@ -133,7 +149,7 @@ export class SparseCache {
       if (i % STATS_PER_TURN === STATS_PER_TURN - 1) await nextTurn()
     }
     for (const { name, byteCount } of found.sort((a, b) => a.usedMs - b.usedMs)) {
-      this.#files.set(name, { byteCount, pinCount: 0, wholeStat: null })
+      this.#files.set(name, { byteCount, pinCount: 0, wholeStat: null, lossCount: 0 })
       this.byteCount += byteCount
     }
     this.#shrinkTo(this.byteCountMax)
@@ -179,10 +195,10 @@ export class SparseCache {
   }
 }
 
-/** The size, modification time and inode of a file; null if it is missing. A changed file has others. */
+/** The size, inode and times of a file; null if it is missing. A changed file has others. */
 export function stampOf(file: string): string | null {
   const stat = statOf(file)
-  return stat === null ? null : `${stat.size} ${stat.mtimeMs} ${stat.ino}`
+  return stat === null ? null : `${stat.size} ${stat.mtimeMs} ${stat.ctimeMs} ${stat.ino}`
 }
 
 export function diskBytesOf(byteCount: number): number {

@@ -2,7 +2,7 @@
  * The Parquet files on the local disk: their paths, their bytes, and whether these are the bytes that were written.
  *
  * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use, unless its
- * reader verifies the sectors that it reads. Before later uses, its size, modification time and inode are compared, and if one is different, it is hashed again.
+ * reader verifies the sectors that it reads. Before later uses, its size, inode and times are compared, and if one is different, it is hashed again.
  * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
  */
 
@@ -22,7 +22,7 @@ import { type FileBytes, type FileFault, isSmall, missingFile, type ReadRange, t
 import { OpenFiles } from './open-files.js'
 import { DIRECT_BYTES_MAX, QuickReads, readByPool } from './read-bytes.js'
 
-/** While a file is in use, its size, modification time and inode are read this often. This takes 5 µs. */
+/** While a file is in use, its size, inode and times are read this often. This takes 5 µs. */
 const STAT_AGE_MS_MAX = 1000
 /** How many files get a stat between two turns of the event loop. This takes a millisecond. */
 const STATS_PER_TURN = 200
@@ -43,9 +43,11 @@ export interface DiskFilesOptions {
   readonly onChange: (file: FileEntry) => void
 }
 
-/** The size, modification time and inode of a file. A changed file has others. */
 interface FileStat {
   readonly byteCount: number
+  /** The size, modification time and inode. If they differ, the file has been written. */
+  readonly version: string
+  /** With the time of the last status change. If only that differs, the file may have been written, as by `cp -p`, or linked. */
   readonly text: string
 }
 
@@ -135,10 +137,8 @@ export class DiskFiles implements FileBytes {
   }
 
   async withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
-    await this.verify([file], null)
-    const result = await work(this.pathOf(file))
-    await this.check(file)
-    return result
+    const recheck = await this.verifyAround([file], null)
+    return await work(this.pathOf(file)).finally(recheck)
   }
 
   async *stream(file: FileEntry): AsyncGenerator<Uint8Array> {
@@ -196,8 +196,32 @@ export class DiskFiles implements FileBytes {
     for (const file of files) this.#remember(file, await this.#stat(file), INTACT)
   }
 
-  /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. */
-  async verify(files: readonly FileEntry[], signal: EndSignal | null, statAgeMsMax = STAT_AGE_MS_MAX): Promise<void> {
+  /**
+   * Verifies files for a reader that checks no bytes, and returns the check for after its read. That also fails for a file that was
+   * written meanwhile and is intact now, because it may have been damaged and put back.
+   */
+  async verifyAround(files: readonly FileEntry[], signal: EndSignal | null): Promise<() => Promise<void>> {
+    const before: string[] = []
+    await this.verify(files, signal, STAT_AGE_MS_MAX, before)
+    return async () => {
+      const after: string[] = []
+      await this.verify(files, null, 0, after)
+      const written = files.find((_, i) => before[i] !== after[i])
+      if (written !== undefined)
+        throw new HyperbyteError(
+          'unavailable',
+          `another program has written the Parquet file ${written.path} during this read; try again`,
+        )
+    }
+  }
+
+  /** Throws `corrupt` for a missing or damaged file. Repeats each stat that is older than `statAgeMsMax`. `versions` gets that of each file. */
+  async verify(
+    files: readonly FileEntry[],
+    signal: EndSignal | null,
+    statAgeMsMax = STAT_AGE_MS_MAX,
+    versions?: string[],
+  ): Promise<void> {
     const newestMs = this.#options.monotonicMs() - statAgeMsMax
     let statCount = 0
     for (const file of files) {
@@ -208,6 +232,7 @@ export class DiskFiles implements FileBytes {
         check = this.#checkAgain(file, await this.#stat(file))
       }
       await check.result
+      versions?.push(check.stat?.version ?? '')
     }
   }
 
@@ -275,11 +300,12 @@ export class DiskFiles implements FileBytes {
   async #stat(file: FileEntry, stat = this.#reads.stat): Promise<FileStat | null> {
     try {
       const found = await stat(this.pathOf(file))
-      return { byteCount: found.size, text: `${found.size} ${found.mtimeMs} ${found.ino}` }
+      const version = `${found.size} ${found.mtimeMs} ${found.ino}`
+      return { byteCount: found.size, version, text: `${version} ${found.ctimeMs}` }
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       // Reading the file will show the actual fault.
-      return { byteCount: file.byteCount, text: (error as Error).message }
+      return { byteCount: file.byteCount, version: '', text: (error as Error).message }
     }
   }
 

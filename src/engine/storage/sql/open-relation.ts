@@ -43,7 +43,7 @@ export interface OpenRelation {
 
 /** Takes over `acquired`, also when it throws. */
 export async function openRelation(
-  { options, files, nextTableName }: StorageParts,
+  { options, nextTableName }: StorageParts,
   acquired: { readonly set: SourceSet; recheck(): Promise<void>; release(): void },
   { table, range, series, fields, tagKeys }: RelationRequest,
   pause: () => Promise<void>,
@@ -51,7 +51,6 @@ export async function openRelation(
   const { set } = acquired
   const { duckdb } = options
   const memtables = set.sources.filter((source) => source.kind === 'memtable')
-  const entries = set.sources.flatMap((source) => (source.kind === 'file' ? source.file : []))
   let dictionary = ''
   const release = async (): Promise<void> => {
     acquired.release()
@@ -78,7 +77,11 @@ export async function openRelation(
       estimatedRowCount: estimateRows(set.sources, range),
       hasTimesBefore1970: set.sources.some((source) => spanOf(source).minNs < 0n),
       recheck: acquired.recheck,
-      explain: (error) => files.explain(entries, error),
+      explain: (error) =>
+        acquired.recheck().then(
+          () => error,
+          (cause) => cause,
+        ),
       release,
     }
   } catch (error) {

@@ -10,10 +10,18 @@ export async function* streamChecked(
   ...statement: Parameters<Duckdb['stream']>
 ): AsyncGenerator<ColumnChunk> {
   let isChecked = false
-  for await (const chunk of duckdb.stream(...statement)) {
-    if (!isChecked) await recheck()
+  const checkOnce = async (): Promise<void> => {
+    if (isChecked) return
     isChecked = true
-    yield chunk
+    await recheck()
   }
-  if (!isChecked) await recheck()
+  try {
+    for await (const chunk of duckdb.stream(...statement)) {
+      await checkOnce()
+      yield chunk
+    }
+  } finally {
+    // Damage may also be the cause of an error, or of an empty result.
+    await checkOnce()
+  }
 }

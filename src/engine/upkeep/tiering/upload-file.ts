@@ -34,9 +34,9 @@ export async function uploadFile(parts: UploadParts, file: FileEntry, key: strin
   const tailStart = chunksOf(layout, layout.names).reduce((max, { end }) => Math.max(max, end), 0)
   const sums: number[] = []
   await requests.put(key, readChecked(file, path, sums, pace), file.byteCount)
-  const series = await readSeries(duckdb, path)
   // Damage since the hash would get into the index.
-  await storage.files.disk.check(file)
+  const recheck = await storage.files.disk.verifyAround([file], null)
+  const series = await readSeries(duckdb, path).finally(recheck)
   const index = encodeIndex({ tailStart, series, sums: Uint32Array.from(sums) })
   await requests.put(indexKeyOf(key), index, index.length)
   const facts = await requests.head(key)
