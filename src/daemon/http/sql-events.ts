@@ -30,15 +30,25 @@ export function sqlParametersOf(values: Json): SqlParameter[] {
   })
 }
 
-/** Throws `SqlError` before the first event. `isJson`: NaN and infinity are errors. */
-export async function* sqlEventsOf(sql: SqlEngine, request: SqlRequest, isJson: boolean): AsyncGenerator<QueryEvent> {
+/** Throws `SqlError` before the first event. `isJson`: NaN and infinity are errors. The caller may stop at `rowLimit`, unless that is 0. */
+export async function* sqlEventsOf(
+  sql: SqlEngine,
+  request: SqlRequest,
+  isJson: boolean,
+  rowLimit = 0,
+): AsyncGenerator<QueryEvent> {
   const result = await sql.run(request)
   let hasRows = false
+  let rowsLeft = rowLimit
   try {
     // A frame must say whether another follows.
     let chunk = await result.next()
     do {
       const following = chunk === null ? null : await result.next()
+      if (rowsLeft > 0 && following !== null) {
+        rowsLeft -= chunk!.rowCount
+        if (rowsLeft <= 0) await result.checkFiles()
+      }
       const frame = frameOfChunk(result.columns, chunk, following !== null)
       if (isJson) checkFinite(frame)
       hasRows = true

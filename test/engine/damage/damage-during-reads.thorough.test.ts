@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { linkSync, readFileSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { sqlEventsOf } from '../../../src/daemon/http/sql-events.js'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, type TestEngine } from '../open-test-engine.js'
@@ -181,6 +182,16 @@ test.each(['ALL', '3000'])('FETCH %s fails if a file was damaged after the first
   await client.query('BEGIN; DECLARE c CURSOR FOR SELECT s FROM m; FETCH c')
   flipBit(largestIn(tiered, 'data'))
   await expect(client.query(`FETCH ${count} c`)).rejects.toThrow('its SHA-256 is not what was written')
+})
+
+test('an answer that is cut at the row limit fails if a file was damaged after its first rows', async () => {
+  const tiered = await openFilled('data', textsOf(10_000, 60))
+  const events = sqlEventsOf(tiered.db.engine.sql, sqlRequestOf('SELECT s FROM m'), true, 3000)
+  await events.next()
+  flipBit(largestIn(tiered, 'data'))
+  const { value } = await events.next()
+  await events.return(undefined)
+  expect([value.kind, value.errorCode]).toEqual(['statement-end', 'corrupt'])
 })
 
 test('a file that is damaged while its index is made stays local', async () => {

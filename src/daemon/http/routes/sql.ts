@@ -18,7 +18,7 @@ export async function serveSql(context: ServerContext, exchange: Exchange, ident
   const authorizer = databaseAuthorizerOf(identity, engine.catalog)
   const isJson = answerFormatOf(exchange.req.headers.accept) === 'application/json'
   await answerQuery(context, exchange, readSqlParameters, ({ params }, common) =>
-    sqlEventsOf(engine.sql, { parameters: params, authorizer, ...common }, isJson),
+    sqlEventsOf(engine.sql, { parameters: params, authorizer, ...common }, isJson, context.settings.limits.maxRowLimit),
   )
 }
 

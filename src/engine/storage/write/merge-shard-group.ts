@@ -62,10 +62,8 @@ async function mergeShardGroup(parts: StorageParts, merge: ShardGroupMerge): Pro
       async (context) => {
         const outputs = await finishWith(planning, context.pause)
         safety.enforce('merge', await finishWith(checkOutputs(merge.plan, outputs), context.pause))
-        const written = await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety })
-        // So would damage during the merge, which may take minutes.
-        await recheck()
-        return written
+        // So would damage during the merge, which may take minutes. It may also be the cause of an error.
+        return await mergeFiles(context, outputs, { pathOf, hiddenIn, reader, safety }).finally(recheck)
       },
       'merge',
     ),
