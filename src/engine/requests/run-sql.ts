@@ -14,6 +14,7 @@ import {
 } from '../duckdb/user-statement.js'
 import { explainEnd, reasonOfEnd } from '../query/pace.js'
 import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
+import { mayDeadlock, openBuffered } from '../sql-query/buffer-unions.js'
 import { foldCase } from '../sql-query/column-names.js'
 import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
@@ -116,7 +117,8 @@ export class SqlRunner implements SqlEngine {
     await running.start(async (opened) => {
       // An open relation no longer changes.
       const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, opened))
-      return await openRows(this.#parts.duckdb, statement, admitted.query.ending)
+      const isBuffered = admitted.listing === null && mayDeadlock(admitted.facts.queries, opened.relations)
+      return await (isBuffered ? openBuffered : openRows)(this.#parts.duckdb, statement, admitted.query.ending)
     })
     return running
   }

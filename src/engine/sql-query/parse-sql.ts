@@ -74,6 +74,8 @@ export interface TableRef extends SyntaxNode {
 export interface QueryNode extends SyntaxNode {
   readonly cte_map?: { readonly map?: readonly { readonly key: string; readonly value: unknown }[] }
   readonly cte_name?: string
+  /** Of a set operation: it keeps duplicates. */
+  readonly setop_all?: boolean
   readonly select_list?: readonly Expression[]
   readonly from_table?: TableRef
   readonly where_clause?: Expression

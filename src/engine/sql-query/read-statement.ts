@@ -26,6 +26,8 @@ export interface TableUse {
 }
 
 export interface StatementFacts {
+  /** The statement itself comes first. */
+  readonly queries: readonly QueryNode[]
   readonly tables: readonly TableUse[]
   readonly expressions: readonly Expression[]
   readonly columnRefs: readonly Expression[]
@@ -73,7 +75,7 @@ export function readStatement(
 ): StatementFacts {
   const walk = new TreeWalk(text, isRelation)
   walk.visit(root, [], 0)
-  const { tables, expressions, listedColumns, stars, words, parameters } = walk
+  const { queries, tables, expressions, listedColumns, stars, words, parameters } = walk
   const columnRefs = expressions.filter((node) => node.class === 'COLUMN_REF')
   if (tables.length > TABLE_COUNT_MAX) {
     throw new SqlError('invalid', '54000', `the statement reads more than ${TABLE_COUNT_MAX} tables`)
@@ -82,7 +84,17 @@ export function readStatement(
   const lastNames = new Set(columnRefs.map(({ column_names: names = [] }) => foldCase(names.at(-1) ?? '')))
   const needsAll = walk.hasUnnamedColumns || tables.some((table) => lastNames.has(foldCase(aliasOf(table))))
   const hasWord = (word: string): boolean => words.has(word)
-  return { tables, expressions, columnRefs, listedColumns, stars, parameters, words: needsAll ? null : words, hasWord }
+  return {
+    queries,
+    tables,
+    expressions,
+    columnRefs,
+    listedColumns,
+    stars,
+    parameters,
+    words: needsAll ? null : words,
+    hasWord,
+  }
 }
 
 export function aliasOf({ node }: TableUse): string {
@@ -93,6 +105,7 @@ export function aliasOf({ node }: TableUse): string {
 type Scope = readonly string[]
 
 class TreeWalk {
+  readonly queries: QueryNode[] = []
   readonly tables: TableUse[] = []
   readonly expressions: Expression[] = []
   readonly listedColumns: string[] = []
@@ -118,6 +131,7 @@ class TreeWalk {
     if (typeof value !== 'object' || value === null) return
     const node = value as SyntaxNode
     if (QUERY_NODES.has(node.type)) {
+      this.queries.push(node)
       this.#visitQuery(node, scope, depth)
       return
     }

@@ -59,13 +59,16 @@ export interface RelationTags {
 
 const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
 
-/** `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources. */
+/**
+ * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources.
+ * `mayStream`: the rows may reach the result without a sort. Then the reduction must not be a branch of the UNION, see buffer-unions.ts.
+ */
 export function compileRelation(
   set: SourceSet,
   fields: readonly RelationField[],
   range: TimeRange,
   seriesPredicate: string,
-  tags = NO_TAGS,
+  { tags = NO_TAGS, mayStream = false } = {},
 ): string {
   const select = ({ members, columns, join }: Branch, conditions: readonly string[], extra = ''): string => {
     const sources = members.map(({ source }) => source)
@@ -87,8 +90,13 @@ export function compileRelation(
 
   const isDirty = insideSpans(set.dirtySpans)
   const dirty = unite(branches.map((branch) => select(branch, [isDirty], `, ${rankOf(branch)} AS rank`)))
+  const addNewest = (clean: string, repeated: string, ctes: readonly string[] = []): string => {
+    const newest = compileNewest(repeated, fields, tags)
+    const all = mayStream ? [...ctes, `newest AS MATERIALIZED (${newest})`] : ctes
+    return `${all.length === 0 ? '' : `WITH ${all.join(', ')} `}${unite([clean, mayStream ? 'FROM newest' : newest])}`
+  }
   if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
-    return unite([rowsWhere([`NOT ${isDirty}`]), compileNewest(dirty, fields, tags)])
+    return addNewest(rowsWhere([`NOT ${isDirty}`]), dirty)
   }
   const spans = placed.map(({ index }) => repeatingSpans(set.sources, index))
   const repeating = placed.filter(({ index }) => spans[index].length > 0)
@@ -96,8 +104,7 @@ export function compileRelation(
     select(branch, [isDirty, insideOwnSpans(branch.members.map(({ index }) => spans[index]))]),
   )
   const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`
-  const points = unite([join(rowsWhere([]), 'ANTI'), compileNewest(join(dirty, 'SEMI'), fields, tags)])
-  return `WITH suspects AS MATERIALIZED (${unite(suspects)}) ${points}`
+  return addNewest(join(rowsWhere([]), 'ANTI'), join(dirty, 'SEMI'), [`suspects AS MATERIALIZED (${unite(suspects)})`])
 }
 
 function unite(selects: readonly string[]): string {

@@ -33,6 +33,8 @@ export interface OpenRelation {
   /** Of all series, as if rows were evenly spread over time. */
   readonly estimatedRowCount: number
   readonly hasTimesBefore1970: boolean
+  /** The series in memory, which get their tags by a join. */
+  readonly dictionaryRowCount: number
   /** See `OpenedFiles.recheck`. */
   recheck(): Promise<void>
   /** Returns the fault of a file that has changed since it was opened, else the error itself. */
@@ -52,6 +54,7 @@ export async function openRelation(
   const { duckdb } = options
   const memtables = set.sources.filter((source) => source.kind === 'memtable')
   let dictionary = ''
+  let dictionaryRowCount = 0
   const release = async (): Promise<void> => {
     acquired.release()
     // It fails only while DuckDB closes.
@@ -64,18 +67,21 @@ export async function openRelation(
       for (const { staged, rowCount } of memtables) await staged.stage(rowCount)
       if (memtables.length > 0 && tagKeys.length > 0) {
         const name = nextTableName()
-        await writeSeriesDictionary(duckdb, name, seriesIn(memtables, series), tagKeys, seriesTable, pause)
+        const inMemory = seriesIn(memtables, series)
+        await writeSeriesDictionary(duckdb, name, inMemory, tagKeys, seriesTable, pause)
+        dictionaryRowCount = inMemory.length
         dictionary = name
       }
       const isFew = series !== null && series.length <= IN_LIST_MAX
       const predicate = isFew ? `_series IN (${Array.from(series, (each) => seriesTable.idOf(each)).join(', ')})` : ''
       const checked = fields.map((field) => ({ isChecked: true, ...field }))
-      sql = compileRelation(set, checked, range, predicate, { keys: tagKeys, dictionary })
+      sql = compileRelation(set, checked, range, predicate, { tags: { keys: tagKeys, dictionary }, mayStream: true })
     }
     return {
       sql,
       estimatedRowCount: estimateRows(set.sources, range),
       hasTimesBefore1970: set.sources.some((source) => spanOf(source).minNs < 0n),
+      dictionaryRowCount,
       recheck: acquired.recheck,
       explain: (error) =>
         acquired.recheck().then(

@@ -1,0 +1,49 @@
+/**
+ * Keeps DuckDB 1.5 from a deadlock that no interrupt ends. It hands over a streamed result only when all pipelines but the last have
+ * finished. But it starts the joins and aggregates of a later branch of a UNION ALL only after the earlier branch, which waits for a
+ * reader as soon as the result's buffer is full. So the rows of such a statement are first collected, in memory or in temporary files.
+ *
+ *   FROM a UNION ALL FROM b   →   SELECT * FROM (FROM a UNION ALL FROM b) LIMIT 100%
+ *
+ * A limit in percent keeps the order of the rows, and needs their count before it returns the first one.
+ */
+
+import type { SqlColumn } from '../domain/sql-values.js'
+import type { EndSignal } from '../domain/work/ending.js'
+import type { Duckdb } from '../duckdb/duckdb.js'
+import { describeColumns, openRows, type StatementRows, type UserStatement } from '../duckdb/user-statement.js'
+import type { OpenRelation } from '../storage/sql/open-relation.js'
+import { lexSql } from './lex-sql.js'
+import type { QueryNode } from './parse-sql.js'
+
+/** DuckDB does not delay a join whose table has fewer rows than four of its row groups. */
+const DELAYED_ROWS_MIN = 4 * 122_880
+
+/** `queries` are those of a statement, outermost first. */
+export function mayDeadlock(queries: readonly QueryNode[], relations: readonly OpenRelation[]): boolean {
+  // A sort collects the rows anyway.
+  if (queries[0].modifiers?.some(({ type }) => type === 'ORDER_MODIFIER')) return false
+  return (
+    queries.some((query) => query.type === 'SET_OPERATION_NODE' && query.setop_all === true) ||
+    relations.some(({ dictionaryRowCount }) => dictionaryRowCount >= DELAYED_ROWS_MIN)
+  )
+}
+
+/** As `openRows`, but collects all rows first. */
+export async function openBuffered(
+  duckdb: Duckdb,
+  statement: UserStatement,
+  signal: EndSignal,
+): Promise<StatementRows> {
+  const text = withoutSemicolons(statement.text)
+  // DuckDB renames the columns of a subquery that have the same name.
+  const named = await describeColumns(duckdb, { ...statement, text }, [], signal)
+  const rows = await openRows(duckdb, { ...statement, text: `SELECT * FROM (${text}) LIMIT 100%` }, signal)
+  return { ...rows, columns: rows.columns.map(({ type }, i): SqlColumn => ({ name: named[i].name, type })) }
+}
+
+/** Also drops the comments around the statement. */
+function withoutSemicolons(text: string): string {
+  const tokens = [...lexSql(text)].filter(({ start }) => text[start] !== ';')
+  return text.slice(tokens[0].start, tokens.at(-1)!.end)
+}
