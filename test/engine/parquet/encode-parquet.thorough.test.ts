@@ -150,7 +150,8 @@ const RUNS = { seed: SEED, numRuns: repetitions({ short: 12, long: 300 }) }
 
 test('DuckDB, hyparquet and the block reader all read the values that were encoded', async () => {
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'encode-')), 'rows.parquet')
-  const instance = await DuckDBInstance.create(':memory:')
+  // The cache would take the next file for the last one if both have the same size and second.
+  const instance = await DuckDBInstance.create(':memory:', { enable_external_file_cache: 'false' })
   const connection = await instance.connect()
   await fc.assert(
     fc.asyncProperty(TABLES, async (table) => {
