@@ -9,6 +9,7 @@ import { requireBuild } from '../support/built-bin.js'
 import { pollUntil } from '../support/poll-until.js'
 import { repetitions } from '../support/repetitions.js'
 import { runHere } from '../support/run-here.js'
+import { compareAtRest } from './compare-at-rest.js'
 import { TestCluster } from './test-cluster.js'
 
 beforeAll(requireBuild)
@@ -76,16 +77,7 @@ test('a damaged file and a missing one are repaired while the node serves', asyn
   const repair = () => runHere(['cluster', 'repair', '--host', cluster.urlOf(1)])
   const { node } = (await (await fetch(`${cluster.urlOf(2)}/api/v1/cluster`)).json()) as { node: number }
   await flipByte(await largestFileOf(cluster, 2))
-  let healed = await repair()
-  // A day is left out while its files are being merged or replaced.
-  const isLeftOut = (): boolean => healed.exit === 3 && healed.stdout.includes('run the command again later')
-  await pollUntil(
-    async () => {
-      if (isLeftOut()) healed = await repair()
-      return !isLeftOut()
-    },
-    () => healed.stdout,
-  )
+  const healed = await compareAtRest(repair)
   // The node may have replaced the file before the command reaches it.
   expect(healed.stdout).toMatch(new RegExp(`^(node ${node} had damaged.*\n)?all nodes have the same points\n`))
   expect(healed).toMatchObject({ exit: 0, stdout: expect.stringContaining(`compared ${count - 1} points`) })

@@ -14,6 +14,7 @@ import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { compareAtRest } from '../cluster/compare-at-rest.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { has } from '../support/needs.js'
@@ -287,7 +288,7 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
   }
   await waitForAll(cluster)
   const ids = await Promise.all(NODES.map((node) => cluster.idOf(node)))
-  const digests = await runBin(['debug', 'diff', cluster.urlOf(1), '--nodes', ids.join(',')])
+  const digests = await compareAtRest(() => runBin(['debug', 'diff', cluster.urlOf(1), '--nodes', ids.join(',')]))
   expect(digests.exit, digests.stdout + digests.stderr).toBe(0)
   expect(await cluster.write(1, 'm,writer=last v=0i -1')).toBe('204')
   // A point that is not there is noticed.
