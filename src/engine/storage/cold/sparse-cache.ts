@@ -11,6 +11,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { inDirectory } from '../../domain/disk/make-directory.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ByteRange } from '../../tier/tier-options.js'
+import { stampOfStat } from '../files/file-stamp.js'
 import { coldNameOf } from './cold-name.js'
 
 const STATS_PER_TURN = 200
@@ -198,7 +199,7 @@ export class SparseCache {
 /** The size, inode and times of a file; null if it is missing. A changed file has others. */
 export function stampOf(file: string): string | null {
   const stat = statOf(file)
-  return stat === null ? null : `${stat.size} ${stat.mtimeMs} ${stat.ctimeMs} ${stat.ino}`
+  return stat && stampOfStat(stat)
 }
 
 export function diskBytesOf(byteCount: number): number {

@@ -24,9 +24,8 @@ export function digestFiles(
       members: new Map(query.measurements.map((name) => [name, hidden[i]])),
     }))
     try {
-      const digests = await runJob({ ...query, files: inputs, decodedBytesMax: parts.options.mergeBytesMax }, parts)
-      await recheck()
-      return digests
+      const job = { ...query, files: inputs, decodedBytesMax: parts.options.mergeBytesMax }
+      return await runJob(job, parts).finally(recheck)
     } finally {
       release()
     }

@@ -19,6 +19,7 @@ import { sha256OfFile } from '../../parquet/sha256-of-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { type FileBytes, type FileFault, isSmall, missingFile, type ReadRange, type ReportFault } from './file-bytes.js'
+import { stampOfStat, versionOfStat } from './file-stamp.js'
 import { OpenFiles } from './open-files.js'
 import { DIRECT_BYTES_MAX, QuickReads, readByPool } from './read-bytes.js'
 
@@ -45,9 +46,9 @@ export interface DiskFilesOptions {
 
 interface FileStat {
   readonly byteCount: number
-  /** The size, modification time and inode. If they differ, the file has been written. */
+  /** Its `versionOfStat`. */
   readonly version: string
-  /** With the time of the last status change. If only that differs, the file may have been written, as by `cp -p`, or linked. */
+  /** Its `stampOfStat`. */
   readonly text: string
 }
 
@@ -300,8 +301,7 @@ export class DiskFiles implements FileBytes {
   async #stat(file: FileEntry, stat = this.#reads.stat): Promise<FileStat | null> {
     try {
       const found = await stat(this.pathOf(file))
-      const version = `${found.size} ${found.mtimeMs} ${found.ino}`
-      return { byteCount: found.size, version, text: `${version} ${found.ctimeMs}` }
+      return { byteCount: found.size, version: versionOfStat(found), text: stampOfStat(found) }
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       // Reading the file will show the actual fault.
