@@ -7,6 +7,7 @@ import type { DuckDBPreparedStatement, DuckDBType, DuckDBValue } from '@duckdb/n
 import type { SqlChunk, SqlColumn, SqlParameter, SqlType } from '../domain/sql-values.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Duckdb, StartStatement } from './duckdb.js'
+import { quoteString } from './quote-sql.js'
 import { DUCKDB_TYPE, readSqlChunk, sqlTypeOf } from './read-sql-chunk.js'
 
 /** Has the time of the statement, in microseconds. */
@@ -106,7 +107,7 @@ const SAMPLES: Partial<Record<SqlType, string>> = {
 
 /**
  * Returns the columns of a SELECT whose first parameters have `types`. DuckDB knows them only when all parameters have values, so
- * these get samples. `statement.parameters` are the remaining ones.
+ * these get samples. `statement.parameters` are the remaining ones. The text must end with neither a semicolon nor a comment.
  */
 export async function describeColumns(
   duckdb: Duckdb,
@@ -116,7 +117,7 @@ export async function describeColumns(
 ): Promise<SqlColumn[]> {
   // DuckDB describes these only as subqueries.
   const isShow = /^\s*(describe|desc|show|summarize)\b/i.test(statement.text)
-  const text = `DESCRIBE ${isShow ? `FROM (${statement.text.trimEnd().replace(/;$/, '')}\n)` : statement.text}`
+  const text = `DESCRIBE ${isShow ? `FROM (${statement.text})` : statement.text}`
   const describeWith = (sampleText: string | null): Promise<string[][]> => {
     const samples = types.map((type) => ({ type, text: type === 'text' ? sampleText : (SAMPLES[type] ?? '1') }))
     const parameters = [...samples, ...statement.parameters]
@@ -150,6 +151,13 @@ async function convertParameters(duckdb: Duckdb, parameters: readonly SqlParamet
       values[index] = { value: result.value(i, 0), type: result.columnType(i) }
   })
   return values
+}
+
+/** Returns a constant with the type that the parameter has when it is bound. It lacks the NUL characters of the value. */
+export function literalOf({ type, text }: SqlParameter): string {
+  if (text === null) return 'NULL'
+  const quoted = quoteString(text.replaceAll('\0', ''))
+  return type === null || type === 'text' ? quoted : `(${quoted}::${castOf(type, text)})`
 }
 
 const DECIMAL_DIGITS_MAX = 38

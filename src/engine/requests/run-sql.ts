@@ -17,6 +17,8 @@ import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
 import { mayDeadlock, openBuffered } from '../sql-query/buffer-unions.js'
 import { foldCase } from '../sql-query/column-names.js'
 import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
+import { mayForceCast, refuseForcedCasts } from '../sql-query/forced-casts.js'
+import { withoutSemicolons } from '../sql-query/lex-sql.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
 import { withoutWideCasts } from '../sql-query/narrow-casts.js'
 import {
@@ -96,7 +98,7 @@ export class SqlRunner implements SqlEngine {
         selects.map((select) => `(${select})`),
       )
       const parameterTypes = await inferParameterTypes(duckdb, { text: inlined, parameters: request.parameters })
-      const statement = { text, parameters: selects.map(asParameter), nowNs: request.nowNs }
+      const statement = { text: withoutSemicolons(text), parameters: selects.map(asParameter), nowNs: request.nowNs }
       const columns = await describeColumns(duckdb, statement, parameterTypes, query.ending)
       return { columns: columns.map(renameColumn), parameterTypes }
     } catch (error) {
@@ -202,7 +204,8 @@ export class SqlRunner implements SqlEngine {
   async #compile(admitted: Admitted, opened: OpenedTables): Promise<UserStatement> {
     const { request, listing, facts } = admitted
     const { parameters, nowNs, timeZone } = request
-    if (listing !== null) return compileListing(listing, this.#parts.catalog, request)
+    const { catalog, duckdb } = this.#parts
+    if (listing !== null) return compileListing(listing, catalog, request)
     if (highestParameter(facts) > parameters.length) {
       throw new SqlError('invalid', '42P02', `there is no value for the parameter $${highestParameter(facts)}`)
     }
@@ -215,6 +218,7 @@ export class SqlRunner implements SqlEngine {
     }
     const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
+    if (mayForceCast(reading.facts)) await refuseForcedCasts(duckdb, reading, emptyTables(catalog, reading))
     const selects = await openTables(this.#parts, reading, opened)
     admitted.checkTypes()
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }

@@ -6,6 +6,7 @@
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
+import { widenStructure } from './json-structures.js'
 import { widenCast } from './narrow-casts.js'
 import { type Expression, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
@@ -38,6 +39,7 @@ export function adaptText({ text, parameters }: SqlRequest, facts: StatementFact
     if (node.class === 'CAST') adaptCast(editor, node, interpolated.has(node))
     if (node.class === 'CAST') widenCast(editor, node, parameters)
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)
+    if (node.class === 'FUNCTION') widenStructure(editor, node)
     const operands = [node.left, node.right, node.input, node.lower, node.upper, node.child]
     if (!operands.some(isTimeColumn) && node.cast_type?.id !== 'TIMESTAMP WITH TIME ZONE') continue
     for (const at of operands.map((operand) => editor.indexOf(operand))) {

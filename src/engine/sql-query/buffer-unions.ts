@@ -13,7 +13,7 @@ import type { EndSignal } from '../domain/work/ending.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { describeColumns, openRows, type StatementRows, type UserStatement } from '../duckdb/user-statement.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
-import { lexSql } from './lex-sql.js'
+import { withoutSemicolons } from './lex-sql.js'
 import type { QueryNode } from './parse-sql.js'
 
 /** DuckDB does not delay a join whose table has fewer rows than four of its row groups. */
@@ -40,10 +40,4 @@ export async function openBuffered(
   const named = await describeColumns(duckdb, { ...statement, text }, [], signal)
   const rows = await openRows(duckdb, { ...statement, text: `SELECT * FROM (${text}) LIMIT 100%` }, signal)
   return { ...rows, columns: rows.columns.map(({ type }, i): SqlColumn => ({ name: named[i].name, type })) }
-}
-
-/** Also drops the comments around the statement. */
-function withoutSemicolons(text: string): string {
-  const tokens = [...lexSql(text)].filter(({ start }) => text[start] !== ';')
-  return text.slice(tokens[0].start, tokens.at(-1)!.end)
 }

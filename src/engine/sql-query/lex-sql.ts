@@ -45,6 +45,12 @@ export function* lexSql(source: string): Generator<SqlToken, undefined> {
   }
 }
 
+/** Also drops the comments around the statement. */
+export function withoutSemicolons(text: string): string {
+  const tokens = [...lexSql(text)].filter(({ start }) => text[start] !== ';')
+  return text.slice(tokens[0].start, tokens.at(-1)!.end)
+}
+
 function lexOne(source: string, start: number): SqlToken {
   for (let index = 0; ; index++) {
     const [kind, pattern, decode] = PATTERNS[index]

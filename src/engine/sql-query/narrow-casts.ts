@@ -16,11 +16,19 @@ const ADDED_END = ` AS BIGINT(?:\\[\\])*\\)(?= AS ${NARROW}\\b)| AS (STRUCT|MAP)
 /** In the name of a column: quoted text, an opening parenthesis, the end of an added cast, or another closing parenthesis. */
 const NAME_PART = new RegExp(`'[^']*'|"[^"]*"|(?:TRY_)?CAST\\(|\\(|${ADDED_END}|\\)`, 'g')
 
+export function isNarrowId(id: string): boolean {
+  return NARROW_ID.test(id)
+}
+
+export function isNarrowName(word: string): boolean {
+  return NARROW_NAME.test(word)
+}
+
 /** Throws `SqlError`. */
 export function widenCast(editor: TokenEditor, cast: Expression, parameters: readonly SqlParameter[]): void {
   const { id, brackets } = innermostOf(cast.cast_type!)
   const hasMembers = id === 'STRUCT' || id === 'MAP'
-  if (!(hasMembers || NARROW_ID.test(id)) || !mayBeFloat(cast.child!, parameters)) return
+  if (!(hasMembers || isNarrowId(id)) || !mayBeFloat(cast.child!, parameters)) return
   editor.requireOffsets()
   const at = editor.indexOf(cast)
   const word = editor.word(at)
@@ -61,7 +69,7 @@ function innermostOf({ id, type_info: info }: CastType, brackets = ''): { id: st
     : innermostOf(info.child_type, `${brackets}[]`)
 }
 
-/** Returns the STRUCT or MAP at `from` with BIGINT for its narrow members; null if it has none. A UNION takes no float for an integer. */
+/** Returns the STRUCT or MAP at `from` with BIGINT for its narrow members; null if it has none. forced-casts.ts checks a UNION. */
 function widenMembers(editor: TokenEditor, from: number): string | null {
   const texts: string[] = []
   let isChanged = false
@@ -70,16 +78,17 @@ function widenMembers(editor: TokenEditor, from: number): string | null {
     if (editor.word(at) === 'union') unionEnd = Math.max(unionEnd, editor.partnerOf(at + 1))
     // The name of a member is followed by its type.
     const isType = [',', ')', '[', 'array'].includes(editor.word(at + 1))
-    const isNarrow = at > unionEnd && isType && NARROW_NAME.test(editor.word(at))
+    const isNarrow = at > unionEnd && isType && isNarrowName(editor.word(at))
     isChanged ||= isNarrow
     texts.push(isNarrow ? 'BIGINT' : editor.text(at))
   }
   return isChanged ? texts.join(' ') : null
 }
 
-/** A cast gives its type to a parameter that has none, and reads a BIT by its own width. */
+/** A cast gives its type to a parameter that has none, and reads a BIT by its own width. A long numeric is bound as a float. */
 function mayBeFloat(operand: Expression, parameters: readonly SqlParameter[]): boolean {
   if (operand.class === 'CONSTANT') return operand.value?.type.id === 'DOUBLE'
-  if (operand.class === 'PARAMETER') return /^float/.test(parameters[Number(operand.identifier) - 1]?.type ?? '')
+  if (operand.class === 'PARAMETER')
+    return /^(float|numeric)/.test(parameters[Number(operand.identifier) - 1]?.type ?? '')
   return operand.cast_type?.id !== 'BIT'
 }

@@ -41,6 +41,8 @@ export interface Expression extends SyntaxNode {
   }
   readonly child?: Expression
   readonly cast_type?: CastType
+  /** Of `lag` and `lead`. */
+  readonly default_expr?: Expression
   readonly left?: Expression
   readonly right?: Expression
   readonly input?: Expression
@@ -50,8 +52,14 @@ export interface Expression extends SyntaxNode {
 
 export interface CastType {
   readonly id: string
-  /** `child_type` is the type of the items of a list. */
-  readonly type_info?: { readonly name?: string; readonly child_type?: CastType }
+  readonly type_info?: {
+    readonly name?: string
+    readonly alias?: string
+    /** The type of the items of a list. */
+    readonly child_type?: CastType
+    /** The names and types of members. */
+    readonly child_types?: readonly { readonly first?: string; readonly second: CastType }[]
+  }
 }
 
 export interface TableRef extends SyntaxNode {
@@ -117,7 +125,7 @@ export async function parseSql(duckdb: Duckdb, text: string): Promise<QueryNode>
   let json = ''
   for await (const { columns } of duckdb.stream(SERIALIZE, [text], ['string'], null))
     json = columns[0].values[0] as string
-  const { statements = [], ...error } = JSON.parse(json.replace(NUMBER_VALUE, '"value":"$1"')) as Parsed
+  const { statements = [], ...error } = parseTree(json) as Parsed
   if (error.error_type === 'not implemented') throw refusalOf(text)
   if (error.error_message !== undefined) {
     const position = error.position === undefined ? null : Number(error.position) + 1
@@ -127,6 +135,11 @@ export async function parseSql(duckdb: Duckdb, text: string): Promise<QueryNode>
     throw new SqlError('invalid', '42601', `expected one statement, found ${statements.length}`)
   }
   return statements[0].node
+}
+
+/** Reads the JSON that DuckDB prints for a statement or a plan. */
+export function parseTree(json: string): unknown {
+  return JSON.parse(json.replace(NUMBER_VALUE, '"value":"$1"'))
 }
 
 function refusalOf(text: string): SqlError {

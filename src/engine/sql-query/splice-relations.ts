@@ -49,14 +49,14 @@ export function compileTable(
 /** After these keywords DuckDB expects a name or a whole SELECT. */
 const BEFORE_BARE_NAME = ['table', 'describe', 'desc', 'summarize', 'show']
 
-/** `tables` and `relations` are in the order of `facts.tables`. */
+/** `tables` and `relations` are in the order of `facts.tables`. `editor` may have other edits of the text. */
 export function spliceRelations(
   text: string,
   facts: StatementFacts,
   tables: readonly TableName[],
   relations: readonly string[],
+  editor = new TokenEditor(text),
 ): string {
-  const editor = new TokenEditor(text)
   for (const [i, use] of facts.tables.entries()) {
     const alias = use.node.alias === undefined ? ` AS ${quoteIdentifier(aliasOf(use))}` : ''
     const at = replaceName(editor, use.node, use.name.length, ` ${relations[i]}${alias} `)

@@ -39,6 +39,8 @@ test.each([
 test('a float as a parameter does not wrap around, and a parameter without a type gets that of its cast', async () => {
   const parameters = [{ type: 'float8', text: '32767.6' }] as const
   await expect(askSql(db.engine, 'SELECT $1::int2', { parameters })).rejects.toMatchObject({ sqlState: '22003' })
+  const long = [{ type: 'numeric', text: '32767.6'.padEnd(50, '0') }] as const
+  await expect(askSql(db.engine, 'SELECT $1::int2', { parameters: long })).rejects.toMatchObject({ sqlState: '22003' })
   expect((await db.engine.sql.describe(sqlRequestOf('SELECT $1::int2'))).parameterTypes).toEqual(['int2'])
 })
 

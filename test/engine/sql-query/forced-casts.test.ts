@@ -1,0 +1,100 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { askSql, sqlRequestOf } from './ask-sql.js'
+
+let db: TestEngine
+
+beforeAll(async () => {
+  db = await openTestEngine()
+  await db.write('m over=32767.6,half=2.5,n=7i,doc="{\\"a\\": 32767.6, \\"int\\": [2.4, 9], \\"°C\\": \\"x\\"}" 1')
+})
+afterAll(() => db.remove())
+
+const select = async (item: string, parameters = {}) =>
+  (await askSql(db.engine, `SELECT (${item})::text FROM m; -- the end`, parameters))[0][0]
+
+test.each([
+  'cast_to_type(over, 1::int2)',
+  'over.cast_to_type(1::int2)',
+  'cast_to_type(3.27676e4, 1::int2)',
+  'cast_to_type([over], [1::int2])',
+  'cast_to_type({b: 1, A: over}, {a: 1::int2, b: 0.5::double})',
+  'cast_to_type((over, 1), {a: 1::int2, b: 1})',
+  'cast_to_type(map([1], [over]), map([1], [1::int2]))',
+  'cast_to_type(over::variant, 1::int2)',
+  "cast_to_type(over, 1::int2), 'infinity'::double, 1e308 * 10",
+  'replace_type(over, NULL::double, NULL::int2)',
+  "remap_struct({a: over}, NULL::struct(a int2), {a: 'a'}, NULL)",
+  'union_value(a := over)::union(a int2)',
+  '[union_value(a := 1::int2), union_value(a := over)]',
+  '[1::int2::union(a int2, b text), over::union(a double)]',
+  `'{"a": 32767.6}'::json::union(a int2)`,
+  'list_reduce([1::int2, 2::int2], lambda a, b: over)',
+  'reduce([1::int2, 2::int2], lambda a, b: over)',
+  'array_resize([1::int2], 2, over)',
+  'histogram(1::int2, [over])',
+  'lag(1::int2, 1, trunc(over, 1)) OVER ()',
+  'lag(1::int2, 1, over) OVER ()',
+  'lead(1, 1, over + 2147450880) OVER ()',
+  'WITH RECURSIVE t(v) AS (SELECT 1::int2 UNION ALL SELECT over FROM t WHERE v = 1) SELECT min(v) FROM t',
+  `from_json(doc, '{"a": "' || 'int2"}')`,
+  `doc.from_json('{"a": "int2"}')`,
+  `json_transform(doc, '"STRUCT(a int2)"')`,
+])('%s is refused, because it would wrap around', async (item) => {
+  await expect(select(item)).rejects.toMatchObject({ sqlState: '42804' })
+})
+
+test('parameters count with their types and values', async () => {
+  const parameters = [
+    { type: 'float8', text: '32767.6' },
+    { type: null, text: '{"a": "int2"}' },
+  ] as const
+  for (const item of [
+    'lag(1::int2, 1, $1) OVER (), $2',
+    'lag(1::int2, 1, ?) OVER (), ?',
+    '?2, lag(1::int2, 1, ?1) OVER ()',
+    '$1, from_json(doc, $2)',
+  ])
+    await expect(select(item, { parameters }), item).rejects.toMatchObject({ sqlState: '42804' })
+  expect(await select('lag(half, 1, $1) OVER () || $2', { parameters })).toBe('32767.6{"a": "int2"}')
+})
+
+test.each([
+  ['cast_to_type(over, n)', '32768'],
+  ['cast_to_type(n, 1::int2)', '7'],
+  ['cast_to_type({b: half, a: n}, {a: 1::int2, b: half})', "{'a': 7, 'b': 2.5}"],
+  ['half::union(i int, f double)', '2.5'],
+  ['lag(half, 1, 0) OVER ()', '0.0'],
+  ['lag(INTERVAL 1 DAY, 1, INTERVAL (half) MONTH) OVER ()', '2 months'],
+  ['lag(1, 1, half::int) OVER ()', '2'],
+  ['list_reduce([half, over], lambda a, b: a + b)', '32770.1'],
+  ['WITH RECURSIVE t(v) AS (SELECT 9 UNION ALL SELECT v // 2 FROM t WHERE v > 1) SELECT sum(v) FROM t', '16'],
+  ['WITH RECURSIVE t(v) AS (SELECT 3::float8 UNION ALL SELECT v / 2 FROM t WHERE v > 1) SELECT sum(v) FROM t', '5.25'],
+  [`from_json(doc, '{"a": "int2"}')`, "{'a': NULL}"],
+  [`FROM_JSON(doc, '{"a": "INTEGER"}').a + 1`, '32769'],
+  [`from_json(doc, '{"int": ["short"], "\\u00b0C" : "VARCHAR", "a": "int2"}')`, "{'int': [2, 9], '°C': x, 'a': NULL}"],
+  [`json_transform(doc, '{"int": "int[]", "a": "DECIMAL(6, 1)"}')`, "{'int': [2, 9], 'a': 32767.6}"],
+  [`from_json('[32767.6, 1]', '["SMALLINT"]')[2]::numeric`, '1'],
+  [`doc.from_json('{"int": ["BIGINT"]}')`, "{'int': [2, 9]}"],
+])('%s is %s', async (item, expected) => {
+  expect(await select(item)).toBe(expected)
+})
+
+test('the strict form of from_json fails for a number out of range', async () => {
+  await expect(select(`from_json_strict(doc, '{"a": "int2"}')`)).rejects.toMatchObject({ sqlState: '22003' })
+})
+
+test('a statement that cannot be planned reports its own error', async () => {
+  await expect(select('lag(nothing, 1, 0) OVER ()')).rejects.toMatchObject({ sqlState: '42703' })
+})
+
+test('a statement is refused if DuckDB cannot print its plan', async () => {
+  await expect(select('cast_to_type(3.27676e4, 1::int2), sum(1) EXPORT_STATE')).rejects.toMatchObject({
+    sqlState: '0A000',
+  })
+})
+
+test('DESCRIBE has columns also before a semicolon and a comment', async () => {
+  const { columns } = await db.engine.sql.describe(sqlRequestOf('DESCRIBE SELECT 1; -- the end'))
+  expect(columns[0].name).toBe('column_name')
+})
