@@ -196,6 +196,19 @@ test.each([
   ['DESCRIBE temp', expect.stringContaining('Value|DOUBLE|field')],
 ])("DuckDB's additions work: %s", async (text, expected) => expect(await answer(text)).toEqual(expected))
 
+test.each([
+  `SELECT unnest(from_json('{"a": 1, "b": 2}', '{"a": "BIGINT", "b": "DOUBLE"}')), load FROM net_io`,
+  'SELECT load FROM (SELECT unnest(s), load FROM (SELECT struct_pack(a := 1, b := 2) AS s, load FROM net_io) t) u',
+  'SELECT unlist(struct_pack(a := 1, b := 2)), load FROM net_io',
+  'SELECT unnest(unnest(list_value(struct_pack(a := 1, b := 2)))), load FROM net_io',
+])('the members of a struct never take the places of other columns: %s', async (text) => {
+  await expect(answer(text)).rejects.toMatchObject({ code: '0A000', message: expect.stringContaining('of a struct') })
+})
+
+test('a list of structs is unnested into rows', async () => {
+  expect(await answer('SELECT unnest(list_value(struct_pack(a := 1, b := 2))), 3')).toBe("{'a': 1, 'b': 2}|3")
+})
+
 test("a statement with syntax that is not translated runs in DuckDB's dialect, and says so", async () => {
   const client = await postgres.connect()
   const notices: string[] = []

@@ -20,7 +20,7 @@ import {
   withSql,
 } from '../types/value.js'
 import { compileCondition, compileExpression } from './compile-expression.js'
-import { compileExtra, printName } from './compile-extra.js'
+import { compileExtra, printName, severalColumns } from './compile-extra.js'
 import { findRow, type Scope } from './scope.js'
 
 /** The SQL is that of the list when `isSet`. */
@@ -54,6 +54,7 @@ export function compileCallOrSet(call: Call, scope: Scope): CallResult {
   const overloads = kind && FUNCTIONS[kind].get(name)
   if (overloads === undefined) return { value: compileOther(call, operands, scope), isSet: false }
   checkClauses(call, kind!)
+  if (name === 'unnest' && operands.some(mayBeStruct)) throw severalColumns()
   const all = call.isWithinGroup
     ? [...operands, ...call.order!.map(({ expression }) => compileExpression(expression, scope))]
     : operands
@@ -64,6 +65,10 @@ export function compileCallOrSet(call: Call, scope: Scope): CallResult {
       ? printOrderedSet(duckdbName, list[0], call, sortedValueOf(overload, all, scope), scope)
       : printAggregate(duckdbName, list, call, scope)
   return { value: applyOverload(overload, all, { ...statement, aggregate }), isSet: overload.isSet }
+}
+
+function mayBeStruct({ type, duckdbType }: Value): boolean {
+  return type === 'other' && (duckdbType === undefined || /^STRUCT\(.*\)$/s.test(duckdbType))
 }
 
 function compileOperands({ name, operands, operandNames = [], isDistinct }: Call, scope: Scope): Value[] {

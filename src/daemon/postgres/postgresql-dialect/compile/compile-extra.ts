@@ -14,8 +14,20 @@ export function compileExtra(
   print: (operands: string[]) => string,
   probe = print,
 ): Value {
-  const [{ type }] = describeWith(operands, statement, (names, from) => `SELECT ${probe(names)} AS result ${from}`)
+  const [{ type }, more] = describeWith(
+    operands,
+    statement,
+    (names, from) => `SELECT ${probe(names)} AS result ${from}`,
+  )
+  if (more !== undefined) throw severalColumns()
   return fromDuckdb(`(${print(operands.map(operandOf))})`, type)
+}
+
+/** DuckDB makes a column of each member of a struct that is unnested. The translation knows one column for each expression. */
+export function severalColumns(): Error {
+  return refusal(
+    "unnest of a struct needs DuckDB's dialect: SET hyperbyte.dialect = 'duckdb', or read each member with struct_extract",
+  )
 }
 
 /** `makeSelect` gets SQL for the operands, and the FROM that has them. */
