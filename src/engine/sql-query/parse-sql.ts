@@ -55,6 +55,9 @@ export interface CastType {
   readonly type_info?: {
     readonly name?: string
     readonly alias?: string
+    /** Of a decimal. */
+    readonly width?: number
+    readonly scale?: number
     /** The type of the items of a list. */
     readonly child_type?: CastType
     /** The names and types of members. */

@@ -44,6 +44,53 @@ test.each([
   await expect(select(item)).rejects.toMatchObject({ sqlState: '42804' })
 })
 
+const recursion = (first: string, step: string) =>
+  `WITH RECURSIVE t(i, v) AS (SELECT 1, ${first} UNION ALL SELECT i + 1, ${step} FROM t WHERE i < 3) SELECT last(v, i) FROM t`
+
+test.each([
+  [
+    recursion('n', '0.3 * n + 0.7 * v'),
+    'column 2 of the recursive query "t" would be rounded from DECIMAL(22, 1) to BIGINT',
+  ],
+  [recursion('20.0', 'v * 1.055'), 'to DECIMAL(3, 1), the type of that column in its first SELECT'],
+  [recursion('0', '(v + half)::float8'), 'cast that column in its first SELECT with ::float8'],
+  [recursion('n', 'half::float8'), 'from DOUBLE to BIGINT'],
+  [recursion('[n]', '[half]'), 'from DOUBLE to BIGINT'],
+  [recursion('1::float4', 'half'), 'from DOUBLE to FLOAT'],
+  [recursion("DATE '2026-01-01'", 'v + INTERVAL 6 HOUR'), 'with ::timestamptz'],
+  [recursion("DATE '2026-01-01'", "v + INTERVAL '1 day 6 hours'"), 'from TIMESTAMP to DATE'],
+  [recursion("DATE '2026-01-01'", 'time'), 'from TIMESTAMP WITH TIME ZONE to DATE'],
+  ['lag(n, 1, 0.4) OVER ()', 'the default of lag or lead would be rounded'],
+  ['lead(n, 1, half::float8) OVER ()', 'the default of lag or lead would be rounded'],
+  ['list_reduce([n, n], lambda a, b: 0.7 * a + 0.3 * b)', 'each step of list_reduce would be rounded'],
+  ['array_reduce([n, n], lambda a, b: a / b)', 'cast the items with ::float8'],
+  ['list_resize([n], 2, 0.5)', 'the filler of list_resize would be rounded'],
+  ['histogram(n, [9.5, 12])', 'the bins of histogram would be rounded'],
+  ['histogram_exact(n, [6.6])', 'the bins of histogram_exact would be rounded'],
+])('%s is refused, because it would round', async (item, text) => {
+  await expect(select(item)).rejects.toMatchObject({ sqlState: '42804', message: expect.stringContaining(text) })
+})
+
+test.each([
+  [recursion('n::float8', 'v / 2'), '1.75'],
+  [recursion('n', '(v / 2)::bigint'), '2'],
+  [recursion('7', 'CAST(v / 2 AS int)'), '2'],
+  [recursion('7', 'floor(v / 2)'), '1'],
+  [recursion('1.5', '(v * 1.5)::numeric(2, 1)'), '3.5'],
+  [recursion('1.5', 'v + 1'), '3.5'],
+  [recursion("DATE '2026-01-01'", 'v + INTERVAL 1 DAY'), '2026-01-03'],
+  [recursion("DATE '2026-01-01'", "v + i * INTERVAL '1 month 2 days'"), '2026-04-07'],
+  [recursion("DATE '2026-01-09'", "date_trunc('month', v) + INTERVAL 1 MONTH"), '2026-03-01'],
+  [recursion("DATE '2026-01-01'", '(v + INTERVAL 36 HOUR)::date'), '2026-01-03'],
+  ['lag(n, 1, 0.0) OVER ()', '0'],
+  ['lag(n, 1, -1.0) OVER ()', '-1'],
+  ['lag(n::float8, 1, 0.4) OVER ()', '0.4'],
+  ['histogram(n, [5.0, 10])', '{5=0, 10=1}'],
+  ['histogram(n)', '{7=1}'],
+])('%s loses nothing, and is %s', async (item, expected) => {
+  expect(await select(item)).toBe(expected)
+})
+
 test('parameters count with their types and values', async () => {
   const parameters = [
     { type: 'float8', text: '32767.6' },

@@ -1,0 +1,148 @@
+/** Finds the casts in a plan of DuckDB that round or wrap a value, although the statement has not asked for that. Pure. */
+
+import { foldCase } from './column-names.js'
+import { JSON_TRANSFORM } from './json-structures.js'
+import { isNarrowId } from './narrow-casts.js'
+import type { CastType } from './parse-sql.js'
+
+/** An operator or an expression of a plan. */
+export interface PlanNode {
+  readonly type?: string
+  readonly expression_class?: string
+  readonly query_location?: number
+  /** Of a function. */
+  readonly name?: string
+  readonly ctename?: string
+  readonly return_type?: CastType
+  /** Of a constant. Numbers are strings, and a decimal lacks its point. */
+  readonly value?: { readonly type: CastType; readonly value?: unknown }
+  readonly child?: PlanNode
+  readonly children?: readonly PlanNode[]
+  readonly expressions?: readonly PlanNode[]
+  readonly default_expr?: PlanNode
+  readonly function_data?: { readonly lambda_expr?: PlanNode }
+}
+
+/** A value that takes the type of another one. */
+interface Follower {
+  readonly value: PlanNode | undefined
+  readonly name: string
+  readonly leader: string
+}
+
+const INTEGER = /^U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)$/
+const FLOAT = /^(FLOAT|DOUBLE)$/
+/** With one operand, these return whole numbers or whole days. */
+const MAKES_WHOLE = /^(trunc|floor|ceil|ceiling|round|to_(day|week|month|quarter|year|decade)s)$/
+const KEEPS_WHOLE = /^([-+*]|list_value)$/
+const WHOLE_DAYS = /^ *(?:-?\d+ *(?:day|week|mon|month|year)s? *)+$/i
+
+/** Returns why a node of a plan is refused. `written` has the types of the casts in the text, by their place. */
+export function findLoss(node: PlanNode, written: ReadonlyMap<number | undefined, CastType>): string | undefined {
+  for (const { value, name, leader } of followersOf(node)) {
+    const [from, to] = changedBy(value, rounds) ?? []
+    if (from === undefined || printType(written.get(value!.query_location)) === printType(value!.return_type)) continue
+    const wide = to!.id === 'DATE' ? 'timestamptz' : 'float8'
+    return `${name} would be rounded from ${printType(from)} to ${printType(to)}, the type of ${leader}: cast ${leader} with ::${wide}`
+  }
+  const { name = '', return_type: type } = node
+  const isParsed = node.expression_class === 'BOUND_FUNCTION' && JSON_TRANSFORM.test(name)
+  const parsed = isParsed ? typesIn(type!).find(({ id }) => isNarrowId(id)) : undefined
+  if (parsed) return `${name} could wrap a number around in the type ${parsed.id}: write BIGINT in its structure`
+  const [, narrow] = changedBy(node, wraps) ?? []
+  return narrow && `a float could wrap around in the type ${printType(narrow)}: convert it with a plain CAST first`
+}
+
+/** The type itself, and those of its members and items at all levels. */
+export function typesIn(type: CastType): CastType[] {
+  return [type, ...membersOf(type).flatMap(([, member]) => typesIn(member))]
+}
+
+function followersOf({ type, name = '', ctename, children = [], ...node }: PlanNode): Follower[] {
+  if (type === 'LOGICAL_RECURSIVE_CTE') {
+    const step = children[1].type === 'LOGICAL_PROJECTION' ? children[1].expressions : []
+    const leader = 'that column in its first SELECT'
+    return (step ?? []).map((value, i) => ({
+      value,
+      name: `column ${i + 1} of the recursive query "${ctename}"`,
+      leader,
+    }))
+  }
+  if (node.default_expr) return [{ value: node.default_expr, name: 'the default of lag or lead', leader: 'the values' }]
+  if (name.endsWith('reduce'))
+    return [{ value: node.function_data?.lambda_expr, name: `each step of ${name}`, leader: 'the items' }]
+  if (name.endsWith('resize')) return [{ value: children[2], name: `the filler of ${name}`, leader: 'the items' }]
+  return name.startsWith('histogram') ? [{ value: children[1], name: `the bins of ${name}`, leader: 'the values' }] : []
+}
+
+type Change = (from: CastType, to: CastType) => boolean
+
+/** Returns the two types of a cast, or of its members, for which `changes` holds. */
+function changedBy(node: PlanNode | undefined, changes: Change): CastType[] | undefined {
+  const from = node?.expression_class === 'BOUND_CAST' ? typeOf(node.child!) : undefined
+  const pair = from && pairsOf(from, node!.return_type!).find(([source, target]) => changes(source, target))
+  return pair && !isWhole(node!.child!) ? pair : undefined
+}
+
+function rounds(from: CastType, to: CastType): boolean {
+  if (to.id === 'DATE') return from.id.startsWith('TIMESTAMP')
+  if (to.id === 'FLOAT') return from.id === 'DOUBLE'
+  return (INTEGER.test(to.id) || to.id === 'DECIMAL') && (FLOAT.test(from.id) || scaleOf(from) > scaleOf(to))
+}
+
+function wraps(from: CastType, to: CastType): boolean {
+  return isNarrowId(to.id) && (FLOAT.test(from.id) || isOpen(from))
+}
+
+/** Whether a value of the type may hold a float anywhere. */
+function isOpen({ id, type_info: info }: CastType): boolean {
+  return id === 'VARIANT' || info?.alias === 'JSON'
+}
+
+/** Whether an expression surely has no fraction of a number or of a day. */
+function isWhole(node: PlanNode): boolean {
+  const { name = '', children = [], child, value } = node
+  const type = typeOf(node)
+  if (type === undefined) return false
+  if (INTEGER.test(type.id) || type.id === 'DATE') return true
+  if (node.expression_class === 'BOUND_CAST') return isWhole(child!)
+  if (typeof value?.value === 'string')
+    return type.id === 'VARCHAR' ? WHOLE_DAYS.test(value.value) : Number(value.value) % 10 ** scaleOf(type) === 0
+  if (name === 'date_trunc') return isWhole(children[1])
+  return MAKES_WHOLE.test(name) ? children.length === 1 : KEEPS_WHOLE.test(name) && children.every(isWhole)
+}
+
+/** The types that a cast converts to each other, at all levels. */
+function pairsOf(from: CastType, to: CastType): CastType[][] {
+  if (isOpen(from)) return typesIn(to).map((target) => [from, target])
+  const sources = membersOf(from)
+  const byName = new Map(sources)
+  const inner = membersOf(to).flatMap(([name, member], i) => {
+    // Members without names go by their position.
+    const source = name === '' || sources[i]?.[0] === '' ? sources[i]?.[1] : byName.get(name)
+    return source === undefined ? [] : pairsOf(source, member)
+  })
+  return [[from, to], ...inner]
+}
+
+/** The members of a type by name. The item of a list is one without a name. */
+function membersOf({ id, type_info: info }: CastType): [string, CastType][] {
+  if (info?.child_type !== undefined) return [['', info.child_type]]
+  // The first member of a UNION is its tag, and those of a VARIANT are internal.
+  const members = id === 'VARIANT' ? [] : (info?.child_types ?? []).slice(id === 'UNION' ? 1 : 0)
+  return members.map(({ first = '', second }) => [foldCase(first), second])
+}
+
+function typeOf({ return_type: type, value }: PlanNode): CastType | undefined {
+  return type ?? value?.type
+}
+
+function scaleOf({ type_info: info }: CastType): number {
+  return info?.scale ?? 0
+}
+
+function printType(type: CastType | undefined): string {
+  const printOne = (each: CastType) =>
+    each.id === 'DECIMAL' ? `DECIMAL(${each.type_info?.width}, ${scaleOf(each)})` : each.id
+  return type === undefined ? '' : typesIn(type).map(printOne).join(' ')
+}
