@@ -28,6 +28,8 @@ interface Follower {
   readonly value: PlanNode | undefined
   readonly name: string
   readonly leader: string
+  /** How many more levels of lists the leader has. */
+  readonly depth?: number
 }
 
 const INTEGER = /^U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)$/
@@ -39,11 +41,12 @@ const WHOLE_DAYS = /^ *(?:-?\d+ *(?:day|week|mon|month|year)s? *)+$/i
 
 /** Returns why a node of a plan is refused. `written` has the types of the casts in the text, by their place. */
 export function findLoss(node: PlanNode, written: ReadonlyMap<number | undefined, CastType>): string | undefined {
-  for (const { value, name, leader } of followersOf(node)) {
+  for (const { value, name, leader, depth = 0 } of followersOf(node)) {
     const [from, to] = changedBy(value, rounds) ?? []
     if (from === undefined || printType(written.get(value!.query_location)) === printType(value!.return_type)) continue
-    const wide = to!.id === 'DATE' ? 'timestamptz' : 'float8'
-    return `${name} would be rounded from ${printType(from)} to ${printType(to)}, the type of ${leader}: cast ${leader} with ::${wide}`
+    const brackets = '[]'.repeat(Math.max(0, depthOf(value!.return_type!) + depth))
+    const wide = `${to!.id === 'DATE' ? 'timestamptz' : 'float8'}${brackets}`
+    return `${name} would be rounded from ${printType(from)} to ${printType(to)}: cast ${leader} with ::${wide}, or round it with a cast of your own`
   }
   const { name = '', return_type: type } = node
   const isParsed = node.expression_class === 'BOUND_FUNCTION' && JSON_TRANSFORM.test(name)
@@ -70,9 +73,12 @@ function followersOf({ type, name = '', ctename, children = [], ...node }: PlanN
   }
   if (node.default_expr) return [{ value: node.default_expr, name: 'the default of lag or lead', leader: 'the values' }]
   if (name.endsWith('reduce'))
-    return [{ value: node.function_data?.lambda_expr, name: `each step of ${name}`, leader: 'the items' }]
-  if (name.endsWith('resize')) return [{ value: children[2], name: `the filler of ${name}`, leader: 'the items' }]
-  return name.startsWith('histogram') ? [{ value: children[1], name: `the bins of ${name}`, leader: 'the values' }] : []
+    return [{ value: node.function_data?.lambda_expr, name: `each step of ${name}`, leader: 'the list', depth: 1 }]
+  if (name.endsWith('resize'))
+    return [{ value: children[2], name: `the filler of ${name}`, leader: 'the list', depth: 1 }]
+  return name.startsWith('histogram')
+    ? [{ value: children[1], name: `the bins of ${name}`, leader: 'the values', depth: -1 }]
+    : []
 }
 
 type Change = (from: CastType, to: CastType) => boolean
@@ -87,7 +93,8 @@ function changedBy(node: PlanNode | undefined, changes: Change): CastType[] | un
 function rounds(from: CastType, to: CastType): boolean {
   if (to.id === 'DATE') return from.id.startsWith('TIMESTAMP')
   if (to.id === 'FLOAT') return from.id === 'DOUBLE'
-  return (INTEGER.test(to.id) || to.id === 'DECIMAL') && (FLOAT.test(from.id) || scaleOf(from) > scaleOf(to))
+  const mayBeFiner = FLOAT.test(from.id) || from.id === 'VARCHAR' || isOpen(from) || scaleOf(from) > scaleOf(to)
+  return (INTEGER.test(to.id) || to.id === 'DECIMAL') && mayBeFiner
 }
 
 function wraps(from: CastType, to: CastType): boolean {
@@ -105,9 +112,9 @@ function isWhole(node: PlanNode): boolean {
   const type = typeOf(node)
   if (type === undefined) return false
   if (INTEGER.test(type.id) || type.id === 'DATE') return true
-  if (node.expression_class === 'BOUND_CAST') return isWhole(child!)
-  if (typeof value?.value === 'string')
-    return type.id === 'VARCHAR' ? WHOLE_DAYS.test(value.value) : Number(value.value) % 10 ** scaleOf(type) === 0
+  if (node.expression_class === 'BOUND_CAST')
+    return type.id === 'INTERVAL' ? WHOLE_DAYS.test(String(child!.value?.value)) : isWhole(child!)
+  if (typeof value?.value === 'string') return Number(value.value) % 10 ** scaleOf(type) === 0
   if (name === 'date_trunc') return isWhole(children[1])
   return MAKES_WHOLE.test(name) ? children.length === 1 : KEEPS_WHOLE.test(name) && children.every(isWhole)
 }
@@ -135,6 +142,10 @@ function membersOf({ id, type_info: info }: CastType): [string, CastType][] {
 
 function typeOf({ return_type: type, value }: PlanNode): CastType | undefined {
   return type ?? value?.type
+}
+
+function depthOf({ type_info: info }: CastType): number {
+  return info?.child_type === undefined ? 0 : 1 + depthOf(info.child_type)
 }
 
 function scaleOf({ type_info: info }: CastType): number {
