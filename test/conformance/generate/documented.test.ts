@@ -20,6 +20,10 @@ function integrals(...series: readonly (readonly [tag: string, values: string])[
   return `{"results":[{"series":[${parts.join()}]}]}`
 }
 
+function twoFunctionsByTag(values: string): Answer {
+  return answer(`{"results":[{"series":[{"name":"m","columns":["time","first","t","last"],"values":${values}}]}]}`)
+}
+
 const keys = (...list: string[]): Answer => rows(JSON.stringify(list.map((key) => [key])))
 const error = (text: string): Answer => answer(`{"results":[{"statement_id":0,"error":"${text}"}]}`)
 
@@ -42,6 +46,13 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
     rows('[[1,3]]'),
   ],
   ['rows of a subquery by time', IN_SUBQUERY, rows('[[5,1],[3,2]]'), rows('[[3,2],[5,1]]'), rows('[[3,1],[5,2]]')],
+  [
+    'a row of a subquery in two parts, each with the tag',
+    'SELECT * FROM (SELECT first(b), last(i) FROM m GROUP BY time(1m), t)',
+    twoFunctionsByTag('[[5,false,"",null],[3,null,"a",51],[5,null,"",99],[5,null,"a",7]]'),
+    twoFunctionsByTag('[[3,null,"a",51],[5,false,"",99],[5,null,"a",7]]'),
+    twoFunctionsByTag('[[3,null,"a",51],[5,false,"",7],[5,null,"a",99]]'),
+  ],
   [
     'a series of integral in parts',
     'SELECT integral(f) FROM m GROUP BY time(1m), t',
@@ -116,6 +127,8 @@ test.each<[text: string, influxd: Answer, wrong: Answer]>([
   ]),
   ['SELECT percentile(f, 5) + sum(f) FROM m', rows('[[0,5]]'), rows('[[1,5]]')],
   [IN_SUBQUERY, rows('[[2,5],[1,6],[1,6]]'), rows('[[1,6],[2,5]]')],
+  [IN_SUBQUERY, rows('[[2,"a"],[1,"b"]]'), rows('[[1,"a"],[2,"b"]]')],
+  [IN_SUBQUERY, rows('[[2,"a"],[1,"b"],[1,"b"]]'), rows('[[1,"b"],[2,"a"]]')],
   [`SELECT integral(f) ${BY_MINUTE} LIMIT 5`, rows('[[1,5],[2,6]]'), rows('[[1,5]]')],
   ['SHOW SERIES', keys('m,t=1', 'm,t=2'), keys('m,t=2', 'm,t=1')],
 ])('a wrong answer to %s is reported', (text, influxd, ours) => {

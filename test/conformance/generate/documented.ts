@@ -81,19 +81,28 @@ const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
   if (!/\bFROM \(SELECT [^(]*\w\(.*\bGROUP BY\b/.test(text)) return false
   const isDescending = / ORDER BY time DESC/.test(text)
   const isOrdered = (answer: Answer) => rowsOf(answer).every((rows) => isInOrder(rows.map(timeOf), isDescending))
-  const listParts = isOrdered(influxd) ? rowsWithHead : placedCells
+  const labels = labelColumns(influxd)
+  const listParts = isOrdered(influxd) ? rowsWithHead : (series: ExactJson) => placedCells(series, labels)
   const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(listParts).sort())
   return isOrdered(ours) && theirs.join() === all.join()
 }
 
-/** Each value with its series, time and column. */
-function placedCells(series: ExactJson): string[] {
-  const head = headOf(series)
-  return itemsOf(member(series, 'values')).flatMap((row) =>
-    itemsOf(row)
-      .map(printExactJson)
-      .flatMap((cell, i) => (i === 0 || cell === 'null' ? [] : `${head} ${timeOf(row)} ${i} ${cell}`)),
-  )
+/** The columns with a string in every row. A tag of the subquery is one: each part of a split row repeats it. */
+function labelColumns({ body }: Answer): ReadonlySet<string> {
+  const tables = seriesOf(body).map(tableOf)
+  const isLabel = (_: string, k: number) => tables.every(({ rows }) => rows.every((row) => row[k]?.startsWith('"')))
+  return new Set(tables[0]?.columns.filter(isLabel).filter((name) => name !== '"time"'))
+}
+
+/** Each value with its series, time, labels and column. A row that has only labels counts as one value. */
+function placedCells(series: ExactJson, labels: ReadonlySet<string>): string[] {
+  const { columns, rows } = tableOf(series)
+  return rows.flatMap((row) => {
+    const place = JSON.stringify([headOf(series), row[0], row.filter((_, k) => labels.has(columns[k]))])
+    const isValue = (k: number) => k > 0 && row[k] !== 'null' && !labels.has(columns[k])
+    const cells = row.flatMap((cell, k) => (isValue(k) ? `${place} ${k} ${cell}` : []))
+    return cells.length === 0 && labels.size > 0 ? [place] : cells
+  })
 }
 
 function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): boolean {
