@@ -9,7 +9,7 @@ import {
   type SqlParameter,
   type SqlRequest,
 } from '../../engine/index.js'
-import { checkFinite, frameOfChunk } from './encode/frame-of-chunk.js'
+import { checkFinite, framesOfChunk } from './encode/frames-of-chunk.js'
 
 /** `text` is a JSON array, or ''. Throws `invalid`. */
 export function parseSqlParameters(text: string): SqlParameter[] {
@@ -49,10 +49,10 @@ export async function* sqlEventsOf(
         rowsLeft -= chunk!.rowCount
         if (rowsLeft <= 0) await result.checkFiles()
       }
-      const frame = frameOfChunk(result.columns, chunk, following !== null)
-      if (isJson) checkFinite(frame)
+      const frames = [...framesOfChunk(result.columns, chunk, following !== null)]
+      if (isJson) frames.forEach(checkFinite)
       hasRows = true
-      yield { kind: 'frame', statementId: 0, frame }
+      for (const frame of frames) yield { kind: 'frame', statementId: 0, frame }
       chunk = following
     } while (chunk !== null)
     yield { kind: 'statement-end', statementId: 0, messages: result.warnings, error: null }

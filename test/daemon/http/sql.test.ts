@@ -42,6 +42,18 @@ test('parameters keep their types and all their digits', async () => {
   expect((await post('SELECT $1', '&params={}')).status).toBe(400)
 })
 
+test('an integer of 64 bits keeps its digits, whatever the other rows hold', async () => {
+  const numbers = ['9223372036854775809', '9007199254740993', '-1', 'null', '-9007199254740993', '18446744073709551615']
+  const rows = Array.from({ length: 2100 }, (_, i) => [i, numbers[i % 6], numbers[(i >> 1) % 6]])
+  const list = `[${numbers}]::HUGEINT[]`
+  const text = `SELECT i, (${list})[i % 6 + 1] AS a, (${list})[i // 2 % 6 + 1] AS b FROM range(2100) t(i) ORDER BY i`
+  expect((await post(text)).text).toContain(`"values":[${rows.map((row) => `[${row}]`)}]}]`)
+  const csv = await post(text, '', { accept: 'text/csv' })
+  expect(csv.text.split('\n').slice(1, -1)).toEqual(rows.map((row) => `,,${row}`.replaceAll('null', '')))
+  const beyond = await post('SELECT unnest([9232379236109516802, 18446744073709551621, 5])')
+  expect(beyond.text).toContain('"values":[[9232379236109516802],[18446744073709552000],[5]]')
+})
+
 test('sums are numbers, dates are times, and intervals are durations', async () => {
   const text =
     "SELECT sum(n), 1.5, max(time)::DATE, max(time) - min(time), INTERVAL '14 months 2 days 90.5 seconds', [1] FROM cpu"

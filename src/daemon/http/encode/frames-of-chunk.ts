@@ -1,6 +1,6 @@
 /**
- * Turns rows of SQL into a frame, for the encoders of `/query`. Timestamps and dates become times. A `numeric` becomes an integer
- * when all its values in the chunk fit one, else a float. Intervals become ISO 8601 durations.
+ * Turns rows of SQL into frames, for the encoders of `/query`. Timestamps and dates become times, and intervals ISO 8601 durations.
+ * A `numeric` becomes an integer or a float. A frame has one type for each column, so it ends before a row that this type would round.
  */
 
 import {
@@ -12,24 +12,72 @@ import {
   SqlError,
   type SqlInterval,
   type SqlVector,
+  sliceColumn,
 } from '../../../engine/index.js'
+
+type Numerics = Extract<SqlVector, { type: 'numeric' }>
 
 const NO_ROWS: Column = { type: 'string', values: [], validity: null }
 const DAY_NS = 86_400_000_000_000n
 
+/** The bits of a set of column types. */
+const INTEGER = 1
+const UNSIGNED = 2
+const FLOAT = 4
+const ANY_NUMBER = INTEGER | UNSIGNED | FLOAT
+
 /** `chunk` is null for a result without rows. Throws `SqlError` for a time that nanoseconds cannot express. */
-export function frameOfChunk(columns: readonly SqlColumn[], chunk: SqlChunk | null, isPartial: boolean): SeriesFrame {
-  return {
-    name: '',
-    tags: null,
-    isTable: true,
-    columns: columns.map(({ name }, i) => ({
-      name,
-      column: chunk === null ? NO_ROWS : columnOf(name, chunk.columns[i], chunk.rowCount),
-    })),
-    rowCount: chunk?.rowCount ?? 0,
-    isPartial,
+export function* framesOfChunk(
+  columns: readonly SqlColumn[],
+  chunk: SqlChunk | null,
+  isPartial: boolean,
+): Generator<SeriesFrame> {
+  const { rowCount = 0, columns: vectors = [] } = chunk ?? {}
+  const whole = columns.map(({ name }, i) => (chunk === null ? NO_ROWS : columnOf(name, vectors[i], rowCount)))
+  const numerics = vectors.filter((vector) => vector.type === 'numeric')
+  let from = 0
+  do {
+    const { to, types } = findRun(numerics, from, rowCount)
+    const partOf = (column: Column, vector: SqlVector | undefined): Column => {
+      const part = to - from === rowCount ? column : sliceColumn(column, from, to)
+      const isNumeric = vector?.type === 'numeric' && part.type === 'string'
+      return isNumeric ? numbersOf(part.values, part.validity, types[numerics.indexOf(vector)]) : part
+    }
+    yield {
+      name: '',
+      tags: null,
+      isTable: true,
+      columns: columns.map(({ name }, i) => ({ name, column: partOf(whole[i], vectors[i]) })),
+      rowCount: to - from,
+      isPartial: isPartial || to < rowCount,
+    }
+    from = to
+  } while (from < rowCount)
+}
+
+/** Returns the end of the longest run of rows in which each column has a type for all its values, and the sets of these types. */
+function findRun(numerics: readonly Numerics[], from: number, rowCount: number): { to: number; types: number[] } {
+  let types = numerics.map(() => ANY_NUMBER)
+  for (let row = from; row < rowCount && numerics.length > 0; row++) {
+    const narrowed = numerics.map(({ values }, i) => types[i] & typesOf(values[row] ?? '0'))
+    if (narrowed.includes(0)) return { to: row, types }
+    types = narrowed
   }
+  return { to: rowCount, types }
+}
+
+/** The types that hold a number exactly. If there is none, it is a float. */
+function typesOf(text: string): number {
+  if (text.includes('.')) return FLOAT
+  if (Number.isSafeInteger(Number(text))) return text.startsWith('-') ? INTEGER | FLOAT : ANY_NUMBER
+  const n = BigInt(text)
+  return (BigInt.asIntN(64, n) === n ? INTEGER : 0) | (BigInt.asUintN(64, n) === n ? UNSIGNED : 0) || FLOAT
+}
+
+function numbersOf(texts: readonly string[], validity: Uint32Array | null, types: number): Column {
+  if (types & INTEGER) return { type: 'integer', values: BigInt64Array.from(texts, BigInt), validity }
+  if (types & UNSIGNED) return { type: 'unsigned', values: BigUint64Array.from(texts, BigInt), validity }
+  return { type: 'float', values: Float64Array.from(texts, Number), validity }
 }
 
 /** Throws `SqlError` for NaN and infinity, which JSON cannot express. */
@@ -48,6 +96,7 @@ export function checkFinite({ columns, rowCount }: SeriesFrame): void {
   }
 }
 
+/** A `numeric` stays a string here. */
 function columnOf(name: string, vector: SqlVector, rowCount: number): Column {
   const { validity } = vector
   switch (vector.type) {
@@ -63,10 +112,6 @@ function columnOf(name: string, vector: SqlVector, rowCount: number): Column {
     case 'float8':
       return { type: 'float', values: vector.values, validity }
     case 'numeric':
-      return numbersOf(
-        Array.from({ length: rowCount }, (_, row) => vector.values[row] ?? '0'),
-        validity,
-      )
     case 'text':
     case 'uuid':
       return {
@@ -91,17 +136,6 @@ function columnOf(name: string, vector: SqlVector, rowCount: number): Column {
         validity,
       }
   }
-}
-
-function numbersOf(texts: readonly string[], validity: Uint32Array | null): Column {
-  if (!texts.some((text) => text.includes('.'))) {
-    const integers = texts.map(BigInt)
-    if (integers.every((n) => BigInt.asIntN(64, n) === n))
-      return { type: 'integer', values: BigInt64Array.from(integers), validity }
-    if (integers.every((n) => BigInt.asUintN(64, n) === n))
-      return { type: 'unsigned', values: BigUint64Array.from(integers), validity }
-  }
-  return { type: 'float', values: Float64Array.from(texts, Number), validity }
 }
 
 /** Converts `values` in place. */
