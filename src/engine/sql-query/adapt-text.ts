@@ -6,6 +6,7 @@
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
+import { isContinuousQuantile, widenFill } from './interpolation.js'
 import { widenStructure } from './json-structures.js'
 import { widenCast } from './narrow-casts.js'
 import { type Expression, positionOf } from './parse-sql.js'
@@ -22,9 +23,6 @@ export const NUMERIC_MACROS: readonly string[] = [
 /** A macro takes an aggregate or a window for a string. These may be integers. Matches the JSON of a tree. */
 const EXACT_AGGREGATE = /"class":"WINDOW"|"function_name":"(sum|count|count_star|(arg_)?(min|max)|first|last)"/
 
-/** Of decimals without a fraction, these would return one without a fraction. */
-const INTERPOLATING = /^(quantile_cont|median)$/
-
 const NARROW_TYPE = /^("?)(numeric|decimal|dec|float)\1$/
 /** DuckDB wants seconds before an offset, and no space. */
 const TIME_WITH_OFFSET = /^('\d{4}-\d\d-\d\d[t ]\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(z|[+-]\d\d(?::?\d\d)?)'$/
@@ -40,6 +38,7 @@ export function adaptText({ text, parameters }: SqlRequest, facts: StatementFact
     if (node.class === 'CAST') widenCast(editor, node, parameters)
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)
     if (node.class === 'FUNCTION') widenStructure(editor, node)
+    if (node.type === 'WINDOW_FILL') widenFill(editor, node)
     const operands = [node.left, node.right, node.input, node.lower, node.upper, node.child]
     if (!operands.some(isTimeColumn) && node.cast_type?.id !== 'TIMESTAMP WITH TIME ZONE') continue
     for (const at of operands.map((operand) => editor.indexOf(operand))) {
@@ -53,7 +52,7 @@ export function adaptText({ text, parameters }: SqlRequest, facts: StatementFact
 }
 
 function interpolatedBy({ function_name: name = '', children = [], order_bys: sorting }: Expression): Expression[] {
-  return INTERPOLATING.test(name) ? [...children, ...(sorting?.orders ?? []).map(({ expression }) => expression)] : []
+  return isContinuousQuantile(name) ? [...children, ...(sorting?.orders ?? []).map(({ expression }) => expression)] : []
 }
 
 function isTimeColumn(node: Expression | undefined): boolean {

@@ -1,12 +1,14 @@
 /**
  * Some functions and clauses make DuckDB convert a value to the type of another one. Such a cast rounds, and narrow-casts.ts cannot keep it
  * from wrapping around, because it is not in the text. So these statements are planned first, and refused if the plan has such a cast.
+ * The same check finds a median of decimals, which DuckDB cuts to their scale.
  */
 
 import type { SqlParameter } from '../domain/sql-values.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { literalOf, readStrings } from '../duckdb/user-statement.js'
 import { foldCase } from './column-names.js'
+import { mayCallQuantile } from './interpolation.js'
 import { JSON_TRANSFORM, mayBeNarrowStructure } from './json-structures.js'
 import { findLoss, type PlanNode, typesIn } from './lossy-casts.js'
 import type { TableReading } from './open-tables.js'
@@ -31,7 +33,7 @@ function isForcing(node: Expression): boolean {
   const name = foldCase(node.function_name ?? '')
   if (JSON_TRANSFORM.test(name)) return mayBeNarrowStructure(node)
   const hasUnion = node.cast_type !== undefined && typesIn(node.cast_type).some(({ id }) => id === 'UNION')
-  return hasUnion || node.default_expr !== undefined || FORCING.test(name)
+  return hasUnion || node.default_expr !== undefined || FORCING.test(name) || mayCallQuantile(node)
 }
 
 /** `selects` stand for the tables. Throws `SqlError`. A statement that cannot be planned passes, and reports its error when it runs. */

@@ -1,6 +1,7 @@
 /** Finds the casts in a plan of DuckDB that round or wrap a value, although the statement has not asked for that. Pure. */
 
 import { foldCase } from './column-names.js'
+import { isContinuousQuantile } from './interpolation.js'
 import { JSON_TRANSFORM } from './json-structures.js'
 import { isNarrowId } from './narrow-casts.js'
 import type { CastType } from './parse-sql.js'
@@ -49,6 +50,9 @@ export function findLoss(node: PlanNode, written: ReadonlyMap<number | undefined
     return `${name} would be rounded from ${printType(from)} to ${printType(to)}: cast ${leader} with ::${wide}, or round it with a cast of your own`
   }
   const { name = '', return_type: type } = node
+  const decimal = type && isContinuousQuantile(name) ? typesIn(type).find(({ id }) => id === 'DECIMAL') : undefined
+  if (decimal)
+    return `${name} would cut its result to ${printType(decimal)}: cast the values with ::float8, or their list with ::float8[]`
   const isParsed = node.expression_class === 'BOUND_FUNCTION' && JSON_TRANSFORM.test(name)
   const parsed = isParsed ? typesIn(type!).find(({ id }) => isNarrowId(id)) : undefined
   if (parsed) return `${name} could wrap a number around in the type ${parsed.id}: write BIGINT in its structure`
@@ -77,7 +81,7 @@ function followersOf({ type, name = '', ctename, children = [], ...node }: PlanN
   if (name.endsWith('resize'))
     return [{ value: children[2], name: `the filler of ${name}`, leader: 'the list', depth: 1 }]
   return name.startsWith('histogram')
-    ? [{ value: children[1], name: `the bins of ${name}`, leader: 'the values', depth: -1 }]
+    ? [{ value: children[1], name: `the bins of ${name}`, leader: 'its first argument', depth: -1 }]
     : []
 }
 
@@ -87,11 +91,13 @@ type Change = (from: CastType, to: CastType) => boolean
 function changedBy(node: PlanNode | undefined, changes: Change): CastType[] | undefined {
   const from = node?.expression_class === 'BOUND_CAST' ? typeOf(node.child!) : undefined
   const pair = from && pairsOf(from, node!.return_type!).find(([source, target]) => changes(source, target))
-  return pair && !isWhole(node!.child!) ? pair : undefined
+  const isKept = pair?.[1].id === 'BOOLEAN' ? isBit : isWhole
+  return pair && !isKept(node!.child!) ? pair : undefined
 }
 
 function rounds(from: CastType, to: CastType): boolean {
   if (to.id === 'DATE') return from.id.startsWith('TIMESTAMP')
+  if (to.id === 'BOOLEAN') return INTEGER.test(from.id) || FLOAT.test(from.id) || from.id === 'DECIMAL'
   if (to.id === 'FLOAT') return from.id === 'DOUBLE'
   const mayBeFiner = FLOAT.test(from.id) || from.id === 'VARCHAR' || isOpen(from) || scaleOf(from) > scaleOf(to)
   return (INTEGER.test(to.id) || to.id === 'DECIMAL') && mayBeFiner
@@ -104,6 +110,11 @@ function wraps(from: CastType, to: CastType): boolean {
 /** Whether a value of the type may hold a float anywhere. */
 function isOpen({ id, type_info: info }: CastType): boolean {
   return id === 'VARIANT' || info?.alias === 'JSON'
+}
+
+/** Whether an expression is the constant 0 or 1. */
+function isBit({ value }: PlanNode): boolean {
+  return value !== undefined && [0, 10 ** scaleOf(value.type)].includes(Number(value.value))
 }
 
 /** Whether an expression surely has no fraction of a number or of a day. */

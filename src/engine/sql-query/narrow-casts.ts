@@ -13,8 +13,10 @@ const NARROW_ID = new RegExp(`^${NARROW}$`)
 const NARROW_NAME = new RegExp(`^("?)(?:${NARROW}|int(?:1|2|4|16|32|egral)?|uint(?:8|16|32)|short|signed)\\1$`, 'i')
 /** In the name of a column: the end of an added cast. */
 const ADDED_END = ` AS BIGINT(?:\\[\\])*\\)(?= AS ${NARROW}\\b)| AS (STRUCT|MAP)\\((?:(?! AS ).)*\\)(?= AS \\1\\()`
+/** In the name of a column: the end of the cast that interpolation.ts adds, if the cast is the operand of `fill`. */
+const DOUBLE_END = ' AS "DOUBLE")'
 /** In the name of a column: quoted text, an opening parenthesis, the end of an added cast, or another closing parenthesis. */
-const NAME_PART = new RegExp(`'[^']*'|"[^"]*"|(?:TRY_)?CAST\\(|\\(|${ADDED_END}|\\)`, 'g')
+const NAME_PART = new RegExp(`'[^']*'|"[^"]*"|(?:TRY_)?CAST\\(|\\(|${ADDED_END}|(?: AS "DOUBLE")?\\)`, 'g')
 
 export function isNarrowId(id: string): boolean {
   return NARROW_ID.test(id)
@@ -51,7 +53,8 @@ export function withoutWideCasts(name: string): string {
   for (const part of name.matchAll(NAME_PART)) {
     if (part[0].endsWith('(')) open.push(part)
     const start = part[0].endsWith(')') ? open.pop() : undefined
-    if (start !== undefined && part[0] !== ')') added.push(start, part)
+    if (start === undefined) continue
+    if (part[0] === DOUBLE_END ? name.endsWith('fill(', start.index) : part[0] !== ')') added.push(start, part)
   }
   let rest = ''
   let from = 0

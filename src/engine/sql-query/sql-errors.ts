@@ -51,6 +51,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     "cast each argument, as in generate_series('2026-01-01'::timestamptz, '2026-01-02'::timestamptz, '12 hours'::interval)",
   ],
   [/cast \(TIMESTAMP WITH TIME ZONE -> TIME\)/, 'write time::timestamp::time'],
+  [/cast \((TIME|DATE)[\w ]* -> DOUBLE\)/, 'convert a time to a number with epoch(), and back with to_timestamp()'],
   [
     /invalid timestamp field format|Unknown TimeZone '[+-]/,
     "write a time as '2026-01-01 09:00:00+09', with seconds and no space before the offset",

@@ -186,6 +186,15 @@ test.each([
     'SELECT time_bucket(INTERVAL 1 DAY, time)::text, last(errs, time) / 2, round(median(errs)::numeric, 1) FROM net_io GROUP BY ALL ORDER BY ALL',
     '2026-03-26 00:00:00+00|6|12.0; 2026-03-27 00:00:00+00|12|21.0',
   ],
+  [
+    "SELECT median(sent), quantile_cont(sent, 0.25), mad(sent), list_median(list(sent)) FROM net_io WHERE host = 'web_1'",
+    '3.5|2.75|1.5|3.5',
+  ],
+  ['SELECT median(v) FROM (VALUES (0.5), (1.0)) t(v)', '0.75'],
+  [
+    'SELECT fill(v) OVER (ORDER BY i), fill(v::numeric(4)) OVER (ORDER BY i) FROM (VALUES (1, 9), (2, NULL), (3, 6), (5, NULL)) t(i, v) ORDER BY i',
+    '9|9; 7.5|7.5; 6|6; 3|3',
+  ],
   ['SELECT last_value(load IGNORE NULLS) OVER (ORDER BY time) FROM net_io ORDER BY time', '0.5; 0.5; 1.5'],
   [
     "SELECT * EXCLUDE (time, load, sent), try_cast(host AS int), '{\"a\":7}' ->> 'a' FROM net_io ORDER BY time LIMIT 1",

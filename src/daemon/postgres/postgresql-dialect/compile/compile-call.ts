@@ -1,5 +1,6 @@
 /** Compiles a call: of a function of PostgreSQL, of its catalog, or of DuckDB. */
 
+import { isContinuousQuantile } from '../../../../engine/index.js'
 import { FUNCTIONS as CATALOG_FUNCTIONS } from '../../catalog/catalog-functions.js'
 import { adviceAbout, FUNCTIONS } from '../functions/function-tables.js'
 import { applyOverload, chooseOverload, type Overload, printCall } from '../functions/overloads.js'
@@ -12,7 +13,9 @@ import { parseLiteral, parseNumber } from '../types/parse-literal.js'
 import {
   DUCKDB_TYPES,
   duckdbTypeOf,
+  isArray,
   isInteger,
+  itemTypeOf,
   MOMENT_TYPES,
   type Type,
   typed,
@@ -121,7 +124,14 @@ function compileOther(call: Call, operands: readonly Value[], scope: Scope): Val
     list.map((sql, index) => (operandNames[index] ? `${printName(operandNames[index])} := ${sql}` : sql))
   const probe = (list: string[]) =>
     `${duckdbName}(${named(list).join(', ')})${call.over === undefined ? '' : ' OVER (ORDER BY one)'}`
-  return compileExtra(operands, statement, (list) => printAggregate(duckdbName, named(list), call, scope), probe)
+  const given = operands.map((operand, index) => (index === 0 ? interpolatedOf(name, operand, scope) : operand))
+  return compileExtra(given, statement, (list) => printAggregate(duckdbName, named(list), call, scope), probe)
+}
+
+/** As with `percentile_cont`, a value between two numbers is a float. An unsigned field is a numeric without decimals. */
+function interpolatedOf(name: string, operand: Value, { statement }: Scope): Value {
+  if (name !== 'fill' && !(isContinuousQuantile(name) && itemTypeOf(operand.type) === 'numeric')) return operand
+  return castValue(operand, isArray(operand.type) ? 'float8[]' : 'float8', statement)
 }
 
 function compileSetConfig(call: Call, operands: readonly Value[], { statement }: Scope): Value {
