@@ -34,6 +34,20 @@ test('a sum over a filled subquery has each bucket once, with all series', async
   ])
 })
 
+test.each([
+  ['18446744073709551615u', '18446744073709551612u', 'linear', '18446744073709551613'],
+  ['10000000000000000000u', '10000000000000000010u', 'linear', '10000000000000000005'],
+  ['9223372036854775803i', '9223372036854775807i', 'linear', '9223372036854775805'],
+  ['10u', '5u', 'linear', '7'],
+  ['1u', '2u', '10000000000000000000.0', '10000000000000000000'],
+])('between %s and %s, fill(%s) does not overflow', async (first, last, fill, expected) => {
+  await db.write(`gap${first} v=${first} 0\ngap${first} v=${last} 20`)
+  const rows = await db.ask(
+    `SELECT max(v) FROM gap${first} WHERE time >= 0 AND time < 30 GROUP BY time(10ns) fill(${fill})`,
+  )
+  expect(rows[1]).toMatch(new RegExp(`max=${expected}[iu]?$`))
+})
+
 test('first and last return the greatest value of a tie, as InfluxDB does over a subquery and in buckets', async () => {
   await db.write([3, 5, 1, 4, 2].map((value, host) => `tie,h=${host} f=${value} 10`).join('\n'))
   for (const from of ['tie', '(SELECT f FROM tie)', 'tie WHERE time >= 0 AND time < 1m GROUP BY time(1m)']) {

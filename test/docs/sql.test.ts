@@ -40,7 +40,7 @@ test('there are recipes', () => {
   expect(RECIPES.length).toBeGreaterThan(5)
 })
 
-test.each(RECIPES)('recipe %#', async (sql, table) => {
+async function print(sql: string): Promise<string[][]> {
   let printed = ''
   const write = async (piece: string | Uint8Array) => Boolean((printed += piece))
   const call = {
@@ -54,10 +54,24 @@ test.each(RECIPES)('recipe %#', async (sql, table) => {
   }
   const sink = { write, finish: async () => {}, abandon: async () => {} }
   await printAnswer(target, call, { format: 'table', sink, limit: RowLimit.none() })
-  const cellsOf = (text: string) =>
-    text
-      .trim()
-      .split('\n')
-      .map((line) => line.trim().split(/ +/))
-  expect(cellsOf(printed)).toEqual(cellsOf(table))
+  return cellsOf(printed)
+}
+
+function cellsOf(text: string): string[][] {
+  return text
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/ +/))
+}
+
+test.each(RECIPES)('recipe %#', async (sql, table) => {
+  expect(await print(sql)).toEqual(cellsOf(table))
+})
+
+test.each([
+  ["'2026-01-01 00:00'", "'2026-01-01 00:01'", ['30', '0', '50', '0']],
+  ['5 MINUTE', '7 MINUTE', ['20', '50', '0']],
+])('gaps are also filled if %s becomes %s', async (from, to, expected) => {
+  const [sql] = RECIPES.find(([text]) => text.includes('fill('))!
+  expect((await print(sql.replaceAll(from, to))).map(([, zero]) => zero)).toEqual(['zero', ...expected])
 })

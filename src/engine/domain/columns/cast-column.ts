@@ -27,7 +27,7 @@ export function toInteger(value: number | bigint): bigint {
 }
 
 /** A value below 2^63 keeps the bits of its signed integer. A value of 2^64 or more becomes 0. */
-function toUnsigned(value: number | bigint): bigint {
+export function toUnsigned(value: number | bigint): bigint {
   if (typeof value === 'bigint' || value < HALF_RANGE) return BigInt.asUintN(64, toInteger(value))
   return value < 2 * HALF_RANGE ? BigInt(value) : 0n
 }

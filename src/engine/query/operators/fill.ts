@@ -5,7 +5,7 @@
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
-import { toInteger } from '../../domain/columns/cast-column.js'
+import { toInteger, toUnsigned } from '../../domain/columns/cast-column.js'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn } from '../../domain/columns/empty-column.js'
 import type { Pieces } from '../../domain/work/steps.js'
@@ -122,6 +122,8 @@ export function castNumber(value: number | bigint, type: Column['type']): number
       return ''
     case 'boolean':
       return 0
+    case 'unsigned':
+      return toUnsigned(value)
     default:
       return toInteger(value)
   }
@@ -175,5 +177,7 @@ function interpolate(series: Series, previous: number, timeNs: bigint, grid: Buc
     return slope * distance + column.values[previous]
   }
   const slope = Number(column.values[next] - column.values[previous]) / width
-  return toInteger(slope * distance + Number(column.values[previous]))
+  const value = slope * distance + Number(column.values[previous])
+  // From 2^63 on, influxd's conversion of this float would overflow.
+  return value < 2 ** 63 ? toInteger(value) : column.values[previous] + BigInt(Math.floor(slope * distance))
 }
