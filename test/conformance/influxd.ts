@@ -33,6 +33,13 @@ export function startInfluxd(
   })
 }
 
+/** influxd sends its status line before it runs a statement, so only the end of the body says that the database exists. */
+export async function createDatabase({ url }: ServerProcess, name: string): Promise<void> {
+  const body = new URLSearchParams({ q: `CREATE DATABASE "${name}"` })
+  const answer = await (await fetch(`${url}/query`, { method: 'POST', body })).text()
+  if (answer.includes('"error"')) throw new Error(answer)
+}
+
 function configText(folder: string, index: IndexVersion): string {
   return `reporting-disabled = true
 bind-address = "127.0.0.1:0"

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { startInfluxd } from '../../conformance/influxd.js'
+import { createDatabase, startInfluxd } from '../../conformance/influxd.js'
 import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { lastingPort } from '../../support/lasting-port.js'
 import { needs } from '../../support/needs.js'
@@ -300,12 +300,12 @@ needs('influxd').test('shows an InfluxDB 1.x server as far as it can', async () 
   const influxd = await startInfluxd()
   try {
     // influxd has statistics of a database only once a write has succeeded.
-    const write = async (): Promise<number> => {
-      await fetch(`${influxd.url}/query?q=${encodeURIComponent('CREATE DATABASE legacy')}`, { method: 'POST' })
-      return (await fetch(`${influxd.url}/write?db=legacy`, { method: 'POST', body: 'm,host=a v=1\nm,host=b v=2' }))
-        .status
-    }
-    await expect.poll(write).toBe(204)
+    await createDatabase(influxd, 'legacy')
+    const written = await fetch(`${influxd.url}/write?db=legacy`, {
+      method: 'POST',
+      body: 'm,host=a v=1\nm,host=b v=2',
+    })
+    expect(written.status, await written.text()).toBe(204)
     const terminal = openTerminal(['-H', influxd.url, '--no-mouse', '--refresh', '500ms'])
     terminals.push(terminal)
     await terminal.waitFor('the overview', (text) => text.includes('InfluxDB 1.'))

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type AnswerShape, encoderOf, type InfluxFormat } from '../../../../src/daemon/http/encode/encoder-of.js'
 import type { Column, QueryEvent } from '../../../../src/engine/index.js'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
-import { startInfluxd } from '../../../conformance/influxd.js'
+import { createDatabase, startInfluxd } from '../../../conformance/influxd.js'
 import { needs } from '../../../support/needs.js'
 import { columnOf, frameOf } from '../fake-engine.js'
 
@@ -70,9 +70,9 @@ let influxd: ServerProcess
 needs('influxd').describe('encoders', () => {
   beforeAll(async () => {
     influxd = await startInfluxd()
-    await fetch(`${influxd.url}/query?q=CREATE+DATABASE+d`, { method: 'POST' })
+    await createDatabase(influxd, 'd')
     const written = await fetch(`${influxd.url}/write?db=d`, { method: 'POST', body: LINES.join('\n') })
-    expect(written.status).toBe(204)
+    expect(written.status, await written.text()).toBe(204)
   })
   afterAll(() => influxd?.stop())
 
