@@ -36,7 +36,9 @@ const importBuilt: Plugin = {
 }
 
 /** scripts/run-vitest.mjs reads the JSON. A live summary would overwrite what the static checks print beside it. */
-export const REPORTING = process.env['TEST_COSTS'] && { reporters: [['default', { summary: false }], 'json'] }
+export const REPORTING = process.env['TEST_COSTS'] && {
+  reporters: [['default', { summary: false }], './scripts/json-reporter.mjs'],
+}
 
 export function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
   return {

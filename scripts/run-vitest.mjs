@@ -48,34 +48,34 @@ function readCosts(file) {
   return new Map(Array.from(lines, ([, seconds, name]) => [name, Number(seconds)]))
 }
 
-/** A file that could not even be loaded has no tests to count, and is one failure; so is an error outside of all tests. */
-function countTests(report, costs, isGreen) {
+/** A file that could not be loaded, a hook that failed and an error outside of all tests each count as one failed test. */
+export function countTests(report, costs, isGreen) {
   const files = report.testResults.map((file) => ({
     ...file,
     name: path.relative(ROOT, file.name),
     cpuSeconds: costs.get(file.name) ?? 0,
   }))
-  const failed = files.filter((file) => file.status === 'failed')
-  const broken = failed.filter((file) => file.assertionResults.length === 0)
-  const failedCount = report.numFailedTests + broken.length
-  const failures = failed.flatMap(describeFailures)
-  if (failures.length === 0 && !isGreen) failures.push('an error outside of all tests; see "Unhandled" above')
+  const failures = [...files.flatMap(errorsOfTests), ...report.otherErrors].map(describeError)
+  if (failures.length === 0 && !isGreen) failures.push('the test runner failed, but reported no error')
   return {
     files,
     failures,
     passedCount: report.numPassedTests,
-    failedCount: failedCount === 0 && !isGreen ? 1 : failedCount,
+    failedCount: failures.length,
     skippedCount: report.numPendingTests + report.numTodoTests,
   }
 }
 
-/** One line for each failed test, with the start of its error. */
-function describeFailures({ name, message, assertionResults }) {
-  const tests = assertionResults.filter(({ status }) => status === 'failed')
-  const lines = tests.map(({ fullName, failureMessages }) => `${name} > ${fullName}: ${failureMessages.join(' ')}`)
-  return (lines.length > 0 ? lines : [`${name}: ${message}`]).map((line) =>
-    stripVTControlCharacters(line).replaceAll(ROOT, '').replace(/\s+/g, ' ').slice(0, FAILURE_CHARACTERS_MAX),
-  )
+function errorsOfTests({ name, assertionResults }) {
+  return assertionResults
+    .filter(({ status }) => status === 'failed')
+    .map(({ fullName, failureMessages }) => ({ place: `${name} > ${fullName}`, text: failureMessages.join(' ') }))
+}
+
+/** One line, with the start of the error. */
+function describeError({ place, text }) {
+  const line = stripVTControlCharacters(`${place}: ${text}`)
+  return line.replaceAll(ROOT, '').replace(/\s+/g, ' ').slice(0, FAILURE_CHARACTERS_MAX)
 }
 
 /** The cores are busy for the whole run, so CPU time says which file makes it long. */

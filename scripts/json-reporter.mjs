@@ -1,0 +1,26 @@
+// Vitest's JSON report leaves out the error of a hook inside `describe`, and errors outside of all tests.
+// This reporter adds `otherErrors`: the errors that belong to no single test, each with the place where it arose.
+import { JsonReporter } from 'vitest/node'
+
+export default class extends JsonReporter {
+  #otherErrors = []
+
+  onTestRunEnd(modules, unhandledErrors) {
+    const errorsAt = (place, errors) =>
+      errors.map(({ name, message, stack }) => ({ place, text: stack || `${name}: ${message}` }))
+    this.#otherErrors = [
+      ...modules.flatMap((file) => [
+        ...errorsAt(file.relativeModuleId, file.errors()),
+        ...[...file.children.allSuites()].flatMap((suite) =>
+          errorsAt(`${file.relativeModuleId} > ${suite.fullName}`, suite.errors()),
+        ),
+      ]),
+      ...errorsAt('outside of all tests', unhandledErrors),
+    ]
+    return super.onTestRunEnd(modules)
+  }
+
+  writeReport(report) {
+    return super.writeReport(JSON.stringify({ ...JSON.parse(report), otherErrors: this.#otherErrors }))
+  }
+}
