@@ -311,11 +311,8 @@ test('an empty answer and an error say why, and a link changes nothing', async (
   }
   await expectAccessible(page)
   await choose(page, 'InfluxQL')
-  // The key waits for the list. If it came before the page had rendered the insertion, the editor would close the list.
-  await fill(page, { 'Query text': 'S' })
-  await page.getByRole('option', { name: 'SHOW', exact: true }).waitFor()
-  await page.keyboard.type('E')
-  await page.getByRole('option', { name: 'SHOW', exact: true }).waitFor({ state: 'hidden' })
+  await fill(page, { 'Query text': 'SE' })
+  await page.keyboard.type('L')
   await page.getByRole('option', { name: 'SELECT', exact: true }).waitFor()
   await page.route('**/query*', (route) => sleep(BUSY_SERVER_MS).then(() => route.continue()))
   await fill(page, { 'Query text': 'SELECT * FROM ' })

@@ -7,7 +7,7 @@ import { acceptCompletion, autocompletion } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { Annotation, Compartment } from '@codemirror/state'
 import { Decoration, EditorView, keymap, placeholder } from '@codemirror/view'
-import { useEffect, useEffectEvent, useRef } from 'react'
+import { useEffectEvent, useLayoutEffect, useRef } from 'react'
 import { SchemaNames } from '../../../client/completion/schema-names.js'
 import type { Table } from '../../model/choice.js'
 import { completeQuery } from '../../model/complete-query.js'
@@ -56,7 +56,7 @@ export default function Editor({
     return true
   })
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     const names = new SchemaNames(
       () => ({ target: client, database }),
       () => performance.now(),
@@ -107,7 +107,8 @@ export default function Editor({
     return () => view.destroy()
   }, [client, language, database, measurement])
 
-  useEffect(() => {
+  // A passive effect could run after the next key, and would then put the earlier text back.
+  useLayoutEffect(() => {
     const view = editor.current!
     if (view.state.doc.toString() !== text)
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, annotations: FROM_PROPS.of(true) })
