@@ -20,6 +20,7 @@ import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.
 import { mayForceCast, refuseForcedCasts } from '../sql-query/forced-casts.js'
 import { withoutSemicolons } from '../sql-query/lex-sql.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
+import { MOMENT_MACROS, withoutStableMoments } from '../sql-query/moments.js'
 import { withoutWideCasts } from '../sql-query/narrow-casts.js'
 import {
   emptyTables,
@@ -191,7 +192,7 @@ export class SqlRunner implements SqlEngine {
 
   #createMacros(): Promise<void> {
     const create = async (): Promise<void> => {
-      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS]) await this.#parts.duckdb.run(macro)
+      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...MOMENT_MACROS]) await this.#parts.duckdb.run(macro)
     }
     this.#macros ??= create().catch((error) => {
       // The next statement tries again.
@@ -385,5 +386,5 @@ function asParameter(text: string): SqlParameter {
 }
 
 function renameColumn({ name, type }: SqlColumn): SqlColumn {
-  return { name: withoutWideCasts(withoutRelations(name)), type }
+  return { name: withoutStableMoments(withoutWideCasts(withoutRelations(name))), type }
 }

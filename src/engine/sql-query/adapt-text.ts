@@ -8,6 +8,7 @@ import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
 import { isContinuousQuantile, widenFill } from './interpolation.js'
 import { widenStructure } from './json-structures.js'
+import { stabilizeMoments } from './moments.js'
 import { widenCast } from './narrow-casts.js'
 import { type Expression, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
@@ -48,6 +49,7 @@ export function adaptText({ text, parameters }: SqlRequest, facts: StatementFact
   }
   const hidden = [TIME_NS_COLUMN, SERIES_COLUMN].filter(facts.hasWord)
   if (hidden.length > 0) for (const { star, tables } of facts.stars) hideColumns(editor, star, tables, hidden)
+  stabilizeMoments(editor, facts.expressions)
   return editor.print()
 }
 

@@ -16,10 +16,17 @@ export function isContinuousQuantile(name: string): boolean {
   return QUANTILE.test(foldCase(name))
 }
 
-export function mayCallQuantile({ function_name: name = '', children = [] }: Expression): boolean {
-  if (!LIST_AGGREGATE.test(foldCase(name))) return isContinuousQuantile(name)
-  const aggregate = children[1]?.value
-  return aggregate?.type.id !== 'VARCHAR' || isContinuousQuantile(String(aggregate.value))
+/** Returns `sum` for `list_aggregate(l, 'sum')`, null if that name is no literal, and undefined for any other function. */
+export function aggregateOfList({ function_name: name = '', children = [] }: Expression): string | null | undefined {
+  if (!LIST_AGGREGATE.test(foldCase(name))) return undefined
+  // In `l.list_aggregate('sum')`, the parser takes the list for a schema.
+  const aggregate = (children[1] ?? children[0])?.value
+  return aggregate?.type.id === 'VARCHAR' ? String(aggregate.value) : null
+}
+
+export function mayCallQuantile(call: Expression): boolean {
+  const aggregate = aggregateOfList(call)
+  return aggregate === null || isContinuousQuantile(aggregate ?? call.function_name ?? '')
 }
 
 /** Turns `fill(v ORDER BY t)` into `fill(CAST(v AS DOUBLE) ORDER BY t)`. Throws `SqlError`. */

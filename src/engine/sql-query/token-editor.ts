@@ -16,6 +16,7 @@ export class TokenEditor {
   readonly #partners = new Map<number, number>()
   readonly #replacements = new Map<number, string>()
   readonly #prefixes = new Map<number, Map<number, string>>()
+  readonly #removals = new Map<number, number>()
   #growthLeft: number
   #hasUnicodeSpace: boolean | undefined
 
@@ -85,16 +86,31 @@ export class TokenEditor {
     this.#prefixes.set(at, (this.#prefixes.get(at) ?? new Map()).set(this.indexOf(owner), text))
   }
 
+  /** Removes the tokens from `first` to `last`, with the spaces and the edits between them. */
+  remove(first: number, last: number): void {
+    this.#removals.set(first, last)
+  }
+
   print(): string {
+    return this.#print(0, this.#tokens.length - 1, 0, this.#bytes.length)
+  }
+
+  /** The tokens from `first` to `last`, with the edits so far. */
+  printRange(first: number, last: number): string {
+    return this.#print(first, last, this.#tokens[first].start, this.#tokens[last].end)
+  }
+
+  #print(first: number, last: number, startByte: number, endByte: number): string {
     let printed = ''
-    let from = 0
-    for (const [at, { start, end }] of this.#tokens.entries()) {
-      if (!this.#replacements.has(at) && !this.#prefixes.has(at)) continue
-      const prefix = [...(this.#prefixes.get(at)?.values() ?? [])].join('')
-      printed += this.#decode(from, start) + prefix + (this.#replacements.get(at) ?? this.#decode(start, end))
-      from = end
+    let from = startByte
+    for (let at = first; at <= last; at++) {
+      if (!this.#replacements.has(at) && !this.#prefixes.has(at) && !this.#removals.has(at)) continue
+      printed += this.#decode(from, this.#tokens[at].start) + [...(this.#prefixes.get(at)?.values() ?? [])].join('')
+      if (this.#removals.has(at)) at = this.#removals.get(at)!
+      else printed += this.#replacements.get(at) ?? this.text(at)
+      from = this.#tokens[at].end
     }
-    return printed + this.#decode(from, this.#bytes.length)
+    return printed + this.#decode(from, endByte)
   }
 
   /** For callers that must not miss a token. Throws `SqlError`. */

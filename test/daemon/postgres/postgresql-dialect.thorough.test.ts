@@ -81,6 +81,16 @@ test.each([
   ],
   ['SELECT value, room, n, "N~2", _time_ns FROM temp', '1.5|a|1|2|1774564200000000000'],
   ['WITH RECURSIVE r(i) AS (SELECT 1.0 UNION ALL SELECT i / 2 FROM r WHERE i > 0.3) SELECT min(i) FROM r', '0.25'],
+  ...['0', '-15', '4294967280', '1767225600000000', '9223372036854775000', '-9223372036854775000'].map((offset) => [
+    `SELECT variance(n)::int, round(stddev(n), 12), round(var_pop(n) FILTER (WHERE errs > 12), 12), stddev(n) FILTER (WHERE errs = 12) IS NULL
+      FROM (SELECT errs, errs + ${offset} AS n FROM net_io) t`,
+    '43|6.557438524302|16.000000000000|t',
+  ]),
+  ['SELECT round(variance(sent) OVER (ORDER BY time), 2) FROM net_io ORDER BY time OFFSET 1', '8.00; 12.33'],
+  [
+    'SELECT stddev_pop(n)::float8 FROM (VALUES (9223372036854775807), (-9223372036854775807)) t(n)',
+    '9.223372036854776e+18',
+  ],
   ['SELECT "a", "A" FROM (SELECT 1 AS "a", 2 AS "A") t', '1|2'],
   ["SELECT E'\\x41\\303\\251\\u00e4', 'a' || $$'b$$, 2 ^ 3 * -2, (1, 2) < (1, 3)", "Aéä|a'b|-16|t"],
 ])("%s gives PostgreSQL's value", async (text, expected) => expect(await answer(text)).toBe(expected))
@@ -190,6 +200,10 @@ test.each([
     "SELECT median(sent), quantile_cont(sent, 0.25), mad(sent), list_median(list(sent)) FROM net_io WHERE host = 'web_1'",
     '3.5|2.75|1.5|3.5',
   ],
+  [
+    'SELECT round(skewness(errs)::numeric, 6), round(list_skewness(list(errs + 1767225600))::numeric, 6) FROM net_io',
+    '0.670284|0.670284',
+  ],
   ['SELECT median(v) FROM (VALUES (0.5), (1.0)) t(v)', '0.75'],
   [
     'SELECT fill(v) OVER (ORDER BY i), fill(v::numeric(4)) OVER (ORDER BY i) FROM (VALUES (1, 9), (2, NULL), (3, 6), (5, NULL)) t(i, v) ORDER BY i',
@@ -234,6 +248,9 @@ test.each([
   ['SELECT "N" FROM temp', '42702'],
   ['SELECT (errs / 3.0)::text FROM net_io', '0A000'],
   ['SELECT 9007199254740993 * errs::text::numeric FROM net_io', '0A000'],
+  ['SELECT stddev(DISTINCT errs + 9223372036854775000) FROM net_io', '0A000'],
+  ['SELECT var_pop(errs + 1767225600000000.5) OVER () FROM net_io', '0A000'],
+  ['SELECT skewness(errs + 1767225600) FROM net_io', '22003'],
   ["SELECT '{}'::jsonb", '0A000'],
   ['SELECT row_to_json(n) FROM net_io n', '0A000'],
   ["SELECT regexp_replace(host, 'w+|we', '') FROM net_io", '0A000'],

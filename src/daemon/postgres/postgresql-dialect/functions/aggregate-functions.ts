@@ -6,12 +6,14 @@ import { daysOf, intervalOf, microsOf, monthsOf, spanOf } from '../time/time-sql
 import { withKnownType } from '../types/cast-value.js'
 import { unify } from '../types/common-type.js'
 import { divide, exact, inexact, ofUnits, QUOTIENT_DIGITS_MIN, toDouble, WIDTH_MAX } from '../types/numeric.js'
-import { failIf, fill } from '../types/sql-template.js'
+import { failIf, fill, isVolatile } from '../types/sql-template.js'
 import { arrayOf, isInteger, typed, type Value, withSql } from '../types/value.js'
 import { type Body, type Functions, type Invocation, refused, withConstants } from './overloads.js'
 import { scaleInterval } from './time-functions.js'
 
 const INTEGERS = 'int2 int4 int8'
+/** The largest ratio of the values to their range for a variance in floats. It leaves about seven digits. */
+const CONDITION_MAX = 1e9
 
 function sumOfNumbers(value: Value, call: Invocation): Value {
   const sum = call.aggregate('sum', value.sql)
@@ -38,11 +40,42 @@ const ORDERED_TYPES = `${INTEGERS} numeric float4 float8 text date time timestam
 /** DuckDB gives NaN where PostgreSQL gives NULL. */
 const unlessNan = (name: string) => `nullif(${name}{$1; $2}, 'NaN'::DOUBLE)`
 
+/** PostgreSQL computes the variance of exact numbers exactly. Floats lose the differences between large numbers that lie close together. */
+function varianceOf(name: string, value: Value, call: Invocation): string {
+  const inFloats = call.aggregate(name, `${value.sql}::DOUBLE`)
+  const { type, digits, sql } = value
+  if (!isInteger(type) && digits === undefined) return inFloats
+  const has64Bits = isInteger(type) || (digits?.scale === 0 && digits.width <= 20)
+  if (has64Bits && !isVolatile(sql) && !inFloats.startsWith(`${name}(DISTINCT`))
+    return varianceOfIntegers(name, sql, call)
+  const isCancelled = `$2 <> $3 AND $3::DOUBLE - $2::DOUBLE < abs($2::DOUBLE) / ${CONDITION_MAX}`
+  const message = 'these numbers are too large for their small differences: subtract an offset from them'
+  return fill(
+    failIf(isCancelled, '0A000', message, '$1'),
+    inFloats,
+    call.aggregate('min', sql),
+    call.aggregate('max', sql),
+  )
+}
+
+/** Computes n Σx² - (Σx)² in HUGEINT. With x = 2^32 high + low, its three terms fit that type. */
+function varianceOfIntegers(name: string, sql: string, call: Invocation): string {
+  const [high, low] = ['>> 32', `& ${2 ** 32 - 1}`].map((operation) => `(${sql}::HUGEINT ${operation})`)
+  const count = `${call.aggregate('count', sql)}::HUGEINT`
+  const term = (a: string, b: string) =>
+    `(${count} * ${call.aggregate('sum', `${a} * ${b}`)} - ${call.aggregate('sum', a)} * ${call.aggregate('sum', b)})`
+  const total = (type: string) => `($1::${type} * ${2n ** 64n} + $2::${type} * ${2 ** 33} + $3::${type})::DOUBLE`
+  // If the first term is that large, the others cannot cancel it.
+  const numerator = `CASE WHEN $1 < ${2n ** 60n} THEN ${total('HUGEINT')} ELSE ${total('DOUBLE')} END`
+  const quotient = `${numerator} / nullif($4 * ($4 - ${Number(name === 'var_samp')}), 0)::DOUBLE`
+  return fill(quotient, term(high, high), term(high, low), term(low, low), count)
+}
+
 /** PostgreSQL gives the root only the decimals of the variance, which is a quotient. See finish-numerics.ts. */
 const deviation =
   (variance: string): Body =>
   ([value], call) => {
-    const [square, count] = [call.aggregate(variance, `${value.sql}::DOUBLE`), call.aggregate('count', value.sql)]
+    const [square, count] = [varianceOf(variance, value, call), call.aggregate('count', value.sql)]
     if (value.type === 'numeric' && value.digits === undefined) return `sqrt(${square})`
     const weight = (sql: string) => `floor(log10(${sql}) / 4)`
     const first = (sql: string) => `floor(${sql} / pow(10000, ${weight(sql)}) + 1e-9)`
@@ -60,7 +93,7 @@ function statistics(names: string, duckdbName: string): Functions {
     [`${names}(T) float8 for float4 float8`]: `${duckdbName}{$1::DOUBLE}`,
     [`${names}(T) numeric for ${INTEGERS} numeric`]: duckdbName.startsWith('stddev')
       ? deviation(duckdbName.replace('stddev', 'var'))
-      : `${duckdbName}{$1::DOUBLE}`,
+      : ([value], call) => varianceOf(duckdbName, value, call),
   }
 }
 
