@@ -21,14 +21,16 @@ const CONDITION_MAX = 1e8
 /** A lambda would compute the minimum once for each item. With HUGEINT, integers are subtracted exactly. */
 const SHIFTED =
   'list_transform(list_zip(l, repeat([list_min(l)], len(l))), lambda p: (p[1] + 0::HUGEINT - p[2])::DOUBLE)'
+/** A large level is printed as an integer, because subtracting a float would round the values first. */
+const LEVEL = "CASE WHEN abs(mean) BETWEEN 1e15 AND 1e38 THEN printf('%.0f', mean) ELSE mean::VARCHAR END"
 
 /** Equal values have no such moment. From 2^53 on, different integers can be equal floats. */
 export const MOMENT_MACROS: readonly string[] = [...POWERS].flatMap(([name, power]) => [
-  `CREATE OR REPLACE MACRO ${PREFIX}list_${name}(l) AS list_${name}(${SHIFTED})`,
+  `CREATE OR REPLACE MACRO ${PREFIX}list_${name}(l) AS nullif(list_${name}(${SHIFTED}), 'NaN'::DOUBLE)`,
   `CREATE OR REPLACE MACRO ${PREFIX}${name}(result, mean, deviation) AS CASE
     WHEN deviation = 0 AND abs(mean) < ${2 ** 53} THEN NULL
     WHEN abs(mean) > deviation * ${CONDITION_MAX ** (1 / power)} THEN error('SQLSTATE 22003: ${name} would lose its digits, because '
-      || 'the values lie close to ' || mean || ': subtract that level from them, or write list_${name}(list(…))')
+      || 'the values lie close to ' || ${LEVEL} || ': subtract that level from them, or write list_${name}(list(…))')
     ELSE result END`,
 ])
 

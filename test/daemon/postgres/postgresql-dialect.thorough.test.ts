@@ -91,6 +91,11 @@ test.each([
     'SELECT stddev_pop(n)::float8 FROM (VALUES (9223372036854775807), (-9223372036854775807)) t(n)',
     '9.223372036854776e+18',
   ],
+  [
+    `SELECT round(stddev(DISTINCT n) / 1e15, 4), round(var_pop(DISTINCT n) FILTER (WHERE n < 9), 2), stddev(DISTINCT n) FILTER (WHERE n < 0) IS NULL
+      FROM (VALUES (0), (0), (2), (NULL), (1767225600000000001), (1767225600000000002), (1767225600000000003)) t(n)`,
+    '967.9493|1.00|t',
+  ],
   ['SELECT "a", "A" FROM (SELECT 1 AS "a", 2 AS "A") t', '1|2'],
   ["SELECT E'\\x41\\303\\251\\u00e4', 'a' || $$'b$$, 2 ^ 3 * -2, (1, 2) < (1, 3)", "Aéä|a'b|-16|t"],
 ])("%s gives PostgreSQL's value", async (text, expected) => expect(await answer(text)).toBe(expected))
@@ -248,6 +253,8 @@ test.each([
   ['SELECT "N" FROM temp', '42702'],
   ['SELECT (errs / 3.0)::text FROM net_io', '0A000'],
   ['SELECT 9007199254740993 * errs::text::numeric FROM net_io', '0A000'],
+  ['SELECT n - avg(n) OVER () FROM (SELECT errs + 1767225600000000000 AS n FROM net_io) t', '0A000'],
+  ['SELECT -avg(errs + 1767225600000000) + 1767225600000000 FROM net_io', '0A000'],
   ['SELECT stddev(DISTINCT errs + 9223372036854775000) FROM net_io', '0A000'],
   ['SELECT var_pop(errs + 1767225600000000.5) OVER () FROM net_io', '0A000'],
   ['SELECT skewness(errs + 1767225600) FROM net_io', '22003'],

@@ -46,6 +46,12 @@ test.each(['pa', 'pa - 200000', 'hz', 'big', 'u', 'pa::float4', 'n * 0.1 + 10000
   },
 )
 
+test.each(['pa', 'big', 'u'])('subtracting the levels that the errors name gives the skewness of %s', async (field) => {
+  const follow = (value: string): Promise<unknown> =>
+    row(`skewness(${value})`).catch(({ message }) => follow(`${value} - (${/close to (\S+):/.exec(message)![1]})`))
+  expect(await follow(field)).toEqual([EXPECTED[0]])
+})
+
 test.each([
   ['KURTOSIS /* ( */ (DISTINCT n -- )\n ORDER BY n)', ''],
   ['"kurtosis"(coalesce(n, 1e30)) FILTER (n > 0)::float', ''],
@@ -67,6 +73,7 @@ test('equal values, and no values, have no moments', async () => {
     'kurtosis(n) FILTER (n < 0)',
     'kurtosis(NULL)',
     'list_kurtosis(list(flat))',
+    'list_skewness(list(flat))',
   ]
   expect(await row(items.join())).toEqual(items.map(() => null))
 })

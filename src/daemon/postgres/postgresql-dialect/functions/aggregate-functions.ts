@@ -42,12 +42,14 @@ const unlessNan = (name: string) => `nullif(${name}{$1; $2}, 'NaN'::DOUBLE)`
 
 /** PostgreSQL computes the variance of exact numbers exactly. Floats lose the differences between large numbers that lie close together. */
 function varianceOf(name: string, value: Value, call: Invocation): string {
-  const inFloats = call.aggregate(name, `${value.sql}::DOUBLE`)
   const { type, digits, sql } = value
-  if (!isInteger(type) && digits === undefined) return inFloats
+  const plain = call.aggregate(name, `${sql}::DOUBLE`)
+  if (!isInteger(type) && digits === undefined) return plain
+  const isDistinct = plain.startsWith(`${name}(DISTINCT`)
   const has64Bits = isInteger(type) || (digits?.scale === 0 && digits.width <= 20)
-  if (has64Bits && !isVolatile(sql) && !inFloats.startsWith(`${name}(DISTINCT`))
-    return varianceOfIntegers(name, sql, call)
+  if (has64Bits && !isVolatile(sql) && !isDistinct) return varianceOfIntegers(name, sql, call)
+  // Different numbers can be equal floats, so duplicates are removed before the conversion.
+  const inFloats = isDistinct ? `list_${name}(${call.aggregate('array_agg', sql)}::DOUBLE[])` : plain
   const isCancelled = `$2 <> $3 AND $3::DOUBLE - $2::DOUBLE < abs($2::DOUBLE) / ${CONDITION_MAX}`
   const message = 'these numbers are too large for their small differences: subtract an offset from them'
   return fill(

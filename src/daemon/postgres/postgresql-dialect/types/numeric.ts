@@ -69,24 +69,26 @@ export function addOrSubtract(operator: string, left: Value, right: Value): Valu
   const { digits } = commonNumeric([left, right])
   // The digits behind the 15th of the larger operand are noise, and a difference would bring them to the front.
   const tidy = `round($1 ${operator} $2, 14 - floor(log10(greatest(abs($1), abs($2), 1e-280)))::INTEGER)`
-  if (digits === undefined) return inexactResult(fill(tidy, toDouble(left), toDouble(right)))
+  const size = `greatest(abs($1), abs($2), abs($1 ${operator} $2))`
+  if (digits === undefined) return inexact(fill(unlessLarge(size, tidy), toDouble(left), toDouble(right)))
   const [a, b] = [left, right].map(({ sql }) => exact(sql, digits.width + 1, digits.scale))
   return { ...a, sql: `(${a.sql} ${operator} ${b.sql})::${duckdbTypeOf(a)}`, isPadded: left.isPadded || right.isPadded }
 }
 
 export function multiply(left: Value, right: Value): Value {
   const scale = (left.digits?.scale ?? Number.NaN) + (right.digits?.scale ?? Number.NaN)
-  if (!(scale <= SCALE_MAX)) return inexactResult(`(${toDouble(left)} * ${toDouble(right)})`)
+  if (!(scale <= SCALE_MAX))
+    return inexact(fill(unlessLarge('abs($1)', '$1'), `(${toDouble(left)} * ${toDouble(right)})`))
   const width = left.digits!.width + right.digits!.width
   // DuckDB would stay within 64 bits, and fail.
   const wide = width > NARROW_WIDTH_MAX ? exact(left.sql, WIDTH_MAX, left.digits!.scale) : left
   return { ...exact(`(${wide.sql} * ${right.sql})`, width, scale), isPadded: left.isPadded || right.isPadded }
 }
 
-/** PostgreSQL's sums and products are exact. With 15 digits, a larger one would be wrong before the decimal point. */
-function inexactResult(sql: string): Value {
+/** PostgreSQL's sums and products are exact. With 15 digits, one of a larger `size` would be wrong before the decimal point. */
+function unlessLarge(size: string, result: string): string {
   const advice = 'this numeric has more than 15 digits: cast its operands to numeric(precision, scale), or to float8'
-  return inexact(fill(failIf('abs($1) >= 1e15 AND isfinite($1)', '0A000', advice, '$1'), sql))
+  return failIf(`${size} >= 1e15 AND isfinite(${size})`, '0A000', advice, result)
 }
 
 export function divide(left: Value, right: Value): Value {
