@@ -13,7 +13,7 @@ function rows(values: string, tags = ''): Answer {
   )
 }
 
-function integrals(...series: readonly (readonly [tag: string, values: string])[]): string {
+function seriesByTag(...series: readonly (readonly [tag: string, values: string])[]): string {
   const parts = series.map(
     ([t, values]) => `{"name":"m","tags":{"t":"${t}"},"columns":["time","x"],"values":[${values}]}`,
   )
@@ -27,7 +27,10 @@ function twoFunctionsByTag(values: string): Answer {
 const keys = (...list: string[]): Answer => rows(JSON.stringify(list.map((key) => [key])))
 const error = (text: string): Answer => answer(`{"results":[{"statement_id":0,"error":"${text}"}]}`)
 
+const NO_ROWS = answer('{"results":[{"statement_id":0}]}')
 const IN_SUBQUERY = 'SELECT x FROM (SELECT max(f) AS x FROM m GROUP BY t)'
+const SPLIT_ROW_OF_TAGS = answer(seriesByTag(['b', '[0,"v"]'], ['a', '[0,"u"]'], ['b', '[0,"v"]']))
+const WHOLE_ROWS_OF_TAGS = answer(seriesByTag(['a', '[0,"u"]'], ['b', '[0,"v"]']))
 
 test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Answer]>([
   ['a deleted series that begins another key', 'SHOW SERIES', keys('m,t=1', 'm,t=10'), keys('m,t=10'), keys('m,t=1')],
@@ -54,11 +57,32 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
     twoFunctionsByTag('[[3,null,"a",51],[5,false,"",7],[5,null,"a",99]]'),
   ],
   [
+    'a row of a subquery in two parts, of which only a tag is selected',
+    'SELECT x FROM (SELECT count(b), spread(f) FROM m GROUP BY x) GROUP BY t',
+    SPLIT_ROW_OF_TAGS,
+    WHOLE_ROWS_OF_TAGS,
+    answer(seriesByTag(['a', '[0,"u"]'])),
+  ],
+  [
+    'a row of a subquery in two parts, one of them without a value',
+    'SELECT x FROM (SELECT count(b) AS x, spread(f) FROM m GROUP BY u) GROUP BY t',
+    answer(seriesByTag(['b', '[0,1]'], ['a', '[0,2]'], ['b', '[0,null]'])),
+    answer(seriesByTag(['a', '[0,2]'], ['b', '[0,1]'])),
+    answer(seriesByTag(['a', '[0,1]'], ['b', '[0,2]'])),
+  ],
+  [
+    'a row in a time range that ends before it starts',
+    "SELECT difference(last(f)) FROM m WHERE time < '1970-01-01 00:01:00' AND time >= 61000ms GROUP BY time(1m)",
+    rows('[[60,2]]'),
+    NO_ROWS,
+    rows('[[60,3]]'),
+  ],
+  [
     'a series of integral in parts',
     'SELECT integral(f) FROM m GROUP BY time(1m), t',
-    answer(integrals(['a', '[0,1]'], ['b', '[0,2]'], ['a', '[1,3]'])),
-    answer(integrals(['a', '[0,1],[1,3]'], ['b', '[0,2]'])),
-    answer(integrals(['a', '[0,1],[1,4]'], ['b', '[0,2]'])),
+    answer(seriesByTag(['a', '[0,1]'], ['b', '[0,2]'], ['a', '[1,3]'])),
+    answer(seriesByTag(['a', '[0,1],[1,3]'], ['b', '[0,2]'])),
+    answer(seriesByTag(['a', '[0,1],[1,4]'], ['b', '[0,2]'])),
   ],
   ['a percentile among equals', 'SELECT percentile(f, 5) FROM m', rows('[[5,1]]'), rows('[[3,1]]'), rows('[[3,2]]')],
   [
@@ -119,8 +143,8 @@ test.each<[text: string, influxd: Answer, wrong: Answer]>([
   ],
   ['SELECT * FROM m ORDER BY time DESC', rows('[[2,5],[1,6]]'), rows('[[1,6],[2,5]]')],
   ['SELECT * FROM m GROUP BY *', rows('[[1,5]]'), rows('[[1,5]]', '"tags":{"h":""},')],
-  ['SELECT percentile(f, 95) FROM m WHERE f > 9', answer('{"results":[{"statement_id":0}]}'), rows('[[1,5]]')],
-  ['SELECT percentile(f, 5) FROM m WHERE f > 9', answer('{"results":[{"statement_id":0}]}'), rows('[[1,5]]')],
+  ['SELECT percentile(f, 95) FROM m WHERE f > 9', NO_ROWS, rows('[[1,5]]')],
+  ['SELECT percentile(f, 5) FROM m WHERE f > 9', NO_ROWS, rows('[[1,5]]')],
   ...[95, 5].flatMap((share): [string, Answer, Answer][] => [
     [`SELECT percentile(f, ${share}) ${BY_MINUTE} LIMIT 1`, rows('[[1,5]]'), rows('[[1,5],[2,6]]')],
     [`SELECT percentile(f, ${share}) ${BY_MINUTE} fill(0)`, rows('[[1,5],[2,0]]'), rows('[[1,5]]')],
@@ -129,6 +153,17 @@ test.each<[text: string, influxd: Answer, wrong: Answer]>([
   [IN_SUBQUERY, rows('[[2,5],[1,6],[1,6]]'), rows('[[1,6],[2,5]]')],
   [IN_SUBQUERY, rows('[[2,"a"],[1,"b"]]'), rows('[[1,"a"],[2,"b"]]')],
   [IN_SUBQUERY, rows('[[2,"a"],[1,"b"],[1,"b"]]'), rows('[[1,"b"],[2,"a"]]')],
+  ['SELECT x FROM (SELECT count(b) FROM m GROUP BY x) GROUP BY t', SPLIT_ROW_OF_TAGS, WHOLE_ROWS_OF_TAGS],
+  [
+    'SELECT x FROM (SELECT count(b), spread(f) FROM m GROUP BY x) GROUP BY t',
+    SPLIT_ROW_OF_TAGS,
+    answer(seriesByTag(['a', '[0,"u"],[0,"u"]'], ['b', '[0,"v"]'])),
+  ],
+  [
+    "SELECT difference(last(f)) FROM m WHERE time < '1970-01-01T00:01:02Z' AND time >= 61s GROUP BY time(1m)",
+    rows('[[60,2]]'),
+    NO_ROWS,
+  ],
   [`SELECT integral(f) ${BY_MINUTE} LIMIT 5`, rows('[[1,5],[2,6]]'), rows('[[1,5]]')],
   ['SHOW SERIES', keys('m,t=1', 'm,t=2'), keys('m,t=2', 'm,t=1')],
 ])('a wrong answer to %s is reported', (text, influxd, ours) => {

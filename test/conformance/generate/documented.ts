@@ -87,6 +87,26 @@ const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
   return isOrdered(ours) && theirs.join() === all.join()
 }
 
+/**
+ * If the outer select has groups too, a split row makes its series come again. Each value must be in its place, and a row has at most
+ * one part for each function. A part whose function is not selected has only the labels.
+ */
+const splitsRowOfGroup: Rule = ({ text, influxd, ours }) => {
+  const functionCount = /\bFROM \(SELECT (.*?) FROM .*\bGROUP BY\b/.exec(text)?.[1].match(/\w\(/g)?.length ?? 0
+  const heads = seriesOf(influxd.body).map(headOf)
+  if (functionCount < 2 || new Set(heads).size === heads.length) return false
+  const labels = labelColumns(influxd)
+  const [theirs, all] = [influxd, ours].map(({ body }) =>
+    seriesOf(body).flatMap((series) => placedRows(series, labels)),
+  )
+  const [theirValues, ourValues] = [theirs, all].map((rows) => rows.flatMap(({ values }) => values).sort())
+  const hasItsParts = ({ place }: PlacedRow): boolean => {
+    const [partCount, rowCount] = [theirs, all].map((rows) => rows.filter((row) => row.place === place).length)
+    return partCount >= rowCount && partCount <= rowCount * functionCount
+  }
+  return theirValues.join() === ourValues.join() && [...theirs, ...all].every(hasItsParts)
+}
+
 /** The columns with a string in every row. A tag of the subquery is one: each part of a split row repeats it. */
 function labelColumns({ body }: Answer): ReadonlySet<string> {
   const tables = seriesOf(body).map(tableOf)
@@ -94,15 +114,27 @@ function labelColumns({ body }: Answer): ReadonlySet<string> {
   return new Set(tables[0]?.columns.filter(isLabel).filter((name) => name !== '"time"'))
 }
 
-/** Each value with its series, time, labels and column. A row that has only labels counts as one value. */
-function placedCells(series: ExactJson, labels: ReadonlySet<string>): string[] {
+interface PlacedRow {
+  /** The series, time and labels. */
+  readonly place: string
+  /** Each value with its place and column. */
+  readonly values: readonly string[]
+}
+
+function placedRows(series: ExactJson, labels: ReadonlySet<string>): PlacedRow[] {
   const { columns, rows } = tableOf(series)
-  return rows.flatMap((row) => {
+  return rows.map((row) => {
     const place = JSON.stringify([headOf(series), row[0], row.filter((_, k) => labels.has(columns[k]))])
     const isValue = (k: number) => k > 0 && row[k] !== 'null' && !labels.has(columns[k])
-    const cells = row.flatMap((cell, k) => (isValue(k) ? `${place} ${k} ${cell}` : []))
-    return cells.length === 0 && labels.size > 0 ? [place] : cells
+    return { place, values: row.flatMap((cell, k) => (isValue(k) ? `${place} ${k} ${cell}` : [])) }
   })
+}
+
+/** A row that has only labels counts as one value. */
+function placedCells(series: ExactJson, labels: ReadonlySet<string>): string[] {
+  return placedRows(series, labels).flatMap(({ place, values }) =>
+    values.length === 0 && labels.size > 0 ? [place] : values,
+  )
 }
 
 function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): boolean {
@@ -242,6 +274,23 @@ const fillsTexts: Rule = ({ text, influxd, ours }) => {
     )
 }
 
+/** A function of neighbouring buckets reads further back than the time range, in influxd even if the range ends before it starts. */
+const readsReversedRange: Rule = ({ text, influxd, ours }) => {
+  const hasLookback = /(?:derivative|difference|moving_average|elapsed)\(.*\btime\(/.test(text)
+  if (!hasLookback || /\(SELECT |\btz\(/.test(text)) return false
+  const bounds = Array.from(text.matchAll(/\btime ([<>]?=?) ('[^']*'|-?\d+(?:ms|s)?)/g))
+  const timesOf = (operator: RegExp) => bounds.filter(([, own]) => operator.test(own)).map(([, , time]) => readNs(time))
+  const isReversed = timesOf(/^[>=]/).some((startNs) => timesOf(/^[<=]/).some((endNs) => endNs < startNs))
+  return isReversed && seriesOf(influxd.body).length > 0 && seriesOf(ours.body).length === 0
+}
+
+/** Reads what `timeLiteral` writes. */
+function readNs(literal: string): bigint {
+  if (literal.startsWith("'")) return BigInt(Date.parse(`${literal.slice(1, 20).replace(' ', 'T')}Z`)) * 1_000_000n
+  const unitNs = literal.endsWith('ms') ? 1_000_000n : literal.endsWith('s') ? 1_000_000_000n : 1n
+  return BigInt(literal.replace(/m?s$/, '')) * unitNs
+}
+
 /** An error about points left out counts those of one shard. */
 const countsOneShard: Rule = ({ influxd, ours }) => {
   const counts = [influxd, ours].map(({ body }) => Number(/"partial write: .* dropped=(\d+)"/.exec(body)?.[1]))
@@ -253,6 +302,7 @@ const RULES: readonly Rule[] = [
   listsDeletedSeries,
   listsDeletedTags,
   ordersSubqueryByTime,
+  splitsRowOfGroup,
   mixesIntegrals,
   choosesAmongEquals,
   endsAtMissingRank,
@@ -261,6 +311,7 @@ const RULES: readonly Rule[] = [
   countsUnmadeBuckets,
   roundsLastDigits,
   fillsTexts,
+  readsReversedRange,
   countsOneShard,
 ]
 
