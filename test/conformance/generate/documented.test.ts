@@ -71,6 +71,13 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
     answer(seriesByTag(['a', '[0,1]'], ['b', '[0,2]'])),
   ],
   [
+    'a part of such a row in the same series',
+    'SELECT * FROM (SELECT first(b), last(i) FROM m GROUP BY t)',
+    twoFunctionsByTag('[[0,null,"a",null],[0,null,"",9],[0,null,"a",7]]'),
+    twoFunctionsByTag('[[0,null,"",9],[0,null,"a",7]]'),
+    twoFunctionsByTag('[[0,null,"",9],[0,null,"a",null]]'),
+  ],
+  [
     'a row in a time range that ends before it starts',
     "SELECT difference(last(f)) FROM m WHERE time < '1970-01-01 00:01:00' AND time >= 61000ms GROUP BY time(1m)",
     rows('[[60,2]]'),

@@ -79,22 +79,20 @@ function tableOf(series: ExactJson) {
  */
 const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
   if (!/\bFROM \(SELECT [^(]*\w\(.*\bGROUP BY\b/.test(text)) return false
-  const isDescending = / ORDER BY time DESC/.test(text)
-  const isOrdered = (answer: Answer) => rowsOf(answer).every((rows) => isInOrder(rows.map(timeOf), isDescending))
   const labels = labelColumns(influxd)
-  const listParts = isOrdered(influxd) ? rowsWithHead : (series: ExactJson) => placedCells(series, labels)
+  const listParts = isOrdered(influxd, text) ? rowsWithHead : (series: ExactJson) => placedCells(series, labels)
   const [theirs, all] = [influxd, ours].map(({ body }) => seriesOf(body).flatMap(listParts).sort())
-  return isOrdered(ours) && theirs.join() === all.join()
+  return isOrdered(ours, text) && theirs.join() === all.join()
 }
 
 /**
- * If the outer select has groups too, a split row makes its series come again. Each value must be in its place, and a row has at most
- * one part for each function. A part whose function is not selected has only the labels.
+ * influxd may split a row of a subquery, at most into one part for each function, and repeat its series for that. Each value must be
+ * in its place. A part whose function is not selected, or has no value, has only the labels.
  */
-const splitsRowOfGroup: Rule = ({ text, influxd, ours }) => {
+const splitsSubqueryRow: Rule = ({ text, influxd, ours }) => {
   const functionCount = /\bFROM \(SELECT (.*?) FROM .*\bGROUP BY\b/.exec(text)?.[1].match(/\w\(/g)?.length ?? 0
-  const heads = seriesOf(influxd.body).map(headOf)
-  if (functionCount < 2 || new Set(heads).size === heads.length) return false
+  const isSplit = functionCount > 1 && rowsOf(influxd).flat().length > rowsOf(ours).flat().length
+  if (!isSplit || !isOrdered(ours, text)) return false
   const labels = labelColumns(influxd)
   const [theirs, all] = [influxd, ours].map(({ body }) =>
     seriesOf(body).flatMap((series) => placedRows(series, labels)),
@@ -135,6 +133,10 @@ function placedCells(series: ExactJson, labels: ReadonlySet<string>): string[] {
   return placedRows(series, labels).flatMap(({ place, values }) =>
     values.length === 0 && labels.size > 0 ? [place] : values,
   )
+}
+
+function isOrdered(answer: Answer, text: string): boolean {
+  return rowsOf(answer).every((rows) => isInOrder(rows.map(timeOf), / ORDER BY time DESC/.test(text)))
 }
 
 function isInOrder(times: readonly (bigint | string)[], isDescending: boolean): boolean {
@@ -302,7 +304,7 @@ const RULES: readonly Rule[] = [
   listsDeletedSeries,
   listsDeletedTags,
   ordersSubqueryByTime,
-  splitsRowOfGroup,
+  splitsSubqueryRow,
   mixesIntegrals,
   choosesAmongEquals,
   endsAtMissingRank,
