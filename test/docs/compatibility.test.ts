@@ -38,12 +38,14 @@ test.each([
   ['18446744073709551615u', '18446744073709551612u', 'linear', '18446744073709551613'],
   ['10000000000000000000u', '10000000000000000010u', 'linear', '10000000000000000005'],
   ['9223372036854775803i', '9223372036854775807i', 'linear', '9223372036854775805'],
+  ['1152921504606846977i', '1152921504606846981i', 'linear', '1152921504606846979'],
+  ['-9007199254740993i', '-9007199254740998i', 'linear', '-9007199254740995'],
   ['10u', '5u', 'linear', '7'],
   ['1u', '2u', '10000000000000000000.0', '10000000000000000000'],
-])('between %s and %s, fill(%s) does not overflow', async (first, last, fill, expected) => {
+])('between %s and %s, fill(%s) neither overflows nor rounds', async (first, last, fill, expected) => {
   await db.write(`gap${first} v=${first} 0\ngap${first} v=${last} 20`)
   const rows = await db.ask(
-    `SELECT max(v) FROM gap${first} WHERE time >= 0 AND time < 30 GROUP BY time(10ns) fill(${fill})`,
+    `SELECT max(v) FROM "gap${first}" WHERE time >= 0 AND time < 30 GROUP BY time(10ns) fill(${fill})`,
   )
   expect(rows[1]).toMatch(new RegExp(`max=${expected}[iu]?$`))
 })

@@ -16,11 +16,10 @@ import { explainEnd, reasonOfEnd } from '../query/pace.js'
 import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
 import { mayDeadlock, openBuffered } from '../sql-query/buffer-unions.js'
 import { foldCase } from '../sql-query/column-names.js'
-import { requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
+import { describeTable, requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
 import { mayForceCast, refuseForcedCasts } from '../sql-query/forced-casts.js'
 import { withoutSemicolons } from '../sql-query/lex-sql.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
-import { MOMENT_MACROS, withoutStableMoments } from '../sql-query/moments.js'
 import { withoutWideCasts } from '../sql-query/narrow-casts.js'
 import {
   emptyTables,
@@ -41,6 +40,7 @@ import {
   type SqlResult,
 } from '../sql-query/sql.js'
 import { refuseInfluxql, toSqlError } from '../sql-query/sql-errors.js'
+import { STATISTICS_MACROS, withoutGuards } from '../sql-query/statistics.js'
 import { TIME_MACROS } from '../sql-query/time-macros.js'
 import { type TranslatedRequest, translateRequest } from '../sql-query/translate-request.js'
 import type { SliceLocks } from '../state/slice-locks.js'
@@ -192,7 +192,7 @@ export class SqlRunner implements SqlEngine {
 
   #createMacros(): Promise<void> {
     const create = async (): Promise<void> => {
-      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...MOMENT_MACROS]) await this.#parts.duckdb.run(macro)
+      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...STATISTICS_MACROS]) await this.#parts.duckdb.run(macro)
     }
     this.#macros ??= create().catch((error) => {
       // The next statement tries again.
@@ -229,7 +229,11 @@ export class SqlRunner implements SqlEngine {
     const { catalog, duckdb } = this.#parts
     // The positions in errors are those of the user's text.
     for (const use of written.tables) requireTable(catalog, request, use)
-    const text = adaptText(request, written)
+    const text = adaptText(
+      request,
+      written,
+      (use) => describeTable(catalog, requireTable(catalog, request, use)).columns,
+    )
     const facts = text === request.text ? written : readStatement(await parseSql(duckdb, text), text)
     return { request, text, facts, query, tables: facts.tables.map((use) => requireTable(catalog, request, use)) }
   }
@@ -386,5 +390,5 @@ function asParameter(text: string): SqlParameter {
 }
 
 function renameColumn({ name, type }: SqlColumn): SqlColumn {
-  return { name: withoutStableMoments(withoutWideCasts(withoutRelations(name))), type }
+  return { name: withoutGuards(withoutWideCasts(withoutRelations(name))), type }
 }

@@ -8,11 +8,11 @@ import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
 import { isContinuousQuantile, widenFill } from './interpolation.js'
 import { widenStructure } from './json-structures.js'
-import { stabilizeMoments } from './moments.js'
 import { widenCast } from './narrow-casts.js'
 import { type Expression, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 import { SqlError, type SqlRequest } from './sql.js'
+import { type ColumnsOf, guardStatistics } from './statistics.js'
 import { TokenEditor } from './token-editor.js'
 
 /** DuckDB's NUMERIC has three decimals. Here a float stays a float, and an integer or a decimal stays exact. */
@@ -31,7 +31,7 @@ const BY_TIME: Readonly<Record<string, string>> = { first: 'arg_min', last: 'arg
 const GROWTH_MAX = 2 ** 20
 
 /** Throws `SqlError`. */
-export function adaptText({ text, parameters }: SqlRequest, facts: StatementFacts): string {
+export function adaptText({ text, parameters }: SqlRequest, facts: StatementFacts, columnsOf: ColumnsOf): string {
   const editor = new TokenEditor(text, GROWTH_MAX)
   const interpolated = new Set(facts.expressions.flatMap(interpolatedBy))
   for (const node of facts.expressions) {
@@ -49,7 +49,7 @@ export function adaptText({ text, parameters }: SqlRequest, facts: StatementFact
   }
   const hidden = [TIME_NS_COLUMN, SERIES_COLUMN].filter(facts.hasWord)
   if (hidden.length > 0) for (const { star, tables } of facts.stars) hideColumns(editor, star, tables, hidden)
-  stabilizeMoments(editor, facts.expressions)
+  guardStatistics(editor, facts, columnsOf)
   return editor.print()
 }
 

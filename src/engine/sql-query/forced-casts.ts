@@ -12,7 +12,7 @@ import { mayCallQuantile } from './interpolation.js'
 import { JSON_TRANSFORM, mayBeNarrowStructure } from './json-structures.js'
 import { findLoss, type PlanNode, typesIn } from './lossy-casts.js'
 import type { TableReading } from './open-tables.js'
-import { type Expression, parseTree } from './parse-sql.js'
+import { type Expression, nodesOf, parseTree } from './parse-sql.js'
 import type { StatementFacts } from './read-statement.js'
 import { spliceRelations } from './splice-relations.js'
 import { SqlError } from './sql.js'
@@ -71,12 +71,4 @@ function inlineParameters(editor: TokenEditor, parameters: readonly SqlParameter
     number = Number(isSplit ? editor.word(at + 1) : (digits ?? number + 1))
     editor.replace(at, ` ${literalOf(parameters[number - 1] ?? { type: null, text: null })} `)
   }
-}
-
-/** The objects of a tree, outermost first. */
-function nodesOf<T>(tree: unknown): T[] {
-  const nodes = [tree as object]
-  for (const node of nodes)
-    for (const value of Object.values(node)) if (typeof value === 'object' && value !== null) nodes.push(value)
-  return nodes as T[]
 }

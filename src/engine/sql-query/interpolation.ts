@@ -3,6 +3,7 @@
  * between falling unsigned integers, and extrapolates falling integers, decimals and times wrongly. Floats have none of these faults.
  */
 
+import { tokensOfCall, tokensOfSortKey, wrapTokens } from './call-tokens.js'
 import { foldCase } from './column-names.js'
 import type { Expression } from './parse-sql.js'
 import type { TokenEditor } from './token-editor.js'
@@ -29,19 +30,12 @@ export function mayCallQuantile(call: Expression): boolean {
   return aggregate === null || isContinuousQuantile(aggregate ?? call.function_name ?? '')
 }
 
-/** Turns `fill(v ORDER BY t)` into `fill(CAST(v AS DOUBLE) ORDER BY t)`. Throws `SqlError`. */
+/** Turns `fill(v ORDER BY t)` into `fill(CAST(v AS DOUBLE) ORDER BY t)`. Both must fit a float. Throws `SqlError`. */
 export function widenFill(editor: TokenEditor, fill: Expression): void {
   if (fill.children?.length !== 1) return
-  editor.requireOffsets()
-  let open = editor.indexOf(fill) + 1
-  while (editor.word(open) === '.') open += 2
-  let end = open + 1
-  // A bracket is skipped with its content.
-  while (end < editor.partnerOf(open) && !beginsClause(editor, end)) end = Math.max(end, editor.partnerOf(end)) + 1
-  editor.replace(open, '(CAST(')
-  editor.prepend(end, fill, ' AS DOUBLE) ')
-}
-
-function beginsClause(editor: TokenEditor, at: number): boolean {
-  return /^(order by|(ignore|respect) nulls)$/.test(`${editor.word(at)} ${editor.word(at + 1)}`)
+  const { open, operands } = tokensOfCall(editor, fill)
+  editor.replace(open, '(CAST(checked_float(')
+  editor.prepend((operands[0]?.last ?? open) + 1, fill, ') AS DOUBLE) ')
+  const key = (fill.arg_orders ?? fill.orders)?.[0].expression
+  if (key !== undefined) wrapTokens(editor, tokensOfSortKey(editor, key), key, 'checked_float')
 }

@@ -4,11 +4,12 @@
  * hold all its rows for that, so it is refused if its mean is too large for its deviation.
  */
 
+import { tokensOfCall } from './call-tokens.js'
 import { foldCase } from './column-names.js'
 import { aggregateOfList } from './interpolation.js'
 import type { Expression } from './parse-sql.js'
 import { SqlError } from './sql.js'
-import { TokenEditor } from './token-editor.js'
+import type { TokenEditor } from './token-editor.js'
 
 const POWERS = new Map([
   ['skewness', 3],
@@ -34,24 +35,25 @@ export const MOMENT_MACROS: readonly string[] = [...POWERS].flatMap(([name, powe
     ELSE result END`,
 ])
 
-/** Call it after all other edits, because it copies their result. Throws `SqlError`. */
-export function stabilizeMoments(editor: TokenEditor, expressions: readonly Expression[]): void {
-  // A part of the text may be in the tree twice. Inner calls come first.
-  const calls = new Map(expressions.filter(isMoment).map((call) => [editor.indexOf(call), call]))
-  for (const [at, call] of [...calls].sort(([a], [b]) => b - a)) {
-    editor.requireOffsets()
-    const name = foldCase(call.function_name!)
-    const listed = aggregateOfList(call)
-    if (listed) throw unsupported(`write list_${foldCase(listed)}(…) for this aggregate`)
-    if (editor.word(at + 1) !== '(' || editor.word(at - 1) === '.')
-      throw unsupported(`write ${name}(…) without a dot before it`)
-    if (POWERS.has(name)) checkAggregate(editor, at, name, call.class === 'WINDOW')
-    else editor.replace(at, PREFIX + name)
-  }
+export function isMoment(node: Expression): boolean {
+  return node.function_name !== undefined && isMomentName(foldCase(aggregateOfList(node) ?? node.function_name))
 }
 
-function isMoment(node: Expression): boolean {
-  return node.function_name !== undefined && isMomentName(foldCase(aggregateOfList(node) ?? node.function_name))
+/** Inner calls must come first. Throws `SqlError`. */
+export function stabilizeMoment(editor: TokenEditor, call: Expression): void {
+  const { first, last, open } = tokensOfCall(editor, call)
+  const name = foldCase(call.function_name!)
+  const listed = aggregateOfList(call)
+  if (listed) throw unsupported(`write list_${foldCase(listed)}(…) for this aggregate`)
+  if (editor.word(open - 2) === '.') throw unsupported(`write ${name}(…) without a dot before it`)
+  if (POWERS.has(name)) checkAggregate(editor, first, last, name)
+  else editor.replace(first, PREFIX + name)
+}
+
+/** Returns the function that one of the macros stands for, and whether the macro has a call of it as its first argument. */
+export function momentOfMacro(macro: string): { readonly name: string; readonly isWrapper: boolean } | undefined {
+  const name = macro.startsWith(PREFIX) ? macro.slice(PREFIX.length) : ''
+  return isMomentName(name) ? { name, isWrapper: POWERS.has(name) } : undefined
 }
 
 function isMomentName(name: string): boolean {
@@ -59,10 +61,7 @@ function isMomentName(name: string): boolean {
 }
 
 /** Turns `skewness(v) OVER w` into `stable_skewness(skewness(v) OVER w, avg(v) OVER w, stddev_pop(v) OVER w)`. */
-function checkAggregate(editor: TokenEditor, at: number, name: string, isWindow: boolean): void {
-  let last = editor.partnerOf(at + 1)
-  if (editor.word(last + 1) === 'filter' && editor.word(last + 2) === '(') last = editor.partnerOf(last + 2)
-  if (isWindow) last = Math.max(last + 2, editor.partnerOf(last + 2))
+function checkAggregate(editor: TokenEditor, at: number, last: number, name: string): void {
   for (let each = at; each < last; each++)
     if (editor.word(each) === '?') throw unsupported(`write the parameters of ${name} as $1, $2, …`)
   const rest = editor.printRange(at + 1, last)
@@ -72,22 +71,4 @@ function checkAggregate(editor: TokenEditor, at: number, name: string, isWindow:
 
 function unsupported(message: string): SqlError {
   return new SqlError('unsupported', '0A000', message)
-}
-
-/** DuckDB names a column after its expression. Returns the name that it has without the macros. */
-export function withoutStableMoments(name: string): string {
-  if (!name.includes(PREFIX)) return name
-  const editor = new TokenEditor(name)
-  for (let at = 0; editor.word(at) !== ''; at++) {
-    const written = editor.word(at).startsWith(PREFIX) ? editor.word(at).slice(PREFIX.length) : ''
-    const close = editor.partnerOf(at + 1)
-    if (!isMomentName(written) || close < at) continue
-    if (POWERS.has(written)) {
-      let comma = at + 2
-      while (comma < close && editor.word(comma) !== ',') comma = Math.max(comma, editor.partnerOf(comma)) + 1
-      editor.remove(at, at + 1)
-      editor.remove(comma, close)
-    } else editor.replace(at, written)
-  }
-  return editor.print()
 }

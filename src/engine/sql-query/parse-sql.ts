@@ -41,6 +41,9 @@ export interface Expression extends SyntaxNode {
   }
   readonly child?: Expression
   readonly cast_type?: CastType
+  /** Of a window, and within the parentheses of its function. */
+  readonly orders?: readonly { readonly expression: Expression }[]
+  readonly arg_orders?: readonly { readonly expression: Expression }[]
   /** Of `lag` and `lead`. */
   readonly default_expr?: Expression
   readonly left?: Expression
@@ -163,4 +166,12 @@ export function positionOf(text: string, { query_location: offset }: SyntaxNode)
 /** Returns the parts of a name as it is written. */
 export function nameOf({ catalog_name, schema_name, table_name }: TableRef): string[] {
   return [catalog_name, schema_name, table_name].filter((part) => part !== undefined)
+}
+
+/** The objects of a tree, outermost first. */
+export function nodesOf<T>(tree: unknown): T[] {
+  const nodes = [tree as object]
+  for (const node of nodes)
+    for (const value of Object.values(node)) if (typeof value === 'object' && value !== null) nodes.push(value)
+  return nodes as T[]
 }

@@ -60,9 +60,13 @@ export class TokenEditor {
     return this.#partners.get(at) ?? -1
   }
 
-  /** The first token of an operand that ends before `end`, with its parentheses. */
-  startOf(operand: unknown, end: number): number {
-    let start = end
+  get length(): number {
+    return this.#tokens.length
+  }
+
+  /** The first token of an operand that has a node, or `length`. */
+  firstOf(operand: unknown): number {
+    let start = this.length
     const visit = (value: unknown): void => {
       if (typeof value !== 'object' || value === null) return
       const at = this.indexOf(value as SyntaxNode)
@@ -71,6 +75,12 @@ export class TokenEditor {
       if ((value as { class?: string }).class !== 'WINDOW') Object.values(value).forEach(visit)
     }
     visit(operand)
+    return start
+  }
+
+  /** The first token of an operand that ends before `end`, with its parentheses. */
+  startOf(operand: unknown, end: number): number {
+    let start = Math.min(end, this.firstOf(operand))
     for (let at = end - 1; at > start; at--) start = Math.min(start, this.#partners.get(at) ?? start)
     return start
   }

@@ -176,8 +176,9 @@ function interpolate(series: Series, previous: number, timeNs: bigint, grid: Buc
     const slope = (column.values[next] - column.values[previous]) / width
     return slope * distance + column.values[previous]
   }
-  const slope = Number(column.values[next] - column.values[previous]) / width
-  const value = slope * distance + Number(column.values[previous])
-  // From 2^63 on, influxd's conversion of this float would overflow.
-  return value < 2 ** 63 ? toInteger(value) : column.values[previous] + BigInt(Math.floor(slope * distance))
+  const [from, to] = [column.values[previous], column.values[next]]
+  // influxd computes in floats, which round larger integers.
+  if (Number.isSafeInteger(Number(from)) && Number.isSafeInteger(Number(to)))
+    return toInteger((Number(to - from) / width) * distance + Number(from))
+  return (from * BigInt(width) + (to - from) * BigInt(distance)) / BigInt(width)
 }
