@@ -9,6 +9,7 @@ import { foldCase } from './column-names.js'
 import { aggregateOfList } from './interpolation.js'
 import type { Expression } from './parse-sql.js'
 import { SqlError } from './sql.js'
+import { checkedSql } from './sql-errors.js'
 import type { TokenEditor } from './token-editor.js'
 
 /** Floats hold all integers up to this one. */
@@ -22,14 +23,20 @@ const PAIRED = /^(corr|covar_(pop|samp)|regr_(slope|intercept|r2|sxx|sxy|syy))$/
 const DEVIATION = /^(stddev(_pop|_samp)?|var(iance|_pop|_samp))$/
 
 const float = (sql: string) => `TRY_CAST(${sql} AS DOUBLE)`
+const RANGE = `${float('high')} - ${float('low')}`
 const isExact = (sql: string) => `(typeof(${sql}) LIKE '%INT%' OR typeof(${sql}) LIKE 'DECIMAL%')`
-const isCrowded = (level: string, spread = `${float('high')} - ${float('low')}`) =>
+const isCrowded = (level: string, spread = RANGE) =>
   `${isExact('low')} AND low <> high AND abs(${float(level)}) > (${spread}) * ${CONDITION_MAX}`
 const isRounded = (sql: string) => `abs(${float(sql)}) >= ${EXACT_MAX}`
 const isChanged = (integer: string) => `${integer} IS DISTINCT FROM TRY_CAST(${float(integer)} AS HUGEINT)`
 const unless = (condition: string, level: string, result: string) =>
-  `CASE WHEN ${condition} THEN error('SQLSTATE 22003: floats would lose the differences between values near ' || ${level}::VARCHAR
-    || ': subtract that level from them, or accept the rounding with ::float8') ELSE ${result} END`
+  checkedSql(
+    condition,
+    '22003',
+    `'floats would lose the differences between values near ' || ${level}::VARCHAR || ': subtract that level from them, or accept the rounding with ::float8'`,
+    result,
+  )
+const isMisnamed = "lower(name) IN ('sem', 'skewness', 'kurtosis', 'kurtosis_pop')"
 
 /** Each returns its first argument, except that DuckDB's `sem` is corrected from the deviation of the population to that of the sample. */
 export const CROWDING_MACROS: readonly string[] = [
@@ -42,7 +49,11 @@ export const CROWDING_MACROS: readonly string[] = [
   'checked_deviation_list(l) AS checked_deviation(l, list_min(l), list_max(l))',
   'checked_quantile_list(l) AS checked_quantile(l, list_min(l), list_max(l))',
   `checked_mad_list(l) AS checked_spread(l, list_min(l), list_max(l), list_aggregate(l, 'quantile_disc', 0.5), list_mad(l))`,
-  'checked_sem_list(result, l) AS checked_sem(result, list_min(l), list_max(l), list_count(l))',
+  'checked_list_sem(l) AS checked_sem(list_sem(l), list_min(l), list_max(l), list_count(l))',
+  `checked_name(name) AS ${checkedSql(isMisnamed, '0A000', "'write list_' || lower(name) || '(…) for this aggregate'", 'name')}`,
+  `checked_summary(result, low, high, type) AS
+    CASE WHEN regexp_matches(type, '^(.*INT|DECIMAL.*)$') AND low <> high AND abs(${float('low')}) > (${RANGE}) * ${CONDITION_MAX}
+    THEN NULL ELSE result END`,
   `checked_deviation_value(x) AS ${unless(`${isExact('x')} AND abs(${float('x')}) > ${CONDITION_MAX}`, 'x', 'x')}`,
   `checked_quantile_value(x) AS ${unless(`${isExact('x')} AND ${isRounded('x')}`, 'x', 'x')}`,
   'checked_mad_value(x) AS checked_quantile_value(x)',
@@ -54,7 +65,7 @@ export const CROWDING_MACROS: readonly string[] = [
 ].map((macro) => `CREATE OR REPLACE MACRO ${macro}`)
 
 export function isCrowdingCheck(name: string): boolean {
-  return /^checked_(deviation|quantile|mad|sem|float)(_list|_value)?$/.test(name)
+  return /^checked_(deviation|quantile|mad|sem|float|name)(_list|_value)?$/.test(name)
 }
 
 /** `isFloat` tells the operands that surely are floats. */
@@ -79,15 +90,27 @@ export function checkCrowding(editor: TokenEditor, call: Expression, isPivoted: 
   const isList = aggregateOfList(call) !== undefined || name.startsWith('list_')
   const isOrderedSet = name === 'quantile_cont' && operands.length === 1 && sortKey !== undefined && !isChained
   const values = isOrderedSet ? [sortKey] : operands.slice(0, (PAIRED.test(name) ? 2 : 1) - Number(isChained))
-  const mayCopy = !isPivoted && isCopyable(editor, tokens)
-  if (kind === 'sem' && !mayCopy)
-    throw new SqlError(
-      'unsupported',
-      '0A000',
-      'sem needs a plain call without PIVOT or ?: write stddev(v) / sqrt(count(v))',
-    )
-  if (mayCopy && (!isList || kind === 'sem')) checkResult(editor, tokens, kind, values, isList)
+  const listed = aggregateOfList(call)
+  if (listed === null && operands.length > Number(!isChained))
+    wrapTokens(editor, operands[Number(!isChained)], call, 'checked_name')
+  if (isList && kind === 'sem') {
+    if (listed) throw new SqlError('unsupported', '0A000', 'write list_sem(…) for this aggregate')
+    editor.replace(tokens.open - 1, 'checked_list_sem')
+  } else if (!isList && !isPivoted && isCopyable(editor, tokens)) checkResult(editor, call, tokens, kind, values)
+  else if (kind === 'sem') throw new SqlError('unsupported', '0A000', 'write list_sem(list(…)) for this aggregate')
   else checkOperands(editor, call, tokens, `checked_${kind}_${isList ? 'list' : 'value'}`, values)
+}
+
+/** A summary has other columns that are still of use, so it gets NULL for such a deviation. */
+export function checkSummaries(editor: TokenEditor): void {
+  const replacement = 'SELECT * REPLACE (checked_summary(std, "min", "max", column_type) AS std) FROM (SUMMARIZE'
+  for (let at = 0; at < editor.length; at++) {
+    if (editor.word(at) !== 'summarize' || !/^[(;]?$/.test(editor.word(at - 1))) continue
+    let last = editor.word(at - 1) === '(' ? editor.partnerOf(at - 1) - 1 : editor.length - 1
+    while (editor.word(last) === ';') last--
+    editor.replace(at, replacement)
+    editor.append(last, ')')
+  }
 }
 
 function kindOf(call: Expression): Kind | undefined {
@@ -107,7 +130,13 @@ function isCopyable(editor: TokenEditor, { first, last, isChained }: CallTokens)
 }
 
 /** Turns `stddev(v) OVER w` into `checked_deviation(stddev(v) OVER w, min(v) OVER w, max(v) OVER w)`. */
-function checkResult(editor: TokenEditor, tokens: CallTokens, kind: Kind, values: TokenRange[], isList: boolean): void {
+function checkResult(
+  editor: TokenEditor,
+  call: Expression,
+  tokens: CallTokens,
+  kind: Kind,
+  values: TokenRange[],
+): void {
   const { first, last, open, clauses } = tokens
   const texts = values.map((value) => editor.printRange(value.first, value.last))
   const distinct = editor.word(open + 1) === 'distinct' ? 'DISTINCT ' : ''
@@ -116,10 +145,12 @@ function checkResult(editor: TokenEditor, tokens: CallTokens, kind: Kind, values
     const value = other === undefined ? text : `CASE WHEN (${other}) IS NOT NULL THEN ${text} END`
     const third =
       kind === 'mad' ? [`quantile_disc(${value}, 0.5)`] : kind === 'sem' ? [`count(${distinct}${value})`] : []
-    return isList ? [text] : [`min(${value})`, `max(${value})`, ...third].map((each) => `${each} ${clauses}`)
+    return [`min(${value})`, `max(${value})`, ...third].map((each) => `${each} ${clauses}`)
   }
+  // DuckDB removes duplicates after it has converted the values.
+  if (distinct && kind !== 'quantile') for (const value of values) wrapTokens(editor, value, call, 'checked_float')
   const ends = texts.map((text, i) => `, ${extrasOf(text, texts[1 - i]).join(', ')})`)
-  editor.replace(first, ` checked_${kind}${isList ? '_list' : ''}(`.repeat(ends.length) + editor.text(first))
+  editor.replace(first, ` checked_${kind}(`.repeat(ends.length) + editor.text(first))
   editor.replace(last, editor.text(last) + ends.join(''))
 }
 

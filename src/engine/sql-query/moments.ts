@@ -9,6 +9,7 @@ import { foldCase } from './column-names.js'
 import { aggregateOfList } from './interpolation.js'
 import type { Expression } from './parse-sql.js'
 import { SqlError } from './sql.js'
+import { checkedSql } from './sql-errors.js'
 import type { TokenEditor } from './token-editor.js'
 
 const POWERS = new Map([
@@ -28,11 +29,13 @@ const LEVEL = "CASE WHEN abs(mean) BETWEEN 1e15 AND 1e38 THEN printf('%.0f', mea
 /** Equal values have no such moment. From 2^53 on, different integers can be equal floats. */
 export const MOMENT_MACROS: readonly string[] = [...POWERS].flatMap(([name, power]) => [
   `CREATE OR REPLACE MACRO ${PREFIX}list_${name}(l) AS nullif(list_${name}(${SHIFTED}), 'NaN'::DOUBLE)`,
-  `CREATE OR REPLACE MACRO ${PREFIX}${name}(result, mean, deviation) AS CASE
-    WHEN deviation = 0 AND abs(mean) < ${2 ** 53} THEN NULL
-    WHEN abs(mean) > deviation * ${CONDITION_MAX ** (1 / power)} THEN error('SQLSTATE 22003: ${name} would lose its digits, because '
-      || 'the values lie close to ' || ${LEVEL} || ': subtract that level from them, or write list_${name}(list(…))')
-    ELSE result END`,
+  `CREATE OR REPLACE MACRO ${PREFIX}${name}(result, mean, deviation) AS CASE WHEN deviation = 0 AND abs(mean) < ${2 ** 53} THEN NULL
+    ELSE ${checkedSql(
+      `abs(mean) > deviation * ${CONDITION_MAX ** (1 / power)}`,
+      '22003',
+      `'${name} would lose its digits, because the values lie close to ' || ${LEVEL} || ': subtract that level from them, or write list_${name}(list(…))'`,
+      'result',
+    )} END`,
 ])
 
 export function isMoment(node: Expression): boolean {

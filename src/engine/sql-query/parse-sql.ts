@@ -81,6 +81,8 @@ export interface TableRef extends SyntaxNode {
   readonly left?: TableRef
   readonly right?: TableRef
   readonly function?: Expression
+  /** Of PIVOT. */
+  readonly aggregates?: readonly Expression[]
   readonly show_type?: string
   readonly query?: QueryNode
 }

@@ -4,6 +4,17 @@ import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { EndedEarly } from '../duckdb/duckdb.js'
 import { SqlError } from './sql.js'
 
+const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003): (.*)' to BOOL/
+
+/**
+ * SQL that gives `result`, or fails with `message` if `condition` holds. It fails by a cast, because `error()` counts as a side effect,
+ * and DuckDB lets nothing refer to the alias of such an expression.
+ */
+export function checkedSql(condition: string, sqlState: '0A000' | '22003', message: string, result: string): string {
+  const verdict = `CASE WHEN ${condition} THEN 'SQLSTATE ${sqlState}: ' || ${message} ELSE 'true' END`
+  return `CASE WHEN (${verdict})::BOOLEAN THEN ${result} END`
+}
+
 const STATE_OF_CODE: Partial<Record<ErrorCode, string>> = {
   invalid: '22023',
   'database-not-found': '3D000',
@@ -84,7 +95,7 @@ export function toSqlError(cause: unknown, positionOfColumn: (name: string) => n
   }
   const full = (cause instanceof Error ? cause.message : '').replace(/^Failed to [\w ]+: /, '')
   // A translated statement raises PostgreSQL's errors with `error()`.
-  const raised = /^Invalid Input Error: SQLSTATE (0A000|2\w{4}): (.*)/s.exec(full)
+  const raised = /^Invalid Input Error: SQLSTATE (0A000|2\w{4}): (.*)/s.exec(full) ?? FAILED_CHECK.exec(full)
   if (raised !== null) return new SqlError('invalid', raised[1], raised[2], { cause })
   const state = STATES.find(([pattern]) => pattern.test(full))?.[1]
   if (state === undefined) return new SqlError('internal', 'XX000', 'internal error', { cause })

@@ -1,9 +1,15 @@
 /** Puts macros around the statistics that DuckDB could get wrong, and takes them out of the names of columns again. */
 
 import { foldCase } from './column-names.js'
-import { CROWDING_MACROS, checkCrowding, isCrowdingCheck, needsCrowdingCheck } from './crowded-integers.js'
+import {
+  CROWDING_MACROS,
+  checkCrowding,
+  checkSummaries,
+  isCrowdingCheck,
+  needsCrowdingCheck,
+} from './crowded-integers.js'
 import { isMoment, MOMENT_MACROS, momentOfMacro, stabilizeMoment } from './moments.js'
-import { type Expression, nodesOf } from './parse-sql.js'
+import { type Expression, nodesOf, type TableRef } from './parse-sql.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
 import type { SqlTable } from './sql.js'
 import { TokenEditor } from './token-editor.js'
@@ -23,11 +29,15 @@ export function guardStatistics(editor: TokenEditor, facts: StatementFacts, colu
   const guarded = expressions.filter((node) => isMoment(node) || needsCrowdingCheck(node, isFloat))
   // A part of the text may be in the tree twice. Inner calls come first.
   const calls = new Map(guarded.map((call) => [editor.indexOf(call), call]))
-  const isPivoted = calls.size > 0 && ['pivot', 'pivot_wider'].some(hasWord)
-  for (const [, call] of [...calls].sort(([a], [b]) => b - a)) {
+  const pivots = calls.size > 0 && hasWord('pivot') ? nodesOf<TableRef>(facts.queries[0]) : []
+  const pivoted = new Set(
+    nodesOf<Expression>(pivots.map(({ aggregates }) => aggregates)).map((node) => editor.indexOf(node)),
+  )
+  for (const [at, call] of [...calls].sort(([a], [b]) => b - a)) {
     if (isMoment(call)) stabilizeMoment(editor, call)
-    else checkCrowding(editor, call, isPivoted)
+    else checkCrowding(editor, call, pivoted.has(at))
   }
+  if (hasWord('summary')) checkSummaries(editor)
 }
 
 /** The names of float fields in the lists of those SELECTs that read just one measurement. A list with scopes of its own is left out. */
@@ -57,6 +67,7 @@ export function withoutGuards(name: string): string {
       editor.remove(editor.word(at - 1) === '.' ? at - 1 : at, at + 1)
       editor.remove(comma, close)
     } else if (moment) editor.replace(at, moment.name)
+    else if (editor.word(at) === 'checked_list_sem') editor.replace(at, 'list_sem')
   }
   return editor.print()
 }

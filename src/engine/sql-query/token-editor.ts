@@ -91,6 +91,11 @@ export class TokenEditor {
     this.#replacements.set(at, text)
   }
 
+  /** Adds to the token, or to its replacement. */
+  append(at: number, text: string): void {
+    this.replace(at, (this.#replacements.get(at) ?? this.text(at)) + text)
+  }
+
   /** Once for each place of `owner`, since a part of the text may be in the tree twice. */
   prepend(at: number, owner: SyntaxNode, text: string): void {
     this.#prefixes.set(at, (this.#prefixes.get(at) ?? new Map()).set(this.indexOf(owner), text))

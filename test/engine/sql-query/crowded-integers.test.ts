@@ -32,7 +32,14 @@ const STATISTICS: [string, number][] = [
   ['list_median(list(@))', 2],
   ['list_mad(list(@))', 1],
   ['list_sem(list(@))', Math.sqrt(7 / 3)],
-  ["list_aggregate(list(@), 'sem')", Math.sqrt(7 / 3)],
+  ['list(@).list_sem()', Math.sqrt(7 / 3)],
+  ["(SELECT a FROM (PIVOT (SELECT room, @ AS x FROM air) ON room IN ('a') USING list_sem(list(x))))", Math.sqrt(7 / 3)],
+  [
+    "(SELECT a FROM (PIVOT (SELECT room, sem(@) AS x FROM air GROUP BY 1) ON room IN ('a') USING max(x)))",
+    Math.sqrt(7 / 3),
+  ],
+  ['(SELECT twice FROM (SELECT variance(@) AS x, 2 * x AS twice FROM air HAVING x > 0 ORDER BY round(x)))', 14],
+  ['(SELECT median(@) OVER () AS x FROM air QUALIFY x > 0 LIMIT 1)', 2],
   ["list_aggregate(list(@), 'var' || 'iance')", 7],
   ["list_aggregate(list(@), 'quantile_cont', 0.75)", 4],
   ['list(@).list_median()', 2],
@@ -91,6 +98,7 @@ test.each([
   'mad(CASE WHEN n = 6 THEN 0 ELSE big END)',
   'corr(CASE WHEN n < 6 THEN v END, CASE WHEN n = 6 THEN 0 ELSE big END)',
   'big.variance()',
+  'variance(DISTINCT CASE WHEN n = 6 THEN 0 ELSE big END)',
   "variance(COLUMNS('^(n|big)$'))",
 ])('%s is crowded', async (item) => {
   await expect(first(item)).rejects.toMatchObject(REFUSAL)
@@ -124,6 +132,24 @@ test.each([
 ])('%s does not take integers for the float field', async (text) => {
   await expect(askSql(db.engine, text)).rejects.toMatchObject(REFUSAL)
 })
+
+test.each([
+  "list_aggregate(list(n), 'sem')",
+  "list_aggregate(list(n), 'S' || 'em')",
+  "list(n).list_aggregate('kurt' || 'osis')",
+  'n.sem()',
+])('%s is refused with the form that works', async (item) => {
+  await expect(first(item)).rejects.toMatchObject({ sqlState: '0A000', message: expect.stringMatching(/^write list_/) })
+})
+
+test.each(['SUMMARIZE air; -- all', 'FROM (SUMMARIZE SELECT n, big FROM air ORDER BY n::numeric)'])(
+  '%s has no deviation of crowded integers',
+  async (text) => {
+    const rows = await askSql(db.engine, text)
+    const deviationOf = (column: string) => rows.find(([name]) => name === column)![6]
+    expect([Number(deviationOf('n')), deviationOf('big')]).toEqual([expect.closeTo(Math.sqrt(7), 9), null])
+  },
+)
 
 test('the error names the level', async () => {
   await expect(first('stddev(big)')).rejects.toThrow('near 9000000000000000001:')

@@ -59,6 +59,7 @@ test.each([
   ['kurtosis(n) OVER "w"', 'WINDOW w AS (PARTITION BY room)'],
   ['kurtosis(max(n)) OVER (ORDER BY kurtosis(n) ROWS BETWEEN 9 PRECEDING AND 9 FOLLOWING)', 'GROUP BY time'],
   ['kurtosis(n)', 'GROUP BY ALL HAVING kurtosis(n) > 0 ORDER BY kurtosis(n)'],
+  ['kurtosis(n) AS k', 'HAVING k > 0'],
   ["kurtosis(COLUMNS('^n$'))", ''],
   ['list_kurtosis(l := list(pa))', ''],
   ["(SELECT a FROM (PIVOT (SELECT room, pa FROM air) ON room IN ('a') USING list_kurtosis(list(pa))))", ''],

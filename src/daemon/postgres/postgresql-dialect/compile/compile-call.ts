@@ -131,7 +131,11 @@ function compileOther(call: Call, operands: readonly Value[], scope: Scope): Val
 /** As with `percentile_cont`, a value between two numbers is a float. An unsigned field is a numeric without decimals. */
 function interpolatedOf(name: string, operand: Value, { statement }: Scope): Value {
   if (name !== 'fill' && !(isContinuousQuantile(name) && itemTypeOf(operand.type) === 'numeric')) return operand
-  return castValue(operand, isArray(operand.type) ? 'float8[]' : 'float8', statement)
+  const brackets = isArray(operand.type) ? '[]' : ''
+  // The engine converts integers itself, and refuses those that would lose their differences.
+  if (operand.type === 'int8' || operand.digits?.scale === 0)
+    return typed(`float8${brackets}`, `(${operand.sql})::HUGEINT${brackets}`)
+  return castValue(operand, `float8${brackets}`, statement)
 }
 
 function compileSetConfig(call: Call, operands: readonly Value[], { statement }: Scope): Value {
