@@ -36,9 +36,12 @@ const unless = (condition: string, level: string, result: string) =>
     `'floats would lose the differences between values near ' || ${level}::VARCHAR || ': subtract that level from them, or accept the rounding with ::float8'`,
     result,
   )
-const isMisnamed = "lower(name) IN ('sem', 'skewness', 'kurtosis', 'kurtosis_pop')"
+const NEEDS_OWN_FUNCTION = "lower(name) IN ('sem', 'skewness', 'kurtosis', 'kurtosis_pop')"
 
-/** Each returns its first argument, except that DuckDB's `sem` is corrected from the deviation of the population to that of the sample. */
+/**
+ * Each returns its first argument, except that DuckDB's `sem` is corrected from the deviation of the population to that of the sample.
+ * `low` and `high` are the extremes of the values. The forms `_list` and `_value` check an operand instead of the result.
+ */
 export const CROWDING_MACROS: readonly string[] = [
   `checked_deviation(result, low, high) AS ${unless(isCrowded('low'), 'low', 'result')}`,
   `checked_quantile(result, low, high) AS ${unless(`${isCrowded('low')} AND ${isRounded('low')}`, 'low', 'result')}`,
@@ -50,7 +53,7 @@ export const CROWDING_MACROS: readonly string[] = [
   'checked_quantile_list(l) AS checked_quantile(l, list_min(l), list_max(l))',
   `checked_mad_list(l) AS checked_spread(l, list_min(l), list_max(l), list_aggregate(l, 'quantile_disc', 0.5), list_mad(l))`,
   'checked_list_sem(l) AS checked_sem(list_sem(l), list_min(l), list_max(l), list_count(l))',
-  `checked_name(name) AS ${checkedSql(isMisnamed, '0A000', "'write list_' || lower(name) || '(…) for this aggregate'", 'name')}`,
+  `checked_name(name) AS ${checkedSql(NEEDS_OWN_FUNCTION, '0A000', "'write list_' || lower(name) || '(…) for this aggregate'", 'name')}`,
   `checked_summary(result, low, high, type) AS
     CASE WHEN regexp_matches(type, '^(.*INT|DECIMAL.*)$') AND low <> high AND abs(${float('low')}) > (${RANGE}) * ${CONDITION_MAX}
     THEN NULL ELSE result END`,
@@ -87,10 +90,10 @@ export function checkCrowding(editor: TokenEditor, call: Expression, isPivoted: 
   const name = foldCase(call.function_name!)
   const tokens = tokensOfCall(editor, call)
   const { operands, sortKey, isChained } = tokens
-  const isList = aggregateOfList(call) !== undefined || name.startsWith('list_')
+  const listed = aggregateOfList(call)
+  const isList = listed !== undefined || name.startsWith('list_')
   const isOrderedSet = name === 'quantile_cont' && operands.length === 1 && sortKey !== undefined && !isChained
   const values = isOrderedSet ? [sortKey] : operands.slice(0, (PAIRED.test(name) ? 2 : 1) - Number(isChained))
-  const listed = aggregateOfList(call)
   if (listed === null && operands.length > Number(!isChained))
     wrapTokens(editor, operands[Number(!isChained)], call, 'checked_name')
   if (isList && kind === 'sem') {
@@ -101,9 +104,12 @@ export function checkCrowding(editor: TokenEditor, call: Expression, isPivoted: 
   else checkOperands(editor, call, tokens, `checked_${kind}_${isList ? 'list' : 'value'}`, values)
 }
 
-/** A summary has other columns that are still of use, so it gets NULL for such a deviation. */
+/** A summary has other columns that are still of use, so it gets NULL for such a deviation and its quartiles. */
 export function checkSummaries(editor: TokenEditor): void {
-  const replacement = 'SELECT * REPLACE (checked_summary(std, "min", "max", column_type) AS std) FROM (SUMMARIZE'
+  const columns = ['std', 'q25', 'q50', 'q75'].map(
+    (name) => `checked_summary(${name}, "min", "max", column_type) AS ${name}`,
+  )
+  const replacement = `SELECT * REPLACE (${columns}) FROM (SUMMARIZE`
   for (let at = 0; at < editor.length; at++) {
     if (editor.word(at) !== 'summarize' || !/^[(;]?$/.test(editor.word(at - 1))) continue
     let last = editor.word(at - 1) === '(' ? editor.partnerOf(at - 1) - 1 : editor.length - 1

@@ -26,10 +26,11 @@ const SHIFTED =
 /** A large level is printed as an integer, because subtracting a float would round the values first. */
 const LEVEL = "CASE WHEN abs(mean) BETWEEN 1e15 AND 1e38 THEN printf('%.0f', mean) ELSE mean::VARCHAR END"
 
-/** Equal values have no such moment. From 2^53 on, different integers can be equal floats. */
+/** Too few values, and equal ones, have no such moment. From 2^53 on, different integers can be equal floats. */
 export const MOMENT_MACROS: readonly string[] = [...POWERS].flatMap(([name, power]) => [
   `CREATE OR REPLACE MACRO ${PREFIX}list_${name}(l) AS nullif(list_${name}(${SHIFTED}), 'NaN'::DOUBLE)`,
-  `CREATE OR REPLACE MACRO ${PREFIX}${name}(result, mean, deviation) AS CASE WHEN deviation = 0 AND abs(mean) < ${2 ** 53} THEN NULL
+  `CREATE OR REPLACE MACRO ${PREFIX}${name}(result, mean, deviation, n) AS CASE
+    WHEN n < ${name === 'kurtosis_pop' ? 2 : power} OR deviation = 0 AND abs(mean) < ${2 ** 53} THEN NULL
     ELSE ${checkedSql(
       `abs(mean) > deviation * ${CONDITION_MAX ** (1 / power)}`,
       '22003',
@@ -63,13 +64,13 @@ function isMomentName(name: string): boolean {
   return POWERS.has(name.replace(/^list_/, ''))
 }
 
-/** Turns `skewness(v) OVER w` into `stable_skewness(skewness(v) OVER w, avg(v) OVER w, stddev_pop(v) OVER w)`. */
+/** Turns `skewness(v) OVER w` into `stable_skewness(skewness(v) OVER w, avg(v) OVER w, …)`. */
 function checkAggregate(editor: TokenEditor, at: number, last: number, name: string): void {
   for (let each = at; each < last; each++)
     if (editor.word(each) === '?') throw unsupported(`write the parameters of ${name} as $1, $2, …`)
   const rest = editor.printRange(at + 1, last)
   editor.replace(at, `${PREFIX}${name}(${name}`)
-  editor.replace(last, `${editor.text(last)}, avg${rest}, stddev_pop${rest})`)
+  editor.replace(last, `${editor.text(last)}, avg${rest}, stddev_pop${rest}, count${rest})`)
 }
 
 function unsupported(message: string): SqlError {

@@ -143,11 +143,12 @@ test.each([
 })
 
 test.each(['SUMMARIZE air; -- all', 'FROM (SUMMARIZE SELECT n, big FROM air ORDER BY n::numeric)'])(
-  '%s has no deviation of crowded integers',
+  '%s has no deviation or quartiles of crowded integers',
   async (text) => {
     const rows = await askSql(db.engine, text)
-    const deviationOf = (column: string) => rows.find(([name]) => name === column)![6]
-    expect([Number(deviationOf('n')), deviationOf('big')]).toEqual([expect.closeTo(Math.sqrt(7), 9), null])
+    const statisticsOf = (column: string) => rows.find(([name]) => name === column)!.slice(6, 10)
+    expect(Number(statisticsOf('n')[0])).toBeCloseTo(Math.sqrt(7), 9)
+    expect(statisticsOf('big')).toEqual([null, null, null, null])
   },
 )
 

@@ -67,12 +67,14 @@ test.each([
   expect(await row(item, rest)).toEqual([expect.closeTo(KURTOSIS, 10)])
 })
 
-test('equal values, and no values, have no moments', async () => {
+test('equal values, and too few values, have no moments', async () => {
   const items = [
     'skewness(flat)',
     'kurtosis(flat)',
     'kurtosis(n) FILTER (n < 0)',
     'kurtosis(NULL)',
+    'skewness(pa) FILTER (n < 3)',
+    'kurtosis(big) FILTER (n < 4)',
     'list_kurtosis(list(flat))',
     'list_skewness(list(flat))',
   ]

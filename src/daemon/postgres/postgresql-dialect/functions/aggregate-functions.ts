@@ -37,8 +37,15 @@ const extreme =
     withSql(value, call.aggregate(name, value.sql))
 const ORDERED_TYPES = `${INTEGERS} numeric float4 float8 text date time timestamp timestamptz array`
 
-/** DuckDB gives NaN where PostgreSQL gives NULL. */
-const unlessNan = (name: string) => `nullif(${name}{$1; $2}, 'NaN'::DOUBLE)`
+/** PostgreSQL has only the form for floats. The others keep integers as they are, so that the engine can check their differences. */
+function statisticOfPairs(name: string): [string, Body][] {
+  const types = ['float8', 'int8', 'numeric']
+  const operandOf = (value: Value) =>
+    value.type === 'numeric' && value.digits?.scale !== 0 ? toDouble(value) : value.sql
+  // DuckDB gives NaN where PostgreSQL gives NULL.
+  const body: Body = (pair, call) => `nullif(${call.aggregate(name, ...pair.map(operandOf))}, 'NaN'::DOUBLE)`
+  return types.flatMap((y) => types.map((x): [string, Body] => [`${name}(${y}, ${x}) float8`, body]))
+}
 
 /** PostgreSQL computes the variance of exact numbers exactly. Floats lose the differences between large numbers that lie close together. */
 function varianceOf(name: string, value: Value, call: Invocation): string {
@@ -137,7 +144,7 @@ export const AGGREGATES: Functions = {
   ...Object.fromEntries(
     'corr covar_pop covar_samp regr_avgx regr_avgy regr_intercept regr_r2 regr_slope regr_sxx regr_sxy regr_syy'
       .split(' ')
-      .map((name) => [`${name}(float8, float8) float8`, unlessNan(name)]),
+      .flatMap(statisticOfPairs),
   ),
   'regr_count(float8, float8) int8': 'regr_count{$1; $2}',
 }
