@@ -164,7 +164,7 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
     expect(exit, stderr).toBe(2)
     const [, stamp] = /--source-backup (\w+)/.exec(stderr) ?? []
     await succeed(copyArgs('portable', 'from-last', '--source-backup', stamp))
-    await expectEqual('from-last')
+    await expectEqual('from-last', [history])
   })
 
   /** One point for each of 50 hosts in each shard. The rounds overwrite half of each other's points. */
