@@ -3,6 +3,7 @@
  * damaged file or WAL. The engine stays open, and serves each bucket as soon as it arrives. A failed copy is retried with the next peer.
  */
 
+import pLimit from 'p-limit'
 import {
   type Bucket,
   type BucketFiles,
@@ -11,7 +12,6 @@ import {
   type EngineLog,
   HyperbyteError,
   type Replica,
-  SerialQueue,
 } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
@@ -56,7 +56,7 @@ export class BucketAdoption {
   readonly #parts: AdoptionParts
   readonly #running: Promise<void>
   /** A peer pins files for only one copy at a time. */
-  readonly #copies = new SerialQueue()
+  readonly #copies = pLimit(1)
   #progress: { readonly byteCount: number; copied: number } | null = null
   /** `#refill` recovers lost WAL records, and `#repair` damaged files. */
   readonly #refill: Gathering
@@ -92,7 +92,7 @@ export class BucketAdoption {
 
   /** Replaces these buckets with the peer's, although no local file is damaged. */
   correct(buckets: readonly Bucket[], peer: Peer): Promise<void> {
-    return this.#copies.run(() => this.#copy(buckets, peer, true))
+    return this.#copies(() => this.#copy(buckets, peer, true))
   }
 
   async #run(): Promise<void> {
@@ -106,11 +106,11 @@ export class BucketAdoption {
       if ((!needsAll && damaged.length === 0) || this.#isClosed) continue
       try {
         const peer = this.#choosePeer(attempt)
-        if (needsAll) await this.#copies.run(() => this.#copy(null, peer, false))
+        if (needsAll) await this.#copies(() => this.#copy(null, peer, false))
         // This node offers no files while one is damaged, and its source may be waiting for them. So it repairs those too.
         const left = this.isRefilling ? [] : replica.buckets.damaged()
         this.#repair.seek(left.map(bucketKey).join())
-        if (left.length > 0) await this.#copies.run(() => this.#copy(left, peer, false))
+        if (left.length > 0) await this.#copies(() => this.#copy(left, peer, false))
         lastFault = ''
       } catch (error) {
         if (this.#isClosed) return

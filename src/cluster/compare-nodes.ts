@@ -3,6 +3,7 @@
  * majority agrees and this node differs, it copies the majority's files.
  */
 
+import pLimit from 'p-limit'
 import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   bucketKey,
@@ -14,7 +15,6 @@ import {
   hashSums,
   type Replica,
   type ScopeDigest,
-  SerialQueue,
   sharedTableOf,
 } from '../engine/index.js'
 import type { BucketAdoption } from './adopt-buckets.js'
@@ -61,7 +61,7 @@ export interface ComparisonParts {
 export class NodeComparison {
   readonly #parts: ComparisonParts
   readonly #running: Promise<void>
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
   #isClosed = false
   /** This node's digests, before the repair, of the days that it repaired last. */
   #corrected: ReadonlySet<string> = new Set()
@@ -123,7 +123,7 @@ export class NodeComparison {
 
   /** If `from` is set, this node copies that node's data regardless of the majority. */
   repair(from: NodeId | null): Promise<RepairOutcome> {
-    return this.#turns.run(() => this.#compare(true, from))
+    return this.#turns(() => this.#compare(true, from))
   }
 
   async #run(): Promise<void> {
@@ -133,15 +133,15 @@ export class NodeComparison {
       if (this.#isClosed) return
       // A node that is still copying differs everywhere.
       if (!voters().includes(id) || adoption.percent !== null) continue
-      await this.#turns
-        .run(() => this.#compare(false, null))
-        .catch((error: Error) => log.warn('could not compare this node with the others', { error: error.message }))
+      await this.#turns(() => this.#compare(false, null)).catch((error: Error) =>
+        log.warn('could not compare this node with the others', { error: error.message }),
+      )
     }
   }
 
   /** Returns where these nodes differ now. Throws if one of them sends no digests. */
   async diff(nodes: readonly NodeId[]): Promise<ClusterDiff> {
-    const { found, coverage } = await this.#turns.run(() => this.#find(nodes, nodes))
+    const { found, coverage } = await this.#turns(() => this.#find(nodes, nodes))
     const differences = found.flatMap((difference) => {
       const digests = new Map([...difference.digests].filter(([node]) => nodes.includes(node)))
       return new Set(digests.values()).size < 2 ? [] : describe({ ...difference, digests })

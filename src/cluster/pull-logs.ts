@@ -4,7 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HyperbyteError, type Replica, SerialQueue } from '../engine/index.js'
+import pLimit, { type LimitFunction } from 'p-limit'
+import { HyperbyteError, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { sourcesOf } from './node/pull-plan.js'
 import { CONTACT_MS, nodesNeeded } from './node/write-acks.js'
@@ -69,9 +70,9 @@ export class LogPuller {
   readonly #unansweredSinceMs = new Map<NodeId, number>()
   readonly #fetches = new Map<NodeId, Promise<void>>()
   /** Records of one WAL may arrive from two peers at once, and must be stored in order. */
-  readonly #storing = new Map<NodeId, SerialQueue>()
+  readonly #storing = new Map<NodeId, LimitFunction>()
   /** A peer may search its whole WAL for each removed node. All at once, these requests time out, and their retries swamp it. */
-  readonly #inheriting = new SerialQueue()
+  readonly #inheriting = pLimit(1)
   /** Peers whose last request got no response. Their own loops try again. */
   readonly #silent = new Set<NodeId>()
   #isClosed = false
@@ -202,7 +203,7 @@ export class LogPuller {
   }
 
   async #readRemoved(node: NodeId): Promise<void> {
-    const isDone = await this.#inheriting.run(() => this.#readElsewhere(node, false, this.#silent))
+    const isDone = await this.#inheriting(() => this.#readElsewhere(node, false, this.#silent))
     if (!isDone) return await sleep(this.#isClosed ? 0 : Math.max(RETRY_MS, this.#loops.size * RETRY_MS_PER_NODE))
     this.#unread.set(node, 0n)
     this.#inherited.add(node)
@@ -253,9 +254,9 @@ export class LogPuller {
       // The records' databases must exist first.
       if (!(await condition.wait(() => appliedIndex() >= answer.schema && mayStore(), SCHEMA_MS_MAX)))
         return rest(after)
-      const queue = this.#storing.get(origin) ?? new SerialQueue()
+      const queue = this.#storing.get(origin) ?? pLimit(1)
       this.#storing.set(origin, queue)
-      const stamp = await queue.run(() => replica.applyLog(origin, answer.records))
+      const stamp = await queue(() => replica.applyLog(origin, answer.records))
       currentMs ??= nowMs() - Number((replica.clock - stamp) / NS_PER_MS)
     }
     if (peer.node === origin && currentMs !== undefined) this.#currentMs.set(origin, currentMs)

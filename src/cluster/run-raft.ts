@@ -4,7 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HyperbyteError, SerialQueue } from '../engine/index.js'
+import pLimit from 'p-limit'
+import { HyperbyteError } from '../engine/index.js'
 import type { Entry, Members, Message, NodeId, Proposal, Snapshot } from './raft/messages.js'
 import {
   type ProposalPlace,
@@ -65,7 +66,7 @@ export class RaftRunner {
   readonly core: RaftCore
   readonly #parts: RaftParts
   readonly #ticking: NodeJS.Timeout
-  readonly #applying = new SerialQueue()
+  readonly #applying = pLimit(1)
   #inbox: Waiting[] = []
   #working: Promise<void> | null = null
   #isClosed = false
@@ -97,7 +98,7 @@ export class RaftRunner {
       messageBytesMax: MESSAGE_BYTES_MAX,
     })
     // The node stopped after it persisted this snapshot, but before the engine installed it.
-    if (snapshot.index > appliedIndex) void this.#applying.run(() => this.#takeState(snapshot))
+    if (snapshot.index > appliedIndex) void this.#applying(() => this.#takeState(snapshot))
     this.#ticking = setInterval(() => this.take({ kind: 'tick' }), TICK_MS)
   }
 
@@ -143,7 +144,7 @@ export class RaftRunner {
     this.#isClosed = true
     clearInterval(this.#ticking)
     await this.#working
-    await this.#applying.run(async () => {})
+    await this.#applying(async () => {})
   }
 
   #put(waiting: Waiting): void {
@@ -171,8 +172,8 @@ export class RaftRunner {
         if (!(await this.#persist(persist, restore !== null))) break
       }
       if (send.length > 0) this.#parts.send(send)
-      if (restore !== null) void this.#applying.run(() => this.#takeState(restore))
-      for (const entry of committed) void this.#applying.run(() => this.#apply(entry))
+      if (restore !== null) void this.#applying(() => this.#takeState(restore))
+      for (const entry of committed) void this.#applying(() => this.#apply(entry))
       // Most ticks have no effect.
       if (send.length > 0 || isChanged) this.#parts.onChange()
     }

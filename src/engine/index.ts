@@ -68,8 +68,6 @@ export { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits, writeUint64 }
 export { ALL_TIME, earlier, later, type TimeRange } from './domain/time-range.js'
 export { Ending } from './domain/work/ending.js'
 export { MemoryBudget } from './domain/work/memory-budget.js'
-export { Semaphore } from './domain/work/semaphore.js'
-export { SerialQueue } from './domain/work/serial-queue.js'
 export { SharedRounds } from './domain/work/shared-rounds.js'
 export { POOL_SHARES } from './domain/work/thread-pool.js'
 export { zoneOffsetOf } from './domain/zone-offset.js'

@@ -3,8 +3,8 @@
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import pLimit, { type LimitFunction } from 'p-limit'
 import { onTestFinished } from 'vitest'
-import { SerialQueue } from '../../src/engine/domain/work/serial-queue.js'
 import type { Agreement, HttpPost, MetaCommand } from '../../src/engine/index.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
 import { TestDatabase } from './test-database.js'
@@ -16,7 +16,7 @@ export class TestNodes {
   readonly database = TestDatabase.shared('all')
   readonly #engines: TestEngine[] = []
   readonly #changes: MetaCommand[] = []
-  readonly #applying = new Map<number, SerialQueue>()
+  readonly #applying = new Map<number, LimitFunction>()
   /** These nodes learn of changes only when they ask. */
   readonly late = new Set<number>()
   hook: Hook = () => undefined
@@ -89,7 +89,7 @@ export class TestNodes {
 
   async #add(node: number, level: number): Promise<void> {
     this.#engines.push(await this.#open(node, await mkdtemp(path.join(tmpdir(), 'hyperbyte-node-'))))
-    this.#applying.set(node, new SerialQueue())
+    this.#applying.set(node, pLimit(1))
     const { replica } = this.at(1).engine
     if (node === 1) await this.raiseLevel(level)
     else await this.at(node).engine.replica.takeState(replica.readState(), replica.appliedIndex)
@@ -121,7 +121,7 @@ export class TestNodes {
   readonly #faults = new Map<number, unknown>()
 
   #tell(node: number): Promise<void> {
-    return this.#applying.get(node)!.run(async () => {
+    return this.#applying.get(node)!(async () => {
       const { replica } = this.at(node).engine
       for (let index = replica.appliedIndex + 1; index <= this.#changes.length; index++) {
         if (this.#faults.has(index)) continue

@@ -8,6 +8,7 @@
  * could not be checked in time, the answer is 503, and clients try again.
  */
 
+import pLimit from 'p-limit'
 import {
   DECOY_HASH,
   decoyOf,
@@ -15,7 +16,6 @@ import {
   hasAdminLogin,
   isVersion2,
   type MetaState,
-  Semaphore,
   type Token,
   type User,
 } from '../../engine/index.js'
@@ -75,7 +75,7 @@ export class Authenticator {
   /** The checks that wait or run, by fingerprint and address. */
   readonly #pending = new Map<string, Promise<Authentication>>()
   readonly #throttle = new FailureThrottle()
-  readonly #verifying = new Semaphore(VERIFYING_COUNT_MAX)
+  readonly #verifying = pLimit(VERIFYING_COUNT_MAX)
 
   constructor(options: AuthenticatorOptions) {
     this.#options = options
@@ -214,16 +214,14 @@ export class Authenticator {
   async #verifyInTurn(credentials: Password, address: string): Promise<Authentication> {
     const startMs = performance.now()
     for (;;) {
-      await this.#verifying.acquire()
-      let waitMs: number
-      try {
+      let waitMs = 0
+      const checked = await this.#verifying(async () => {
         const known = this.#known(credentials)
         if (known !== null) return known
         waitMs = this.#throttle.waitMs(address, credentials.username, performance.now())
-        if (waitMs === 0) return await this.#verify(credentials, address)
-      } finally {
-        this.#verifying.release()
-      }
+        return waitMs === 0 ? await this.#verify(credentials, address) : null
+      })
+      if (checked !== null) return checked
       if (!(await waitPatiently(waitMs, startMs))) return UNCHECKED
     }
   }

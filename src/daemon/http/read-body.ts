@@ -197,7 +197,7 @@ function unpackBytes(packed: Uint8Array, bytesMax: number): Buffer | Promise<Buf
   if (packed.length <= SYNC_PACKED_BYTES_MAX && bytesMax <= SYNC_UNPACKED_BYTES_MAX) {
     return gunzipSync(packed, { maxOutputLength })
   }
-  return POOL_SHARES.gunzip.run(() => promisify(gunzip)(packed, { maxOutputLength }))
+  return POOL_SHARES.gunzip(() => promisify(gunzip)(packed, { maxOutputLength }))
 }
 
 function isTooLarge(error: unknown): boolean {

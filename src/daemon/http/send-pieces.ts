@@ -87,8 +87,7 @@ async function sendWhole(exchange: Exchange, contentType: string, body: Buffer):
     exchange.body(200, contentType, body)
     return
   }
-  const packed =
-    body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await POOL_SHARES.gzip.run(() => pack(body, GZIP))
+  const packed = body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await POOL_SHARES.gzip(() => pack(body, GZIP))
   exchange.body(200, contentType, packed, 'Content-Encoding', 'gzip')
 }
 
@@ -152,5 +151,5 @@ function packedOutput(res: Writable): Output {
       if (packer.destroyed) resolve()
       else packer.end(last)
     })
-  return { put: (piece) => POOL_SHARES.gzip.run(() => packPiece(piece)), end }
+  return { put: (piece) => POOL_SHARES.gzip(() => packPiece(piece)), end }
 }

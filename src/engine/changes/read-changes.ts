@@ -4,9 +4,9 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { Semaphore } from '../domain/work/semaphore.js'
 import { COPIES_DATABASE } from '../metadata/repair.js'
 import { hasCopies } from '../metadata/repair-changes.js'
 import type { FeedState } from '../state/feed/feed-history.js'
@@ -48,7 +48,7 @@ const PAGE_COUNT_MAX = 3
 const PAGE_MEMORY_SHARE = 1 / 8
 
 /** Like memory, it belongs to the process. */
-const making = new Semaphore(PAGE_COUNT_MAX)
+const making = pLimit(PAGE_COUNT_MAX)
 
 /** Throws `unsupported` when there is no feed, `invalid`, `database-not-found` and `unavailable`. */
 export async function readChanges(state: FeedState, request: ChangesRequest): Promise<ChangesPage> {
@@ -60,7 +60,7 @@ export async function readChanges(state: FeedState, request: ChangesRequest): Pr
   const read = async () =>
     feed.check(from) === null ? await readPage(state, from, { ...request, byteCountMax }) : null
   // An idle consumer asks often, and needs no memory.
-  const page = from.sequence >= wal.syncedSequence ? await read() : await making.run(read)
+  const page = from.sequence >= wal.syncedSequence ? await read() : await making(read)
   // Also afterwards: the read may have found a gap, and files may have been copied meanwhile.
   const cause = feed.check(page?.next ?? from)
   if (cause !== null) {

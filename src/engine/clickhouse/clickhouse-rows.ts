@@ -3,10 +3,10 @@
  * cluster. The data directory has only the metadata. Once a second the node probes the servers and reads the names of other nodes.
  */
 
+import pLimit from 'p-limit'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-state.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import { allRowsOf } from '../metadata/row-removals.js'
@@ -118,8 +118,8 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#masks = new DeletedMasks(servers, state.options.monotonicMs)
     this.reader = new ClickHouseReader(state, servers)
     this.backups = tableBackupsOf({ state, servers, meta })
-    const growing = new SerialQueue()
-    this.addShards = (isDryRun) => growing.run(() => addShards({ state, changes, servers, meta }, isDryRun))
+    const growing = pLimit(1)
+    this.addShards = (isDryRun) => growing(() => addShards({ state, changes, servers, meta }, isDryRun))
     const applyMeta = (command: MetaCommand) => this.#applyMeta(command)
     this.writer = {
       applyMeta,

@@ -6,12 +6,12 @@
  * The other 20 s are for the clocks and the lag of ClickHouse's replicas.
  */
 
+import pLimit from 'p-limit'
 import { groupBy } from '../domain/collections/group-by.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { Schema } from '../domain/type-run.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import { finishWith } from '../domain/work/steps.js'
 import { type ClickHouseState, epochOf, type Renewal } from '../metadata/clickhouse-state.js'
@@ -58,7 +58,7 @@ export class NameMirror {
   readonly #servers: Servers
   readonly #looks = new SharedRounds(() => this.#look())
   /** Reading all series of a database may take long, and writes need not wait for it. */
-  readonly #sweeps = new SerialQueue()
+  readonly #sweeps = pLimit(1)
   /** The database of each loaded policy. */
   readonly #loaded = new Map<bigint, string>()
   /** When each listing was seen. */
@@ -93,7 +93,7 @@ export class NameMirror {
 
   /** Removes the series that have lost their rows from the index. Call it after `look`. */
   sweep(): Promise<void> {
-    return this.#sweeps.run(async () => {
+    return this.#sweeps(async () => {
       while (this.#unswept.length > 0) {
         await this.#sweep(this.#unswept[0])
         this.#unswept.shift()

@@ -3,11 +3,11 @@
  * names. Only the node that was asked runs these steps. After a crash nobody repeats them, which would delete later writes.
  */
 
+import pLimit from 'p-limit'
 import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { finishWith } from '../domain/work/steps.js'
 import { epochOf, type Renewal } from '../metadata/clickhouse-state.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
@@ -42,7 +42,7 @@ interface RemovalParts {
 
 export class Removals {
   readonly #parts: RemovalParts
-  readonly #queue = new SerialQueue()
+  readonly #queue = pLimit(1)
   /** When the rows of each dropped policy were removed first. */
   readonly #purgedAtMs = new Map<bigint, number>()
 
@@ -96,7 +96,7 @@ export class Removals {
 
   #inTurn(work: () => Promise<void>): Promise<void> {
     const { state, meta, mirror } = this.#parts
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       await state.options.agreement?.catchUp('metadata', 'this change')
       await meta.save()
       await mirror.look()

@@ -17,7 +17,7 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
-import { SerialQueue } from '../domain/work/serial-queue.js'
+import pLimit from 'p-limit'
 
 const NAME = 'witness'
 const BYTE_COUNT = 64
@@ -46,7 +46,7 @@ export class Witness {
   readonly #run: Buffer
   /** False when there was no witness, as in a directory of an older version. */
   readonly isKnown: boolean
-  readonly #writes = new SerialQueue()
+  readonly #writes = pLimit(1)
   /** The content of the file after the last write. */
   #written: Buffer | null = null
   #isRunHidden = false
@@ -146,7 +146,7 @@ export class Witness {
   async close(): Promise<void> {
     await this.#syncing
     await this.sync()
-    await this.#writes.run(async () => {
+    await this.#writes(async () => {
       if (this.#file !== null) closeSync(this.#file)
       this.#file = null
     })
@@ -154,7 +154,7 @@ export class Witness {
 
   /** Ignores errors: then the older witness stays, and it is still true. */
   #write(): Promise<void> {
-    return this.#writes.run(async () => {
+    return this.#writes(async () => {
       const bytes = Buffer.from(this.#bytes)
       if (this.#isRunHidden) NO_RUN.copy(bytes, RUN_AT)
       bytes.writeUInt32LE(crc32(bytes.subarray(4)), 0)

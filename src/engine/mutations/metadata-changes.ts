@@ -5,11 +5,11 @@
  * a database of the same name, and a replay would drop its rows.
  */
 
+import pLimit from 'p-limit'
 import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
 import { hasRollups, hasTimedBuckets, hasViews } from '../metadata/materialized-view.js'
 import { ALIASES_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
@@ -37,7 +37,7 @@ export class MetadataChanges {
   readonly #state: EngineState
   readonly #deletions: RowDeletions
   readonly #isIndexMirrored: boolean
-  readonly #queue = new SerialQueue()
+  readonly #queue = pLimit(1)
   readonly #room = new SnapshotRoom()
   /** Drops that the WAL does not have yet. */
   #unlogged: readonly DropRecord[] = []
@@ -71,7 +71,7 @@ export class MetadataChanges {
       const time = this.#state.hasLevel(ALIASES_LEVEL) && { proposedNs: this.#state.options.nowNs() }
       return await this.#room.admit(this.#state.meta, completed, () => agreement.change({ ...completed, ...time }))
     }
-    return await this.#queue.run(async () => {
+    return await this.#queue(async () => {
       await this.#logDrops()
       const completed = this.#complete(command)
       await this.#carryOut(completed, applyMetaCommand(this.#state.meta, completed))
@@ -92,7 +92,7 @@ export class MetadataChanges {
 
   /** Carries out what the cluster agreed on. `index`: its place in the order of all changes. */
   carryOutAgreed(command: MetaCommand, index: number): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       await this.#logDrops()
       const meta = applyAgreedCommand(this.#state.meta, command, index)
       if (command.kind === 'remove-rows') {
@@ -112,12 +112,12 @@ export class MetadataChanges {
     if (note.kind === 'snapshot') return this.takeOver(note.meta, note.index ?? this.#state.appliedIndex)
     const { command, index } = note
     if (index !== undefined) return this.carryOutAgreed(command, index)
-    return this.#queue.run(() => this.#carryOut(command, applyMetaCommand(this.#state.meta, command)))
+    return this.#queue(() => this.#carryOut(command, applyMetaCommand(this.#state.meta, command)))
   }
 
   /** Runs the task while the registry and the WAL have the same changes. */
   between<T>(task: () => Promise<T>): Promise<T> {
-    return this.#queue.run(task)
+    return this.#queue(task)
   }
 
   /** Marks the removals up to `index` as forgotten, in memory. The agreed change that follows makes this durable. */
@@ -127,7 +127,7 @@ export class MetadataChanges {
 
   /** Replaces all metadata by what the changes up to `index` have made on another node. */
   takeOver(meta: MetaState, index: number): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       await this.#logDrops()
       const { databases } = this.#state.meta
       const { removals = [], forgottenIndex = 0 } = meta
@@ -252,7 +252,7 @@ export class MetadataChanges {
   }
 
   dropMeasurement(record: DropRecord): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       await this.#logDrops()
       await this.#append(record)
       await this.#forgetMeasurement(record)

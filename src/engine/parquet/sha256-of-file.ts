@@ -13,7 +13,7 @@ export async function sha256OfFile(file: string, pause?: () => Promise<void>): P
     const pieceBytesMax = pause === undefined ? 1 << 20 : 1 << 18
     const piece = Buffer.allocUnsafe(Math.max(1, Math.min(size, pieceBytesMax)))
     for (;;) {
-      const { bytesRead } = await POOL_SHARES.fileReads.run(() => handle.read(piece, 0, piece.length, null))
+      const { bytesRead } = await POOL_SHARES.fileReads(() => handle.read(piece, 0, piece.length, null))
       if (bytesRead === 0) return hash.digest('hex')
       hash.update(piece.subarray(0, bytesRead))
       await pause?.()

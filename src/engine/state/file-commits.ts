@@ -3,7 +3,7 @@
  * owed, and the next commit records it too.
  */
 
-import { SerialQueue } from '../domain/work/serial-queue.js'
+import pLimit from 'p-limit'
 import type { Holds } from '../metadata/series/series-holds.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -25,7 +25,7 @@ export class FileCommits {
   onRemoval: () => void = () => {}
   /** The WAL's last delete that is recorded or owed. It is 0 until the replay has ended. */
   deletedSequence = 0n
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
   /** Changes that are in force already but that the registry does not have yet. */
   #owed: readonly MetaChange[] = []
   /** Removed files that are no longer on the disk. The next change tells the registry. */
@@ -63,7 +63,7 @@ export class FileCommits {
 
   /** Runs changes of the set of files, and deletes of rows, one after the other. The task may keep ordinals of series. */
   takeTurn<T>(task: () => Promise<T>): Promise<T> {
-    return this.#parts.holds.during(() => this.#turns.run(task))
+    return this.#parts.holds.during(() => this.#turns(task))
   }
 
   /**

@@ -5,11 +5,11 @@
  */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf } from '../domain/table-name.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { type FileEntry, measurementsIn } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
@@ -41,7 +41,7 @@ const FLUSH_NOTE_MS = 7 * 86_400_000
 
 export class Flusher {
   readonly #state: EngineState
-  readonly #queue = new SerialQueue()
+  readonly #queue = pLimit(1)
   /** Time of the last flush, by `bucketKey`. */
   readonly #flushedAtMs = new Map<string, number>()
   #flushing: Promise<void> | null = null
@@ -197,7 +197,7 @@ export class Flusher {
 
   /** The caller waits, so the flush before it does not rest for queries. */
   #runSoon<T>(task: () => Promise<T>): Promise<T> {
-    return this.#state.storage.awaiting(this.#queue.run(task))
+    return this.#state.storage.awaiting(this.#queue(task))
   }
 
   #isMemoryFull(): boolean {
@@ -234,7 +234,7 @@ export class Flusher {
   }
 
   #flushOldest(): Promise<void> {
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       if (this.#state.options.faults?.failsFlush()) throw new HyperbyteError('no-space', 'injected: flushes fail')
       const { registryPlace } = this.#state
       await registryPlace.look()

@@ -14,7 +14,7 @@
  * docs/internals/decisions/reused-ordinals.md lists everything that holds an ordinal.
  */
 
-import { SerialQueue } from '../domain/work/serial-queue.js'
+import pLimit from 'p-limit'
 import { finishWith, type Steps } from '../domain/work/steps.js'
 import type { UnusedKind } from '../metadata/series/memory-series-table.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
@@ -34,8 +34,8 @@ export class SeriesSweep {
   readonly #state: FileState
   readonly #flusher: Pick<Flusher, 'flushAll'>
   /** One sweep of a kind at a time: the next one would mark series that the first one has not waited for. */
-  readonly #sweeps = { refused: new SerialQueue(), dropped: new SerialQueue() }
-  readonly #freeing = new SerialQueue()
+  readonly #sweeps = { refused: pLimit(1), dropped: pLimit(1) }
+  readonly #freeing = pLimit(1)
   readonly #nextAtMs = { refused: 0, dropped: 0 }
   /** Ends the wait for holds. */
   readonly #stopWaiters = new Set<() => void>()
@@ -60,7 +60,7 @@ export class SeriesSweep {
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const wake of this.#stopWaiters) wake()
-    for (const kind of KINDS) await this.#sweeps[kind].run(async () => {})
+    for (const kind of KINDS) await this.#sweeps[kind](async () => {})
   }
 
   async #sweepIfDue(kind: UnusedKind): Promise<void> {
@@ -87,7 +87,7 @@ export class SeriesSweep {
   }
 
   #sweep(kind: UnusedKind, runtimes: readonly DatabaseRuntime[]): Promise<void> {
-    return this.#sweeps[kind].run(async () => {
+    return this.#sweeps[kind](async () => {
       if (this.#isStopped) return
       const { holds, latestRuntimes } = this.#state
       const current = runtimes.filter((runtime) => this.#state.runtimes.get(runtime.name) === runtime)
@@ -96,7 +96,7 @@ export class SeriesSweep {
       if (marked.length === 0 && gone.length === 0) return
       if (kind === 'dropped' && marked.length > 0) await this.#flusher.flushAll()
       await this.#waitFor(Promise.all([holds.changes.released(), kind === 'dropped' && holds.queries.released()]))
-      for (const runtime of marked) await this.#freeing.run(() => this.#free(kind, runtime))
+      for (const runtime of marked) await this.#freeing(() => this.#free(kind, runtime))
       for (const runtime of gone) if (latestRuntimes.get(runtime.name) === runtime) latestRuntimes.delete(runtime.name)
     })
   }

@@ -3,11 +3,11 @@
  * of them share their syncs of the WAL and their round trips in a cluster.
  */
 
+import { Mutex } from 'es-toolkit/promise'
 import { groupBy } from '../domain/collections/group-by.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { intersection } from '../domain/time-range.js'
 import { eachAtOnce } from '../domain/work/each-at-once.js'
-import { Semaphore } from '../domain/work/semaphore.js'
 import { type BucketRun, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS, runsOf } from '../metadata/bucket-list.js'
 import { addKept } from '../metadata/kept-list.js'
 import type { ViewFailure } from '../metadata/materialized-view.js'
@@ -36,7 +36,7 @@ export async function computeRuns(runs: readonly BucketRun[], signal: AbortSigna
   const failures: ViewFailure[] = []
   const kept: BucketRun[] = []
   const released: BucketRun[] = []
-  const working = new Semaphore(1)
+  const working = new Mutex()
   let outage: HyperbyteError | null = null
   const writeRows: ComputeContext['writeRows'] = (...write) => {
     working.release()

@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME, intersects } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { formatTime } from '../influxql/print-expr.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
@@ -64,7 +64,7 @@ export class MaterializedViews {
   readonly #attempts = new WeakMap<ViewChanges, Attempts>()
   /** Those with a `serverError`. */
   readonly #failed = new Set<Attempts>()
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
   #stepCount = 0
   #writtenCount = 0
 
@@ -143,7 +143,7 @@ export class MaterializedViews {
 
   /** See `JobRunner`. */
   runTurn(signal: AbortSignal): Promise<boolean> {
-    return this.#turns.run(() => this.#runTurn(signal))
+    return this.#turns(() => this.#runTurn(signal))
   }
 
   async #runTurn(signal: AbortSignal): Promise<boolean> {

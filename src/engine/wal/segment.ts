@@ -6,7 +6,7 @@
 import { randomInt } from 'node:crypto'
 import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { SerialQueue } from '../domain/work/serial-queue.js'
+import pLimit from 'p-limit'
 import { decodeFrame, type Frame, findFrames } from './frames.js'
 import type { StoredItem } from './replay-records.js'
 
@@ -30,7 +30,7 @@ export async function listSegments(directory: string): Promise<Segment[]> {
 export class Segment {
   readonly #directory: string
   /** Calls that use the name take turns, because it changes. */
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
   /** Some frames and where they start, ascending. */
   readonly #marks: { readonly sequence: bigint; readonly start: number }[]
   firstSequence: bigint
@@ -52,7 +52,7 @@ export class Segment {
   }
 
   #atPath<T>(use: (file: string) => Promise<T>): Promise<T> {
-    return this.#turns.run(() => use(this.#pathFrom(this.firstSequence)))
+    return this.#turns(() => use(this.#pathFrom(this.firstSequence)))
   }
 
   open(flags: number | string): Promise<FileHandle> {

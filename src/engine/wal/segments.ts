@@ -6,8 +6,8 @@
 import { constants } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { syncPath } from '../domain/disk/sync-path.js'
-import { SerialQueue } from '../domain/work/serial-queue.js'
 import { encodeFrames, type SealedRecord } from './frames.js'
 import type { StoredItem } from './replay-records.js'
 import { listSegments, Segment } from './segment.js'
@@ -35,7 +35,7 @@ export class Segments {
   /** Oldest first. */
   readonly #list: Segment[]
   readonly #holds = new Set<SegmentHold>()
-  readonly #removals = new SerialQueue()
+  readonly #removals = pLimit(1)
   #writer: { readonly segment: Segment; readonly file: FileHandle } | null = null
   /** The records up to here are removed, or will be when nobody holds them. */
   #removedSequence = 0n
@@ -172,7 +172,7 @@ export class Segments {
   }
 
   #sweep(): Promise<void> {
-    return this.#removals.run(async () => {
+    return this.#removals(async () => {
       if (this.#isClosed) return
       let end = this.#removedSequence
       for (const { after } of this.#holds) if (after < end) end = after
@@ -189,7 +189,7 @@ export class Segments {
 
   /** Removes all that follows this record, and syncs the rest. No append may run. */
   removeAfter(sequence: bigint): Promise<void> {
-    return this.#removals.run(async () => {
+    return this.#removals(async () => {
       await this.#endWriting()
       while (this.#list.length > 0 && this.#list.at(-1)!.firstSequence > sequence) {
         await this.#list.at(-1)!.remove()
@@ -210,6 +210,6 @@ export class Segments {
   /** No append may run. Records that were held stay on disk. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#removals.run(() => this.#endWriting())
+    await this.#removals(() => this.#endWriting())
   }
 }

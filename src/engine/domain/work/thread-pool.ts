@@ -4,14 +4,14 @@
  * docs/internals/decisions/thread-pool.md lists all users.
  */
 
-import { Semaphore } from './semaphore.js'
+import pLimit from 'p-limit'
 
 export const QUERY_CALL_COUNT_MAX = 6
 export const BACKGROUND_CALL_COUNT_MAX = 2
 
 /** Like the pool, these belong to the process. */
 export const POOL_SHARES = {
-  fileReads: new Semaphore(8),
-  gzip: new Semaphore(2),
-  gunzip: new Semaphore(2),
+  fileReads: pLimit(8),
+  gzip: pLimit(2),
+  gunzip: pLimit(2),
 } as const

@@ -21,7 +21,7 @@ export class OpenFiles {
 
   async use<T>(path: string, read: (handle: FileHandle) => Promise<T>): Promise<T> {
     const file = this.#files.get(path) ?? {
-      handle: POOL_SHARES.fileReads.run(() => open(path)),
+      handle: POOL_SHARES.fileReads(() => open(path)),
       opened: null,
       userCount: 0,
       isWanted: true,

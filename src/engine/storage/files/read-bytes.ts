@@ -39,12 +39,12 @@ export class QuickReads {
 
   /** Reads a file that should have `byteCount` bytes, fewer than `DIRECT_BYTES_MAX`. The result has another length if the file does. */
   async whole(path: string, byteCount: number): Promise<Uint8Array> {
-    return this.#direct(() => readWholeNow(path, byteCount)) ?? (await POOL_SHARES.fileReads.run(() => readFile(path)))
+    return this.#direct(() => readWholeNow(path, byteCount)) ?? (await POOL_SHARES.fileReads(() => readFile(path)))
   }
 
   /** Not with `throwIfNoEntry`, which on Node 24 also takes ENOTDIR for a missing file. */
   readonly stat = (path: string): Stats | Promise<Stats> =>
-    this.#direct(() => statSync(path)) ?? POOL_SHARES.fileReads.run(() => stat(path))
+    this.#direct(() => statSync(path)) ?? POOL_SHARES.fileReads(() => stat(path))
 
   #direct<T>(read: () => T): T | null {
     const startMs = this.#monotonicMs()
@@ -72,7 +72,7 @@ function readWholeNow(path: string, byteCount: number): Uint8Array {
 
 /** Throws when the file does not have all the bytes. */
 export async function readByPool(file: FileHandle, offset: number, byteCount: number): Promise<Uint8Array> {
-  const { buffer, bytesRead } = await POOL_SHARES.fileReads.run(() =>
+  const { buffer, bytesRead } = await POOL_SHARES.fileReads(() =>
     file.read(new Uint8Array(byteCount), 0, byteCount, offset),
   )
   checkWhole(bytesRead, byteCount)

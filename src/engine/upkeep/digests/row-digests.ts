@@ -5,10 +5,10 @@
  * Digests are stored, so neither a start nor an idle node reads rows for them.
  */
 
+import pLimit from 'p-limit'
 import { type Bucket, bucketKey } from '../../domain/bucket.js'
 import { groupBy } from '../../domain/collections/group-by.js'
 import { sharedTableOf } from '../../domain/table-name.js'
-import { SerialQueue } from '../../domain/work/serial-queue.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { FileState } from '../../state/file-state.js'
@@ -36,7 +36,7 @@ export class RowDigests {
   readonly #store: DigestStore
   readonly #waits = new StoppableWaits()
   /** One day is digested at a time. */
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
   /** When a look first saw each file and tombstone. */
   readonly #seenMs = new WeakMap<object, number>()
   /** The background does not rest in its turn while these callers wait. */
@@ -61,7 +61,7 @@ export class RowDigests {
   async stop(): Promise<void> {
     this.#waits.stop()
     await this.#running
-    await this.#turns.run(async () => {})
+    await this.#turns(async () => {})
   }
 
   /** See `listSums`. */
@@ -145,12 +145,12 @@ export class RowDigests {
       await this.#state.storage.pause()
     }
     for (const key of gone) this.#store.remove(key)
-    await this.#turns.run(() => this.#store.save())
+    await this.#turns(() => this.#store.save())
   }
 
   async #digestDays(days: readonly Day[], pace: Pace): Promise<void> {
     for (const { scope, key } of days.filter((day) => this.#isDue(day, pace))) {
-      await this.#turns.run(async () => {
+      await this.#turns(async () => {
         // The files may have changed while earlier days were digested.
         const [group] = groupsOf(this.#state, scope)
         const day = group?.days.find((each) => each.key === key)

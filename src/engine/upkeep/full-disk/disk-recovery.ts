@@ -5,9 +5,9 @@
  * queries continue, until it can be written again. The same holds while the WAL or the registry is not at its path.
  */
 
+import pLimit from 'p-limit'
 import { type DiskRefusal, REFUSAL_TEXTS } from '../../disk/disk-refusal.js'
 import { HyperbyteError } from '../../domain/errors.js'
-import { SerialQueue } from '../../domain/work/serial-queue.js'
 import { isNoSpace, translateLevelError } from '../../leveldb/open-leveldb.js'
 import { applyRecord } from '../../mutations/apply-record.js'
 import type { MetadataChanges } from '../../mutations/metadata-changes.js'
@@ -39,7 +39,7 @@ export class DiskRecovery {
   readonly #flusher: Flusher
   readonly pending: PendingRemovals
   /** Only one change at a time may use the space of the reserve. */
-  readonly #queue = new SerialQueue()
+  readonly #queue = pLimit(1)
   #recovering: Promise<void> | null = null
   #isTold = false
   #flushAtMs = 0
@@ -63,7 +63,7 @@ export class DiskRecovery {
       if (failure === null) return removed === null ? undefined : await this.#cutLog()
       if (!isNoSpace(failure.error) || !this.#state.isReadOnly) throw failure.error
     }
-    await this.#queue.run(async () => {
+    await this.#queue(async () => {
       refuseMisplaced(this.#state.registryPlace.fault)
       await this.#recoverFromReadOnly()
       let isFull = false
@@ -100,11 +100,9 @@ export class DiskRecovery {
 
   /** Tries once to accept rows again. Does nothing when rows are accepted already. */
   recover(): Promise<void> {
-    this.#recovering ??= this.#queue
-      .run(() => this.#recover())
-      .finally(() => {
-        this.#recovering = null
-      })
+    this.#recovering ??= this.#queue(() => this.#recover()).finally(() => {
+      this.#recovering = null
+    })
     return this.#recovering
   }
 

@@ -8,10 +8,10 @@
 import { stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { syncPath } from '../../domain/disk/sync-path.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
-import { SerialQueue } from '../../domain/work/serial-queue.js'
 import { sha256OfFile } from '../../parquet/sha256-of-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
@@ -42,7 +42,7 @@ export class FileMover {
   readonly #isHeld: (file: FileEntry) => boolean
   /** When the bytes that were sent so far fit the upload rate. */
   #pacedUntilMs = 0
-  readonly #turns = new SerialQueue()
+  readonly #turns = pLimit(1)
 
   /** `isHeld`: other work needs the file where it is. */
   constructor(state: FileState, cold: ColdFiles, isHeld: (file: FileEntry) => boolean) {
@@ -148,7 +148,7 @@ export class FileMover {
   async #pace(byteCount: number): Promise<void> {
     const { monotonicMs, tier } = this.#state.options
     if (tier!.uploadBytesPerSecond === 0) return
-    await this.#turns.run(async () => {
+    await this.#turns(async () => {
       const waitMs = this.#pacedUntilMs - monotonicMs()
       if (waitMs >= 1) await sleep(waitMs, null, { signal: this.#cold.requests.signal })
       const { changes, queries } = this.#state.holds

@@ -3,10 +3,10 @@
  * key is never deleted while it is uploaded. Nothing else waits for a round. After a fault the rounds come less often.
  */
 
+import pLimit from 'p-limit'
 import { groupBy } from '../../domain/collections/group-by.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
-import { SerialQueue } from '../../domain/work/serial-queue.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { FileState } from '../../state/file-state.js'
@@ -41,7 +41,7 @@ export class Tiering implements Tier {
   readonly #mover: FileMover
   readonly #upkeep: BucketUpkeep
   readonly #beforeUpload: BeforeUpload
-  readonly #queue = new SerialQueue()
+  readonly #queue = pLimit(1)
   readonly #waits = new StoppableWaits()
   #running: Promise<void> = Promise.resolve()
   /** By file id: since when a local file is due. */
@@ -88,7 +88,7 @@ export class Tiering implements Tier {
     this.#heartbeat.stop()
     this.#cold.requests.stop()
     await this.#running
-    await this.#queue.run(async () => {})
+    await this.#queue(async () => {})
   }
 
   get counts(): Readonly<TierCounts> {
@@ -197,7 +197,7 @@ export class Tiering implements Tier {
 
   /** Shows a foreign token or a wrong tier.url at once. It only reads, so that a short command on a copy does not take the token. */
   async #checkToken(): Promise<void> {
-    await this.#queue.run(() => this.#ownership.check(this.#ownership.note!))
+    await this.#queue(() => this.#ownership.check(this.#ownership.note!))
   }
 
   /** Changes the token after a start. After a fault it finds out whether the bucket is back, also when no file is due. */
@@ -260,7 +260,7 @@ export class Tiering implements Tier {
 
   /** A full disk keeps its last room for drops and deletes. */
   #inTurn<T>(task: () => Promise<T>): Promise<T> {
-    return this.#queue.run(async () => {
+    return this.#queue(async () => {
       this.#cold.requests.signal.throwIfAborted()
       if (this.#state.isReadOnly) throw new HyperbyteError('no-space', this.#state.refusalText)
       return await task().finally(() => this.#state.storage.files.settle())
