@@ -56,7 +56,7 @@ export function refusalOfBug(error: unknown): Refusal {
 
 /** InfluxDB's clients match these messages, so they do not change. */
 const CAUSE_OF_MESSAGE: readonly (readonly [RegExp, RefusalCause])[] = [
-  [/^(?:partial write: )?field type conflict/, 'type'],
+  [/^partial write: field type conflict/, 'type'],
   [/^(?:partial write: )?(?:max-[a-z-]+ |memory\.)limit exceeded/, 'limit'],
   [/^(?:partial write: )?points beyond retention policy/, 'retention'],
 ]

@@ -1,7 +1,6 @@
 /**
  * Composes the error text for a write that was not stored completely. Several things can be wrong at once, and InfluxDB
- * reports only one: first a conflict that refused a whole shard group, then single dropped points, then points that are too
- * old for the policy, then lines that could not be parsed.
+ * reports only one: first single dropped points, then points that are too old for the policy, then lines that could not be parsed.
  */
 
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
@@ -11,9 +10,6 @@ import type { Refusal } from '../metadata/refusal.js'
 export function composeWriteMessage(parsed: ParsedPoints, refusals: readonly Refusal[]): string | null {
   const parseErrors = listErrors(parsed)
   if (parsed.batch.rowCount + parsed.droppedCount === 0) return parseErrors === '' ? null : parseErrors
-
-  const group = refusals.find(({ kind }) => kind === 'shard-group')
-  if (group !== undefined) return group.reason
 
   const dropped = refusals.filter(({ kind }) => kind !== 'retention')
   const droppedCount = dropped.reduce((sum, { rowCount }) => sum + rowCount, parsed.droppedCount)

@@ -3,11 +3,9 @@
  * write limits, and points whose fields have another type in their shard group. It changes nothing: the caller stores the
  * remaining rows and records their new types.
  *
- * InfluxDB's rules, seen on influxd 1.6.7:
+ * The rules are InfluxDB's:
  * - One field of the wrong type refuses the whole point. The point then adds no new types.
- * - When a batch has two types for a field in a shard group that does not exist yet, all its points in that group are refused
- *   (`field type conflict`, not a partial write). In an existing group the first type wins, point by point. (There 1.8 also
- *   refuses the group, 1.6 does when two new fields conflict, and 1.12 never does. We keep all points that can be kept.)
+ * - When a batch has two types for a new field, the first type wins, and only the points with the other one are refused.
  * - A point that is too old for the policy is stored nevertheless when the same request has a young enough point for its shard
  *   group.
  */
@@ -138,15 +136,9 @@ class Group {
   #verdictCount = 0
   /** The request has a point that is young enough for this group. */
   isYoung = false
-  /** The request has two types for one field, so all its points in this group are refused. */
-  isRefused = false
-  rowCount = 0
+  keptCount = 0
   refusedCount = 0
-
-  get keptCount(): number {
-    return this.rowCount - this.refusedCount
-  }
-
+  /** Why the first of the refused rows was refused. */
   reason = ''
 
   constructor(
@@ -191,8 +183,6 @@ class Group {
 
   refuse(measurement: string, { name, type, known }: Conflict): void {
     this.refusedCount++
-    // Nothing but this request has given the field a type, in a group that does not exist yet.
-    if (this.#known === undefined && !this.#claimsOf(measurement)?.has(name)) this.isRefused = true
     this.reason ||=
       `field type conflict: input field "${name}" on measurement "${measurement}" is type ${type}, ` +
       `already exists as type ${known}`
@@ -251,7 +241,7 @@ class Groups {
 
   newTypes(): ScopeTypes[] {
     const entries: ScopeTypes[] = []
-    for (const group of this.inOrder()) if (!group.isRefused) group.listNewTypes(this.#policy.name, entries)
+    for (const group of this.inOrder()) group.listNewTypes(this.#policy.name, entries)
     return entries
   }
 }
@@ -270,15 +260,14 @@ function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, 
 function checkRows(groups: Groups, batch: PointBatch, bounds: TimeBounds): CheckedBatch {
   const { oldestNs } = bounds
   if (oldestNs !== null) markYoung(groups, batch, oldestNs)
-  const decided = batch.measurements.map((part) => decideRows(groups, part, bounds))
   const measurements: MeasurementBatch[] = []
   let rowCount = 0
   const untimely = { 'too-old': 0, outside: 0 }
-  for (const [i, rowGroups] of decided.entries()) {
-    for (const group of rowGroups) if (group === 'too-old' || group === 'outside') untimely[group]++
-    const rows = keptRows(rowGroups)
+  for (const part of batch.measurements) {
+    const verdicts = decideRows(groups, part, bounds)
+    for (const verdict of verdicts) if (verdict === 'too-old' || verdict === 'outside') untimely[verdict]++
+    const rows = keptRows(verdicts)
     if (rows.length === 0) continue
-    const part = batch.measurements[i]
     measurements.push(rows.length === part.rowCount ? part : selectRows(part, rows))
     rowCount += rows.length
   }
@@ -286,7 +275,7 @@ function checkRows(groups: Groups, batch: PointBatch, bounds: TimeBounds): Check
   return {
     batch: isWhole ? batch : { measurements, rowCount },
     newTypes: groups.newTypes(),
-    shardGroups: groups.inOrder().filter(({ isRefused, keptCount }) => !isRefused && keptCount > 0),
+    shardGroups: groups.inOrder().filter(({ keptCount }) => keptCount > 0),
     refusals: refusalsOf(groups, untimely),
   }
 }
@@ -297,11 +286,10 @@ function markYoung(groups: Groups, batch: PointBatch, oldestNs: bigint): void {
   }
 }
 
-/** The shard group of a row, or why the row is refused. */
-type RowGroup = Group | 'too-old' | 'outside' | 'refused'
+type Verdict = 'kept' | 'too-old' | 'outside' | 'refused'
 
-function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, window }: TimeBounds): RowGroup[] {
-  const decided: RowGroup[] = new Array(batch.rowCount)
+function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, window }: TimeBounds): Verdict[] {
+  const decided: Verdict[] = new Array(batch.rowCount)
   const { measurement, shapes, shapeOfRow } = batch
   /** By shape: the last group that has admitted it. */
   const admittedBy: Group[] = []
@@ -316,31 +304,28 @@ function decideRows(groups: Groups, batch: MeasurementBatch, { oldestNs, closedN
       decided[row] = 'too-old'
       continue
     }
-    rowGroup.rowCount++
     const shape = shapeOfRow[row]
     const conflict = admittedBy[shape] === rowGroup ? null : rowGroup.admit(measurement, shapes[shape], groups.schemaOf)
-    if (conflict === null) admittedBy[shape] = rowGroup
-    else rowGroup.refuse(measurement, conflict)
-    decided[row] = conflict === null ? rowGroup : 'refused'
+    if (conflict === null) {
+      admittedBy[shape] = rowGroup
+      rowGroup.keptCount++
+    } else rowGroup.refuse(measurement, conflict)
+    decided[row] = conflict === null ? 'kept' : 'refused'
   }
   return decided
 }
 
-function keptRows(rowGroups: readonly RowGroup[]): Uint32Array {
-  const rows = new Uint32Array(rowGroups.length)
+function keptRows(verdicts: readonly Verdict[]): Uint32Array {
+  const rows = new Uint32Array(verdicts.length)
   let count = 0
-  for (let row = 0; row < rowGroups.length; row++) {
-    const group = rowGroups[row]
-    if (typeof group !== 'string' && !group.isRefused) rows[count++] = row
-  }
+  for (let row = 0; row < verdicts.length; row++) if (verdicts[row] === 'kept') rows[count++] = row
   return rows.slice(0, count)
 }
 
 function refusalsOf(groups: Groups, untimely: Readonly<Record<'too-old' | 'outside', number>>): Refusal[] {
   const refusals: Refusal[] = []
-  for (const { isRefused, rowCount, refusedCount, reason } of groups.inOrder()) {
-    if (isRefused) refusals.push({ kind: 'shard-group', rowCount, reason: 'field type conflict' })
-    else if (refusedCount > 0) refusals.push({ kind: 'field-type', rowCount: refusedCount, reason })
+  for (const { refusedCount, reason } of groups.inOrder()) {
+    if (refusedCount > 0) refusals.push({ kind: 'field-type', rowCount: refusedCount, reason })
   }
   const rowCount = untimely['too-old'] + untimely.outside
   if (rowCount > 0) {

@@ -2,11 +2,10 @@
 
 export interface Refusal {
   /**
-   * `series`: the row would exceed a limit. `field-type`: a field has another type in its shard group. `shard-group`: the
-   * request has two types for one field, so all its points in one shard group are refused. `retention`: the points are too old
-   * for the policy, or outside its write limits.
+   * `series`: the row would exceed a limit. `field-type`: a field has another type in its shard group. `retention`: the points
+   * are too old for the policy, or outside its write limits.
    */
-  readonly kind: 'series' | 'field-type' | 'shard-group' | 'retention'
+  readonly kind: 'series' | 'field-type' | 'retention'
   readonly rowCount: number
   readonly reason: string
 }

@@ -55,7 +55,7 @@ test.each([
     'cpu v="a" 1\ncpu v=2 2',
     'type write telegraf db 1: partial write: field type conflict',
   ],
-  [`/write?db=db&${TELEGRAF}`, 'new v="a"\nnew v=2', 'type write telegraf db 2: field type conflict'],
+  [`/write?db=db&${TELEGRAF}`, 'new v="a"\nnew v=2', 'type write telegraf db 1: partial write: field type conflict'],
   [`/write?db=db&${TELEGRAF}`, 'cpu,h=c v=1 1', 'limit write telegraf db 1: partial write: max-values-per-tag'],
   [`/write?db=db&rp=hour&${TELEGRAF}`, 'cpu v=1 1', 'retention write telegraf db 1: partial write: points beyond'],
   [

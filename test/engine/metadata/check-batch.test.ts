@@ -62,13 +62,14 @@ test('only points that conflict with stored types are dropped, and they bring no
   })
 })
 
-test('a batch that disagrees with itself loses the new shard group it wanted to open', () => {
+test('in a new shard group the first type wins too, and all other points are stored', () => {
   const store = openStore()
   expect(store.write('m v=1 1\nm v=1i 2\nn x=1 3\nm v=1i 1600000000000000000\n')).toMatchObject({
-    message: 'field type conflict',
-    times: [1600000000000000000n],
+    message: `partial write: ${conflict('v', 'integer', 'float')} dropped=1`,
+    times: [1n, 1600000000000000000n, 3n],
   })
-  expect([...store.types.entries()]).toHaveLength(1)
+  expect([...store.types.entries()]).toHaveLength(3)
+  expect(store.write('m v=1i 4\nm v=1 5\n').times).toEqual([5n])
 })
 
 test('in a shard group that exists the first type wins', () => {

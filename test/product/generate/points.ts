@@ -50,10 +50,8 @@ function inAnyOrder(fields: Record<string, Value>, time: bigint): Record<string,
   return Object.fromEntries(random.sample(entries.length, entries.length).map((i) => entries[i]))
 }
 
-/** Returns a point beside a stored one, with a field of another type. */
-export function conflictingPoint(table: Table): TypedPoint | undefined {
-  const [stored] = table.typedPoints()
-  if (stored === undefined) return undefined
+/** Returns a point beside this one, with a field of another type. */
+export function conflictingPoint(stored: TypedPoint): TypedPoint {
   const [name] = Object.keys(stored.fields)
   const type = stored.types[name] === 'integer' ? 'float' : 'integer'
   return { tags: stored.tags, time: stored.time, fields: { [name]: 7n }, types: { [name]: type } }

@@ -19,9 +19,13 @@ export async function write(run: Run, spec: Write): Promise<boolean> {
   const table = run.model[database].table(policy, measurement)
   const { rollup } = run.model[database]
   const isClosed = ({ time }: { time: bigint }): boolean => run.model[database].isClosed(policy, time)
-  // InfluxDB responds with the refusal of one shard while it still writes to the others.
-  const conflict = spec.hasConflict && !run.isInfluxd ? conflictingPoint(table) : undefined
+  const [stored] = table.typedPoints()
   const all = writePoints(spec, table, run.isInfluxd)
+  // The type may also come from this request, whose shard group can be new. The conflict then comes last, because the first type wins.
+  const own = stored === undefined || spec.seed % 2 === 0 ? all.find((point) => !isClosed(point)) : undefined
+  const typed = own ?? stored
+  // InfluxDB responds with the refusal of one shard while it still writes to the others.
+  const conflict = spec.hasConflict && !run.isInfluxd && typed ? conflictingPoint(typed) : undefined
   if (all.some(isClosed)) {
     table.delete(isClosed)
     table.forgetTypes({ end: rollup!.expiredEnd })
@@ -30,7 +34,7 @@ export async function write(run: Run, spec: Write): Promise<boolean> {
   const points = all.filter((point) => !isClosed(point) || (point.time < rollup!.seam && conflict === undefined))
   const lateCount = points.filter(isClosed).length
   if (points.length === 0) return false
-  if (conflict !== undefined) points.splice(points.length >> 1, 0, conflict)
+  if (conflict !== undefined) points.splice(own ? points.length : points.length >> 1, 0, conflict)
   const lines = points.map((point) => printLine(measurement, point))
   const refusal = await run.write(database, policy, lines).then(() => 'no refusal', String)
   const [reason, count] =
