@@ -17,6 +17,8 @@ test.each([
   ['', `DELETE FROM /.*/ WHERE ${TIMES}`],
   ['_measurement="cpu" AND host = "a b"', `DELETE FROM cpu WHERE ${TIMES} AND host = 'a b'`],
   [`"my tag"='x' and t="it's \\"so\\""`, `DELETE FROM /.*/ WHERE ${TIMES} AND "my tag" = 'x' AND t = 'it\\'s "so"'`],
+  ['host <> "a"', `DELETE FROM /.*/ WHERE ${TIMES} AND host != 'a' AND host != ''`],
+  ['host=""', `DELETE FROM /.*/ WHERE ${TIMES} AND host = '' AND host != ''`],
 ])('the predicate %s becomes conditions', (predicate, text) => {
   expect(statementFor({ predicate })).toBe(text)
 })
@@ -28,7 +30,10 @@ test('a policy is the only one that loses rows', () => {
 })
 
 test.each([
-  [{ predicate: 'host <> "a"' }, /found "host <> \\"a\\""/],
+  [{ predicate: 'host > "a"' }, /found "host > \\"a\\""/],
+  [{ predicate: ' \t\n' }, /^the predicate must be comparisons/],
+  [{ predicate: '_name="a"' }, /^cannot delete by _name/],
+  [{ predicate: 'Time!="a"' }, /^cannot delete by Time/],
   [{ predicate: '_measurement != "a"' }, /!= can only compare tags/],
   [{ predicate: 'host="a" OR host="b"' }, /joined by AND; found "OR host/],
   [{ predicate: 'host="a" AND' }, /found ""/],

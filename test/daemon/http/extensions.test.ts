@@ -62,6 +62,8 @@ describe('a JSON body at /query', () => {
 test.each([
   [{ predicate: '_field="v"' }, 400],
   [{ predicate: 'v="1"' }, 400],
+  [{ predicate: 'customer=""' }, 200],
+  [{ predicate: ' ' }, 400],
   [{ predicate: [] }, 400],
   [{ predicat: 't="c"' }, 400],
   [{ Predicate: 't="c"' }, 200],

@@ -1,6 +1,7 @@
 /**
  * Turns a request to `/api/v2/delete` into a DELETE statement. The predicate is that of InfluxDB 2: `tag="x"` or
  * `tag!="x"`, joined by AND. A word or a number needs no quotes. The tag `_measurement` is the name of the measurement.
+ * A comparison sees only the tags that a series has. So `tag=""` matches nothing, whereas in InfluxQL it matches all without the tag.
  */
 
 import { quoteName, quoteText } from '../../../engine/client.js'
@@ -13,15 +14,19 @@ export interface DeleteOrder {
   readonly start: string
   readonly stop: string
   readonly predicate: string
-  /** As in InfluxDB 2.x. Otherwise `stop` is deleted only if it equals `start`. */
-  readonly includesStop?: boolean
+  /**
+   * As in InfluxDB 2.x, `stop` is deleted too, and no name means a field. Otherwise `stop` is deleted only if it equals `start`, and the
+   * statement refuses a field.
+   */
+  readonly isOfVersion2?: boolean
 }
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
 const COMPARISON =
-  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|\d+(?:\.\d+)?)(?=\s|$))\s*/uy
+  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=|<>)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|\d+(?:\.\d+)?)(?=\s|$))\s*/uy
 /** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
 const NO_TAGS = new Set([
+  '_name',
   '_field',
   '_value',
   '_time',
@@ -35,15 +40,17 @@ const NO_TAGS = new Set([
 const AND = /and\b/iy
 
 /** Throws `invalid`. */
-export function deleteStatement({ retentionPolicy, start, stop, predicate, includesStop }: DeleteOrder): string {
+export function deleteStatement({ retentionPolicy, start, stop, predicate, isOfVersion2 }: DeleteOrder): string {
   const [first, last] = [timeOf('start', start), timeOf('stop', stop)]
-  const conditions = [`time >= ${first}`, `time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
+  const conditions = [`time >= ${first}`, `time ${isOfVersion2 || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
   let measurement: string | null = null
   for (const [tag, operator, value] of comparisonsOf(predicate)) {
-    if (NO_TAGS.has(tag)) throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
-    if (tag === '_measurement' && value === '') throw invalid('_measurement is empty')
-    if (operator === '!=') conditions.push(otherValuesOf(tag, value))
-    else if (tag !== '_measurement') conditions.push(`${quoteName(tag)} = ${quoteText(value)}`)
+    if (NO_TAGS.has(tag) || tag.toLowerCase() === 'time')
+      throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
+    if (tag !== '_measurement')
+      conditions.push(tagCondition(quoteName(tag) + (isOfVersion2 ? '::tag' : ''), operator, value))
+    else if (operator !== '=') throw invalid(`${operator} can only compare tags, not _measurement`)
+    else if (value === '') throw invalid('_measurement is empty')
     else if (measurement === null) measurement = value
     else throw invalid('the predicate names _measurement twice')
   }
@@ -51,11 +58,10 @@ export function deleteStatement({ retentionPolicy, start, stop, predicate, inclu
   return `DELETE FROM ${policy}${measurement === null ? '/.*/' : quoteName(measurement)} WHERE ${conditions.join(' AND ')}`
 }
 
-/** In InfluxDB 2, a series without the tag does not match. In InfluxQL it would. */
-function otherValuesOf(tag: string, value: string): string {
-  if (['_measurement', '_name', 'time'].includes(tag.toLowerCase()))
-    throw invalid(`!= can only compare tags, not ${tag}`)
-  return `${quoteName(tag)} != ${quoteText(value)} AND ${quoteName(tag)} != ''`
+/** Matches only series that have the tag. `name` is quoted. */
+function tagCondition(name: string, operator: string, value: string): string {
+  const comparison = `${name} ${operator} ${quoteText(value)}`
+  return operator === '=' && value !== '' ? comparison : `${comparison} AND ${name} != ''`
 }
 
 function timeOf(name: string, text: string): string {
@@ -69,7 +75,7 @@ function isSameTime(a: string, b: string): boolean {
 
 function comparisonsOf(predicate: string): [tag: string, operator: string, value: string][] {
   const comparisons: [string, string, string][] = []
-  if (predicate.trim() === '') return comparisons
+  if (predicate === '') return comparisons
   for (let at = 0; ; ) {
     COMPARISON.lastIndex = at
     const match = COMPARISON.exec(predicate)

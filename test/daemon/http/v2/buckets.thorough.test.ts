@@ -284,6 +284,22 @@ describe('a delete', () => {
     expect((await admin.remove('pond', { ...ALL_TIME, predicate })).status).toBe(204)
     expect(await admin.values('pond')).toEqual([2])
   })
+
+  test.each([
+    ['customer=""', 204, [1, 2, 3, 4]],
+    ['host=""', 204, [1, 2, 3, 4]],
+    ['_measurement="fan" AND state=""', 204, [1, 2, 3, 4]],
+    ['host!=""', 204, [3, 4]],
+    ['host<>"a"', 204, [1, 3, 4]],
+    ['state="off"', 204, [2, 3]],
+    ['  ', 400, [1, 2, 3, 4]],
+    ['', 204, []],
+    [undefined, 204, []],
+  ])('with the predicate %j sees only the tags that a series has', async (predicate, status, left) => {
+    await filled('home2', 'fan,host=a,state=off v=1 1\nfan,host=b v=2 1\nheater state=3 1\nlamp,state=off v=4 1')
+    expect((await admin.remove('home2', { ...ALL_TIME, predicate })).status).toBe(status)
+    expect((await admin.values('home2')).toSorted()).toEqual(left)
+  })
 })
 
 describe('a scope for one bucket', () => {
