@@ -4,7 +4,7 @@
  */
 
 import { loginOf, withoutCredentials, withoutPassword } from '../client/address-login.js'
-import { quoteForShell } from '../client/text/quote-for-shell.js'
+import { quoteForShell } from '../engine/client.js'
 
 export interface ResumeChanges {
   /** Words to add unless the user typed them. */

@@ -17,6 +17,7 @@ import { readFilePieces } from '../cli/read-input.js'
 import { LineSplitter } from '../client/codec/split-lines.js'
 import type { RejectedLine } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
+import { counted } from '../client/text/format-counted.js'
 import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
 import { isDrainedBy, isPipe } from '../operations/transfer/open-input.js'
 import { checkOverwrites } from '../operations/transfer/overwritten-lines.js'
@@ -105,7 +106,7 @@ EXIT CODES
             warn: (text) => this.trouble(text),
             ...batching,
           })
-          if (totals.removalCount > 0) this.note(`applied ${countOf(totals.removalCount, 'deletion')}`)
+          if (totals.removalCount > 0) this.note(`applied ${counted(totals.removalCount, 'deletion')}`)
           return this.#report(totals, false, performance.now() - startedMs)
         }
         const writer = new BatchWriter({
@@ -129,7 +130,7 @@ EXIT CODES
           const { lineCount, rejectedCount } = writer.totals
           if (lineCount > rejectedCount)
             this.trouble(
-              `stopped after ${countOf(lineCount, 'line')}; writing them again changes nothing if they have timestamps`,
+              `stopped after ${counted(lineCount, 'line')}; writing them again changes nothing if they have timestamps`,
             )
           throw error
         }
@@ -159,7 +160,7 @@ EXIT CODES
     const verb = isDryRun ? 'would write' : 'wrote'
     const refused = rejectedCount === 0 ? '' : `, ${rejectedCount} refused`
     this.note(
-      `${verb} ${countOf(lineCount - rejectedCount, 'line')} in ${countOf(batchCount, 'request')} and ${seconds.toFixed(1)} s${refused}`,
+      `${verb} ${counted(lineCount - rejectedCount, 'line')} in ${counted(batchCount, 'request')} and ${seconds.toFixed(1)} s${refused}`,
     )
     if (rejectedCount > 0) process.exitCode = exitCode('partial')
     return {
@@ -182,10 +183,6 @@ function nothingToWrite(): OperationError {
 /** The reason follows the quoted line, which may contain newlines. */
 function firstReasonOf(refusal: string): string {
   return refusal.replace(/(?<=unable to parse ').*?(?=': )/s, (line) => line.split('\n')[0]).split('\n')[0]
-}
-
-function countOf(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
 function inputsOf(inline: string | undefined, sources: readonly string[]): (AsyncIterable<string> | string[])[] {

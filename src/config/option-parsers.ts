@@ -4,7 +4,8 @@
  * a TOML file.
  */
 
-import { DURATION_UNITS, parseDurationMs } from '../client/text/parse-duration-ms.js'
+import { parseDurationMs } from '../client/text/parse-duration-ms.js'
+import { NANOSECONDS_PER, printInUnits } from '../engine/client.js'
 
 export type RawValue = string | number | bigint | boolean
 
@@ -208,15 +209,7 @@ export function orNanoseconds(parser: OptionParser<number>): OptionParser<number
 }
 
 export function printDuration(ms: number): string {
-  if (ms === 0) return '0s'
-  let rest = ms
-  let out = ''
-  for (const [unit, unitMs] of [...DURATION_UNITS].reverse()) {
-    if (unit === 'w' || rest < unitMs) continue
-    out += `${Math.floor(rest / unitMs)}${unit}`
-    rest %= unitMs
-  }
-  return out
+  return printInUnits(BigInt(Math.floor(ms)) * NANOSECONDS_PER.ms, ['d', 'h', 'm', 's', 'ms']) || '0s'
 }
 
 /** `HOST:PORT`, `:PORT` for every interface, `[::1]:PORT` for IPv6. With port 0 the system chooses a free port. */

@@ -18,6 +18,8 @@ export { escapeKey, fieldsSpeller, spellFloat, spellKey, spellSeries } from './d
 export { rangeSetOf, subtractRanges as subtractRangeSet } from './domain/range-set.js'
 export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js'
 export { SHARED_LABEL } from './domain/table-name.js'
+export { csvQuoter, quoteCsv, quoteGoCsv } from './domain/text/quote-csv.js'
+export { quoteForShell } from './domain/text/quote-for-shell.js'
 export { suggestName } from './domain/text/suggest-name.js'
 export {
   ALL_TIME,
@@ -28,6 +30,7 @@ export {
   rangeAround,
   type TimeRange,
 } from './domain/time-range.js'
+export { NANOSECONDS_PER, printInUnits, secondsPer, type TimeUnit } from './domain/time-units.js'
 export { eachAtOnce } from './domain/work/each-at-once.js'
 export { quoteIdentifier as quoteSqlName, quoteString as quoteSqlString } from './duckdb/quote-sql.js'
 export { quoteString as quoteFluxString } from './flux/syntax/quote-string.js'

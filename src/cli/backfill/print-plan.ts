@@ -1,5 +1,6 @@
 /** Prints a plan on one screen. Pure. */
 
+import { counted } from '../../client/text/format-counted.js'
 import {
   type BackfillPlan,
   conflictsOf,
@@ -25,14 +26,14 @@ function printPlan(product: string, plan: BackfillPlan): string {
   const conflicts = conflictsOf(plan)
   const rangeCount = policies.reduce((sum, { ranges }) => sum + ranges.length, 0)
   const lines = [
-    `source  ${product} ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${count(policies.length, 'policy', 'policies')} · ${count(measurements.length, 'measurement')} · ${count(fieldCount, 'field')}`,
-    `carry   ${count(policies.length, 'policy', 'policies')}   ${count(continuousQueries.length, 'continuous query', 'continuous queries')}   ${count(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
+    `source  ${product} ${source.version}${source.files === undefined ? '' : ` ${source.files.kind}`}   ${source.database}   ${counted(policies.length, 'policy', 'policies')} · ${counted(measurements.length, 'measurement')} · ${counted(fieldCount, 'field')}`,
+    `carry   ${counted(policies.length, 'policy', 'policies')}   ${counted(continuousQueries.length, 'continuous query', 'continuous queries')}   ${counted(users.length, 'user')}${users.length > 0 ? ' (use --users)' : ''}`,
   ]
   for (const { name, alias } of policies)
     if (alias) lines.push(`bucket  ${alias.name} (${alias.id}) → ${source.database}.${name}`)
   const { tokenCount, taskCount = 0 } = source.files ?? {}
   if (tokenCount !== undefined)
-    lines.push(`server  ${count(tokenCount, 'token')}   ${count(taskCount, 'task')} (use --users)`)
+    lines.push(`server  ${counted(tokenCount, 'token')}   ${counted(taskCount, 'task')} (use --users)`)
   if (plan.views !== undefined) lines.push(`views   ${list(plan.views.map(({ name }) => name))}`)
   if (subscriptions.length > 0) lines.push(`leave   subscriptions ${list(subscriptions)}`)
   if (conflicts.length > 0) {
@@ -43,7 +44,7 @@ function printPlan(product: string, plan: BackfillPlan): string {
     )
   }
   const estimate = plan.estimatedPointCount === null ? '' : `   about ${formatCount(plan.estimatedPointCount)} values`
-  const split = `${count(measurements.length, 'measurement')} in ${count(rangeCount, 'shard group')}`
+  const split = `${counted(measurements.length, 'measurement')} in ${counted(rangeCount, 'shard group')}`
   lines.push(
     source.files === undefined ? `slices  ${sliceCountOf(plan)}  (${split})${estimate}` : shardsLine(source.files),
   )
@@ -54,10 +55,6 @@ function printPlan(product: string, plan: BackfillPlan): string {
 function shardsLine({ shardCount, byteCount, walOnlyShardCount }: PlannedFiles): string {
   const walOnly = walOnlyShardCount === 0 ? '' : `; ${walOnlyShardCount} with points only in the WAL`
   return `shards  ${shardCount}  (${formatBytes(byteCount)}${walOnly})`
-}
-
-function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`
 }
 
 function list(names: readonly string[]): string {

@@ -1,7 +1,7 @@
 /** Prints the result of a verification. Pure. */
 
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
-import { formatTime } from '../../engine/client.js'
+import { counted } from '../../client/text/format-counted.js'
+import { formatTime, quoteForShell } from '../../engine/client.js'
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import { COPY_AFRESH } from '../../operations/backfill/check-history.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
@@ -45,7 +45,7 @@ export function printVerification(
   { sliceCount, readSliceCount, pointCount, differences }: Verification,
   facts: NextStepFacts,
 ): string {
-  const read = `${sliceCount} slice${sliceCount === 1 ? '' : 's'}, ${readSliceCount} of them value by value, ${formatCount(pointCount)} values`
+  const read = `${counted(sliceCount, 'slice')}, ${readSliceCount} of them value by value, ${formatCount(pointCount)} values`
   if (differences.length === 0) return `no difference: ${read}`
   const rows = differences
     .slice(0, SHOWN_MAX)
@@ -60,7 +60,7 @@ export function printVerification(
       target,
     ])
   const more = differences.length > SHOWN_MAX ? `and ${differences.length - SHOWN_MAX} more\n` : ''
-  const counted = `${differences.length} ${differences.length === 1 ? 'difference' : 'differences'}: ${read}`
+  const total = `${counted(differences.length, 'difference')}: ${read}`
   const steps = [
     ...nextSteps(
       differences.filter(({ what }) => what !== 'policy'),
@@ -69,7 +69,7 @@ export function printVerification(
     ...policySteps(differences),
     ...(differences.some((each) => each.measurement !== '' && facts.isOfView?.(each)) ? VIEW_STEPS : []),
   ]
-  return `${renderTable(COLUMNS, rows, { isHeaderShown: true })}${more}${counted}\n${steps.join('\n')}`
+  return `${renderTable(COLUMNS, rows, { isHeaderShown: true })}${more}${total}\n${steps.join('\n')}`
 }
 
 /** A policy that only the target has stays as it is. */

@@ -1,7 +1,7 @@
 /** The result of `backfill replay` as a JSON document, from which the report and the exit code follow. */
 
 import { maskControls } from '../../client/text/mask-controls.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { isAgreement, type ShapeOutcome, VERDICTS } from '../../operations/replay/replayer.js'
 import type { Shape } from '../../operations/replay/shape-index.js'
 import type { Workload } from '../../operations/replay/workload.js'

@@ -96,7 +96,7 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
       `  left out ${formatCount(expiredRows)} rows that are older than their policy keeps; to get them, lengthen it and restore with --if-exists merge`,
     )
   if (keptBuckets > 0) {
-    const buckets = `${formatCount(keptBuckets)} rollup bucket${keptBuckets === 1 ? '' : 's'}`
+    const buckets = formatCounted(keptBuckets, 'rollup bucket')
     lines.push(`  kept ${buckets} of the target, whose values the set does not cover`)
   }
   for (const text of rows.grants) lines.push(`  gave back a privilege: ${text}`)

@@ -2,7 +2,7 @@
 
 import type { ContinuousQueryState } from '../../client/sections/continuous-query-section.js'
 import { UNKNOWN } from '../../client/text/format-number.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from '../output/list-table.js'
 
 const COLUMNS: readonly ListColumn<ContinuousQueryState>[] = [

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { DebugDamage } from '../../client/documents/debug-documents.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 
 export interface CopyPlaces {
   /** Directory or address of the last backup; null when there is none. */

@@ -1,6 +1,7 @@
 /** Describes a Parquet file with the library hyparquet, independently of our writer and of DuckDB. */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { sum } from 'es-toolkit/math'
 import type { AsyncBuffer, ColumnMetaData, FileMetaData } from 'hyparquet'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -152,8 +153,4 @@ function printStatistic(value: Statistic): string {
   if (value instanceof Date) return value.toISOString()
   const text = value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value)
   return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0)
 }

@@ -5,6 +5,7 @@ import { withoutLogin } from '../../client/address-login.js'
 import { ClientError } from '../../client/client-error.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
 import type { Target } from '../../client/target.js'
+import { counted } from '../../client/text/format-counted.js'
 import { ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import { copyDifferences } from '../../operations/diff/copy-differences.js'
 import { type DiffLevel, type DiffReport, diffTargets } from '../../operations/diff/diff-targets.js'
@@ -92,7 +93,7 @@ function exitOf({ differences, rowCounts, parts }: DiffReport, { level }: DiffFl
 
 function verdictOf(report: DiffReport, flags: DiffFlags): string {
   const count = report.differences.length
-  if (count > 0) return `✗ ${count} difference${count === 1 ? '' : 's'}`
+  if (count > 0) return `✗ ${counted(count, 'difference')}`
   return exitOf(report, flags) === 'ok' ? '✓ no difference' : '! no rows to compare'
 }
 
@@ -129,9 +130,7 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
   for (const difference of differences) print(renderDifference(difference))
   for (const each of files ?? []) if (flags.level === 'file' || each.rows_differ) print(renderFiles(each))
   const word = verdictOf(report, flags)
-  print(
-    `${word} in ${measurementCount} measurement${measurementCount === 1 ? '' : 's'}, ${rowCounts.a} and ${rowCounts.b} rows`,
-  )
+  print(`${word} in ${counted(measurementCount, 'measurement')}, ${rowCounts.a} and ${rowCounts.b} rows`)
   const { expiredCounts: expired } = report
   if (expired.a + expired.b > 0)
     print(`  ignored ${expired.a} and ${expired.b} expired rows, which differ; --include-expired reports them`)

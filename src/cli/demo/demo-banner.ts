@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import { ConfigError } from '../../config/load-config.js'
 import { readConnection } from '../../config/read-config.js'
 import { type BannerFacts, consoleAddress } from '../../daemon/banner.js'
+import { quoteForShell } from '../../engine/client.js'
 import { HOST_DEFAULT } from '../flags/connection-flags.js'
 
 const MONTH = 'SELECT max(celsius) FROM temperature WHERE time > now() - 30d GROUP BY time(6h), room'

@@ -3,8 +3,7 @@
 import type { Hook } from '@oclif/core'
 import { withoutPassword } from '../../client/address-login.js'
 import { maskFor } from '../../client/text/mask-controls.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
-import { suggestName } from '../../engine/client.js'
+import { quoteForShell, suggestName } from '../../engine/client.js'
 
 const UNKNOWN_COMMAND = 127
 

@@ -4,9 +4,9 @@
  */
 
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
+import { NANOSECONDS_PER, type TimeUnit } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 
-const EPOCH_UNIT_NS = { ns: 1n, u: 1000n, us: 1000n, ms: 1_000_000n, s: 1_000_000_000n } as const
 /** `psql` prints the offset as `+01`, and `date` as `+0100`. `date -Ins` has a comma before the fraction. */
 const CALENDAR =
   /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?)?(?: ?(Z|UTC|([+-]\d{2})(?::?(\d{2}))?))?$/i
@@ -21,7 +21,7 @@ export function parseTimeText(text: string, nowMs: number): bigint | null {
     return ms === null ? null : nowNs - BigInt(ms) * 1_000_000n
   }
   const epoch = /^(\d+)(ns|us|u|ms|s)$/.exec(text)
-  if (epoch !== null) return BigInt(epoch[1]) * EPOCH_UNIT_NS[epoch[2] as keyof typeof EPOCH_UNIT_NS]
+  if (epoch !== null) return BigInt(epoch[1]) * NANOSECONDS_PER[epoch[2] as TimeUnit]
   return parseCalendar(text)
 }
 

@@ -2,8 +2,7 @@
 
 import { dirname, resolve } from 'node:path'
 import { ENDLESS, printPolicy } from '../../client/ensure-policy.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
-import { quoteName } from '../../engine/client.js'
+import { quoteForShell, quoteName } from '../../engine/client.js'
 import { type PolicyNote, readPolicyNote } from '../../operations/transfer/policy-note.js'
 import { parsePolicySettings } from '../../operations/transfer/policy-settings.js'
 import { OperationError } from '../failure/operation-error.js'

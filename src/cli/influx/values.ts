@@ -1,8 +1,8 @@
 /** Parses the values of flags. */
 
+import { secondsPer, type TimeUnit } from '../../engine/client.js'
 import { failure } from './failure.js'
 
-const SECONDS = { w: 604_800, d: 86_400, h: 3600, m: 60, s: 1, ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 }
 const PART = /(\d+(?:\.\d+)?)(ms|us|µs|ns|[wdhms])/g
 const PASSWORD_LENGTH_MIN = 8
 
@@ -11,7 +11,7 @@ export function parseSeconds(flag: string, text: string): number | undefined {
   if (text === '') return undefined
   if (text !== '0' && text.replace(PART, '') !== '')
     throw failure(`--${flag} must be a duration such as 72h, 30d or 1w, or 0 for no end`)
-  const parts = Array.from(text.matchAll(PART), ([, count, unit]) => Number(count) * SECONDS[unit as 's'])
+  const parts = Array.from(text.matchAll(PART), ([, count, unit]) => Number(count) * secondsPer(unit as TimeUnit))
   const seconds = parts.reduce((sum, part) => sum + part, 0)
   // Rounding must not turn a short duration into 0, which means forever.
   return seconds > 0 ? Math.max(1, Math.round(seconds)) : 0

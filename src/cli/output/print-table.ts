@@ -3,6 +3,7 @@
  * cuts long texts. `12.4 GiB` or `1h04m` sort as numbers.
  */
 
+import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from './list-table.js'
 import { type TableColumn, textWidth } from './render-table.js'
 
@@ -81,21 +82,10 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ['P', 1e15],
 ])
 
-const SECONDS: ReadonlyMap<string, number> = new Map([
-  ['ms', 0.001],
-  ['s', 1],
-  ['m', 60],
-  ['h', 3600],
-  ['d', 86_400],
-  ['w', 604_800],
-])
-
 /** `12.4 GiB`, `650k`, `1h04m0s`, `17` as numbers; null for anything else. */
 function worthOf(cell: string): number | null {
   const [, number, unit] = /^(-?\d+(?:\.\d+)?) ?([a-z%]*)$/i.exec(cell) ?? []
   if (number !== undefined && UNITS.has(unit)) return Number(number) * UNITS.get(unit)!
-  if (!/^(\d+(ms|[smhdw]))+$/.test(cell)) return null
-  let seconds = 0
-  for (const [, count, name] of cell.matchAll(/(\d+)(ms|[smhdw])/g)) seconds += Number(count) * SECONDS.get(name)!
-  return seconds
+  const ms = parseDurationMs(cell)
+  return ms === null ? null : ms / 1000
 }

@@ -1,9 +1,10 @@
 /** Prints quantities and durations for people: `12.4 GiB`, `650k rows`, `1h04m`. Pure. */
 
+import { formatCounted } from '../../client/text/format-counted.js'
 import { formatBytes, formatCount, formatSeconds } from '../../client/text/format-number.js'
 import type { ProgressUnit } from '../../operations/progress.js'
 
-export { formatBytes, formatCount, formatSeconds }
+export { formatBytes, formatCount, formatCounted, formatSeconds }
 
 export function formatQuantity(value: number, unit: ProgressUnit): string {
   return unit === 'bytes' ? formatBytes(value) : `${formatCount(value)} ${unit}`
@@ -18,9 +19,4 @@ export function formatAge(seconds: number): string {
   ] as const
   const [name, length] = units.find(([, unit]) => seconds >= unit) ?? ['s', 1]
   return `${Math.max(0, Math.floor(seconds / length))} ${name}`
-}
-
-/** `1 row`, `2.50k rows`. `word` must have a plural with s. */
-export function formatCounted(count: number, word: string): string {
-  return `${formatCount(count)} ${word}${count === 1 ? '' : 's'}`
 }

@@ -6,6 +6,7 @@
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
 import { maskControls } from '../../client/text/mask-controls.js'
 import { isFormula } from '../../client/text/spreadsheet-formula.js'
+import { quoteCsv } from '../../engine/client.js'
 import { renderTable } from '../output/render-table.js'
 
 export interface SeriesPiece {
@@ -126,8 +127,4 @@ function isNumeric(values: NonNullable<AnswerSeries['values']>, index: number): 
 
 function formatCell(value: AnswerValue): string {
   return value === null ? '' : maskControls(printValue(value))
-}
-
-function quoteCsv(text: string): string {
-  return /[",\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -7,6 +7,7 @@ import { parseBindParams } from '../../client/codec/parse-bind-params.js'
 import type { QueryCall } from '../../client/http-client.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { quoteForShell } from '../../engine/client.js'
 import { type FieldType, parseQuery, printStatement, type Statement } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -55,7 +56,7 @@ export function checkPoints(select: SelectStatement): void {
   }
   if (select.dimensions.some(({ kind }) => kind === 'wildcard')) return
   const whole = printStatement({ ...select, dimensions: [{ kind: 'wildcard', type: null }] })
-  throw refuse('without GROUP BY * the rows have no tags', `-e '${whole.replaceAll("'", "'\\''")}'`)
+  throw refuse('without GROUP BY * the rows have no tags', `-e ${quoteForShell(whole)}`)
 }
 
 function refuse(reason: string, hint: string): OperationError {

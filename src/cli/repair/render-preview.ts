@@ -1,5 +1,7 @@
 /** Prints the result of EXPLAIN REPAIR for people: the sample like a diff, the warnings, and last the counts. Pure. */
 
+import { countedWithCommas } from '../../client/text/format-counted.js'
+
 /** Line protocol with dates. `after` is '' for a row that goes. */
 export type Sample = readonly { readonly before: string; readonly after: string }[]
 
@@ -18,12 +20,12 @@ const LINE_CHARACTERS_MAX = 1000
 
 export function renderPreview(preview: Preview): string {
   const { pointCount, conflictCount, sample, bucketCount, bucketSample, warnings } = preview
-  const buckets = bucketCount === null ? '' : ` and ${counted(bucketCount, 'bucket')}`
+  const buckets = bucketCount === null ? '' : ` and ${countedWithCommas(bucketCount, 'bucket')}`
   return [
     ...diffLines(sample, pointCount),
     ...(bucketCount ? ['Buckets of rollups', ...diffLines(bucketSample, bucketCount)] : []),
     ...warnings.map((text) => `warning: ${asOneLine(text)}`),
-    `${counted(pointCount, 'point')}${buckets} would change, with ${counted(conflictCount, 'conflict')}`,
+    `${countedWithCommas(pointCount, 'point')}${buckets} would change, with ${countedWithCommas(conflictCount, 'conflict')}`,
   ].join('\n')
 }
 
@@ -42,8 +44,4 @@ function asOneLine(text: string): string {
 function shorten(line: string): string {
   const timeAt = line.lastIndexOf(' ')
   return timeAt > LINE_CHARACTERS_MAX ? `${line.slice(0, LINE_CHARACTERS_MAX)}…${line.slice(timeAt)}` : line
-}
-
-function counted(count: number, noun: string): string {
-  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }

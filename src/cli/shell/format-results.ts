@@ -4,6 +4,7 @@
  */
 
 import type { AnswerResult, AnswerSeries, AnswerValue } from '../../client/query-answer.js'
+import { quoteGoCsv } from '../../engine/client.js'
 import { FORMAT_SERIES } from '../query/format-answer.js'
 import { alignCells } from './align-cells.js'
 import { printGoJson } from './print-go-json.js'
@@ -122,11 +123,7 @@ function csvLines(series: AnswerSeries, isHeaded: boolean): string[] {
 
 /** Tabs separate the cells up to here, so a tab in a value splits the value. The `influx` shell does the same. */
 function toCsvLine(line: string): string {
-  return `${line.split('\t').map(quoteCsv).join(',')}\n`
-}
-
-function quoteCsv(text: string): string {
-  return /[",\n\r]|^\s/.test(text) || text === '\\.' ? `"${text.replaceAll('"', '""')}"` : text
+  return `${line.split('\t').map(quoteGoCsv).join(',')}\n`
 }
 
 function tagTexts({ tags = {} }: AnswerSeries): string[] {

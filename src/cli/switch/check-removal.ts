@@ -4,8 +4,8 @@
  */
 
 import { resolve } from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
 import type { LoadedConfig } from '../../config/load-config.js'
+import { quoteForShell } from '../../engine/client.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'

@@ -1,6 +1,6 @@
 /** Says that a switch leaves out expired points, and how to keep them. */
 
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import type { InfluxPlace } from '../../operations/influx-files/influx-files.js'
 
 const FLAG = '--keep-expired'

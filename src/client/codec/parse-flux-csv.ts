@@ -4,6 +4,7 @@
  * The CSV has no way to tell an empty string from null, so both are null.
  */
 
+import { NANOSECONDS_PER, type TimeUnit } from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import type { AnswerSeries, AnswerValue, QueryAnswer } from '../query-answer.js'
 
@@ -13,7 +14,6 @@ export const FLUX_DIALECT = { header: true, delimiter: ',', annotations: ['datat
 const PIECE_ROWS = 10_000
 /** The columns of a table follow those for annotations, `result` and `table`. */
 const FIRST_COLUMN = 3
-const UNIT_NS: Readonly<Record<string, number>> = { ns: 1, u: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 }
 
 interface Column {
   readonly name: string
@@ -142,7 +142,7 @@ function readerOf(type: string, epoch: string): Column['read'] {
   if (type === 'double') return (text) => (Number.isFinite(Number(text)) ? Number(text) : text)
   if (type === 'long' || type === 'unsignedLong') return exactInteger
   if (!type.startsWith('dateTime') || epoch === '') return (text) => text
-  const unitNs = BigInt(UNIT_NS[epoch])
+  const unitNs = NANOSECONDS_PER[epoch as TimeUnit]
   return (text) => {
     const [seconds, fraction = ''] = text.slice(0, -1).split('.')
     return exactInteger((BigInt(Date.parse(`${seconds}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))) / unitNs)

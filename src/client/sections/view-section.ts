@@ -3,6 +3,7 @@
 import { formatTime, quoteName } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
 import { count, listOf, object, optional, type Shape, text } from '../documents/read-shape.js'
+import { counted } from '../text/format-counted.js'
 import { formatBytes } from '../text/format-number.js'
 import { metricGroup } from './metric-group.js'
 import type { Section, SectionSources, Trouble } from './section.js'
@@ -101,7 +102,7 @@ function notices(views: readonly ViewState[]): Omit<Trouble, 'severity'>[] {
 
 function holdOf({ heldShardGroups: count, heldBytes }: ViewState): string {
   if (count === 0) return ''
-  return `, and holds ${formatBytes(heldBytes)} of expired raw data in ${count} shard group${count === 1 ? '' : 's'}`
+  return `, and holds ${formatBytes(heldBytes)} of expired raw data in ${counted(count, 'shard group')}`
 }
 
 function nameOf({ name, database }: ViewState): string {

@@ -1,11 +1,11 @@
 /** Finds the troubles of the server that answers: its disk, data, clock, certificate and backups. Pure. */
 
+import { quoteForShell } from '../../engine/client.js'
 import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
 import type { Section, Trouble } from '../sections/section.js'
 import { readSections, SECTIONS } from '../sections/sections.js'
 import { formatSeconds } from '../text/format-number.js'
-import { quoteForShell } from '../text/quote-for-shell.js'
 import { diskTroubles, MEMBER_DAMAGE_HINT, type StatusReason } from './node-reasons.js'
 
 /** The clocks of two machines may differ by so much. */

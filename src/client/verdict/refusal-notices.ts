@@ -2,17 +2,18 @@
 
 import { describeClient, hintOfCause } from '../documents/refusal-causes.js'
 import type { RefusalSample } from '../documents/server-sample.js'
+import { counted } from '../text/format-counted.js'
 import { formatSeconds } from '../text/format-number.js'
 import type { StatusNotice } from './node-reasons.js'
 
 export const RECENT_REFUSAL_SECONDS = 15 * 60
 const NAMED_COUNT_MAX = 3
 
-const NOUNS = {
+const NOUNS: Record<RefusalSample['use'], readonly [one: string, many: string]> = {
   write: ['write', 'writes'],
   query: ['query', 'queries'],
   other: ['request', 'requests'],
-} as const satisfies Record<RefusalSample['use'], readonly [one: string, many: string]>
+}
 
 /** `refusals`: of all nodes. Refused writes come first, because they lose points. */
 export function refusalNotices(refusals: readonly RefusalSample[]): StatusNotice[] {
@@ -25,7 +26,7 @@ export function refusalNotices(refusals: readonly RefusalSample[]): StatusNotice
     const notices = named.map((refusal) => ({ code, node: 0, text: describe(refusal), hint: hintOfCause(cause) }))
     const restCount = ofCause.slice(NAMED_COUNT_MAX).reduce((sum, { count }) => sum + count, 0)
     if (restCount === 0) return notices
-    const text = `other clients: ${counted(restCount, NOUNS.other)} refused (${cause})`
+    const text = `other clients: ${counted(restCount, ...NOUNS.other)} refused (${cause})`
     return [...notices, { code, node: 0, text, hint: 'hyperbyte top --view clients lists them' }]
   })
 }
@@ -49,11 +50,7 @@ function joinNodes(refusals: readonly RefusalSample[]): RefusalSample[] {
 
 function describe(refusal: RefusalSample): string {
   const { cause, use, count, pointCount, idleSeconds, reason } = refusal
-  const writes = counted(count, NOUNS[use])
-  const refused = pointCount === 0 ? writes : `${counted(pointCount, ['point', 'points'])} of ${writes}`
+  const writes = counted(count, ...NOUNS[use])
+  const refused = pointCount === 0 ? writes : `${counted(pointCount, 'point')} of ${writes}`
   return `${describeClient(refusal)}: ${refused} refused (${cause}), last ${formatSeconds(idleSeconds)} ago: ${reason}`
-}
-
-function counted(count: number, [one, many]: readonly [string, string]): string {
-  return `${count} ${count === 1 ? one : many}`
 }

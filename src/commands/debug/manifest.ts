@@ -8,6 +8,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
 import type { DebugFile } from '../../client/documents/debug-documents.js'
+import { counted } from '../../client/text/format-counted.js'
 
 export default class DebugManifest extends BaseCommand {
   static override summary = 'List the live files with rows, sizes, times and hashes'
@@ -47,5 +48,5 @@ function renderFiles(files: readonly DebugFile[], options: ListOptions): string 
   ])
   const heading = ['#ID', 'TABLE', 'BUCKET', '#LEVEL', '#ROWS', '#SIZE', 'FROM', 'TO', 'NOTES', 'SHA-256']
   const total = files.reduce((sum, { bytes }) => sum + bytes, 0)
-  return `${textColumns(heading, rows, options)}\n${files.length} file${files.length === 1 ? '' : 's'}, ${formatBytes(total)}`
+  return `${textColumns(heading, rows, options)}\n${counted(files.length, 'file')}, ${formatBytes(total)}`
 }

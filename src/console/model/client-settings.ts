@@ -1,7 +1,7 @@
 /** The finished settings with which a client reaches one policy of this server. Pure. */
 
 import type { SessionDocument, SessionPolicy } from '../../client/documents/session-document.js'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 
 export interface Connection extends Pick<SessionDocument, 'organization'> {
   readonly url: string

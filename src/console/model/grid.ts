@@ -2,6 +2,7 @@
 
 import type { AnswerValue } from '../../client/query-answer.js'
 import { isFormula } from '../../client/text/spreadsheet-formula.js'
+import { csvQuoter } from '../../engine/client.js'
 import type { Result } from './run-query.js'
 
 export interface Grid {
@@ -34,6 +35,9 @@ export function gridOf({ series }: Pick<Result, 'series'>): Grid {
   return { columns: [...places.values()].map(({ name }) => name), rows }
 }
 
+/** A spreadsheet may also split at semicolons and tabs. */
+const quoteCell = csvQuoter(/[",;\t\r\n]/)
+
 /** RFC 4180. The byte order mark tells Excel that the file is UTF-8. */
 export function printCsv({ columns, rows }: Grid): string {
   return `\ufeff${[columns, ...rows].map((row) => `${row.map(printCell).join(',')}\r\n`).join('')}`
@@ -42,5 +46,5 @@ export function printCsv({ columns, rows }: Grid): string {
 /** A spreadsheet takes a cell that begins with an apostrophe as text. */
 function printCell(value: AnswerValue): string {
   const text = isFormula(value) ? String(value).replace(/^(?=\s*[=+\-@])|(?<=[;\t]"?)(?==)/g, "'") : String(value ?? '')
-  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  return quoteCell(text)
 }

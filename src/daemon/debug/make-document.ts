@@ -4,6 +4,7 @@
  */
 
 import { release } from 'node:os'
+import { sum } from 'es-toolkit/math'
 import type {
   DebugDocuments,
   DebugLogRecord,
@@ -28,7 +29,7 @@ import { verdictFactsOf } from '../status/verdict-facts.js'
 import { type DocumentContext, fileFilter, numberParam, timeParam } from './document-context.js'
 import { makeCardinality } from './make-cardinality.js'
 import { makeAccept, makeDamage, toScrub } from './make-damage.js'
-import { makeBuckets, makeCompact, makeCompaction, makeMerges, sum } from './make-merges.js'
+import { makeBuckets, makeCompact, makeCompaction, makeMerges } from './make-merges.js'
 import { makePlan } from './make-plan.js'
 import { makeClaim, makeMove, makeOwners, makePurge, makeRecall, makeTier } from './make-tier.js'
 import { toFile, toTable } from './table-documents.js'

@@ -3,6 +3,7 @@
  * a preview shows what a request will do.
  */
 
+import { sum } from 'es-toolkit/math'
 import type {
   DebugBucket,
   DebugDocuments,
@@ -169,8 +170,4 @@ function toBucket(facts: ShardGroupFacts): DebugBucket {
 
 function seconds(ms: number): number {
   return Math.round(ms) / 1000
-}
-
-export function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0)
 }

@@ -1,8 +1,8 @@
 /** Chooses the format of an answer from what the client accepts, and encodes errors in it. */
 
 import { encode as encodeMsgpack } from '@msgpack/msgpack'
+import { quoteGoCsv } from '../../engine/client.js'
 import { ByteWriter } from './encode/byte-writer.js'
-import { csvField } from './encode/csv-field.js'
 import { writeJsonString } from './encode/write-json-string.js'
 
 export const FORMATS = [
@@ -53,7 +53,7 @@ export function encodeError(
   switch (format) {
     case 'application/csv':
     case 'text/csv':
-      return { contentType: format, body: `error\n${csvField(text)}\n` }
+      return { contentType: format, body: `error\n${quoteGoCsv(text)}\n` }
     case 'application/x-msgpack':
       return { contentType: format, body: encodeMsgpack({ error: text, ...details }) }
     default:

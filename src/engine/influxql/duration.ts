@@ -2,19 +2,10 @@
  * Durations as InfluxQL writes them: `1h30m`, `500ms`, `1w`. In the tree they are nanoseconds.
  */
 
+import { NANOSECONDS_PER, type TimeUnit } from '../domain/time-units.js'
 import { integerOf } from './integer-literal.js'
 
-const UNITS: readonly (readonly [unit: string, ns: bigint])[] = [
-  ['w', 604_800_000_000_000n],
-  ['d', 86_400_000_000_000n],
-  ['h', 3_600_000_000_000n],
-  ['m', 60_000_000_000n],
-  ['s', 1_000_000_000n],
-  ['ms', 1_000_000n],
-  ['u', 1_000n],
-]
-
-const NS_BY_UNIT: ReadonlyMap<string, bigint> = new Map([...UNITS, ['us', 1_000n], ['µ', 1_000n], ['ns', 1n]])
+const PRINTED_UNITS = ['w', 'd', 'h', 'm', 's', 'ms', 'u', 'ns'] as const
 
 const PART = /(\d+)(ms|ns|us|[uµsmhdw])/y
 
@@ -35,7 +26,7 @@ export function parseDuration(text: string): bigint | { readonly error: string }
     const { 1: digits, 2: unit } = part
     const count = integerOf(digits)
     if (count > DURATION_NS_MAX) return { error: 'invalid duration' }
-    totalNs += count * NS_BY_UNIT.get(unit)!
+    totalNs += count * NANOSECONDS_PER[unit as TimeUnit]
     if (totalNs > DURATION_NS_MAX) {
       return { error: `overflowed duration ${count}${unit}: choose a smaller duration or INF` }
     }
@@ -46,10 +37,8 @@ export function parseDuration(text: string): bigint | { readonly error: string }
 /** Prints a duration with the largest unit that divides it: `90m`, `1d`, `1500ms`, `0s`. */
 export function formatDuration(ns: bigint): string {
   if (ns === 0n) return '0s'
-  for (const [unit, unitNs] of UNITS) {
-    if (ns % unitNs === 0n) return `${ns / unitNs}${unit}`
-  }
-  return `${ns}ns`
+  const unit = PRINTED_UNITS.find((each) => ns % NANOSECONDS_PER[each] === 0n)!
+  return `${ns / NANOSECONDS_PER[unit]}${unit}`
 }
 
 /** Prints a duration as Go does: `24h0m0s`, `1.5s`, `250ms`. */

@@ -3,8 +3,9 @@
 import type { BatchWriter } from '../domain/points/batch-writer.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import { PointDrops } from '../domain/points/point-drops.js'
-import { NANOSECONDS_PER, type Precision } from '../domain/points/precision.js'
+import type { Precision } from '../domain/points/precision.js'
 import { floorToInterval, TIMESTAMP_NS_MAX } from '../domain/time-range.js'
+import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { decodeBytes } from './decode-bytes.js'
 

@@ -1,5 +1,6 @@
 /** Chooses the waiting buckets that a view computes next: the newest ones, as many as take about a second and fit into memory. */
 
+import { sum } from 'es-toolkit/math'
 import { intersection, later, type TimeRange } from '../domain/time-range.js'
 import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, runsOf } from '../metadata/bucket-list.js'
 import type { Window } from '../query/operators/window.js'
@@ -72,8 +73,4 @@ export function workOf({ measurement, range }: BucketRun, window: Window, bounds
   const firstNs = measurement === EACH_MEASUREMENT ? later(bounds.firstNs, bounds.oldestNs) : bounds.firstNs
   const startNs = later(range.startNs, firstNs)
   return startNs < range.endNs ? wholeBuckets(window, { startNs, endNs: range.endNs }) : null
-}
-
-function sum(counts: readonly number[]): number {
-  return counts.reduce((total, count) => total + count, 0)
 }

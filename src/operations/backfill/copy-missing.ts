@@ -6,6 +6,7 @@
  * is copied: once the target computes values itself, those of the source may be partial.
  */
 
+import { sum } from 'es-toolkit/math'
 import type { Target } from '../../client/target.js'
 import { toDurationMs } from '../../client/text/parse-go-duration.js'
 import { rangeSetOf } from '../../engine/client.js'
@@ -138,8 +139,4 @@ function halvesOf(ranges: readonly TimeRange[]): TimeRange[][] {
   const [{ startNs, endNs }] = ranges
   const middleNs = (startNs + endNs) / 2n
   return [[{ startNs, endNs: middleNs }], [{ startNs: middleNs, endNs }]]
-}
-
-function sum(counts: readonly number[]): number {
-  return counts.reduce((all, count) => all + count, 0)
 }

@@ -1,5 +1,6 @@
 /** A set of Parquet files, registry and WAL. All of them are blobs, so it has no folder and needs no other set. */
 
+import { counted } from '../../client/text/format-counted.js'
 import { formatBytes, formatSeconds } from '../../client/text/format-number.js'
 import type { Manifest } from './repository/manifest.js'
 import type { SetContent } from './set-content.js'
@@ -24,7 +25,7 @@ export function parquetSet({ files, registry, log, added, verified }: Manifest):
     ],
     describeCreation: ({ newFiles, newFileBytes, newLogBytes, newRegistryBytes, elapsedMs }, isDryRun) => [
       `  registry     ${formatBytes(newRegistryBytes)}`,
-      `  WAL          ${formatBytes(newLogBytes)}   (${log.records} record${log.records === 1 ? '' : 's'}, through ${log.lastSequence})`,
+      `  WAL          ${formatBytes(newLogBytes)}   (${counted(log.records, 'record')}, through ${log.lastSequence})`,
       `  parquet      new ${newFiles} of ${files.length} files   ${formatBytes(newFileBytes)} of ${formatBytes(bytesIn(files))}`,
       isDryRun
         ? `would write ${formatBytes(added.bytes)} before compression`

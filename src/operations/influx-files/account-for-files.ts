@@ -4,7 +4,7 @@
  */
 
 import { basename, dirname, join, relative } from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { upsert } from '../upsert.js'
 import { type Backup, findBackups } from './backup/find-backups.js'
 import type { FilesDamage, InfluxFiles, InfluxPlace } from './influx-files.js'

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenShard } from './influx-files.js'
 import type { FoundShard } from './join-meta.js'

@@ -4,7 +4,7 @@
  */
 
 import { basename, dirname, join, sep } from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { BackupError } from '../backup/backup-error.js'
 import { directoryOfFile, joinAndAccount } from './account-for-files.js'
 import { listBackup } from './backup/list-backup.js'

@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { foldersIn, namesIn } from './source-disk.js'
 
 export type InfluxLayout =

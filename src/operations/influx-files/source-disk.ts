@@ -15,7 +15,7 @@ import {
   statSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { HyperbyteError, userName } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenFile } from './shard.js'

@@ -6,6 +6,7 @@ import { HttpClient } from '../../client/http-client.js'
 import { listDatabases, listMeasurements, listPolicies, listUsers } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { counted } from '../../client/text/format-counted.js'
 import { quoteName } from '../../engine/client.js'
 import { type Database, type Engine, parseQuery, type TelegrafConfig } from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
@@ -202,7 +203,7 @@ export class TargetDatabases {
 
   async #describeContent(database: string): Promise<string> {
     const { length } = await listMeasurements(this.#target, database)
-    const measurements = `${length} measurement${length === 1 ? '' : 's'}`
+    const measurements = counted(length, 'measurement')
     try {
       return `${measurements}, ${await this.#countRows(database)} rows`
     } catch (error) {

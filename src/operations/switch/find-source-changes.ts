@@ -3,7 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { quoteForShell } from '../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../engine/client.js'
 import { findInfluxFiles } from '../influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../influx-files/influx-files.js'
 import { listSome } from '../influx-files/join-meta.js'

@@ -5,6 +5,7 @@
 
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import { isFormula } from '../../client/text/spreadsheet-formula.js'
+import { quoteCsv } from '../../engine/client.js'
 import { isValid, type PointColumns } from '../../engine/index.js'
 
 export const EXPORT_FORMATS = ['line', 'csv', 'jsonl', 'parquet', 'xlsx'] as const
@@ -95,7 +96,7 @@ export function columnNamesOf({ tagKeys, fields }: ExportTable): string[] {
 function csvFormatter(table: ExportTable): RowFormatter {
   const columns = columnNamesOf(table)
   const formatter = {
-    heading: columns.map(quoteCell).join(',') + '\n',
+    heading: columns.map(quoteCsv).join(',') + '\n',
     formulaCount: columns.filter(isFormula).length,
     format: (points: PointColumns) => {
       const { text, formulaCount } = csvRows(points, table)
@@ -110,7 +111,7 @@ function csvRows(points: PointColumns, { tagKeys, fields }: ExportTable): { text
   const tagCells = points.series.map((tags) => {
     const values = new Map(tags)
     const cells = tagKeys.map((key) => values.get(key) ?? '')
-    return { text: cells.map((cell) => ',' + quoteCell(cell)).join(''), formulaCount: cells.filter(isFormula).length }
+    return { text: cells.map((cell) => ',' + quoteCsv(cell)).join(''), formulaCount: cells.filter(isFormula).length }
   })
   const columns = fields.map((name) => points.fields.find((field) => field.name === name))
   let text = ''
@@ -131,13 +132,9 @@ function csvRows(points: PointColumns, { tagKeys, fields }: ExportTable): { text
 }
 
 function printCell(type: string, value: number | bigint | string): string {
-  if (type === 'string') return value === '' ? '""' : quoteCell(String(value))
+  if (type === 'string') return value === '' ? '""' : quoteCsv(String(value))
   if (type === 'boolean') return value === 0 ? 'false' : 'true'
   return Object.is(value, -0) ? '-0' : String(value)
-}
-
-function quoteCell(text: string): string {
-  return /[",\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }
 
 /** `{"time":…,"host":"a","v":1}`. Integers are written with all digits. On stdout the measurement comes first. */

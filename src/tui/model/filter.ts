@@ -7,6 +7,7 @@
  *   "a b"          a text with spaces
  */
 
+import { secondsPer } from '../../engine/client.js'
 import type { Cell, Row } from './table.js'
 
 interface Term {
@@ -92,12 +93,7 @@ const UNITS: Readonly<Record<string, number>> = {
   MiB: 2 ** 20,
   GiB: 2 ** 30,
   TiB: 2 ** 40,
-  ms: 0.001,
-  s: 1,
-  m: 60,
-  h: 3600,
-  d: 86_400,
-  w: 604_800,
+  ...Object.fromEntries((['ms', 's', 'm', 'h', 'd', 'w'] as const).map((unit) => [unit, secondsPer(unit)])),
 }
 
 /** `10k`, `5MiB`, `1.5s` (in seconds), `40%`; null when the text is not a number. */

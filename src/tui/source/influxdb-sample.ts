@@ -6,6 +6,7 @@
 import { readServerSample, SAMPLE_SCHEMA, type ServerSample } from '../../client/documents/server-sample.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
+import { parseGoDuration } from '../../client/text/parse-go-duration.js'
 
 type Numbers = Readonly<Record<string, unknown>>
 
@@ -125,21 +126,7 @@ function numberOf(value: unknown): number {
   return typeof value === 'number' ? value : 0
 }
 
-const GO_UNIT_SECONDS: Readonly<Record<string, number>> = {
-  h: 3600,
-  m: 60,
-  s: 1,
-  ms: 1e-3,
-  us: 1e-6,
-  µs: 1e-6,
-  ns: 1e-9,
-}
-
 /** `1h2m3.5s`, `812ms` → seconds. */
 export function parseGoSeconds(text: string): number {
-  let seconds = 0
-  for (const [, number, unit] of text.matchAll(/([\d.]+)(h|ms|m|s|us|µs|ns)/g)) {
-    seconds += Number(number) * GO_UNIT_SECONDS[unit]
-  }
-  return seconds
+  return Number(parseGoDuration(text)) / 1e9
 }

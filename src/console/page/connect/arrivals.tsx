@@ -3,6 +3,7 @@
 import { describeClient, hintOfCause } from '../../../client/documents/refusal-causes.js'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { describeEarly } from '../../../client/explain-empty-range.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatSeconds } from '../../../client/text/format-number.js'
 import { toNs } from '../../model/time-span.js'
 import { useMeasurements } from '../hooks/use-measurements.js'
@@ -10,7 +11,7 @@ import { useServer } from '../hooks/use-server.js'
 import { addressOf } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { NO_CHOICE } from '../parts/policy-select.js'
-import { countOf, Failure, Loading, Notice, sentenceOf } from '../parts/states.js'
+import { Failure, Loading, Notice, sentenceOf } from '../parts/states.js'
 
 interface ArrivalsProps {
   readonly policy: SessionPolicy
@@ -59,8 +60,10 @@ export function Arrivals({ policy, use, user }: ArrivalsProps) {
       {accepted.map((client) => (
         <Notice key={`${client.id} ${describeClient(client)}`} kind="success">
           {describeClient(client)} has sent{' '}
-          {use === 'write' ? countOf(client.pointCount, 'point') : countOf(client.queryCount, 'query', 'queries')}, most
-          recently {formatSeconds(client.idleSeconds)} ago.
+          {use === 'write'
+            ? countedWithCommas(client.pointCount, 'point')
+            : countedWithCommas(client.queryCount, 'query', 'queries')}
+          , most recently {formatSeconds(client.idleSeconds)} ago.
         </Notice>
       ))}
       {session.may_monitor && accepted.length === 0 && (
@@ -71,7 +74,7 @@ export function Arrivals({ policy, use, user }: ArrivalsProps) {
           <span>
             <b>Refused {formatSeconds(refusal.idleSeconds)} ago:</b> {refusal.reason}
             <small>
-              {countOf(refusal.count, 'request')} of {describeClient(refusal)}.{' '}
+              {countedWithCommas(refusal.count, 'request')} of {describeClient(refusal)}.{' '}
               {sentenceOf(HINTS.get(refusal.cause) ?? hintOfCause(refusal.cause))}
             </small>
           </span>

@@ -3,6 +3,7 @@
 import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { runStatement } from '../../../client/run-statement.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatDuration, quoteName } from '../../../engine/client.js'
 import { toNs } from '../../model/time-span.js'
 import { useAction } from '../hooks/use-action.js'
@@ -10,7 +11,7 @@ import { useServer } from '../hooks/use-server.js'
 import { show } from '../hooks/use-view.js'
 import { Input, readForm } from '../parts/controls.js'
 import { NO_CHOICE, PolicySelect, titleOf } from '../parts/policy-select.js'
-import { countOf, Failure, Notice } from '../parts/states.js'
+import { Failure, Notice } from '../parts/states.js'
 
 const DAY_SECONDS = 86_400
 const RETENTION_DAYS = [0, 7, 30, 90, 365, 1825]
@@ -99,5 +100,5 @@ function BucketForm({ noun, onDone }: { readonly noun: string; onDone(): void })
 
 function describeRetention(seconds: number): string {
   if (seconds === 0) return 'forever'
-  return `for ${seconds % DAY_SECONDS === 0 ? countOf(seconds / DAY_SECONDS, 'day') : formatDuration(toNs(seconds * 1000))}`
+  return `for ${seconds % DAY_SECONDS === 0 ? countedWithCommas(seconds / DAY_SECONDS, 'day') : formatDuration(toNs(seconds * 1000))}`
 }

@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import type { AnswerValue } from '../../../client/query-answer.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatDuration } from '../../../engine/client.js'
 import type { Box } from '../../model/box-repair.js'
 import { type Choice, SERIES_COUNT_MAX } from '../../model/choice.js'
@@ -12,7 +13,7 @@ import { isTime, joinStates, type Traces, tracesOf } from '../../model/traces.js
 import { Chart } from '../chart/chart.js'
 import { show, useView } from '../hooks/use-view.js'
 import { PagedTable } from '../parts/paged-table.js'
-import { countOf, Notice, sentenceOf, Warnings } from '../parts/states.js'
+import { Notice, sentenceOf, Warnings } from '../parts/states.js'
 
 interface AnswerViewProps {
   readonly answer: Answer
@@ -36,14 +37,15 @@ export function AnswerView({ answer, ...marking }: AnswerViewProps) {
       {isCut && (
         <Notice kind="warning">
           <span>
-            This is only the {choice?.fn === 'points' ? 'newest' : 'first'} {countOf(rowCount, 'row')}. Choose a shorter
-            range, or get all with <code>hyperbyte export</code>.
+            This is only the {choice?.fn === 'points' ? 'newest' : 'first'} {countedWithCommas(rowCount, 'row')}. Choose
+            a shorter range, or get all with <code>hyperbyte export</code>.
           </span>
         </Notice>
       )}
       {hiddenCount > 0 && (
         <Notice kind="warning">
-          The chart lacks {countOf(hiddenCount, 'series', 'series')}. Choose some by their tags, or read the table.
+          The chart lacks {countedWithCommas(hiddenCount, 'series', 'series')}. Choose some by their tags, or read the
+          table.
         </Notice>
       )}
       {rowCount === 0 && !drawn && <Empty answer={answer} />}

@@ -2,6 +2,7 @@
 
 import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatTime } from '../../../engine/client.js'
 import { type Box, type Correction, type Preview, previewBox, repairBox } from '../../model/box-repair.js'
 import type { Choice } from '../../model/choice.js'
@@ -13,7 +14,7 @@ import { useServer } from '../hooks/use-server.js'
 import { useView } from '../hooks/use-view.js'
 import { Input, readForm, reveal, Segments } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
-import { countOf, Failure, Loading, Notice, Warnings } from '../parts/states.js'
+import { Failure, Loading, Notice, Warnings } from '../parts/states.js'
 import { UndoButton } from './repairs-panel.js'
 
 interface CorrectProps {
@@ -60,7 +61,7 @@ export function Correct(props: CorrectProps) {
       {last !== null && last !== 'undone' && (
         <Notice kind={last.pointCount === last.previewCount ? 'success' : 'warning'}>
           <span>
-            Repair {last.id} has changed {countOf(last.pointCount, 'point')}.{' '}
+            Repair {last.id} has changed {countedWithCommas(last.pointCount, 'point')}.{' '}
             {last.pointCount !== last.previewCount &&
               `The preview had ${last.previewCount}, so a client has written there meanwhile. `}
             {session.is_admin ? 'You' : 'An admin'} can undo it for seven days.
@@ -123,7 +124,7 @@ function Boxed({ policy, choice, box, onBox, onDone }: CorrectProps & { readonly
           disabled={!shown?.changeCount || repairing.isRunning}
           onClick={() => repairing.run(repair)}
         >
-          {ACTIONS[action]} {shown ? countOf(shown.changeCount, 'point') : 'points'}
+          {ACTIONS[action]} {shown ? countedWithCommas(shown.changeCount, 'point') : 'points'}
         </button>
       </div>
       {hasChanged && (

@@ -2,13 +2,14 @@
 
 import { useEffect, useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { useMeasurements } from '../hooks/use-measurements.js'
 import { useServer } from '../hooks/use-server.js'
 import { addressOf, showInstead, useView } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { reveal } from '../parts/controls.js'
 import { findPolicy, NO_CHOICE, PolicySelect, titleOf } from '../parts/policy-select.js'
-import { countOf, Failure, Loading, Notice } from '../parts/states.js'
+import { Failure, Loading, Notice } from '../parts/states.js'
 import { Measurement } from './measurement.js'
 import { Workbench } from './workbench.js'
 
@@ -78,7 +79,9 @@ function Bucket({ policies, policy }: { readonly policies: readonly SessionPolic
           ))}
         </ul>
         {list && list.matchCount > listed.length && (
-          <p className="muted">{countOf(list.matchCount - listed.length, 'more', 'more')}. Type a part of the name.</p>
+          <p className="muted">
+            {countedWithCommas(list.matchCount - listed.length, 'more', 'more')}. Type a part of the name.
+          </p>
         )}
         {list?.matchCount === 0 && search !== '' && <p className="muted">No name contains this text.</p>}
       </nav>

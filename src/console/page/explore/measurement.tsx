@@ -2,6 +2,7 @@
 
 import { readColumnList } from '../../../client/documents/server-sample.js'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatBytes } from '../../../client/text/format-number.js'
 import { type Field, isNumeric, type Table } from '../../model/choice.js'
 import { useLoad } from '../hooks/use-load.js'
@@ -10,7 +11,7 @@ import { useServer } from '../hooks/use-server.js'
 import { show, useView } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { Segments, Select } from '../parts/controls.js'
-import { countOf, Failure, Loading } from '../parts/states.js'
+import { Failure, Loading } from '../parts/states.js'
 import { TagMenu } from './tag-menu.js'
 import { Workbench } from './workbench.js'
 
@@ -78,8 +79,8 @@ function Facts({ table: { policy, measurement } }: { readonly table: Table }) {
   )
   if (!facts) return null
   const sizes = [
-    facts.seriesCount > 0 && countOf(facts.seriesCount, 'series', 'series'),
-    facts.rowCount > 0 && countOf(facts.rowCount, 'stored row'),
+    facts.seriesCount > 0 && countedWithCommas(facts.seriesCount, 'series', 'series'),
+    facts.rowCount > 0 && countedWithCommas(facts.rowCount, 'stored row'),
     facts.fileBytes > 0 && formatBytes(facts.fileBytes),
   ]
   return (

@@ -2,6 +2,7 @@
 
 import { useMemo, useState } from 'react'
 import { listNewest, NEWEST_COUNT_MAX } from '../../../client/newest-of-series.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatTime } from '../../../engine/client.js'
 import { describeTags } from '../../model/traces.js'
 import { useLoad } from '../hooks/use-load.js'
@@ -10,7 +11,7 @@ import { addressOf, useView } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { Segments } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
-import { countOf, Failure, Loading, Notice } from '../parts/states.js'
+import { Failure, Loading, Notice } from '../parts/states.js'
 import type { Subject } from './use-answer.js'
 
 const LIVE_EVERY_MS = 10_000
@@ -41,7 +42,7 @@ export function SeriesPanel({ subject: { policy, measurement, tagKeys } }: { rea
       </div>
       {found.length === NEWEST_COUNT_MAX && (
         <Notice kind="warning">
-          These are only the {countOf(found.length, 'series', 'series')} with the longest silence.
+          These are only the {countedWithCommas(found.length, 'series', 'series')} with the longest silence.
         </Notice>
       )}
       <PagedTable

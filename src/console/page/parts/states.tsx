@@ -56,8 +56,3 @@ export function sentenceOf(text: string): string {
     (word) => word[0].toUpperCase() + word.slice(1),
   )
 }
-
-/** `1 point`, `1,200 points`. */
-export function countOf(count: number, noun: string, plural = `${noun}s`): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? noun : plural}`
-}

@@ -5,11 +5,10 @@
  * client expects, and the request fails.
  */
 
-import { escapeKey } from '../../../engine/client.js'
+import { escapeKey, quoteGoCsv } from '../../../engine/client.js'
 import { type ErrorCode, HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { viewColumns } from './column-view.js'
-import { csvField } from './csv-field.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
 import { writeCsvRows } from './write-csv-rows.js'
 
@@ -51,7 +50,7 @@ export class CsvEncoder implements ResultEncoder {
     const { frame } = event
     this.#writeHeader(event.statementId, frame)
     const columns = viewColumns(frame, this.#epochDivisor)
-    const prefix = Buffer.from(`${csvField(frame.name)},${csvField(tagsText(frame))},`)
+    const prefix = Buffer.from(`${quoteGoCsv(frame.name)},${quoteGoCsv(tagsText(frame))},`)
     const step = rowsPerTurn(columns.length)
     for (let row = 0; row < frame.rowCount; ) {
       row = writeCsvRows(this.#writer, columns, prefix, row, Math.min(row + step, frame.rowCount))
@@ -75,7 +74,7 @@ export class CsvEncoder implements ResultEncoder {
     const isFirst = this.#statementId === -1
     this.#statementId = statementId
     this.#columnNames = names
-    this.#writer.utf8(`${isFirst ? '' : '\n'}${['name', 'tags', ...names].map(csvField).join()}\n`)
+    this.#writer.utf8(`${isFirst ? '' : '\n'}${['name', 'tags', ...names].map(quoteGoCsv).join()}\n`)
   }
 
   #forgetStatement(statementId: number, error: string, code: ErrorCode = 'invalid'): void {

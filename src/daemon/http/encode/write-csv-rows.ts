@@ -3,10 +3,10 @@
  * stopped at, as writeJsonRows does.
  */
 
+import { quoteGoCsv } from '../../../engine/client.js'
 import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeUint64 } from '../../../engine/index.js'
 import { type ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { BOOLEAN, type ColumnView, FLOAT, fillRows, LIST, STRING, UNSIGNED } from './column-view.js'
-import { csvField } from './csv-field.js'
 
 const COMMA = 44
 const NEWLINE = 10
@@ -46,10 +46,10 @@ function writeValue(writer: ByteWriter, column: ColumnView, row: number): void {
       break
     }
     case STRING:
-      writer.utf8(csvField(column.strings[row]))
+      writer.utf8(quoteGoCsv(column.strings[row]))
       break
     case LIST:
-      writer.utf8(csvField(column.strings[row].split('\n').join(' ')))
+      writer.utf8(quoteGoCsv(column.strings[row].split('\n').join(' ')))
       break
     case BOOLEAN:
       writer.ascii(column.booleans[row] === 0 ? 'false' : 'true')

@@ -3,24 +3,16 @@
  * those of one batch would overwrite each other. A line with an open quote is dropped, or it would swallow the lines of later datagrams.
  */
 
+import { NANOSECONDS_PER } from '../../../engine/client.js'
 import { Lines } from './lines.js'
 
 const DIGITS_OF_UNIT = { n: 0, ns: 0, u: 3, ms: 6, s: 9, m: 11, h: 12 }
-const NANOSECONDS_PER = {
-  n: 1n,
-  ns: 1n,
-  u: 1000n,
-  ms: 10n ** 6n,
-  s: 10n ** 9n,
-  m: 60n * 10n ** 9n,
-  h: 3600n * 10n ** 9n,
-}
 /** By the digits of today's timestamps. */
 const UNIT_OF_DIGITS: Readonly<Record<number, string>> = { 10: 's', 13: 'ms', 16: 'u' }
 
 const [NEWLINE, SPACE, QUOTE, HASH, COMMA, MINUS, ZERO, NINE, EQUALS, BACKSLASH] = Buffer.from('\n "#,-09=\\')
 
-export function parseDatagram(text: string, precision: keyof typeof NANOSECONDS_PER, nowNs: bigint): Lines {
+export function parseDatagram(text: string, precision: keyof typeof DIGITS_OF_UNIT, nowNs: bigint): Lines {
   const lines = new Lines()
   const isPlain = !text.includes('"') && !text.includes('\\')
   let now: string | undefined

@@ -1,5 +1,6 @@
 /** Durations and their text. Months have no fixed length, so a duration counts them apart from nanoseconds. */
 
+import { NANOSECONDS_PER, printInUnits, type TimeUnit } from '../../domain/time-units.js'
 import { fail } from '../script-error.js'
 
 /** Both parts have the same sign. */
@@ -17,21 +18,7 @@ export const NO_DURATION: Duration = { months: 0, ns: 0n }
 const MONTH_NS = 2_629_800n * SECOND_NS
 const MONTHS_MAX = 12 * 10_000
 
-const MONTH_UNITS = new Map([
-  ['y', 12n],
-  ['mo', 1n],
-])
-const FIXED_UNITS = new Map([
-  ['w', 7n * DAY_NS],
-  ['d', DAY_NS],
-  ['h', 3600n * SECOND_NS],
-  ['m', 60n * SECOND_NS],
-  ['s', SECOND_NS],
-  ['ms', 1_000_000n],
-  ['us', 1000n],
-  ['µs', 1000n],
-  ['ns', 1n],
-])
+const PRINTED_UNITS = ['w', 'd', 'h', 'm', 's', 'ms', 'us', 'ns'] as const
 
 export const DURATION_PART = /(\d{1,20})(mo|ms|us|µs|ns|[ywdhms])/g
 const DURATION = new RegExp(`^-?(?:${DURATION_PART.source}){1,20}$`)
@@ -41,8 +28,9 @@ export function parseDuration(text: string): Duration | null {
   let months = 0n
   let ns = 0n
   for (const [, count, unit] of text.matchAll(DURATION_PART)) {
-    months += BigInt(count) * (MONTH_UNITS.get(unit) ?? 0n)
-    ns += BigInt(count) * (FIXED_UNITS.get(unit) ?? 0n)
+    if (unit === 'y') months += 12n * BigInt(count)
+    else if (unit === 'mo') months += BigInt(count)
+    else ns += BigInt(count) * NANOSECONDS_PER[unit as TimeUnit]
   }
   return scaleDuration({ months: Number(months), ns }, text[0] === '-' ? -1n : 1n)
 }
@@ -60,14 +48,6 @@ export function approximateNs({ months, ns }: Duration): bigint {
 
 export function formatDuration({ months, ns }: Duration): string {
   if (months < 0 || ns < 0n) return `-${formatDuration({ months: -months, ns: -ns })}`
-  return inUnits(BigInt(months), MONTH_UNITS) + inUnits(ns, FIXED_UNITS) || '0ns'
-}
-
-function inUnits(rest: bigint, units: ReadonlyMap<string, bigint>): string {
-  let text = ''
-  for (const [name, size] of units) {
-    if (rest >= size) text += `${rest / size}${name}`
-    rest %= size
-  }
-  return text
+  const years = months >= 12 ? `${Math.floor(months / 12)}y` : ''
+  return years + (months % 12 === 0 ? '' : `${months % 12}mo`) + printInUnits(ns, PRINTED_UNITS) || '0ns'
 }

@@ -3,7 +3,7 @@
  * the columns do not mean what the import took them for: a second column has the time of day, or names the device.
  */
 
-import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../engine/client.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'

@@ -9,7 +9,7 @@
  */
 
 import { ClientError } from '../../../client/client-error.js'
-import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../engine/client.js'
 import type { PointColumns } from '../../../engine/index.js'
 import { upsert } from '../../upsert.js'
 import { TableFault } from '../table/cell.js'

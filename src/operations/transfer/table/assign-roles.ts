@@ -3,7 +3,7 @@
  * the file says, then the tags of the target, then names and cells. Pure.
  */
 
-import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
 import { parseTime, startOfPeriod } from './values/read-time.js'

@@ -1,6 +1,6 @@
 /** The roles of a heading's columns, arranged for reading rows: the columns of the time, of tags and of fields. */
 
-import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Heading, type Role, TableFault } from './cell.js'
 import type { TimeUnit } from './values/read-time.js'

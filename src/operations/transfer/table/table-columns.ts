@@ -3,7 +3,7 @@
  * of keys. Finds columns that flags name and no row has.
  */
 
-import { quoteForShell } from '../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../engine/client.js'
 import {
   assignRoles,
   indexOfName,

@@ -3,7 +3,7 @@
  * value that its data type describes. A flag that says how to read a column overrides the annotation.
  */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 import { indexOfName, parseMap, type RoleWishes } from '../assign-roles.js'
 import { type Cell, type Heading, type Role, TableFault } from '../cell.js'

@@ -1,6 +1,6 @@
 /** Says why a column became text although it looks like numbers, and how it becomes numbers. */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 import type { ColumnProfile, DecimalSign, OddCell } from './column-profile.js'
 import { type FieldQuestion, mapTo } from './field-question.js'

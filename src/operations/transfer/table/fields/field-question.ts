@@ -1,6 +1,6 @@
 /** A field whose type is to be decided, and the flag that decides it. */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 
 export interface FieldQuestion {

@@ -4,7 +4,7 @@
  */
 
 import type { DuckDBType } from '@duckdb/node-api'
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { literalPath, quoteIdentifier, quoteString } from '../../../../engine/index.js'
 import { type Role, TableFault } from '../cell.js'
 import { type FineColumn, hasFineTimes } from './fine-times.js'

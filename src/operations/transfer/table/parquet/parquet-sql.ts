@@ -3,6 +3,7 @@
  * of strings: `t0 … tn` are the tags, `idx` is the number. Names are quoted, so a user's text never becomes SQL.
  */
 
+import { NANOSECONDS_PER } from '../../../../engine/client.js'
 import { type FieldType, SQL_TYPE } from '../../../../engine/index.js'
 import type { TimeFormat } from '../values/read-time.js'
 import type { ParquetColumn } from './parquet-columns.js'
@@ -67,7 +68,6 @@ export function fitsIntegerSql({ type, value }: ParquetColumn): string {
   return /^DECIMAL\(\d+,0\)$/.test(type) ? `count(${value}) = count(TRY_CAST(${value} AS BIGINT))` : 'false'
 }
 
-const NS_PER_UNIT = { s: 1_000_000_000n, ms: 1_000_000n, us: 1000n, ns: 1n } as const
 const INT64_MAX = 2n ** 63n - 1n
 
 /**
@@ -83,7 +83,7 @@ export function timeSql({ type, value, ns }: ParquetColumn, format: TimeFormat, 
     return `CASE WHEN isfinite(${instant}) THEN ${timesSql(`epoch_us(${instant})`, 1000n)} END`
   }
   if (format.kind !== 'number' || !isNumberType(type) || type.startsWith('DECIMAL')) return null
-  const factor = NS_PER_UNIT[format.unit]
+  const factor = NANOSECONDS_PER[format.unit]
   if (fieldTypeOf(type) !== 'float') return timesSql(`TRY_CAST(${value} AS BIGINT)`, factor)
   return timesSql(`TRY_CAST(round(${value}::DOUBLE * ${Number(factor) / 1000}) AS BIGINT)`, 1000n)
 }

@@ -6,7 +6,7 @@
  * one value in each `table`, and the tags stand before the fields. A flag changes only the column that it names.
  */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, type Heading, type Role, type RowBlock, TableFault } from '../cell.js'
 import { isNoValue, KIND, kindOf } from '../values/read-number.js'
 import { answerRole } from './known-headings.js'

@@ -3,7 +3,7 @@
  * become columns too, joined as Telegraf joins them: `{"a":{"b":1}}` has the column `a_b`.
  */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, type Role, type RowBlock, rowsPerBlock, TableFault } from '../cell.js'
 import { AnswerRow } from './json-answers.js'
 import { cellOf, isObject, isWholeFloat, type JsonObject } from './json-values.js'

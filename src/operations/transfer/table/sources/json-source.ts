@@ -3,7 +3,7 @@
  * of lines. The list may be inside an object, as web services write it. In JSON lines, a damaged line costs no other one.
  */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { openInput } from '../../open-input.js'
 import { type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import { parseTime } from '../values/read-time.js'

@@ -3,7 +3,7 @@
  * ambiguous, the error names the flag that decides.
  */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, TableFault } from '../cell.js'
 import {
   compileTimePattern,

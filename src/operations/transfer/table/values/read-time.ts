@@ -3,6 +3,7 @@
  * the order of day and month, the unit of numbers and the time zone over the whole column, and passes them here.
  */
 
+import { NANOSECONDS_PER } from '../../../../engine/client.js'
 import type { Cell } from '../cell.js'
 
 export const TIME_UNITS = ['auto', 's', 'ms', 'us', 'ns'] as const
@@ -94,19 +95,18 @@ export function daysToMs(days: string): number {
 }
 
 const DIGITS_OF_UNIT = { s: 9, ms: 6, us: 3, ns: 0 } as const
-const FACTOR = { s: NS_PER_SECOND, ms: NS_PER_MS, us: 1000n, ns: 1n } as const
 
 /** Works on the digits, so that nothing is rounded. */
-function numberToNs(raw: string, unit: keyof typeof FACTOR): bigint | null {
+function numberToNs(raw: string, unit: keyof typeof DIGITS_OF_UNIT): bigint | null {
   const text = raw.trim()
-  if (/^[-+]?\d{1,20}$/.test(text)) return BigInt(text) * FACTOR[unit]
+  if (/^[-+]?\d{1,20}$/.test(text)) return BigInt(text) * NANOSECONDS_PER[unit]
   const match = /^([-+]?)(\d{0,20})[.,](\d*)$/.exec(text)
   if (match !== null && match[2] + match[3] !== '') {
     const digits = DIGITS_OF_UNIT[unit]
     const ns = BigInt(match[2] + match[3].slice(0, digits).padEnd(digits, '0'))
     return match[1] === '-' ? -ns : ns
   }
-  const value = /^[-+]?\d+(?:\.\d+)?e[-+]?\d+$/i.test(text) ? Number(text) * Number(FACTOR[unit]) : Number.NaN
+  const value = /^[-+]?\d+(?:\.\d+)?e[-+]?\d+$/i.test(text) ? Number(text) * Number(NANOSECONDS_PER[unit]) : Number.NaN
   return Number.isFinite(value) ? BigInt(Math.round(value)) : null
 }
 

@@ -1,6 +1,6 @@
 /** Reads the cells of one sheet of an .xlsx workbook. A formula gives the result that was saved with it. */
 
-import { quoteForShell } from '../../../../client/text/quote-for-shell.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, TableFault } from '../cell.js'
 import { kindOfFormat, type NumberKind, numberCell } from './sheet-numbers.js'
 import { relationsOf, walkPart } from './workbook-parts.js'
