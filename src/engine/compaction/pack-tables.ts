@@ -7,7 +7,7 @@
 
 import { groupBy } from '../domain/collections/group-by.js'
 import type { Steps } from '../domain/work/steps.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import type { FileColumn } from '../registry/column-list.js'
 
 export interface SharingLimits {
   /** A table with so many rows in a shard group gets a file of its own. */

@@ -4,7 +4,7 @@
  */
 
 export { type CsvDialect, CsvEncoder } from './csv/csv-encoder.js'
-export type { ScriptContext } from './evaluate/evaluation.js'
+export type { ScriptContext } from './evaluate/value.js'
 export { checkScript, compileScript, type Script, type ScriptProblem } from './script/compile-script.js'
 export { readTaskOption, type TaskOption, usesTaskProperty, withTaskOption } from './script/read-task-option.js'
 export { explainScript, runScript } from './script/run-script.js'

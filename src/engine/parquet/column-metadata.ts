@@ -5,7 +5,8 @@
  */
 
 import type { TableName } from '../domain/table-name.js'
-import type { FileColumn, FileEntry } from '../registry/file-entry.js'
+import type { FileColumn } from '../registry/column-list.js'
+import type { FileEntry } from '../registry/file-entry.js'
 
 export const METADATA_KEY = 'hyperbyte'
 

@@ -6,7 +6,7 @@
 
 import type { FieldType } from '../domain/field-type.js'
 import { isStampField } from '../domain/stamp-field.js'
-import type { FileColumn, TableColumn } from '../registry/file-entry.js'
+import type { FileColumn, TableColumn } from '../registry/column-list.js'
 
 export const TIME_COLUMN = 'time'
 export const SERIES_COLUMN = '_series'

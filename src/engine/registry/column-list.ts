@@ -2,7 +2,21 @@
 
 import { encodeRuns, type NumberRuns, pickRuns } from '../domain/collections/number-runs.js'
 import { type EncodedList, FieldDictionary } from '../domain/field-dictionary.js'
-import type { FileColumn } from './file-entry.js'
+import type { FieldType } from '../domain/field-type.js'
+
+export interface TableColumn {
+  readonly kind: 'tag' | 'field'
+  readonly name: string
+  /** Name of the column in the file. It differs from `name` when two names would be equal. */
+  readonly column: string
+  /** Tags are strings. */
+  readonly type: FieldType
+}
+
+/** Only a shared file has a column with the measurement. */
+export interface FileColumn extends Omit<TableColumn, 'kind'> {
+  readonly kind: 'measurement' | TableColumn['kind']
+}
 
 type Test = (column: FileColumn) => boolean
 

@@ -2,25 +2,10 @@
 
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
 import { Interner } from '../domain/collections/interner.js'
-import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeSpan } from '../domain/time-range.js'
 import { type ColumnList, ENCODED_LENGTH_MIN, EncodedColumns } from './column-list.js'
 import { type FileMembers, findMember, type Member } from './file-members.js'
-
-/** Only a shared file has a column with the measurement. */
-export interface FileColumn extends Omit<TableColumn, 'kind'> {
-  readonly kind: 'measurement' | TableColumn['kind']
-}
-
-export interface TableColumn {
-  readonly kind: 'tag' | 'field'
-  readonly name: string
-  /** Name of the column in the file. It differs from `name` when two names would be equal. */
-  readonly column: string
-  /** Tags are strings. */
-  readonly type: FieldType
-}
 
 export interface FileEntry extends TimeSpan {
   readonly id: number

@@ -9,7 +9,7 @@ import { encodeRuns, type NumberRuns, pickRuns } from '../domain/collections/num
 import { FieldDictionary } from '../domain/field-dictionary.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
-import type { FileColumn } from './file-entry.js'
+import type { FileColumn } from './column-list.js'
 import type { TypesEntry } from './types-entry.js'
 
 export interface NameReference {

@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../domain/field-type.js'
 import { nameColumns } from '../parquet/name-columns.js'
-import type { TableColumn } from '../registry/file-entry.js'
+import type { TableColumn } from '../registry/column-list.js'
 
 /** The time in nanoseconds. Like `_series`, the column exists only in statements that name it. */
 export const TIME_NS_COLUMN = '_time_ns'

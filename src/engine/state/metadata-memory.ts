@@ -7,6 +7,7 @@ import { batchOf, type MeasurementBatch, type PointBatch } from '../domain/point
 import { selectRows } from '../domain/points/select-rows.js'
 import { ALL_TIME, intersects } from '../domain/time-range.js'
 import type { CheckedBatch, WritePolicy } from '../metadata/check-batch.js'
+import type { FieldTypes } from '../metadata/field-types.js'
 import { ARRAY_BYTES, type Footprint, fieldBytes, measurementBytes, OBJECT_BYTES } from '../metadata/footprint.js'
 import {
   checkJob,
@@ -17,9 +18,10 @@ import {
   mebibytes,
 } from '../metadata/metadata-room.js'
 import { COPIES_DATABASE } from '../metadata/repair.js'
-import type { LimitCheck } from '../metadata/series/series-limits.js'
+import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { LimitCheck, SeriesLimits } from '../metadata/series/series-limits.js'
+import type { TagSeriesIndex } from '../metadata/tag-index/tag-series-index.js'
 import type { EngineOptions } from '../ports/engine-options.js'
-import type { DatabaseRuntime } from './database-runtime.js'
 
 /** A backfill or a wrong clock adds shard groups without end. For known measurements, it may exceed the limit by this share. */
 const HISTORY_SHARE = 1 / 4
@@ -29,14 +31,22 @@ const GROUP_BYTES = OBJECT_BYTES.typeRun + OBJECT_BYTES.member
 
 const WARNING_REPEAT_MS = 3_600_000
 
+/** The parts of a `DatabaseRuntime` that grow. */
+interface CountedRuntime {
+  readonly seriesTable: MemorySeriesTable
+  readonly seriesIndex: TagSeriesIndex
+  readonly fieldTypes: FieldTypes
+  readonly limits: SeriesLimits
+}
+
 interface MemoryParts {
   readonly options: EngineOptions
-  readonly runtimes: ReadonlyMap<string, DatabaseRuntime>
+  readonly runtimes: ReadonlyMap<string, CountedRuntime>
   fileCounts(): { readonly fileCount: number; readonly memberCount: number; readonly listBytes: number }
 }
 
 export interface GrowingWrite {
-  readonly runtime: DatabaseRuntime
+  readonly runtime: CountedRuntime
   readonly policy: WritePolicy
   readonly checked: CheckedBatch
   readonly nowNs: bigint
@@ -189,7 +199,7 @@ function admissionOf({ runtime, policy, nowNs }: GrowingWrite, part: Measurement
 }
 
 /** The tags take about as much as the key. */
-function seriesBytes({ seriesTable }: DatabaseRuntime, ordinal: number): number {
+function seriesBytes({ seriesTable }: CountedRuntime, ordinal: number): number {
   return ARRAY_BYTES.series + 2 * seriesTable.keyOf(ordinal).length
 }
 

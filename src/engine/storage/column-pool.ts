@@ -2,8 +2,7 @@
 
 import { FieldDictionary } from '../domain/field-dictionary.js'
 import { listBytes } from '../metadata/footprint.js'
-import { type ColumnList, EncodedColumns } from '../registry/column-list.js'
-import type { FileColumn } from '../registry/file-entry.js'
+import { type ColumnList, EncodedColumns, type FileColumn } from '../registry/column-list.js'
 
 /** A sweep reads all lists, so it waits until this share of them has gone. */
 const REMOVED_SHARE_MIN = 1 / 8

@@ -2,7 +2,7 @@
 
 import type { EndSignal } from '../domain/work/ending.js'
 import type { OnPlan, ScanRequest } from '../query/scan.js'
-import type { BlockContext } from './blocks/series-reader.js'
+import type { BlockContext } from './blocks/lookup-batch.js'
 import { narrowRange } from './plan/narrow-range.js'
 import { type GroupSurvey, surveyGroups } from './plan/read-facts.js'
 import { type SourceSet, selectSources } from './source-set.js'

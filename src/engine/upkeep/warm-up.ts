@@ -6,7 +6,8 @@
 
 import { StoppableWaits } from '../domain/work/stoppable-waits.js'
 import { openCodecs } from '../parquet/open-codecs.js'
-import { type FileColumn, type FileEntry, isCold } from '../registry/file-entry.js'
+import type { FileColumn } from '../registry/column-list.js'
+import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
 import { IDLE_FACTOR } from '../state/idleness.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'

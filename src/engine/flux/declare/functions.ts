@@ -4,13 +4,14 @@
  */
 
 import { evaluate } from '../evaluate/evaluate.js'
-import type { Evaluation, ScriptState } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
 import {
   type BasicType,
   type Callable,
+  type Evaluation,
   type Properties,
   type Raw,
+  type ScriptState,
   scalar,
   typeOf,
   type Value,

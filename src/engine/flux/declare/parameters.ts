@@ -4,8 +4,15 @@
  */
 
 import { checkArguments, type Formal, type Signature } from '../evaluate/check-arguments.js'
-import type { ScriptState } from '../evaluate/evaluation.js'
-import { type Callable, type Entries, failType, type Properties, type Type, type Value } from '../evaluate/value.js'
+import {
+  type Callable,
+  type Entries,
+  failType,
+  type Properties,
+  type ScriptState,
+  type Type,
+  type Value,
+} from '../evaluate/value.js'
 import { didYouMean, fail } from '../script-error.js'
 import type { Stream } from '../streams/stream.js'
 import type { Expression } from '../syntax/ast.js'

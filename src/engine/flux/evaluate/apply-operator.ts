@@ -8,8 +8,7 @@ import type { BinaryOperator, UnaryOperator } from '../syntax/ast.js'
 import { isNumeric, typeName } from '../tables/cells.js'
 import { type Duration, scaleDuration } from '../time/duration.js'
 import type { Work } from '../work.js'
-import type { Evaluation } from './evaluation.js'
-import { commonType, type Raw, requireType, type Type, typeOf, type Value, weightOf } from './value.js'
+import { commonType, type Evaluation, type Raw, requireType, type Type, typeOf, type Value, weightOf } from './value.js'
 import { compute, readerOf, requireScalar } from './vectors.js'
 
 type Kernel = (a: never, b: never) => Raw

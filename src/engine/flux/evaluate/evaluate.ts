@@ -10,13 +10,14 @@ import type { Work } from '../work.js'
 import { applyBinary, applyUnary } from './apply-operator.js'
 import { checkArguments, pipeNameOf } from './check-arguments.js'
 import { convert } from './convert.js'
-import { type Evaluation, ownBytes } from './evaluation.js'
+import { ownBytes } from './evaluation.js'
 import { Scope } from './scope.js'
 import {
   arrayOf,
   type Callable,
   commonType,
   dictionaryOf,
+  type Evaluation,
   failType,
   isBasic,
   NULL,

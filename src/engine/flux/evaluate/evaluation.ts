@@ -1,37 +1,9 @@
-/** The state of a run, and of one evaluation in it: that of the script's statements, or of the function of one transformation. */
+/** Counts the work and the memory of one evaluation: that of the script's statements, or of the function of one transformation. */
 
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
-import type { Pace } from '../../query/pace.js'
 import { requireWithin } from '../limits.js'
-import type { FluxStorage } from '../storage-port.js'
-import type { Graph } from '../streams/graph.js'
 import type { Site, Stream, Transformation } from '../streams/stream.js'
-import type { NullLogic } from './null-logic.js'
-import type { Scope } from './scope.js'
-import { type Value, weightOf } from './value.js'
-
-export interface ScriptContext {
-  readonly nowNs: bigint
-  readonly pace: Pace
-  readonly storage: FluxStorage
-  /** 0 = no limit. */
-  readonly windowCountMax: number
-  /** The scheduled time of the task's last successful run. */
-  readonly lastSuccessNs?: bigint
-}
-
-export interface ScriptState {
-  readonly context: ScriptContext
-  readonly graph: Graph
-  /** The library, with the options that the script has set for it. */
-  readonly library: Scope<Value>
-  /** `to` stores nothing. */
-  readonly isDry: boolean
-  /** The script names `_time`, or stores rows. Otherwise the time of a row that `findRecord` returns cannot matter. */
-  readonly mayUseTimes: boolean
-  /** `option now` changes it. */
-  nowNs: bigint
-}
+import { type Evaluation, type NullLogic, type ScriptState, type Value, weightOf } from './value.js'
 
 /** A unit is about the work for one simple value, so this is less than a millisecond. */
 const WORK_PER_YIELD = 2048
@@ -40,18 +12,14 @@ const VALUE_BYTES = 96
 /** A node of the graph, with the closures of its transformation. */
 const STREAM_BYTES = 1024
 
-export class Evaluation {
+export class MeteredEvaluation implements Evaluation {
   readonly state: ScriptState
-  /** Grows with each new value. A call that returns a basic value gives the rest back. */
   readonly memory: MemoryShare
-  readonly subject: 'statements' | 'rows'
-  /** The innermost call in the script's own text. */
+  readonly subject: Evaluation['subject']
   site: Site = { name: 'function', at: null }
   depth = 0
   nullLogic: NullLogic = 'false'
-  /** The rows that the current branch applies to. Null where there are no vectors. */
   selection: ArrayLike<number> | null = null
-  /** The length of vectors. */
   rowCount = 0
   work = 0
 
@@ -61,7 +29,6 @@ export class Evaluation {
     this.subject = subject
   }
 
-  /** Counts work. Returns whether the caller must yield. */
   spend(work: number): boolean {
     this.work += work
     if (this.work < WORK_PER_YIELD) return false
@@ -69,7 +36,6 @@ export class Evaluation {
     return true
   }
 
-  /** Charges a new value, without the values inside it, and returns it. */
   hold(value: Value): Value {
     if (value.type === 'string') requireWithin('string', value.raw.length)
     this.memory.take(ownBytes(value))

@@ -9,9 +9,7 @@
  */
 
 import { childrenOf, type Expression, isName } from '../syntax/ast.js'
-import type { Callable } from './value.js'
-
-export type NullLogic = 'false' | 'unknown'
+import type { Callable, NullLogic } from './value.js'
 
 const OPERATIONS: readonly Expression['kind'][] = ['literal', 'member', 'unary', 'binary', 'logical', 'if']
 

@@ -8,17 +8,19 @@ import { columnOf, constantColumn, isColumnType } from '../tables/cells.js'
 import { CELL_BYTES, cellAt } from '../tables/chunks.js'
 import { dataColumn, indexOf, isInKey, type KeyedColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import type { Memory, Work } from '../work.js'
-import { Evaluation, type ScriptState } from './evaluation.js'
-import type { NullLogic } from './null-logic.js'
+import { MeteredEvaluation } from './evaluation.js'
 import {
   type Callable,
   cellOfValue,
   commonType,
+  type Evaluation,
   failType,
   NULL,
+  type NullLogic,
   type Properties,
   recordOf,
   requireType,
+  type ScriptState,
   scalar,
   typeOf,
   type Value,
@@ -36,7 +38,7 @@ export class RowFunction {
   /** The memory of a result stays charged until the next call. */
   constructor(callable: Callable, state: ScriptState, memory: Memory, nullLogic: NullLogic = 'false') {
     this.#callable = callable
-    this.#evaluation = new Evaluation(state, memory.open(), 'rows')
+    this.#evaluation = new MeteredEvaluation(state, memory.open(), 'rows')
     this.#evaluation.nullLogic = nullLogic
   }
 

@@ -1,12 +1,17 @@
 /**
  * The values of Flux: a type, and a raw value of JavaScript. Records are maps, so no name reaches JavaScript's properties.
  * A vector stands for one value in each row of a chunk. It occurs only in row functions, alone or inside records.
+ * A function is a value, and is called with an evaluation that holds values. So the type of an evaluation is here too.
  */
 
 import type { Column, ColumnType } from '../../domain/columns/column.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import type { Pace } from '../../query/pace.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
-import type { Stream } from '../streams/stream.js'
+import type { FluxStorage } from '../storage-port.js'
+import type { Graph } from '../streams/graph.js'
+import type { Site, Stream, Transformation } from '../streams/stream.js'
 import type { Literal, NodeOf } from '../syntax/ast.js'
 import type { Cell } from '../table.js'
 import { cellId } from '../tables/cell-index.js'
@@ -14,7 +19,6 @@ import { isColumnType, typeName } from '../tables/cells.js'
 import { type Duration, formatDuration } from '../time/duration.js'
 import type { Work } from '../work.js'
 import type { Signature } from './check-arguments.js'
-import type { Evaluation } from './evaluation.js'
 import type { Scope } from './scope.js'
 
 export type BasicType = ColumnType | 'duration' | 'regexp' | 'bytes'
@@ -61,6 +65,54 @@ export interface Callable {
 export interface Package {
   readonly path: string
   readonly members: Properties
+}
+
+/** See `null-logic.ts`. */
+export type NullLogic = 'false' | 'unknown'
+
+export interface ScriptContext {
+  readonly nowNs: bigint
+  readonly pace: Pace
+  readonly storage: FluxStorage
+  /** 0 = no limit. */
+  readonly windowCountMax: number
+  /** The scheduled time of the task's last successful run. */
+  readonly lastSuccessNs?: bigint
+}
+
+/** The state of one run of a script. */
+export interface ScriptState {
+  readonly context: ScriptContext
+  readonly graph: Graph
+  /** The library, with the options that the script has set for it. */
+  readonly library: Scope<Value>
+  /** `to` stores nothing. */
+  readonly isDry: boolean
+  /** The script names `_time`, or stores rows. Otherwise the time of a row that `findRecord` returns cannot matter. */
+  readonly mayUseTimes: boolean
+  /** `option now` changes it. */
+  nowNs: bigint
+}
+
+export interface Evaluation {
+  readonly state: ScriptState
+  /** Grows with each new value. A call that returns a basic value gives the rest back. */
+  readonly memory: MemoryShare
+  readonly subject: 'statements' | 'rows'
+  /** The innermost call in the script's own text. */
+  site: Site
+  depth: number
+  nullLogic: NullLogic
+  /** The rows that the current branch applies to. Null where there are no vectors. */
+  selection: ArrayLike<number> | null
+  /** The length of vectors. */
+  rowCount: number
+  work: number
+  /** Counts work. Returns whether the caller must yield. */
+  spend(work: number): boolean
+  /** Charges a new value, without the values inside it, and returns it. */
+  hold(value: Value): Value
+  addTransformation(inputs: readonly Stream[], transformation: Transformation): Stream
 }
 
 export const NULL: Value = { type: 'null', raw: 'null' }

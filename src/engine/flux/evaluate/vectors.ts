@@ -7,8 +7,7 @@ import { requireWithin } from '../limits.js'
 import { cellOf } from '../tables/cells.js'
 import { CELL_BYTES } from '../tables/chunks.js'
 import type { Work } from '../work.js'
-import type { Evaluation } from './evaluation.js'
-import { isBasic, NULL, type Raw, scalar, type Type, type Value, varies } from './value.js'
+import { type Evaluation, isBasic, NULL, type Raw, scalar, type Type, type Value, varies } from './value.js'
 
 /** A number or a bigint on the heap, or the header of a string. */
 const BOXED_BYTES = 24

@@ -2,9 +2,16 @@
 
 import { callback, location, time } from '../declare/parameters.js'
 import { evaluate } from '../evaluate/evaluate.js'
-import { Evaluation, type ScriptContext, type ScriptState } from '../evaluate/evaluation.js'
+import { MeteredEvaluation } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
-import { type Package, scalar, type Value } from '../evaluate/value.js'
+import {
+  type Evaluation,
+  type Package,
+  type ScriptContext,
+  type ScriptState,
+  scalar,
+  type Value,
+} from '../evaluate/value.js'
 import { LAST_SUCCESS_OPTION } from '../packages/influxdb.js'
 import { LIBRARY_SCOPE, PACKAGE_OPTIONS, requirePackage } from '../packages/library.js'
 import { locate, withPosition } from '../script-error.js'
@@ -64,7 +71,7 @@ function startEvaluation({ text, mayWrite }: Script, context: ScriptContext, isD
   const library = new Scope(LIBRARY_SCOPE).define(LAST_SUCCESS_OPTION, scalar('time', lastSuccessNs))
   const mayUseTimes = mayWrite || text.includes('_time')
   const state: ScriptState = { context, graph: new Graph(), library, isDry, mayUseTimes, nowNs }
-  return new Evaluation(state, context.pace.memory.open(), 'statements')
+  return new MeteredEvaluation(state, context.pace.memory.open(), 'statements')
 }
 
 function* evaluateProgram({ imports, body }: Program, evaluation: Evaluation): Work<ReadonlyMap<string, Stream>> {

@@ -7,7 +7,6 @@ import type { Operation, PushedFunction, Source } from '../storage-port.js'
 import type { Cell, Chunk, TableColumn } from '../table.js'
 import type { Windows } from '../time/windows.js'
 import type { Memory, Wait } from '../work.js'
-import type { Graph } from './graph.js'
 
 /** The chunks may have any length. An empty one only ensures that its table exists. */
 export type Output = Iterable<Chunk | Wait>
@@ -29,7 +28,7 @@ export interface Transformation {
   /** Storage may leave out rows that cannot change the result. Unlike a pushdown, it does not replace the transformation. */
   readonly narrowing?: Operation | null
   /** Returns a stream with the same tables that takes less work, or null. See `rewrites.ts`. */
-  readonly rewrite?: (input: Stream, graph: Graph, site: Site) => Stream | null
+  readonly rewrite?: (input: Stream, graph: StreamMaker, site: Site) => Stream | null
   readonly form?: Form
   /** The earlier calls whose work it does too. */
   readonly fusedSites?: readonly Site[]
@@ -44,6 +43,13 @@ export interface Transformation {
   /** Two of its tables may differ only in their bounds. */
   readonly mixesBounds?: boolean
   readonly reduction?: Reduction
+}
+
+/** The methods of `Graph` that a rewrite may call. */
+export interface StreamMaker {
+  pushDown(input: Stream, operation: Operation): Stream | null
+  addTransformation(inputs: readonly Stream[], transformation: Transformation, site: Site): Stream
+  fuse(input: Stream, transformation: Transformation, site: Site): Stream
 }
 
 /** What the rewrites of later transformations need to know of this one. */

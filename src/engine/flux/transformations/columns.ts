@@ -2,9 +2,8 @@
 
 import { transformation } from '../declare/functions.js'
 import { any, bool, callback, column, flag, optional, record, string, strings } from '../declare/parameters.js'
-import type { ScriptState } from '../evaluate/evaluation.js'
 import { RowFunction, requireColumnType } from '../evaluate/row-function.js'
-import { type Callable, cellOfValue, type Properties, scalar, type Value } from '../evaluate/value.js'
+import { type Callable, cellOfValue, type Properties, type ScriptState, scalar, type Value } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { merging, perChunk, perTable } from '../streams/operators.js'
 import type { OperatorFactory, Transformation } from '../streams/stream.js'

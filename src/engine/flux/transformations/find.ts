@@ -2,9 +2,16 @@
 
 import { builtin, streamValue } from '../declare/functions.js'
 import { callback, int, string, tables } from '../declare/parameters.js'
-import type { Evaluation } from '../evaluate/evaluation.js'
 import { RowFunction, rowRecord } from '../evaluate/row-function.js'
-import { arrayOf, type Callable, recordOf, requireType, scalar, type Value } from '../evaluate/value.js'
+import {
+  arrayOf,
+  type Callable,
+  type Evaluation,
+  recordOf,
+  requireType,
+  scalar,
+  type Value,
+} from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
 import { Execution } from '../streams/execution.js'

@@ -2,10 +2,17 @@
 
 import { composed, transformation } from '../declare/functions.js'
 import { callback, flag, record, tables } from '../declare/parameters.js'
-import type { ScriptState } from '../evaluate/evaluation.js'
 import { nullLogicOfMap } from '../evaluate/null-logic.js'
 import { RowFunction, requireColumnType, requireRecord, rowRecord } from '../evaluate/row-function.js'
-import { type Callable, cellOfValue, type Properties, recordOf, requireType, typeOf } from '../evaluate/value.js'
+import {
+  type Callable,
+  cellOfValue,
+  type Properties,
+  recordOf,
+  requireType,
+  type ScriptState,
+  typeOf,
+} from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'

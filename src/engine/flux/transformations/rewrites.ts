@@ -5,9 +5,16 @@
 
 import type { Operation } from '../storage-port.js'
 import { type Fold, folding } from '../streams/folding.js'
-import type { Graph } from '../streams/graph.js'
 import { perTable } from '../streams/operators.js'
-import type { Form, OperatorFactory, Reduction, RowOrder, Stream, Transformation } from '../streams/stream.js'
+import type {
+  Form,
+  OperatorFactory,
+  Reduction,
+  RowOrder,
+  Stream,
+  StreamMaker,
+  Transformation,
+} from '../streams/stream.js'
 import { firstRows } from './first-rows.js'
 import { isSumLike, splitWindows, windowPushdown } from './window-pushdown.js'
 
@@ -65,21 +72,21 @@ export function fromIndex(column: string, distinct: OperatorFactory): Rewrite {
 }
 
 /** `keys() |> keep(columns: ["_value"])` */
-function listKeys(input: Stream, graph: Graph): Stream | null {
+function listKeys(input: Stream, graph: StreamMaker): Stream | null {
   const [keys] = input.inputs
   const isList = keepsOnly(input, '_value') && formOf(keys, 'keys')?.column === '_value'
   return isList ? graph.pushDown(keys.inputs[0], { kind: 'names', column: null }) : null
 }
 
 /** `keep(columns: [TAG]) |> group()` */
-function listValues(input: Stream, column: string, graph: Graph): Stream | null {
+function listValues(input: Stream, column: string, graph: StreamMaker): Stream | null {
   const [keep] = input.inputs
   const isList = formOf(input, 'group')?.columns?.length === 0 && keepsOnly(keep, column)
   return isList ? graph.pushDown(keep.inputs[0], { kind: 'names', column }) : null
 }
 
 /** Builds a chain of `keep` and `group` again, over one row for each series. */
-function withOnlyKeys(stream: Stream, needsFields: boolean, graph: Graph): Stream | null {
+function withOnlyKeys(stream: Stream, needsFields: boolean, graph: StreamMaker): Stream | null {
   if (stream.source !== null) return graph.pushDown(stream, { kind: 'keys', needsFields })
   const kept = formOf(stream, 'keep')?.columns
   if (kept === undefined && (formOf(stream, 'group')?.columns?.some(isOfPoints) ?? true)) return null

@@ -5,9 +5,8 @@
 
 import { checkArguments } from '../evaluate/check-arguments.js'
 import { evaluate } from '../evaluate/evaluate.js'
-import type { Evaluation } from '../evaluate/evaluation.js'
 import { Scope } from '../evaluate/scope.js'
-import { type Callable, cellOfValue, NULL, type Properties, type Value } from '../evaluate/value.js'
+import { type Callable, cellOfValue, type Evaluation, NULL, type Properties, type Value } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
 import { VALUE_FUNCTIONS } from '../packages/value-functions.js'
 import { ScriptError } from '../script-error.js'

@@ -3,7 +3,7 @@
 import { intersection, isInside, later, type TimeRange } from '../../domain/time-range.js'
 import { transformation } from '../declare/functions.js'
 import { duration, flag, location, named, or, timeColumn } from '../declare/parameters.js'
-import type { ScriptState } from '../evaluate/evaluation.js'
+import type { ScriptState } from '../evaluate/value.js'
 import { requireWithin } from '../limits.js'
 import { fail, ScriptError } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'

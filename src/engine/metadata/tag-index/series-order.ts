@@ -9,9 +9,18 @@ import { mergeInSteps } from '../../domain/work/merge-in-steps.js'
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Tag } from '../series/series-table.js'
-import type { MeasurementSeries } from './measurement-series.js'
 import { isMarked, marksOf } from './series-marks.js'
 import { setOf } from './series-set.js'
+import type { TagPostings } from './tag-postings.js'
+
+/** The series of one measurement. */
+interface SortableSeries {
+  readonly count: number
+  ordinals(): Uint32Array
+  tagsOfLocal(local: number): readonly Tag[]
+  allTagKeys(): string[]
+  postingsOf(key: string): TagPostings | undefined
+}
 
 /** Up to this many series are sorted by comparing their keys, without updating the whole order. */
 const COMPARE_COUNT_MAX = 256
@@ -28,14 +37,14 @@ export function compareTags(a: readonly Tag[], b: readonly Tag[]): number {
 }
 
 export class SeriesOrder {
-  readonly #series: MeasurementSeries
+  readonly #series: SortableSeries
   /** Local numbers of the first `#sorted.length` arrivals, sorted by key. */
   #sorted: Int32Array = new Int32Array(0)
   /** Position in `#sorted` by local number; null until it is needed. */
   #ranks: Uint32Array | null = null
   #ordinals: Uint32Array | null = null
 
-  constructor(series: MeasurementSeries) {
+  constructor(series: SortableSeries) {
     this.#series = series
   }
 
@@ -118,7 +127,7 @@ export class SeriesOrder {
  * without the key comes before all values when it has no later tags, because it is a prefix. When it has later tags, it
  * comes after all values, because its next key is greater. Leaves out series that arrive meanwhile.
  */
-function* sortAll(series: MeasurementSeries): Steps<Int32Array> {
+function* sortAll(series: SortableSeries): Steps<Int32Array> {
   const { count } = series
   let order = countUp(count)
   const hasLaterTag = new Uint8Array(count)

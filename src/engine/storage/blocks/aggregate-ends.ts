@@ -11,8 +11,9 @@ import { timeReader } from './block-times.js'
 import { countSeries } from './choose-pages.js'
 import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
 import { EndReader } from './end-reader.js'
+import type { BlockContext } from './lookup-batch.js'
 import type { RowSlice } from './row-slice.js'
-import { type BlockContext, type GroupMember, listMembers, SeriesReader } from './series-reader.js'
+import { type GroupMember, listMembers, SeriesReader } from './series-reader.js'
 
 interface CallSearch {
   readonly call: AggregateCall

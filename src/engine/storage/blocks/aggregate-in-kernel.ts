@@ -4,8 +4,9 @@ import { finishWith } from '../../domain/work/steps.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
 import { type Buckets, foldSlices } from './bucket-totals.js'
+import type { BlockContext } from './lookup-batch.js'
 import type { RowSlice } from './row-slice.js'
-import { type BlockContext, SeriesReader } from './series-reader.js'
+import { SeriesReader } from './series-reader.js'
 
 export async function* aggregateInKernel(
   context: BlockContext,

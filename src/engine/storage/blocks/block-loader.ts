@@ -13,9 +13,9 @@ import { type Codecs, openCodecs, type Unpack } from '../../parquet/open-codecs.
 import { isCold } from '../../registry/file-entry.js'
 import { chunksOf } from '../cold/cold-index.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
+import type { CachedPiece } from './cached-piece.js'
 import type { ColumnCache } from './column-cache.js'
 import { type BlockColumn, type CompactColumn, compactColumn, narrowTypeOf } from './compact-column.js'
-import type { CachedPiece } from './file-reader.js'
 import { type BlockPlace, type FileAccess, type FilePart, readParts } from './read-parts.js'
 import { type SeriesRuns, seriesRunsIn, seriesRunsOf } from './series-runs.js'
 

@@ -4,7 +4,8 @@ import type { TimeRange } from '../../domain/time-range.js'
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanGroup } from '../../query/scan.js'
-import { type FileColumn, isCold } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
+import { isCold } from '../../registry/file-entry.js'
 import { coveredShare, type FileSource, rowCountOf, spanOf } from '../source-set.js'
 
 export interface PageDemand {

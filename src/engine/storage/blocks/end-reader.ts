@@ -14,10 +14,10 @@ import { blocksOf } from './file-reader.js'
 import { columnFinder } from './find-fields.js'
 import { keepFirst, type NearSource, type SeriesRead, sortByNearEnd } from './first-rows.js'
 import type { Lookup } from './lookup.js'
-import { LookupBatch, type OpenFile } from './lookup-batch.js'
+import { type BlockContext, LookupBatch, type OpenFile } from './lookup-batch.js'
 import { readMemtableSeries } from './read-memtable-series.js'
 import { segmentOf, sliceOf } from './row-slice.js'
-import type { BlockContext, GroupMember } from './series-reader.js'
+import type { GroupMember } from './series-reader.js'
 import { joinSegments, mergeSegments, type SeriesSegment } from './series-segment.js'
 
 interface Search {

@@ -11,17 +11,19 @@ import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import { literalPath } from '../../duckdb/literal-path.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
-import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
+import type { FileEntry } from '../../registry/file-entry.js'
 import { type ColumnPiece, concatColumns } from '../concat-columns.js'
 import { isSmall } from '../files/file-bytes.js'
 import { coveredShare } from '../source-set.js'
 import { BlockLoader, type ColumnRead, FILE_RELATION, keyOf, SERIES, TIME } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
+import type { CachedPiece, SeriesIds } from './cached-piece.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
 import { ColumnUse } from './column-use.js'
 import type { CompactColumn } from './compact-column.js'
-import { type Dictionary, type PagedGroup, PageReader } from './page-reader.js'
-import { type BlockPlace, type FileAccess, READS_AT_ONCE } from './read-parts.js'
+import { PageReader } from './page-reader.js'
+import { type BlockColumns, type BlockPlace, type FileAccess, READS_AT_ONCE } from './read-parts.js'
 import type { SeriesRuns } from './series-runs.js'
 
 /** A scan may decode so much however small the cache is. */
@@ -34,23 +36,10 @@ export interface Block {
   readonly columns: readonly (CompactColumn | null)[]
 }
 
-export interface BlockColumns extends BlockPlace {
-  /** The column of each requested field, or null. */
-  readonly columns: readonly (FileColumn | null)[]
-}
-
 export interface WarmColumns {
   readonly part: WarmPart
   readonly fields: readonly FileColumn[]
 }
-
-interface SeriesIds {
-  readonly byteCount: number
-  /** Ascending. */
-  readonly ids: BigUint64Array
-}
-
-export type CachedPiece = CompactColumn | SeriesRuns | BlockTimes | SeriesIds | FileLayout | PagedGroup | Dictionary
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
 export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {

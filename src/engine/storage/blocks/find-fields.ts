@@ -1,5 +1,6 @@
 import type { ScanField } from '../../query/scan.js'
-import type { FileColumn, FileEntry } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
+import type { FileEntry } from '../../registry/file-entry.js'
 
 /** Returns for each field what a source stores under its name, or null. Returns null when it stores one of them in two types. */
 export function findFields<T extends { readonly name: string }>(

@@ -10,10 +10,16 @@ import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { ScanGroup, ScanRequest } from '../../query/scan.js'
 import type { MemtableSource, SourceSet } from '../source-set.js'
 import { firstRowFrom, timeReader } from './block-times.js'
-import type { Block } from './file-reader.js'
+import type { Block, FileReader } from './file-reader.js'
 import { findMemtableRows } from './read-memtable-series.js'
-import type { BlockContext } from './series-reader.js'
 import type { RowRun } from './visible-runs.js'
+
+export interface SeriesAccess {
+  readonly reader: FileReader
+  readonly seriesTable: SeriesTable
+  /** Called between steps; what it throws ends the read. */
+  readonly pause: () => Promise<void>
+}
 
 /** The rows of a series in one block and in the range. In a file, deletes may hide some of them. */
 export interface SeriesPlace extends RowRun {
@@ -66,7 +72,7 @@ export class SeriesPlaces {
 }
 
 export async function locateSeries(
-  { reader, seriesTable, pause }: BlockContext,
+  { reader, seriesTable, pause }: SeriesAccess,
   { sources }: SourceSet,
   request: ScanRequest,
 ): Promise<SeriesPlaces> {

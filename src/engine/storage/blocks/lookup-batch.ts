@@ -7,17 +7,25 @@ import type { TimeRange } from '../../domain/time-range.js'
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
-import type { FileColumn } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
 import type { FileSource } from '../source-set.js'
-import { choosePages, countSeries } from './choose-pages.js'
+import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
 import { type Block, coveredRows } from './file-reader.js'
 import { columnFinder } from './find-fields.js'
-import { isLimited, type Lookup, takeRuns } from './lookup.js'
-import type { BlockLookups, Unneeded } from './page-reader.js'
-import type { BlockContext } from './series-reader.js'
+import type { SeriesAccess, SeriesPlaces } from './locate-series.js'
+import { type BlockLookups, isLimited, type Lookup, takeRuns, type Unneeded } from './lookup.js'
 import { findSeries } from './series-runs.js'
 import type { RowRun } from './visible-runs.js'
 import { weighRow } from './weigh-row.js'
+
+export interface BlockContext extends SeriesAccess, Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
+  /** See `READ_LIMITS`. */
+  readonly boughtShareMax: number
+  /** A read holds this many bytes of blocks, whatever the cache keeps, because many series share a block. */
+  readonly heldBytes: number
+  /** Of the request's series and range. Null when each series is looked up by itself. */
+  readonly places: SeriesPlaces | null
+}
 
 export interface OpenFile {
   readonly source: FileSource

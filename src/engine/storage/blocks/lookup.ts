@@ -1,11 +1,24 @@
 /** A lookup asks for the visible rows of one series in one row group: all of a range, or the first or last few. */
 
+import type { FieldType } from '../../domain/field-type.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges } from '../../domain/tombstone.js'
 import type { FileSource } from '../source-set.js'
 import { type BlockTimes, firstRowFrom, timeReader } from './block-times.js'
+import type { BlockColumns } from './read-parts.js'
 import type { RowSlice } from './row-slice.js'
 import { cutHidden, cutRuns, type RowRun } from './visible-runs.js'
+
+export interface BlockLookups extends BlockColumns {
+  readonly lookups: readonly Lookup[]
+}
+
+/** What a caller that only adds up rows does not need. The slices may then have wrong times, and no values. */
+export interface Unneeded {
+  readonly times: boolean
+  /** For each field, its type if the values are only counted. */
+  readonly values: readonly (FieldType | null)[]
+}
 
 export interface Lookup {
   readonly source: FileSource

@@ -4,15 +4,14 @@
  * dictionaries, but no pages.
  */
 
-import type { FieldType } from '../../domain/field-type.js'
 import { pageReader, type UnpackedPage } from '../../parquet/decode-chunk.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import { PageIndex } from '../../parquet/page-index.js'
 import { type BlockLoader, SERIES, type StoredColumn, TIME } from './block-loader.js'
 import type { BlockTimes } from './block-times.js'
+import type { CachedPiece, Dictionary, PagedGroup } from './cached-piece.js'
 import type { ColumnCache } from './column-cache.js'
-import type { BlockColumns, CachedPiece } from './file-reader.js'
-import type { Lookup } from './lookup.js'
+import type { BlockLookups, Unneeded } from './lookup.js'
 import {
   type Cursor,
   decodeField,
@@ -25,31 +24,6 @@ import {
 } from './page-stages.js'
 import { type BlockPlace, type FileAccess, type FilePart, readParts } from './read-parts.js'
 import type { SeriesRuns } from './series-runs.js'
-
-export interface BlockLookups extends BlockColumns {
-  readonly lookups: readonly Lookup[]
-}
-
-/** What a caller that only adds up rows does not need. The slices may then have wrong times, and no values. */
-export interface Unneeded {
-  readonly times: boolean
-  /** For each field, its type if the values are only counted. */
-  readonly values: readonly (FieldType | null)[]
-}
-
-/** What the cache keeps of a row group that is read by pages. */
-export interface PagedGroup {
-  readonly byteCount: number
-  readonly index: PageIndex
-  /** How many key pages readers have taken one by one. */
-  readPageCount: number
-  /** The series of all rows, if they are only a few runs. Undefined until that is known. */
-  series: SeriesRuns | null | undefined
-  /** The same for the times. */
-  times: BlockTimes | null
-}
-
-export type Dictionary = UnpackedPage & { readonly byteCount: number }
 
 /** A column chunk, with the place and the key of its dictionary. */
 interface PagedChunk extends FilePart {

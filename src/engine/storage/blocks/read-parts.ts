@@ -11,10 +11,16 @@ import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
+import type { FileColumn } from '../../registry/column-list.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { DIRECT_BYTES_MAX } from '../files/read-bytes.js'
 import type { StoredFiles } from '../files/stored-files.js'
 import { NO_WAIT } from '../pacer.js'
+
+export interface BlockColumns extends BlockPlace {
+  /** The column of each requested field, or null. */
+  readonly columns: readonly (FileColumn | null)[]
+}
 
 export interface FileAccess {
   readonly duckdb: Duckdb

@@ -11,9 +11,10 @@ import { EndReader } from './end-reader.js'
 import { filterSlice } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { SHORT_ROWS_MAX } from './join-slices.js'
+import type { BlockContext } from './lookup-batch.js'
 import { mergeSeries } from './merge-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
-import { type BlockContext, type GroupMember, listMembers, SeriesReader } from './series-reader.js'
+import { type GroupMember, listMembers, SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 /** With this many series for each row of the result, most series need not decode their fields. */

@@ -6,8 +6,9 @@
 import { type Candidate, chooseRow, IS_BETTER } from '../../query/operators/choose-row.js'
 import type { GroupRows, Peak, ScanField, ScanRequest } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
+import type { BlockContext } from './lookup-batch.js'
 import { columnOf, type RowSlice, timesIn } from './row-slice.js'
-import { type BlockContext, SeriesReader } from './series-reader.js'
+import { SeriesReader } from './series-reader.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 interface SeriesPeak extends Candidate {

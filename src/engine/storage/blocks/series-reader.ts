@@ -7,7 +7,6 @@ import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
-import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import {
   areSequential,
@@ -23,30 +22,15 @@ import {
   spanOf,
 } from '../source-set.js'
 import { reachesInto } from '../time-span.js'
-import type { PageDemand } from './choose-pages.js'
-import { blocksOf, type FileReader } from './file-reader.js'
+import { blocksOf } from './file-reader.js'
 import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
-import type { Lookup } from './lookup.js'
-import { LookupBatch, type OpenFile } from './lookup-batch.js'
+import type { Lookup, Unneeded } from './lookup.js'
+import { type BlockContext, LookupBatch, type OpenFile } from './lookup-batch.js'
 import { orderSlices } from './order-slices.js'
-import type { Unneeded } from './page-reader.js'
 import { copyMemtableRows, findMemtableRows } from './read-memtable-series.js'
 import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
 import { mergeSegments, type SeriesSegment } from './series-segment.js'
 import { sortByStamp } from './sort-by-stamp.js'
-
-export interface BlockContext extends Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
-  /** See `READ_LIMITS`. */
-  readonly boughtShareMax: number
-  readonly reader: FileReader
-  readonly seriesTable: SeriesTable
-  /** A read holds this many bytes of blocks, whatever the cache keeps, because many series share a block. */
-  readonly heldBytes: number
-  /** Called between steps; what it throws ends the read. */
-  readonly pause: () => Promise<void>
-  /** Of the request's series and range. Null when each series is looked up by itself. */
-  readonly places: SeriesPlaces | null
-}
 
 /** A series to read, and then its rows. */
 export interface SeriesRows {

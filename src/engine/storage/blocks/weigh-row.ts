@@ -1,7 +1,7 @@
 /** Estimates from a file's footer how much memory a decoded row takes. */
 
 import type { FileLayout } from '../../parquet/file-layout.js'
-import type { FileColumn } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
 import { narrowTypeOf, STRING_BYTES } from './compact-column.js'
 
 /** Times at a fixed interval take hardly any memory, and others 8 bytes. */

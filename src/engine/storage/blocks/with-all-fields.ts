@@ -2,8 +2,9 @@
 
 import type { GroupRows, ScanRequest } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
+import type { BlockContext } from './lookup-batch.js'
 import { segmentOf } from './row-slice.js'
-import { type BlockContext, SeriesReader } from './series-reader.js'
+import { SeriesReader } from './series-reader.js'
 import { gather, type SeriesSegment } from './series-segment.js'
 
 /** `request` must have no filter. */

@@ -12,7 +12,7 @@ import type { FileLayout } from '../../parquet/file-layout.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
 import { referredField, type ScanField, type ScanRequest } from '../../query/scan.js'
 import { isCold } from '../../registry/file-entry.js'
-import type { BlockContext } from '../blocks/series-reader.js'
+import type { BlockContext } from '../blocks/lookup-batch.js'
 import { type SourceSet, spanOf, storedFieldsOf } from '../source-set.js'
 import { neverHolds } from './never-holds.js'
 

@@ -9,7 +9,7 @@ import type { EncodedColumn } from '../../parquet/encode/parquet-encoder.js'
 import { MEASUREMENT_COLUMN, SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { Codecs } from '../../parquet/open-codecs.js'
 import { readRowGroups, type StoredRowGroup } from '../../parquet/row-group-reader.js'
-import type { FileColumn } from '../../registry/file-entry.js'
+import type { FileColumn } from '../../registry/column-list.js'
 import { cutHidden } from '../blocks/visible-runs.js'
 import type { LeftOutRows } from './row-balance.js'
 
