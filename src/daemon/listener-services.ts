@@ -1,5 +1,6 @@
 /** What every listener of the server uses. The daemon makes each part once, so that limits and records cover all protocols together. */
 
+import type { ServerCertificate } from '../config/read-certificate.js'
 import { type Engine, type EngineLog, verifyPassword } from '../engine/index.js'
 import type { ServerActivity } from './activity/server-activity.js'
 import { addMissingVerifiers } from './auth/add-missing-verifiers.js'
@@ -78,4 +79,12 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
       timeoutMs: settings.enqueuedWriteTimeoutMs,
     }),
   }
+}
+
+export interface RunningServer {
+  /** `http://127.0.0.1:8086`, with the port that was really bound. */
+  readonly url: string
+  setCertificate(certificate: ServerCertificate): void
+  /** Refuses new connections, lets requests in progress finish. */
+  close(): Promise<void>
 }

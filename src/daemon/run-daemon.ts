@@ -29,7 +29,7 @@ import { AccessLog } from './http/access-log.js'
 import type { HttpSettings } from './http/http-settings.js'
 import { toHttpSettings } from './http-options.js'
 import type { RunningInput } from './inputs/start-input.js'
-import { type ListenerServices, makeListenerServices } from './listener-services.js'
+import { type ListenerServices, makeListenerServices, type RunningServer } from './listener-services.js'
 import { NodeRefusalLog } from './node-refusal-log.js'
 import { notifyStarted } from './notify-systemd.js'
 import { type DaemonLog, openLog } from './open-log.js'
@@ -40,14 +40,6 @@ import type { RunningService } from './services/continuous-query-service.js'
 import { switchTroublesOf } from './status/switch-troubles.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
 import { limitYoungGeneration, paceCompiler, paceGarbage } from './tune-v8.js'
-
-export interface RunningServer {
-  /** `http://127.0.0.1:8086`, with the port that was really bound. */
-  readonly url: string
-  setCertificate(certificate: ServerCertificate): void
-  /** Refuses new connections, lets requests in progress finish. */
-  close(): Promise<void>
-}
 
 /** The parts of the server; tests replace them. */
 export interface DaemonParts {

@@ -5,7 +5,7 @@ import type { DebugParams } from '../../client/documents/debug-documents.js'
 import { type Engine, type FileEntry, HyperbyteError, hasRowsOf } from '../../engine/index.js'
 import type { ServerActivity } from '../activity/server-activity.js'
 import type { DiskFacts } from '../status/process-facts.js'
-import type { RunningFacts } from '../status/verdict-facts.js'
+import type { RunningFacts } from '../status/running-facts.js'
 import type { MergeJobs } from './merge-jobs.js'
 
 export interface DocumentContext {

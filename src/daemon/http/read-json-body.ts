@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../../engine/index.js'
 import type { Exchange } from './exchange.js'
-import { readQueryBody } from './routes/query.js'
+import { readQueryBody } from './read-query-body.js'
 import type { ServerContext } from './server-context.js'
 
 /** Also lets the node catch up with its cluster. Returns null when the request has been refused. Throws `invalid` and `unavailable`. */

@@ -4,7 +4,6 @@ import type { SecureContext } from 'node:tls'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { QueryLimits } from '../../engine/index.js'
 import type { ListenerServices } from '../listener-services.js'
-import type { Session } from './session.js'
 import type { Dialect } from './session-settings.js'
 
 export interface PostgresSettings {
@@ -25,7 +24,7 @@ export interface PostgresSettings {
 export interface PostgresContext extends ListenerServices {
   readonly settings: PostgresSettings
   /** By process ID, as PostgreSQL calls the number with which a client cancels a statement. */
-  readonly sessions: Map<number, Session>
+  readonly sessions: Map<number, { cancel(secret: number): void }>
   readonly nowNs: () => bigint
   secureContext: SecureContext | null
   isClosing: boolean

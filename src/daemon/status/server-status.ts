@@ -11,8 +11,9 @@ import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
 import { type DiskFacts, ProcessFacts, readDisk } from './process-facts.js'
+import type { RunningFacts } from './running-facts.js'
 import { switchTroublesOf } from './switch-troubles.js'
-import { type RunningFacts, verdictFactsOf } from './verdict-facts.js'
+import { verdictFactsOf } from './verdict-facts.js'
 
 const SAMPLE_AGE_MS_MAX = 1000
 const WATCH_INTERVAL_MS = 60_000

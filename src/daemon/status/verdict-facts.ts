@@ -2,32 +2,15 @@
 
 import { resolve } from 'node:path'
 import { describeEnd } from '../../client/documents/certificate-end.js'
-import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
-import type { SwitchTrouble, VerdictFacts } from '../../client/documents/debug-documents.js'
+import type { VerdictFacts } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, statesOf } from '../../client/sections/sections.js'
 import type { BackupNote, Engine, MetaState } from '../../engine/index.js'
-import type { ClientRecords } from '../clients/client-records.js'
 import { describeDamages } from '../debug/make-damage.js'
 import { newestNote, toDebugBackup } from '../debug/to-debug-backup.js'
-import type { InputCounters } from '../inputs/input-counters.js'
-import type { RequestCounts } from '../metrics/request-counters.js'
 import { refusalSamples } from './client-samples.js'
 import type { DiskFacts } from './process-facts.js'
-
-/** What only a running server knows. */
-export interface RunningFacts {
-  readonly backupAgeMsMax: number | null
-  readonly requestCounts: RequestCounts
-  readonly inputs: readonly InputCounters[]
-  readonly switchTroubles: readonly SwitchTrouble[]
-  readonly clients: ClientRecords
-  /** Null on a single node, and while a node joins. */
-  readonly cluster: ClusterDocument | null
-  /** Why load balancers should ask other nodes; null on a single node, too. */
-  readonly refusal: string | null
-  readonly diskFullInSeconds: number | null
-}
+import type { RunningFacts } from './running-facts.js'
 
 export interface VerdictSources {
   readonly engine: Engine

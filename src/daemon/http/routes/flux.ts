@@ -6,10 +6,10 @@ import { databaseAuthorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfError } from '../../clients/refusal.js'
 import type { ResultEncoder } from '../encode/result-encoder.js'
 import type { Exchange } from '../exchange.js'
+import { readQueryBody } from '../read-query-body.js'
 import { refuseQuery, sendEvents, withRequest } from '../send-events.js'
 import type { ServerContext } from '../server-context.js'
 import { type FluxParameters, readFluxParameters } from './flux-parameters.js'
-import { readQueryBody } from './query.js'
 
 type AnswerEvent = FluxEvent | { readonly kind: 'failure'; readonly message: string }
 

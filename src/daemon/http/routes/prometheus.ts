@@ -10,10 +10,10 @@ import { Lines } from '../../inputs/parsers/lines.js'
 import { parseWriteRequest } from '../../inputs/prometheus/parse-write-request.js'
 import { encodeResult, parseReadRequest } from '../../inputs/prometheus/remote-read.js'
 import type { Exchange } from '../exchange.js'
+import { readQueryBody } from '../read-query-body.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
-import { readQueryBody } from './query.js'
 import { readV1Target, serveWrite } from './write.js'
 
 /** For a write when `http.max-body-size` is 0 or larger. A string has at most 512 MiB. */

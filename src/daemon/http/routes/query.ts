@@ -12,15 +12,12 @@ import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
 import { ARROW, encoderOf, openArrowEncoder } from '../encode/encoder-of.js'
 import type { Exchange } from '../exchange.js'
 import { limitRows } from '../limit-rows.js'
-import { readBody } from '../read-body.js'
-import { refuseUnread } from '../refuse-unread.js'
+import { EMPTY_BODY, readQueryBody } from '../read-query-body.js'
 import { type CommonRequest, refuseQuery, sendEvents, withRequest } from '../send-events.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { type QueryParameters, readQueryParameters } from './query-parameters.js'
 import { takePauseStep } from './write-pauses.js'
-
-const EMPTY_BODY = new Uint8Array(0)
 
 export async function serveQuery(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { engine } = context
@@ -74,31 +71,6 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
       openEncoder,
     })
   })
-}
-
-/** null when the body was refused or the client has left. */
-export async function readQueryBody(context: ServerContext, exchange: Exchange): Promise<Uint8Array | null> {
-  const { bodyBudget, bodyBuffers, settings } = context
-  const { bodyBytesMax: bytesMax, bodySilenceMsMax: silenceMsMax } = settings
-  const limits = { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers }
-  const body = await readBody(exchange.req, limits)
-  switch (body.kind) {
-    case 'body':
-      // Query texts are short-lived and small; they are not counted while the query runs.
-      context.bodyBudget.give(body.heldBytes)
-      return exchange.res.closed ? null : body.body
-    case 'too-large':
-      refuseUnread(exchange, 413, 'Request Entity Too Large')
-      return null
-    case 'budget-exhausted':
-      refuseUnread(exchange, 503, 'too many request bodies in memory, try again')
-      return null
-    case 'bad-gzip':
-      // python-influxdb labels empty bodies as gzip: the parameters are in the URL.
-      return EMPTY_BODY
-    case 'gone':
-      return null
-  }
 }
 
 /**

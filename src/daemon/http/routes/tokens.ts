@@ -8,9 +8,9 @@ import type { TokenOrder } from '../../../client/documents/token-documents.js'
 import { HyperbyteError } from '../../../engine/index.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
+import { readQueryBody } from '../read-query-body.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { readQueryBody } from './query.js'
 
 const CONFIRM_MS_MAX = 3000
 const LOOK_MS = 50

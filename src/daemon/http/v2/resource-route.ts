@@ -7,8 +7,8 @@ import { HyperbyteError, isVersion2, type MetaState } from '../../../engine/inde
 import type { Identity } from '../../auth/identity.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonBody } from '../read-json-body.js'
+import { readQueryBody } from '../read-query-body.js'
 import { refuseUnread } from '../refuse-unread.js'
-import { readQueryBody } from '../routes/query.js'
 import type { ServerContext } from '../server-context.js'
 
 export interface Call {

@@ -5,7 +5,8 @@
 
 import { isIdentifier, keywordOf, splitAt, type Token } from '../statements/scan-tokens.js'
 import { clauseOf, implicitName, selectItems } from '../statements/select-list.js'
-import { type CatalogDefinition, findCatalogTable } from './catalog-tables.js'
+import type { CatalogDefinition } from './catalog-definition.js'
+import { findCatalogTable } from './catalog-tables.js'
 import type { SessionFacts } from './session-facts.js'
 
 /** Whether the name of an always empty table begins at `index`. */

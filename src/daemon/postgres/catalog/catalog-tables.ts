@@ -4,23 +4,11 @@
  */
 
 import { TYPES } from '../values/types.js'
+import type { CatalogDefinition } from './catalog-definition.js'
 import { PG_PROC, PG_TYPE } from './catalog-types.js'
 import { EMPTY_IN_INFORMATION_SCHEMA, EMPTY_IN_PG_CATALOG } from './empty-tables.js'
 import { KEYWORDS } from './keywords.js'
 import { CATALOG_OID, type CatalogTable, oidOf, type SessionFacts, tableKey, USER_OID } from './session-facts.js'
-
-export interface CatalogDefinition {
-  /** `name:type` in the order of a row's values, with white space between two. A name without a type is text. */
-  readonly columns: string
-  /** Set when each row is about one measurement: the columns that tell which. */
-  readonly keys?: { readonly oid?: string; readonly name?: string }
-  /** With `keys`, it gets the measurements that the statement needs. */
-  readonly rows?: (facts: SessionFacts, tables: readonly CatalogTable[]) => readonly (readonly unknown[])[]
-  /** More columns, as a select list over those above. */
-  readonly derived?: string
-  /** The columns of the type `regproc`. They have the name of a function. */
-  readonly procedures?: readonly string[]
-}
 
 /** Of `pg_default` in PostgreSQL. */
 const TABLESPACE_OID = 1663

@@ -4,7 +4,7 @@
  */
 
 import { type PostgresType, TYPES } from '../values/types.js'
-import type { CatalogDefinition } from './catalog-tables.js'
+import type { CatalogDefinition } from './catalog-definition.js'
 import { CATALOG_OID, oidOf, USER_OID } from './session-facts.js'
 
 /** With the types that only parameters and casts can have. Some drivers send no type that `pg_type` lacks. */

@@ -1,7 +1,8 @@
 /** Makes the common table expressions for the catalog tables of one statement, in either dialect. */
 
 import type { Query } from '../postgresql-dialect/syntax/syntax-tree.js'
-import { type CatalogDefinition, compileTable } from './catalog-tables.js'
+import type { CatalogDefinition } from './catalog-definition.js'
+import { compileTable } from './catalog-tables.js'
 import type { Bindings } from './match-tables.js'
 import { narrowCatalog } from './narrow-catalog.js'
 

@@ -5,7 +5,8 @@
  */
 
 import type { Expression, Query, Select, Source } from '../postgresql-dialect/syntax/syntax-tree.js'
-import { type CatalogDefinition, findCatalogTable, PG_CATALOG } from './catalog-tables.js'
+import type { CatalogDefinition } from './catalog-definition.js'
+import { findCatalogTable, PG_CATALOG } from './catalog-tables.js'
 import { type Bindings, matchTables, type TableKey } from './match-tables.js'
 import type { CatalogTable } from './session-facts.js'
 

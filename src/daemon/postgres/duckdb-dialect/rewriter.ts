@@ -5,8 +5,9 @@
 
 import { quoteIdentifier, quoteString, type SqlParameter } from '../../../engine/index.js'
 import { catalogTableAt, emptyQueryNames } from '../catalog/always-empty.js'
+import type { CatalogDefinition } from '../catalog/catalog-definition.js'
 import { CASTS, type CallContext, FUNCTIONS, KEYWORD_FUNCTIONS, type Operand } from '../catalog/catalog-functions.js'
-import { type CatalogDefinition, PG_CATALOG } from '../catalog/catalog-tables.js'
+import { PG_CATALOG } from '../catalog/catalog-tables.js'
 import type { SessionFacts } from '../catalog/session-facts.js'
 import { expandFormat } from '../postgresql-dialect/functions/expand-format.js'
 import { statementError } from '../sql-state.js'

@@ -12,18 +12,21 @@ import {
   type SqlTranslation,
 } from '../../../engine/index.js'
 import { emptyQueryNames } from '../catalog/always-empty.js'
-import { type CatalogDefinition, PG_CATALOG } from '../catalog/catalog-tables.js'
+import type { CatalogDefinition } from '../catalog/catalog-definition.js'
+import { PG_CATALOG } from '../catalog/catalog-tables.js'
 import { defineTables } from '../catalog/define-tables.js'
 import type { SessionFacts } from '../catalog/session-facts.js'
 import { statementError } from '../sql-state.js'
 import type { Token } from '../statements/scan-tokens.js'
 import { withDefinitions } from '../statements/with-definitions.js'
 import type { ResultColumn, ResultType } from '../values/types.js'
+import { compileCall } from './compile/compile-call.js'
 import { asKnown } from './compile/compile-expression.js'
 import { duckdbZoneOf } from './compile/compile-extra.js'
 import { compileQuery } from './compile/compile-query.js'
 import type { CompiledQuery, Output, Statement } from './compile/scope.js'
 import { placedError, refusal } from './placed-error.js'
+import { parseArithmetic, parseExpression } from './syntax/parse-expression.js'
 import { parseQuery } from './syntax/parse-query.js'
 import { SyntaxReader } from './syntax/syntax-reader.js'
 import type { Expression, Query } from './syntax/syntax-tree.js'
@@ -57,10 +60,15 @@ const QUESTION_COUNT_MAX = 100
 /** A longer string goes to DuckDB as a parameter. */
 const QUOTED_LENGTH_MAX = 1000
 
+const GRAMMAR = { parseQuery, parseExpression, parseArithmetic }
+
 /** Throws `PlacedError`, and `DuckdbSyntax` for a statement that needs DuckDB's dialect. */
 export function parseStatement(text: string, tokens: readonly Token[], facts: SessionFacts): Query {
   if (Buffer.byteLength(text) > LENGTH_MAX) throw tooLong()
-  const reader = new SyntaxReader({ text, depth: 0, namesIfEmpty: (part) => emptyQueryNames(part, facts) }, tokens)
+  const reader = new SyntaxReader(
+    { text, depth: 0, grammar: GRAMMAR, namesIfEmpty: (part) => emptyQueryNames(part, facts) },
+    tokens,
+  )
   const query = parseQuery(reader)
   if (!reader.isAtEnd) throw reader.unexpected()
   return query
@@ -117,6 +125,7 @@ function attempt(query: Query, { parameters, facts, nowNs, names, knownTypes }: 
       return facts.settings.preview(name.toLowerCase(), value)
     },
     compileQuery: (inner, outer) => statement.step(() => compileQuery(inner, outer)),
+    compileCall,
     step: (work) => {
       if (++depth > DEPTH_MAX) throw placedError('54001', `a statement may nest ${DEPTH_MAX} expressions at most`)
       const result = work()

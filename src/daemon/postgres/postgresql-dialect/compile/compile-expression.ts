@@ -20,7 +20,6 @@ import {
   type Value,
   withSql,
 } from '../types/value.js'
-import { compileCall } from './compile-call.js'
 import { compileExtra } from './compile-extra.js'
 import { applyIn, applyOperator, applyToItems, COMPARISONS, compareRows } from './compile-operator.js'
 import { type CompiledQuery, findColumn, findRow, type Output, type Scope } from './scope.js'
@@ -94,7 +93,7 @@ const COMPILERS: Compilers = {
     return compileExpression({ kind: 'logic', at, name: 'OR', operands }, scope)
   },
   quantified: compileQuantified,
-  call: compileCall,
+  call: (call, scope) => scope.statement.compileCall(call, scope),
   cast: compileCast,
   case: compileCase,
   subquery: ({ form, query }, scope) => {

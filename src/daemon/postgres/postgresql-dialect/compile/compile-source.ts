@@ -1,12 +1,8 @@
 /** Compiles the items of FROM. Each relation gets an alias that no visible relation has, and each column is printed with it. */
 
 import { quoteIdentifier, type SqlTable } from '../../../../engine/index.js'
-import {
-  type CatalogDefinition,
-  compileTable,
-  findCatalogTable,
-  TABLE_FUNCTIONS,
-} from '../../catalog/catalog-tables.js'
+import type { CatalogDefinition } from '../../catalog/catalog-definition.js'
+import { compileTable, findCatalogTable, TABLE_FUNCTIONS } from '../../catalog/catalog-tables.js'
 import { oidOf, TRANSACTION_ID } from '../../catalog/session-facts.js'
 import { placedError, refusal, withPlace } from '../placed-error.js'
 import type { Alias, Expression, Join, Sample, Source } from '../syntax/syntax-tree.js'

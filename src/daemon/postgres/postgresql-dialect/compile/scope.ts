@@ -1,9 +1,9 @@
 /** What names mean at one place of a statement. */
 
 import type { SqlNames, SqlParameter } from '../../../../engine/index.js'
-import type { CatalogDefinition } from '../../catalog/catalog-tables.js'
+import type { CatalogDefinition } from '../../catalog/catalog-definition.js'
 import { placedError } from '../placed-error.js'
-import type { Expression, Query, Window } from '../syntax/syntax-tree.js'
+import type { Call, Expression, Query, Window } from '../syntax/syntax-tree.js'
 import type { Context } from '../types/context.js'
 import type { Shape, Type, Value } from '../types/value.js'
 
@@ -16,7 +16,9 @@ export interface Statement extends Context {
   table(name: string, definition?: CatalogDefinition): string
   /** The names and DuckDB's types of the columns of a SELECT without tables. */
   describe(select: string): readonly { name: string; type: string }[]
+  /** Queries and calls contain expressions, which compile them through these two. */
   compileQuery(query: Query, outer: Scope): CompiledQuery
+  compileCall(call: Call, scope: Scope): Value
   /** Notes a call of `set_config`, and returns the new value. */
   changeSetting(call: Expression, name: string, value: string | null, isLocal: boolean): string
   /** Runs `work` one level deeper. Throws when the statement is too deep or too large. */

@@ -2,8 +2,6 @@
 
 import { keywordOf } from '../../statements/scan-tokens.js'
 import { callAt, castTo, numberAt, stringAt } from './build-expression.js'
-import { parseArithmetic, parseExpression, parseExpressions } from './parse-expression.js'
-import { parseQuery } from './parse-query.js'
 import { parseType } from './parse-type.js'
 import { DuckdbSyntax, type SyntaxReader } from './syntax-reader.js'
 import type { Call, Expression, SortKey, Window } from './syntax-tree.js'
@@ -16,25 +14,25 @@ const SPECIAL_FORMS: ReadonlyMap<string, SpecialForm> = new Map(
   Object.entries<SpecialForm>({
     cast: (reader, at) => parseCast(reader, at, false),
     try_cast: (reader, at) => parseCast(reader, at, true),
-    exists: (reader, at) => ({ kind: 'subquery', at, form: 'exists', query: parseQuery(reader) }),
+    exists: (reader, at) => ({ kind: 'subquery', at, form: 'exists', query: reader.source.grammar.parseQuery(reader) }),
     row: (reader, at) => ({ kind: 'row', at, items: parseExpressions(reader) }),
     extract: (reader, at) => {
       const field = reader.peek()?.kind === 'string' ? reader.next().value : reader.label()
       reader.expect('from')
-      return callAt(at, 'extract', stringAt(at, field), parseExpression(reader))
+      return callAt(at, 'extract', stringAt(at, field), reader.expression())
     },
     position: (reader, at) => {
-      const part = parseArithmetic(reader)
+      const part = reader.arithmetic()
       reader.expect('in')
-      return callAt(at, 'position', parseArithmetic(reader), part)
+      return callAt(at, 'position', reader.arithmetic(), part)
     },
     overlay: (reader, at) => {
-      const operands = [parseExpression(reader)]
-      while (reader.accept('placing', 'from', 'for', ',')) operands.push(parseExpression(reader))
+      const operands = [reader.expression()]
+      while (reader.accept('placing', 'from', 'for', ',')) operands.push(reader.expression())
       return callAt(at, 'overlay', ...operands)
     },
     normalize: (reader, at) => {
-      const text = parseExpression(reader)
+      const text = reader.expression()
       if (reader.accept(',') && !reader.accept('nfc')) throw reader.unsupported('only the normal form NFC is supported')
       return callAt(at, 'normalize', text)
     },
@@ -53,7 +51,7 @@ export function parseCall(reader: SyntaxReader, name: string, at: number, isKeyw
   let call = reader.inside((inner) => parseOperands(inner, name, at))
   if (reader.accept('within group')) call = { ...call, isWithinGroup: true, order: reader.inside(parseOrder) }
   if (reader.word(1) === '(' && reader.accept('filter'))
-    call = { ...call, filter: reader.inside((inner) => (inner.expect('where') ? parseExpression(inner) : undefined)) }
+    call = { ...call, filter: reader.inside((inner) => (inner.expect('where') ? inner.expression() : undefined)) }
   if (!reader.accept('over')) return call
   const named = { partition: [], order: [], frame: [] }
   return { ...call, over: reader.word() === '(' ? reader.inside(parseWindow) : { ...named, base: reader.name() } }
@@ -76,7 +74,7 @@ function parseOperands(reader: SyntaxReader, name: string, at: number): Call {
     const isNamed = reader.word(1) === '=>' || (reader.word(1) === ':' && reader.word(2) === '=')
     operandNames.push(isNamed ? reader.label() : null)
     if (isNamed) reader.expect('=>', ': =')
-    return parseExpression(reader)
+    return reader.expression()
   })
   const order = parseOrder(reader)
   const ignoresNulls = reader.accept('ignore nulls', 'respect nulls') === 'ignore nulls'
@@ -84,24 +82,18 @@ function parseOperands(reader: SyntaxReader, name: string, at: number): Call {
 }
 
 function parseCast(reader: SyntaxReader, at: number, isTry: boolean): Expression {
-  const operand = parseExpression(reader)
+  const operand = reader.expression()
   reader.expect('as')
   return { kind: 'cast', at, operand, type: parseType(reader), isTry }
 }
 
 function parseSubstring(reader: SyntaxReader, at: number): Expression {
-  const operands = [parseArithmetic(reader)]
+  const operands = [reader.arithmetic()]
   if (reader.accept('for')) {
-    const length = castTo('int4', parseExpression(reader))
-    return callAt(
-      at,
-      'substring',
-      operands[0],
-      reader.accept('from') ? parseExpression(reader) : numberAt(at, '1'),
-      length,
-    )
+    const length = castTo('int4', reader.expression())
+    return callAt(at, 'substring', operands[0], reader.accept('from') ? reader.expression() : numberAt(at, '1'), length)
   }
-  while (reader.accept('from', 'for', 'similar', 'escape', ',')) operands.push(parseExpression(reader))
+  while (reader.accept('from', 'for', 'similar', 'escape', ',')) operands.push(reader.expression())
   return callAt(at, 'substring', ...operands)
 }
 
@@ -114,7 +106,7 @@ function parseTrim(reader: SyntaxReader, at: number): Expression {
 /** Empty when no ORDER BY comes next. */
 export function parseOrder(reader: SyntaxReader): SortKey[] {
   if (!reader.accept('order by')) return []
-  return reader.list(() => ({ expression: parseExpression(reader), ...parseDirection(reader) }))
+  return reader.list(() => ({ expression: reader.expression(), ...parseDirection(reader) }))
 }
 
 /** NULL counts as the largest value. */
@@ -144,5 +136,9 @@ export function parseWindow(reader: SyntaxReader): Window {
 
 function parseBound(reader: SyntaxReader): Window['frame'] {
   const fixed = reader.accept('unbounded preceding', 'unbounded following', 'current row')
-  return fixed === '' ? [parseArithmetic(reader), reader.expect('preceding', 'following')] : [fixed]
+  return fixed === '' ? [reader.arithmetic(), reader.expect('preceding', 'following')] : [fixed]
+}
+
+export function parseExpressions(reader: SyntaxReader): Expression[] {
+  return reader.isAtEnd ? [] : reader.list((inner) => inner.expression())
 }

@@ -1,8 +1,8 @@
 /** Parses operators, by PostgreSQL's precedence. LIKE, SIMILAR TO, BETWEEN and AT TIME ZONE become calls and comparisons. */
 
 import { callAt, logicAt, negatedIf, operatorAt } from './build-expression.js'
+import { hasQuery } from './has-query.js'
 import { parseOperand } from './parse-operand.js'
-import { hasQuery, parseQuery } from './parse-query.js'
 import { DuckdbSyntax, isOperator, type SyntaxReader } from './syntax-reader.js'
 import type { Expression, Tested } from './syntax-tree.js'
 
@@ -49,10 +49,6 @@ export function parseExpression(reader: SyntaxReader, level = 0): Expression {
 /** An expression that ends before AND, IN and SIMILAR. */
 export function parseArithmetic(reader: SyntaxReader): Expression {
   return parseExpression(reader, LEVEL.like)
-}
-
-export function parseExpressions(reader: SyntaxReader): Expression[] {
-  return reader.isAtEnd ? [] : reader.list((inner) => parseExpression(inner))
 }
 
 function levelOf(reader: SyntaxReader): number {
@@ -113,7 +109,7 @@ function parseQuantified(reader: SyntaxReader, operand: Expression, operator: st
   const { at } = reader
   const word = reader.word(1) === '(' ? reader.accept('any', 'some', 'all') : ''
   if (word === '') return null
-  const source = hasQuery(reader) ? reader.inside(parseQuery) : reader.inside((inner) => parseExpression(inner))
+  const source = hasQuery(reader) ? reader.subquery() : reader.inside((inner) => parseExpression(inner))
   return { kind: 'quantified', at, operand, operator, quantifier: word === 'all' ? 'ALL' : 'ANY', source }
 }
 
@@ -152,7 +148,7 @@ function parsePredicate(reader: SyntaxReader, operand: Expression): Expression {
     if (reader.word() !== '(') throw new DuckdbSyntax('IN without parentheses')
     if (!hasQuery(reader))
       return { kind: 'in', at, operand, list: reader.inside((inner) => inner.list((each) => parseExpression(each))) }
-    return { kind: 'quantified', at, operand, operator: '=', quantifier: 'ANY', source: reader.inside(parseQuery) }
+    return { kind: 'quantified', at, operand, operator: '=', quantifier: 'ANY', source: reader.subquery() }
   }
   const right = parseArithmetic(reader)
   if (word === 'overlaps') {

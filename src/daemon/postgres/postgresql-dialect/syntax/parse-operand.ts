@@ -2,9 +2,8 @@
 
 import { placedError } from '../placed-error.js'
 import { callAt, castTo, numberAt, operatorAt, stringAt } from './build-expression.js'
-import { parseCall } from './parse-call.js'
-import { parseArithmetic, parseExpression, parseExpressions } from './parse-expression.js'
-import { hasQuery, parseQuery } from './parse-query.js'
+import { hasQuery } from './has-query.js'
+import { parseCall, parseExpressions } from './parse-call.js'
 import { hasTypedLiteral, parseType } from './parse-type.js'
 import { DuckdbSyntax, type SyntaxReader } from './syntax-reader.js'
 import type { Expression } from './syntax-tree.js'
@@ -105,36 +104,36 @@ function decodeEscapes(text: string, at: number): string {
 
 function parseParentheses(reader: SyntaxReader): Expression {
   const { at } = reader
-  if (hasQuery(reader)) return { kind: 'subquery', at, form: 'value', query: reader.inside(parseQuery) }
-  const items = reader.inside((inner) => inner.list((each) => parseExpression(each)))
+  if (hasQuery(reader)) return { kind: 'subquery', at, form: 'value', query: reader.subquery() }
+  const items = reader.inside((inner) => inner.list((each) => each.expression()))
   return items.length === 1 ? items[0] : { kind: 'row', at, items }
 }
 
 function parseArray(reader: SyntaxReader): Expression {
   const { at } = reader
-  if (reader.word() === '(') return { kind: 'subquery', at, form: 'array', query: reader.inside(parseQuery) }
+  if (reader.word() === '(') return { kind: 'subquery', at, form: 'array', query: reader.subquery() }
   if (reader.peek()?.items.some(({ kind, value }) => kind === 'word' && value === 'for'))
     throw new DuckdbSyntax('a list comprehension')
   return { kind: 'array', at, items: reader.inside(parseExpressions, '[') }
 }
 
 function parseSubscript(reader: SyntaxReader, operand: Expression, at: number): Expression {
-  const first = reader.word() === ':' ? null : parseExpression(reader)
+  const first = reader.word() === ':' ? null : reader.expression()
   if (first !== null && reader.isAtEnd) return { kind: 'subscript', at, operand, index: first }
   reader.expect(':')
-  return { kind: 'slice', at, operand, bounds: [first, reader.isAtEnd ? null : parseExpression(reader)] }
+  return { kind: 'slice', at, operand, bounds: [first, reader.isAtEnd ? null : reader.expression()] }
 }
 
 function parseCase(reader: SyntaxReader, at: number): Expression {
-  const subject = reader.word() === 'when' ? null : parseExpression(reader)
+  const subject = reader.word() === 'when' ? null : reader.expression()
   const branches: [Expression, Expression][] = []
   do {
     reader.expect('when')
-    const when = parseExpression(reader)
+    const when = reader.expression()
     reader.expect('then')
-    branches.push([when, parseExpression(reader)])
+    branches.push([when, reader.expression()])
   } while (reader.word() === 'when')
-  const otherwise = reader.accept('else') ? parseExpression(reader) : null
+  const otherwise = reader.accept('else') ? reader.expression() : null
   reader.expect('end')
   return { kind: 'case', at, subject, branches, otherwise }
 }
@@ -146,7 +145,7 @@ function parseInterval(reader: SyntaxReader): Expression {
     reader.peek()?.kind === 'string'
       ? parseString(reader)
       : reader.word() === '('
-        ? reader.inside(parseArithmetic)
+        ? reader.inside((inner) => inner.arithmetic())
         : parseAtom(reader)
   const isString = count.kind === 'literal' && count.form === 'string'
   const [, unit] = INTERVAL_UNIT.exec(reader.word()) ?? []

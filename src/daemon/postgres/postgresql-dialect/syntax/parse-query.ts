@@ -3,18 +3,15 @@
  * ORDER BY ALL. Throws `PlacedError`, and `DuckdbSyntax` for the rest of DuckDB's additions.
  */
 
-import { keywordOf, type Token } from '../../statements/scan-tokens.js'
 import { numberAt } from './build-expression.js'
-import { parseDirection, parseOrder, parseWindow } from './parse-call.js'
-import { parseExpression, parseExpressions } from './parse-expression.js'
+import { parseDirection, parseExpressions, parseOrder, parseWindow } from './parse-call.js'
+import { parseExpression } from './parse-expression.js'
 import { parseSource } from './parse-source.js'
 import { DuckdbSyntax, type SyntaxReader } from './syntax-reader.js'
 import type { Definition, Expression, Grouping, Query, Select, SelectItem, Star, Window } from './syntax-tree.js'
 
 type Body = Query['body']
 
-const QUERY_START = /^(select|with|values|table|from|describe|summarize|pivot|unpivot)$/
-const AFTER_QUERY = /^(union|intersect|except|order|limit|offset|fetch|)$/
 const AFTER_ITEMS =
   /^(from|where|group|having|window|qualify|union|intersect|except|order|limit|offset|fetch|for|into)$/
 /** These need AS before them to be the name of a column. */
@@ -29,21 +26,6 @@ const NO_CLAUSES = {
   having: null,
   windows: new Map(),
   qualify: null,
-}
-
-/** Whether a query in parentheses comes next. */
-export function hasQuery(reader: SyntaxReader): boolean {
-  return reader.word() === '(' && isQuery(reader.peek()!.items)
-}
-
-function isQuery([first, second]: readonly Token[]): boolean {
-  if (first?.kind !== 'group')
-    return QUERY_START.test(keywordOf(first)) && (keywordOf(first) !== 'values' || second?.kind === 'group')
-  return (
-    first.value === '(' &&
-    (second === undefined || (second.kind === 'word' && AFTER_QUERY.test(second.value))) &&
-    isQuery(first.items)
-  )
 }
 
 export function parseQuery(reader: SyntaxReader): Query {

@@ -1,9 +1,9 @@
 /** Parses an item of FROM: tables, subqueries, functions, and their joins. It also takes DuckDB's ASOF, POSITIONAL, SEMI and ANTI joins. */
 
 import { keywordOf } from '../../statements/scan-tokens.js'
+import { hasQuery } from './has-query.js'
 import { parseExpression } from './parse-expression.js'
 import { parseOperand } from './parse-operand.js'
-import { hasQuery, parseQuery } from './parse-query.js'
 import { DuckdbSyntax, type SyntaxReader } from './syntax-reader.js'
 import type { Alias, Source } from './syntax-tree.js'
 
@@ -53,8 +53,7 @@ function parseSampled(reader: SyntaxReader): Source {
 
 function parseRelation(reader: SyntaxReader): Source {
   const isLateral = reader.accept('lateral', 'only') === 'lateral'
-  if (hasQuery(reader))
-    return { kind: 'derived', query: reader.inside(parseQuery), isLateral, alias: parseAlias(reader) }
+  if (hasQuery(reader)) return { kind: 'derived', query: reader.subquery(), isLateral, alias: parseAlias(reader) }
   if (reader.word() === '(') {
     const joined = reader.inside(parseSource)
     if (parseAlias(reader) !== null)

@@ -4,12 +4,19 @@ import { foldCase } from '../../../../engine/index.js'
 import { RESERVED_WORDS } from '../../catalog/keywords.js'
 import { keywordOf, type Token } from '../../statements/scan-tokens.js'
 import { placedError } from '../placed-error.js'
+import type { Expression, Query } from './syntax-tree.js'
 
 /** The statement has syntax that only DuckDB knows, and that the translation does not cover. The message names it. */
 export class DuckdbSyntax extends Error {}
 
 export interface SyntaxSource {
   readonly text: string
+  /** The entries of the recursion. The parsers of inner parts call them through the reader, so that imports go one way. */
+  readonly grammar: {
+    parseQuery(reader: SyntaxReader): Query
+    parseExpression(reader: SyntaxReader): Expression
+    parseArithmetic(reader: SyntaxReader): Expression
+  }
   /** The column names of a query that cannot have rows; null for all other queries. */
   namesIfEmpty(tokens: readonly Token[]): readonly string[] | null
   /** Of the expressions and queries that are open. */
@@ -102,6 +109,20 @@ export class SyntaxReader {
     const result = this.nested(() => read(inner))
     if (!inner.isAtEnd) throw inner.unexpected()
     return result
+  }
+
+  /** A query in parentheses. */
+  subquery(): Query {
+    return this.inside(this.source.grammar.parseQuery)
+  }
+
+  expression(): Expression {
+    return this.source.grammar.parseExpression(this)
+  }
+
+  /** An expression that ends before AND, IN and SIMILAR. */
+  arithmetic(): Expression {
+    return this.source.grammar.parseArithmetic(this)
   }
 
   /** Items with commas between them. */

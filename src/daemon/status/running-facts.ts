@@ -1,0 +1,20 @@
+/** The facts for the verdict that only a running server knows. */
+
+import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
+import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
+import type { ClientRecords } from '../clients/client-records.js'
+import type { InputCounters } from '../inputs/input-counters.js'
+import type { RequestCounts } from '../metrics/request-counters.js'
+
+export interface RunningFacts {
+  readonly backupAgeMsMax: number | null
+  readonly requestCounts: RequestCounts
+  readonly inputs: readonly InputCounters[]
+  readonly switchTroubles: readonly SwitchTrouble[]
+  readonly clients: ClientRecords
+  /** Null on a single node, and while a node joins. */
+  readonly cluster: ClusterDocument | null
+  /** Why load balancers should ask other nodes; null on a single node, too. */
+  readonly refusal: string | null
+  readonly diskFullInSeconds: number | null
+}
