@@ -12,12 +12,12 @@ import {
   SqlError,
   type SqlResult,
 } from '../../engine/index.js'
+import { cancellation, SQL_STATE } from '../../postgres/sql-state.js'
+import type { ResultColumn } from '../../postgres/values/types.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
+import type { RowWriter } from './protocol/row-writers.js'
 import type { Wire } from './protocol/wire.js'
 import { writeReport } from './protocol/write-message.js'
-import { cancellation, SQL_STATE } from './sql-state.js'
-import type { RowWriter } from './values/row-writers.js'
-import type { ResultColumn } from './values/types.js'
 
 export interface SessionResult extends Omit<SqlResult, 'columns'> {
   readonly columns: readonly ResultColumn[]

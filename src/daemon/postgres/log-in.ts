@@ -9,11 +9,11 @@ import type { Identity } from '../auth/identity.js'
 import { databaseAuthorizerOf } from '../auth/query-authorizer.js'
 import type { Client } from '../clients/refusal.js'
 import type { PostgresContext } from './postgres-context.js'
+import { FatalError, protocolViolation } from './protocol/fatal-error.js'
 import type { MessageBody } from './protocol/message-body.js'
 import { beginScram, decoyVerifier, SCRAM_MECHANISM } from './protocol/scram.js'
 import type { Wire } from './protocol/wire.js'
 import { writeMessage } from './protocol/write-message.js'
-import { FatalError, protocolViolation } from './sql-state.js'
 
 /** A client as its startup message describes it. */
 export interface Startup extends Client {

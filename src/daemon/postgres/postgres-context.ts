@@ -3,8 +3,8 @@
 import type { SecureContext } from 'node:tls'
 import type { ServerCertificate } from '../../config/read-certificate.js'
 import type { QueryLimits } from '../../engine/index.js'
+import type { Dialect } from '../../postgres/session-settings.js'
 import type { ListenerServices } from '../listener-services.js'
-import type { Dialect } from './session-settings.js'
 
 export interface PostgresSettings {
   readonly bindHost: string

@@ -1,18 +1,19 @@
 /** The engine's SQL as one session sees it: with its user, database and settings. */
 
 import { type Ending, SqlError, type SqlParameter, type SqlRequest } from '../../engine/index.js'
+import { type CatalogTable, numberTables, type SessionFacts } from '../../postgres/catalog/session-facts.js'
+import { locateError, planSelect, type SelectPlan } from '../../postgres/plan-select.js'
+import { SessionSettings } from '../../postgres/session-settings.js'
+import { SQL_STATE, statementError } from '../../postgres/sql-state.js'
+import { quoteUnlessPlain, type Select } from '../../postgres/statements/parse-statements.js'
+import { describeType, type ResultColumn } from '../../postgres/values/types.js'
 import type { Identity } from '../auth/identity.js'
 import { databaseAuthorizerOf } from '../auth/query-authorizer.js'
-import { type CatalogTable, numberTables, type SessionFacts } from './catalog/session-facts.js'
+import { PROGRAM_VERSION } from '../http/versions.js'
 import type { SessionResult } from './cursor.js'
 import type { Startup } from './log-in.js'
-import { locateError, planSelect, type SelectPlan } from './plan-select.js'
 import type { PostgresContext } from './postgres-context.js'
-import { SessionSettings } from './session-settings.js'
-import { SQL_STATE, statementError } from './sql-state.js'
-import { quoteUnlessPlain, type Select } from './statements/parse-statements.js'
-import { parameterTypeOf } from './values/decode-parameter.js'
-import { describeType, type ResultColumn } from './values/types.js'
+import { parameterTypeOf } from './protocol/decode-parameter.js'
 
 /** Messages count columns in a signed 16-bit number. */
 const COLUMN_COUNT_MAX = 32_767
@@ -107,6 +108,7 @@ export class SessionEngine {
       user: this.#startup.user,
       database: this.#startup.database,
       processId: this.#processId,
+      programVersion: PROGRAM_VERSION,
       settings: this.settings,
       schema,
       schemas,

@@ -4,11 +4,11 @@
  */
 
 import type { SqlParameter } from '../../engine/index.js'
+import { copyOf, type SessionSettings } from '../../postgres/session-settings.js'
+import { statementError } from '../../postgres/sql-state.js'
+import type { Statement } from '../../postgres/statements/parse-statements.js'
+import type { ResultColumn } from '../../postgres/values/types.js'
 import type { Cursor } from './cursor.js'
-import { copyOf, type SessionSettings } from './session-settings.js'
-import { statementError } from './sql-state.js'
-import type { Statement } from './statements/parse-statements.js'
-import type { ResultColumn } from './values/types.js'
 
 export interface Prepared {
   readonly statement: Statement

@@ -4,10 +4,15 @@
  */
 
 import { randomInt } from 'node:crypto'
+import { statementError } from '../../postgres/sql-state.js'
+import { parseStatements } from '../../postgres/statements/parse-statements.js'
+import type { ResultColumn } from '../../postgres/values/types.js'
 import type { Identity } from '../auth/identity.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
 import type { Startup } from './log-in.js'
 import type { PostgresContext } from './postgres-context.js'
+import { decodeParameter } from './protocol/decode-parameter.js'
+import { FatalError, protocolViolation } from './protocol/fatal-error.js'
 import type { MessageBody } from './protocol/message-body.js'
 import { MESSAGE_BYTES_MAX, type Message, type Wire } from './protocol/wire.js'
 import { int16, isBinaryAt, writeMessage, writeReport, writeRowDescription } from './protocol/write-message.js'
@@ -15,10 +20,6 @@ import { reportError } from './report-error.js'
 import { PortalRunner } from './run-portal.js'
 import { SessionEngine } from './session-engine.js'
 import { type Portal, type Prepared, SessionState } from './session-state.js'
-import { FatalError, protocolViolation, statementError } from './sql-state.js'
-import { parseStatements } from './statements/parse-statements.js'
-import { decodeParameter } from './values/decode-parameter.js'
-import type { ResultColumn } from './values/types.js'
 
 /** A megabyte can have 100,000 statements that never wait, and would block the event loop. */
 const STEPS_PER_TURN = 256

@@ -16,11 +16,11 @@ import type { ListenerServices, RunningServer } from '../listener-services.js'
 import { createSystemClock } from '../system-clock.js'
 import { logIn, readStartup } from './log-in.js'
 import type { PostgresContext, PostgresSettings } from './postgres-context.js'
+import { FatalError } from './protocol/fatal-error.js'
 import { Wire } from './protocol/wire.js'
 import { writeReport } from './protocol/write-message.js'
 import { reportError } from './report-error.js'
 import { Session } from './session.js'
-import { FatalError } from './sql-state.js'
 
 /** Connections beside the sessions: logins, and requests to cancel. */
 const OTHER_CONNECTIONS_MAX = 1000

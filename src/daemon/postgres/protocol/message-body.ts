@@ -1,7 +1,8 @@
 /** Reads the fields of a client's message in order. A field that reaches past the message's end is a protocol violation. */
 
 import { isUtf8 } from 'node:buffer'
-import { protocolViolation, statementError } from '../sql-state.js'
+import { statementError } from '../../../postgres/sql-state.js'
+import { protocolViolation } from './fatal-error.js'
 
 export class MessageBody {
   readonly #bytes: Buffer

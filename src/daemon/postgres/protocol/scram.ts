@@ -10,7 +10,7 @@
 
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { SALT_BYTES, SCRAM_ITERATION_COUNT, type ScramVerifier } from '../../../engine/index.js'
-import { protocolViolation } from '../sql-state.js'
+import { protocolViolation } from './fatal-error.js'
 
 export const SCRAM_MECHANISM = 'SCRAM-SHA-256'
 

@@ -9,7 +9,7 @@ import { type SecureContext, TLSSocket } from 'node:tls'
 import type { ResultReader } from '../../../engine/index.js'
 import { ByteWriter, reuse } from '../../http/encode/byte-writer.js'
 import type { SlowClients } from '../../limits/slow-clients.js'
-import { FatalError, protocolViolation } from '../sql-state.js'
+import { FatalError, protocolViolation } from './fatal-error.js'
 import { MessageBody } from './message-body.js'
 
 export interface Message {

@@ -1,0 +1,105 @@
+/** Turns a SELECT of a client into a request for the engine, in the session's dialect, and says how to read the result. */
+
+import { type SqlChunk, type SqlColumn, SqlError, type SqlRequest, type SqlType } from '../engine/index.js'
+import { parameterCountOf, translateSelect } from './duckdb-dialect/translate-select.js'
+import { finishNumerics } from './postgresql-dialect/finish-numerics.js'
+import { PlacedError } from './postgresql-dialect/placed-error.js'
+import { DuckdbSyntax } from './postgresql-dialect/syntax/syntax-reader.js'
+import {
+  parseStatement,
+  type Surroundings,
+  type TranslatedStatement,
+  translateStatement,
+} from './postgresql-dialect/translate-statement.js'
+import type { Select } from './statements/parse-statements.js'
+import { keywordOf, scanTokens, type Token } from './statements/scan-tokens.js'
+import type { ResultColumn, ResultType } from './values/types.js'
+
+/** Its functions may be called once the engine has accepted the request. They get what the engine reports. */
+export interface SelectPlan {
+  readonly request: Pick<SqlRequest, 'text' | 'parameters' | 'translate'>
+  /** The number of the highest parameter. */
+  readonly parameterCount: number
+  readonly warnings: readonly string[]
+  columnsOf(columns: readonly SqlColumn[]): readonly ResultColumn[]
+  /** Returns the type of a parameter by its index. */
+  parameterTypesOf(types: readonly SqlType[]): (index: number) => ResultType
+  finish(chunk: SqlChunk): SqlChunk
+}
+
+type Given = Omit<Surroundings, 'names'>
+
+/** Other statements, such as DESCRIBE and SHOW TABLES, are the same in both dialects. */
+const QUERY_START = /^(select|with|values|table|from)$/
+
+/** `given` may lack parameters, and their values, when the statement is only described. */
+export function planSelect(select: Select, given: Given): SelectPlan {
+  const tokens = given.facts.settings.dialect === 'postgresql' ? scanTokens(select.text) : []
+  if (!QUERY_START.test(keywordOf(tokens[0])) && tokens[0]?.kind !== 'group') return planForDuckdb(select, given, [])
+  try {
+    return planForPostgresql(select, tokens, given)
+  } catch (error) {
+    if (!(error instanceof DuckdbSyntax)) throw locateError(error, select, false)
+    return planForDuckdb(select, given, [
+      `the statement has ${error.message}, so it runs in DuckDB's dialect and in UTC`,
+    ])
+  }
+}
+
+function planForPostgresql({ text }: Select, tokens: readonly Token[], given: Given): SelectPlan {
+  const query = parseStatement(text, tokens, given.facts)
+  let translated: TranslatedStatement
+  let hasRows = false
+  const translate: SqlRequest['translate'] = async (names) => {
+    translated = await translateStatement(query, { ...given, names })
+    return { text: translated.text, parameters: translated.parameters, timeZone: translated.timeZone }
+  }
+  return {
+    request: { text, parameters: [], translate },
+    parameterCount: parameterCountOf(tokens),
+    warnings: [],
+    columnsOf: () => translated.columns,
+    parameterTypesOf: () => (index) => translated.inferredTypes.get(index) ?? 'text',
+    finish: (chunk) => {
+      for (const { name, value, isLocal } of hasRows ? [] : translated.changes)
+        given.facts.settings.set(name, value, isLocal)
+      hasRows = true
+      return finishNumerics(chunk, translated.columns)
+    },
+  }
+}
+
+function planForDuckdb(select: Select, given: Given, warnings: readonly string[]): SelectPlan {
+  const { text, parameters, places, names } = translateSelect(select.text, given.parameters, given.facts)
+  const { zone } = given.facts.settings
+  return {
+    request: { text, parameters },
+    parameterCount: places.length,
+    warnings,
+    columnsOf: (columns) =>
+      columns.map(({ name, type }, index) => ({
+        name: (names.length === columns.length ? names[index] : null) ?? name,
+        type,
+        zone,
+      })),
+    parameterTypesOf: (types) => (at) => {
+      const { index = -1, isArray = false } = places[at] ?? {}
+      return isArray ? `${types[index] ?? 'text'}[]` : (types[index] ?? 'text')
+    },
+    finish: (chunk) => chunk,
+  }
+}
+
+/** Moves the position of an error to the client's query. A position of the engine counts only if it has got the client's text. */
+export function locateError(error: unknown, { text, before }: Select, hasOwnText: boolean): unknown {
+  if (!(error instanceof SqlError)) return error
+  const own =
+    error instanceof PlacedError && error.at !== null
+      ? [...text.slice(0, error.at)].length + 1
+      : hasOwnText
+        ? error.position
+        : null
+  if (own === null && error.position === null) return error
+  const position = before === null || own === null ? null : [...before].length + own
+  return new SqlError(error.code, error.sqlState, error.message, { cause: error, position })
+}

@@ -1,0 +1,185 @@
+/**
+ * Translates a SELECT with PostgreSQL's meaning into DuckDB's SQL. It gives every expression its type, and writes out each cast, check
+ * and time zone. The result is still a client's text to the engine, so its privileges, its limits and its list of allowed functions hold.
+ * docs/internals/decisions/typed-translation.md has the reasons.
+ */
+
+import {
+  quoteIdentifier,
+  quoteString,
+  type SqlNames,
+  type SqlParameter,
+  type SqlTranslation,
+} from '../../engine/index.js'
+import { emptyQueryNames } from '../catalog/always-empty.js'
+import type { CatalogDefinition } from '../catalog/catalog-definition.js'
+import { PG_CATALOG } from '../catalog/catalog-tables.js'
+import { defineTables } from '../catalog/define-tables.js'
+import type { SessionFacts } from '../catalog/session-facts.js'
+import { statementError } from '../sql-state.js'
+import type { Token } from '../statements/scan-tokens.js'
+import { withDefinitions } from '../statements/with-definitions.js'
+import type { ResultColumn, ResultType } from '../values/types.js'
+import { compileCall } from './compile/compile-call.js'
+import { asKnown } from './compile/compile-expression.js'
+import { duckdbZoneOf } from './compile/compile-extra.js'
+import { compileQuery } from './compile/compile-query.js'
+import type { CompiledQuery, Output, Statement } from './compile/scope.js'
+import { placedError, refusal } from './placed-error.js'
+import { parseArithmetic, parseExpression } from './syntax/parse-expression.js'
+import { parseQuery } from './syntax/parse-query.js'
+import { SyntaxReader } from './syntax/syntax-reader.js'
+import type { Expression, Query } from './syntax/syntax-tree.js'
+import { printArray, printNumber, printText } from './types/print-text.js'
+import { isArray, isOidAlias, itemTypeOf, type Type, withSql } from './types/value.js'
+
+export interface TranslatedStatement extends SqlTranslation {
+  readonly columns: readonly (ResultColumn & Pick<Output, 'operandsAt'>)[]
+  /** By the index of a parameter without a type: the one that its place gives it. */
+  readonly inferredTypes: ReadonlyMap<number, ResultType>
+  /** Those of `set_config`. They apply when the statement has a row. */
+  readonly changes: readonly { name: string; value: string | null; isLocal: boolean }[]
+}
+
+export interface Surroundings {
+  readonly parameters: readonly SqlParameter[]
+  readonly facts: SessionFacts
+  readonly nowNs: bigint
+  readonly names: SqlNames
+  /** DuckDB's answers about types, by the question. A session keeps them. */
+  readonly knownTypes: Map<string, Awaited<ReturnType<SqlNames['describe']>>>
+}
+
+/** The limits of the engine for a text. */
+const LENGTH_MAX = 256 * 1024
+const DEPTH_MAX = 200
+/** Of one attempt. An alias or BETWEEN compiles an expression several times. */
+const STEP_COUNT_MAX = 200_000
+/** Each question about a type costs another attempt. */
+const QUESTION_COUNT_MAX = 100
+/** A longer string goes to DuckDB as a parameter. */
+const QUOTED_LENGTH_MAX = 1000
+
+const GRAMMAR = { parseQuery, parseExpression, parseArithmetic }
+
+/** Throws `PlacedError`, and `DuckdbSyntax` for a statement that needs DuckDB's dialect. */
+export function parseStatement(text: string, tokens: readonly Token[], facts: SessionFacts): Query {
+  if (Buffer.byteLength(text) > LENGTH_MAX) throw tooLong()
+  const reader = new SyntaxReader(
+    { text, depth: 0, grammar: GRAMMAR, namesIfEmpty: (part) => emptyQueryNames(part, facts) },
+    tokens,
+  )
+  const query = parseQuery(reader)
+  if (!reader.isAtEnd) throw reader.unexpected()
+  return query
+}
+
+/** Compiling is synchronous. When it needs a type from DuckDB, it stops, and begins again with the answer. */
+export async function translateStatement(query: Query, surroundings: Surroundings): Promise<TranslatedStatement> {
+  const { knownTypes, names } = surroundings
+  if (knownTypes.size > QUESTION_COUNT_MAX) knownTypes.clear()
+  for (let questionCount = 0; questionCount <= QUESTION_COUNT_MAX; questionCount++) {
+    try {
+      return attempt(query, surroundings)
+    } catch (error) {
+      if (!(error instanceof TypeQuestion)) throw error
+      knownTypes.set(error.message, await names.describe(error.message))
+    }
+  }
+  throw statementError(
+    'programLimit',
+    `a statement may have ${QUESTION_COUNT_MAX} different calls of DuckDB's own functions`,
+  )
+}
+
+class TypeQuestion extends Error {}
+
+function attempt(query: Query, { parameters, facts, nowNs, names, knownTypes }: Surroundings): TranslatedStatement {
+  const tables = new Map<string, CatalogDefinition>()
+  const strings = new Map<string, number>()
+  const inferredTypes = new Map<number, ResultType>()
+  const changes: TranslatedStatement['changes'][number][] = []
+  const bind = (text: string) => `$${strings.get(text) ?? strings.set(text, strings.size + 1).size}`
+  let [depth, stepCount] = [0, 0]
+  const statement: Statement = {
+    parameters,
+    facts,
+    zone: facts.settings.zone,
+    nowMicros: nowNs / 1000n,
+    measurement: names.table,
+    quote: (text) => (text.length > QUOTED_LENGTH_MAX ? `${bind(text)}::VARCHAR` : quoteString(text)),
+    table: (name, definition = PG_CATALOG.get(name)!) => {
+      const quoted = quoteIdentifier(`catalog ${name}`)
+      tables.set(quoted, definition)
+      return quoted
+    },
+    describe: (select) => {
+      if (!knownTypes.has(select)) throw new TypeQuestion(select)
+      return knownTypes.get(select)!
+    },
+    inferParameter: (number, type) =>
+      void (inferredTypes.has(number - 1) || inferredTypes.set(number - 1, resultTypeOf(type))),
+    changeSetting: (call, name, value, isLocal) => {
+      if (!isSelected(call, query)) throw refusal('set_config must be a whole column of the outermost SELECT')
+      changes.push({ name: name.toLowerCase(), value, isLocal })
+      return facts.settings.preview(name.toLowerCase(), value)
+    },
+    compileQuery: (inner, outer) => statement.step(() => compileQuery(inner, outer)),
+    compileCall,
+    step: (work) => {
+      if (++depth > DEPTH_MAX) throw placedError('54001', `a statement may nest ${DEPTH_MAX} expressions at most`)
+      const result = work()
+      depth--
+      if (result.sql.length > LENGTH_MAX || ++stepCount > STEP_COUNT_MAX) throw tooLong()
+      return result
+    },
+  }
+  const compiled = compileQuery(query, { statement, outer: null, relations: [], columns: [] }, true)
+  const body = printResult(compiled, statement)
+  const definitions = defineTables(tables, { facts, parameters, bind, parse: () => query })
+  const text = withDefinitions(body, definitions)
+  const { zone } = statement
+  const columns = compiled.columns.map(({ name, type, operandsAt }) => ({
+    name,
+    type: resultTypeOf(type),
+    zone,
+    ...(operandsAt !== undefined && { operandsAt }),
+  }))
+  const timeZone = duckdbZoneOf(zone) ?? undefined
+  return { ...withUsedStrings(text, [...strings.keys()]), timeZone, columns, inferredTypes, changes }
+}
+
+/** The engine demands that a statement uses each parameter. A cast of a literal reads the string itself, and drops its SQL. */
+function withUsedStrings(text: string, strings: readonly string[]): Pick<SqlTranslation, 'text' | 'parameters'> {
+  const parameters = strings.map((each): SqlParameter => ({ type: 'text', text: each }))
+  if (strings.every((each) => each.length <= QUOTED_LENGTH_MAX)) return { text, parameters }
+  const all = `"all strings" AS (SELECT ${strings.map((_, index) => `$${index + 1}::VARCHAR`).join(', ')})`
+  return { parameters, text: withDefinitions(text, [all]) }
+}
+
+/** Some types travel as their text. */
+function printResult({ sql, columns }: CompiledQuery, statement: Statement): string {
+  const isPrinted = (type: Type) => isArray(type) || isOidAlias(type) || type === 'bytea'
+  if (!columns.some(({ type }) => isPrinted(type))) return sql
+  const replaced = columns.flatMap((column, index) => {
+    const value = withSql(asKnown(column), `c${index + 1}`)
+    if (!isPrinted(value.type)) return []
+    return `${isArray(value.type) ? printArray(value, statement, printNumber) : printText(value, statement)} AS ${value.sql}`
+  })
+  return `SELECT * REPLACE (${replaced.join(', ')}) FROM (${sql})`
+}
+
+function resultTypeOf(type: Type | 'oid' | 'oid[]'): ResultType {
+  if (type === 'oid' || type === 'oid[]') return type
+  const item = itemTypeOf(type)
+  const known = item === 'unknown' || item === 'other' ? 'text' : item
+  return (isArray(type) ? `${known}[]` : known) as ResultType
+}
+
+function isSelected(call: Expression, { body }: Query): boolean {
+  return body.kind === 'select' && body.items.some((item) => item.kind === 'item' && item.expression === call)
+}
+
+function tooLong(): Error {
+  return statementError('programLimit', `the statement or its translation is longer than ${LENGTH_MAX / 1024} KiB`)
+}

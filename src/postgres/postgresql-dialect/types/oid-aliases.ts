@@ -1,0 +1,67 @@
+/** `regclass` and its like are numbers that are written and printed as names from the catalog. */
+
+import { quoteString } from '../../../engine/index.js'
+import { findTable, findType, formatType, quoteIdent } from '../../catalog/catalog-functions.js'
+import { TABLE_NAMES } from '../../catalog/catalog-tables.js'
+import { PROCEDURES } from '../../catalog/catalog-types.js'
+import { CATALOG_OID, oidOf, USER_OID } from '../../catalog/session-facts.js'
+import { placedError } from '../placed-error.js'
+import type { Context } from './context.js'
+import { failIf, fill, once } from './sql-template.js'
+import type { Type } from './value.js'
+
+export function oidOfName(type: Type, written: string, context: Context): number {
+  const name = written.replace(/^pg_catalog\./, '')
+  const oid =
+    type === 'regclass'
+      ? findTable(written, context.facts)
+      : type === 'regtype'
+        ? findType(name)
+        : oidsOf(type, context).get(name.replace(/^"(.*)"$/, '$1'))
+  if (oid !== undefined || name === '-') return oid ?? 0
+  throw placedError(
+    type === 'regclass' ? '42P01' : '42704',
+    `${type === 'regclass' ? 'relation' : type.slice(3)} "${written}" does not exist`,
+  )
+}
+
+/** For names that are known only when the statement runs. */
+export function compileOidOfName(type: Type, sql: string, context: Context): string {
+  if (type !== 'regclass')
+    return lookUp(
+      [...oidsOf(type, context), ['-', 0] as const].map(([name, oid]) => [quoteString(name), String(oid)]),
+      sql,
+    )
+  // The name may have a schema, and each part may have quotes.
+  const [tables, schemas] = [context.table('names', TABLE_NAMES), context.table('pg_namespace')]
+  const names = `SELECT c.oid AS _oid, n.nspname AS _schema, c.relname AS _name FROM ${tables} c JOIN ${schemas} n ON n.oid = c.relnamespace`
+  const own = `CASE WHEN _schema = ${quoteString(context.facts.schema)} THEN replace(_name, '"', '') END`
+  const found = `(SELECT min(_oid) FROM (${names}) WHERE replace(${sql}, '"', '') IN (replace(_schema || '.' || _name, '"', ''), ${own}))`
+  return fill(
+    `${failIf('$1 IS NULL AND $2 IS NOT NULL', '42P01', 'relation does not exist', '$1')}::BIGINT`,
+    found,
+    sql,
+  )
+}
+
+export function compileNameOfOid(type: Type, sql: string, context: Context): string {
+  if (type === 'regtype') return once([sql], (oid) => `coalesce(${formatType(oid)}, ${oid}::VARCHAR)`)
+  if (type === 'regclass') {
+    // A join would change the order of the rows.
+    const names = `(SELECT map(list(oid), list(${quoteIdent('relname')})) FROM ${context.table('names', TABLE_NAMES)})`
+    return fill('coalesce($1[$2], $2::VARCHAR)', names, sql)
+  }
+  const pairs = [...oidsOf(type, context), ['-', 0] as const].map(([name, oid]) => [String(oid), quoteString(name)])
+  return once([sql], (oid) => `coalesce(${lookUp(pairs, oid)}, ${oid}::VARCHAR)`)
+}
+
+function oidsOf(type: Type, { facts }: Context): ReadonlyMap<string, number> {
+  if (type === 'regproc') return PROCEDURES
+  if (type === 'regnamespace')
+    return new Map([['pg_catalog', CATALOG_OID], ...facts.schemas.map((name) => [name, oidOf(name)] as const)])
+  return new Map(type === 'regrole' ? [[facts.user, USER_OID]] : [])
+}
+
+function lookUp(pairs: readonly (readonly string[])[], key: string): string {
+  return `map([${pairs.map(([from]) => from)}], [${pairs.map(([, to]) => to)}])[${key}]`
+}

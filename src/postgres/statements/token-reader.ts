@@ -1,0 +1,51 @@
+/** Reads the tokens of a session statement from left to right. */
+
+import type { SqlError } from '../../engine/index.js'
+import { statementError } from '../sql-state.js'
+import { isIdentifier, keywordOf, type Token } from './scan-tokens.js'
+
+export class TokenReader {
+  readonly #tokens: readonly Token[]
+  #at = 0
+
+  constructor(tokens: readonly Token[]) {
+    this.#tokens = tokens
+  }
+
+  peek(): Token | undefined {
+    return this.#tokens[this.#at]
+  }
+
+  next(): Token {
+    if (this.peek() === undefined) throw this.unexpected()
+    return this.#tokens[this.#at++]
+  }
+
+  /** Takes the first of the phrases that comes next. Returns whether there was one. */
+  accept(...phrases: readonly string[]): boolean {
+    const isNext = (words: string[]) => words.every((word, index) => keywordOf(this.#tokens[this.#at + index]) === word)
+    const found = phrases.map((phrase) => phrase.split(' ')).find(isNext)
+    this.#at += found?.length ?? 0
+    return found !== undefined
+  }
+
+  expect(...phrases: readonly string[]): void {
+    if (!this.accept(...phrases)) throw this.unexpected()
+  }
+
+  identifier(): string {
+    if (!isIdentifier(this.peek())) throw this.unexpected()
+    return this.next().value
+  }
+
+  rest(): readonly Token[] {
+    const rest = this.#tokens.slice(this.#at)
+    this.#at = this.#tokens.length
+    return rest
+  }
+
+  unexpected(): SqlError {
+    const token = this.peek()
+    return statementError('syntaxError', `syntax error at ${token ? `or near "${token.value}"` : 'end of input'}`)
+  }
+}
