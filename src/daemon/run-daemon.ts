@@ -2,6 +2,9 @@
  * Runs the server: opens the engine (which takes the lock and replays the WAL after a crash), listens, and waits for a
  * signal. Then it closes in reverse order: it refuses new connections, lets requests in progress finish, and writes
  * rows to disk. Acknowledged writes survive an end of the process at any of these points.
+ *
+ * `listener-services.ts` has what all listeners share: authentication, rate limits, slow clients and the record of refusals.
+ * `tune-v8.ts` and `release-memory.ts` tune the garbage collection.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,11 @@
-/** Builds the parts of an engine on the open stores, starts and stops them in order, and passes each request to its part. */
+/**
+ * Builds the parts of an engine on the open stores, starts and stops them in order, and passes each request to its part.
+ *
+ * Each part gets only the state that it needs. `state/engine-metadata.ts` is read-only and goes to all parts, and ClickHouse gets
+ * nothing else. `state/file-state.ts` adds the files, and `state/engine-state.ts` the WAL. Checkpoints, merges on demand, the scrub,
+ * tiering and the change feed are `engine.files` (`local-files.ts`). It is null with ClickHouse, and `requireFiles` then refuses. Such a
+ * node still has a WAL and a flusher, for its drops and for a full disk.
+ */
 
 import { existsSync } from 'node:fs'
 import { BackupNotes } from './backup/backup-notes.js'

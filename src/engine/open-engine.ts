@@ -8,6 +8,9 @@
  * The WAL may be on another disk instead (recovery/wal-place.ts).
  * Opening takes the lock, loads the registry and replays the WAL. Closing flushes the memtables, then closes the stores in
  * the opposite order.
+ *
+ * `recovery/replay-wal.ts` replays the unflushed records, `recovery/settle-layout.ts` switches the layout, and
+ * `recovery/check-data-folder.ts` compares the files with the registry.
  */
 
 import { existsSync } from 'node:fs'

@@ -1,4 +1,10 @@
-/** Turns a SELECT of a client into a request for the engine, in the session's dialect, and says how to read the result. */
+/**
+ * Turns a SELECT of a client into a request for the engine, in the session's dialect, and says how to read the result.
+ *
+ * The dialect `postgresql` begins in `translate-statement.ts`. A new function needs a row in its folder `functions`, and an entry in
+ * `test/postgres/compare`. In DuckDB's dialect, `rewriter.ts` adapts the tokens before parsing. Catalog tables become part of the
+ * statement, so the engine checks and limits a catalog query like any other.
+ */
 
 import { type SqlChunk, type SqlColumn, SqlError, type SqlRequest, type SqlType } from '../engine/index.js'
 import { parameterCountOf, translateSelect } from './duckdb-dialect/translate-select.js'

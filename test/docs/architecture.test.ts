@@ -26,12 +26,27 @@ describe.each(PAGES)('%s', (page) => {
   })
 })
 
-test('docs/internals/ARCHITECTURE.md follows both journeys through every stage of the engine', () => {
+test('docs/internals/ARCHITECTURE.md names every folder of the engine', () => {
   const page = read('docs/internals/ARCHITECTURE.md')
   const stages = readdirSync(path.join(ROOT, 'src/engine'), { withFileTypes: true }).filter((entry) =>
     entry.isDirectory(),
   )
   expect(stages.map(({ name }) => name).filter((name) => !page.includes(`src/engine/${name}`))).toEqual([])
+})
+
+test('the header of each source file names only files that exist', () => {
+  const filesIn = (folder: string) =>
+    readdirSync(path.join(ROOT, folder), { recursive: true }).map((name) => `/${folder}/${name}`)
+  const all = ['src', 'test', 'scripts'].flatMap(filesIn)
+  const missing = filesIn('src')
+    .filter((file) => /\.tsx?$/.test(file))
+    .flatMap((file) => {
+      const [header = ''] = /^\/\*\*.*?\*\//s.exec(read(file)) ?? []
+      // A header may leave out the first folders of a path.
+      const named = header.match(/\w[\w/-]*(?:\.\w+)*\.(?:tsx?|mjs)\b/g) ?? []
+      return named.filter((name) => !all.some((each) => each.endsWith(`/${name}`))).map((name) => `${file}: ${name}`)
+    })
+  expect(missing).toEqual([])
 })
 
 test('docs/reference/configuration.md has the tables that the options make', () => {

@@ -3,6 +3,8 @@
  * InfluxDB's files, or the first databases and users if there are none. A finished one is left as it is.
  *
  * The engine's lock guards the work. Unlike the lock file of a backfill, it ends with a killed container.
+ *
+ * The image calls it from `image/start-image.ts`. `version2-setup.ts` makes the first setup of version 2.
  */
 
 import { rm } from 'node:fs/promises'

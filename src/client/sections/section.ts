@@ -1,6 +1,10 @@
 /**
  * A section is the whole status of one feature: its shape in documents, how a server measures it, its metrics, and its troubles.
  * Servers and clients load the same sections, so a section is pure and imports only types from the engine.
+ *
+ * `/metrics`, `/health`, `/ready`, `top` and `debug status` loop over the sections. To add one, follow `tier-section.ts`, give it a key
+ * in `sections.ts`, and run `scripts/write-metrics-manual.mjs`. The labelled metrics of listeners and of the cluster are in
+ * `daemon/metrics/server-metrics.ts`.
  */
 
 import type { Engine } from '../../engine/index.js'

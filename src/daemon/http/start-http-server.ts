@@ -1,6 +1,9 @@
 /**
  * The HTTP server: listens, passes requests to routes, and closes without losing one. It uses plain `node:http`,
  * because real clients send content types, empty bodies and long URLs that frameworks refuse.
+ *
+ * `route-table.ts` lists the routes. `connection/request-queue.ts` and `connection/connection.ts` handle pipelining, closed connections
+ * and invalid HTTP.
  */
 
 import type { Server } from 'node:http'

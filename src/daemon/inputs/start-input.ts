@@ -1,4 +1,9 @@
-/** Starts the listener of one section of the configuration: a socket, the parser of its protocol, and a batcher. */
+/**
+ * Starts the listener of one section of the configuration: a socket, the parser of its protocol, and a batcher.
+ *
+ * `config/inputs/load-inputs.ts` reads the sections. The pure `parsers` make line protocol for `batcher.ts`. `http/routes/prometheus.ts`
+ * needs no batcher.
+ */
 
 import { type Input, type InputOf, isTcpInput } from '../../config/inputs/load-inputs.js'
 import { readInputCertificate, readPasswords, readTypes } from '../../config/inputs/read-input-files.js'

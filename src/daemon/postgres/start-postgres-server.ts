@@ -1,6 +1,10 @@
 /**
  * The listener for PostgreSQL clients: accepts connections, takes each through its login to a session, and closes. When it closes,
  * idle sessions end at once, and running statements get some time to finish.
+ *
+ * `log-in.ts` checks TLS, password and database, and `session.ts` then handles one message at a time. `run-portal.ts` performs the
+ * statements that `src/postgres` has parsed and planned. `cursor.ts` takes chunks at the client's pace, and `row-writers.ts` makes
+ * bytes.
  */
 
 import { randomInt } from 'node:crypto'

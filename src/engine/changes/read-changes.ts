@@ -1,6 +1,9 @@
 /**
  * Reads the change feed: the synced records of the WAL after a position, as line protocol with headers. One call does a bounded amount
  * of work and never waits for new records. A position from which a change is missing is `gone`.
+ *
+ * `wal/kept-records.ts` keeps the records, and `state/feed/feed-history.ts` says which positions are valid. `current-values.ts` adapts
+ * the records of a cluster, and `print-record.ts` prints them. The consumer is `operations/changes`.
  */
 
 import { setImmediate } from 'node:timers/promises'

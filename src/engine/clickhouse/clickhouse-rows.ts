@@ -1,6 +1,9 @@
 /**
  * Keeps rows in ClickHouse. The WAL, the memtables and the data folder stay empty, and so do the log pulls, copies and comparisons of a
  * cluster. The data directory has only the metadata. Once a second the node probes the servers and reads the names of other nodes.
+ *
+ * A write passes `inserts.ts`, `placement.ts` for its shard, and `name-listing.ts`. Other nodes learn its names in `name-mirror.ts`.
+ * `clickhouse-reader.ts` reads, and `removals.ts` deletes.
  */
 
 import pLimit from 'p-limit'

@@ -3,6 +3,8 @@
  * is stored once, and a list has only runs of numbers.
  *
  * A dictionary only grows. To free names, its owner moves its lists to a smaller one. A list that a query still holds keeps the old one.
+ *
+ * The owners are `metadata/schema-pool.ts`, `registry/column-list.ts` and `registry/table-names.ts`.
  */
 
 import { forEachRun, type NumberRuns, RunsWriter } from './collections/number-runs.js'

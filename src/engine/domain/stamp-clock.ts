@@ -4,6 +4,9 @@
  * No two nodes give the same one.
  *
  *   stamp = microseconds since 1970 · 1000 + number of the node
+ *
+ * So nodes converge: `storage/write/order-by-stamp.ts` orders their rows, and `metadata/row-removals.ts` their deletes.
+ * `test/engine/written-values.ts` states the rule.
  */
 
 const TICK_NS = 1000n

@@ -3,6 +3,9 @@
  * second. After a crash between them, a replay skips WAL records whose database or policy is gone. A drop is in force even
  * when the WAL cannot be written. All further changes then fail until the WAL has the drop: otherwise a client could create
  * a database of the same name, and a replay would drop its rows.
+ *
+ * Statements arrive through `write/catalog-writers.ts`. A change costs only its own size: see `domain/collections/layered-map.ts`,
+ * `registry/documents/stored-document.ts` and `snapshot-room.ts`.
  */
 
 import pLimit from 'p-limit'

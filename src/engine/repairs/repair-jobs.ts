@@ -1,6 +1,10 @@
 /**
  * Gives the repairs their turns. In a turn the leader runs slices of all repairs in rotation, and drops the copies that are due. The
  * program that opened the engine starts a turn each second, and a statement that waits for its repair starts more.
+ *
+ * A repair begins in `define-repair.ts` and `preview.ts`. A slice passes `run-slice.ts`, `follow-slices.ts` on each node,
+ * `copy-slice.ts` and `actions.ts`. Rollups add `plan-stages.ts` and `bucket-actions.ts`. The undo is in `define-undo.ts`,
+ * `undo-slice.ts`, `revert-rows.ts` and `save-buckets.ts`.
  */
 
 import { existsSync } from 'node:fs'

@@ -1,6 +1,9 @@
 /**
  * Runs a query text: parses it into statements and yields, for each one, its frames and one `statement-end`. A statement
  * that fails ends the query. So do the time limit and the request's signal.
+ *
+ * `influxql/query-shapes.ts` caches the trees. `query/resolve-names.ts` replaces mapped names, before `admit-query.ts` checks the
+ * privileges. `query/run-select.ts` runs a SELECT, and `query/run-meta-statement.ts` everything else.
  */
 
 import { setImmediate } from 'node:timers/promises'

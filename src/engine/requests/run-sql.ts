@@ -1,6 +1,12 @@
 /**
  * Runs one SQL statement: parses and checks it, admits it like any query, opens the measurements that it names, puts their rows
  * into its text, and lets DuckDB run that. No view is stored, because files and memtables change with every flush.
+ *
+ * The steps are in `sql-query`. `parse-sql.ts` gets DuckDB's own tree, which exists only for SELECT. `read-statement.ts` refuses all
+ * that could reach a file, a setting or another table. `find-tables.ts` resolves names among the readable databases.
+ * `splice-relations.ts` replaces each measurement by a parameter, and the new text is checked again. `read-bounds.ts` narrows times and
+ * series. Then `storage/sql/open-relation.ts` pins the sources, `compile-relation.ts` applies overwrites and deletes, and
+ * `duckdb/user-statement.ts` streams the chunks.
  */
 
 import { HyperbyteError } from '../domain/errors.js'

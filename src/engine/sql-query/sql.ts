@@ -1,6 +1,9 @@
 /**
  * SQL over the stored rows, for `/sql` and the PostgreSQL listener: DuckDB's SELECT, SHOW TABLES and DESCRIBE. A database is a
  * catalog, a retention policy is a schema, and a measurement is a table. Errors have PostgreSQL's codes.
+ *
+ * `lex-sql.ts` is the only SQL lexer. `adapt-text.ts` adapts all SQL after parsing. `forced-casts.ts` finds casts of DuckDB that round
+ * or wrap around, and `statistics.ts` refuses ill-conditioned values.
  */
 
 import type { ErrorCode } from '../domain/errors.js'

@@ -1,6 +1,8 @@
 /**
  * Bounds the memory of all databases' metadata. When its estimate reaches the limit, clients can add no measurement, field or series.
  * Known ones still take points. A start, a replay, replication and a restore pass the limit. Rollups and repairs ask before they begin.
+ *
+ * `metadata/footprint.ts` has the estimates, and `metadata/series/series-limits.ts` limits the number of series.
  */
 
 import { batchOf, type MeasurementBatch, type PointBatch } from '../domain/points/point-batch.js'

@@ -2,6 +2,10 @@
  * Reads stored rows from memtables and files together: pins the sources, plans the read, and runs the plan. A read sees every
  * row that was stored before it began. The block reader verifies what it reads. Reads by SQL verify all files first.
  * Both fetch what they need of cold files before they begin.
+ *
+ * `plan/plan-read.ts` chooses our own decoder in `blocks`, or DuckDB in `sql`. For single pages, read `parquet/page-index.ts`,
+ * `choose-pages.ts`, `lookup-batch.ts`, `page-reader.ts` and `read-parts.ts`. For cold files, read `fetch-ahead.ts`, `cold-files.ts`,
+ * `thin-copies.ts`, `cold-objects.ts` and `tier/object-requests.ts`.
  */
 
 import { HyperbyteError } from '../domain/errors.js'

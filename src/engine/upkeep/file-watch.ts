@@ -1,6 +1,6 @@
 /**
  * Checks stored files in the background, also those that no query reads. Within about a minute it checks that each file
- * exists and has the right size. The scrub (damage/file-scrub.ts) slowly compares every byte. Cold files have a
+ * exists and has the right size. The scrub (file-scrub.ts) slowly compares every byte. Cold files have a
  * daily check of their own (upkeep/tiering/bucket-upkeep.ts).
  */
 

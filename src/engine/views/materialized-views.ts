@@ -1,6 +1,10 @@
 /**
  * Gives the materialized views their turns, and reports their state. In a turn, each node hands its changed buckets over to the
  * metadata. Then the leader runs steps in rotation, of the views that have work. The program that opened the engine starts a turn each second.
+ *
+ * `query/ddl/plan-view-change.ts` plans a view, and `metadata/materialized-view.ts` stores it. `state/views/changed-buckets.ts` notes
+ * the writes. A step passes `run-step.ts`, `compute-runs.ts` and `compute-buckets.ts`. `expiry-hold.ts` holds back retention, and
+ * `query/views/spare-views.ts` holds back deletes.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -2,6 +2,11 @@
  * In a cluster, a write begins when enough nodes are there, and has ended when enough of them have its points. A node that stalled
  * or was cut off may not know of a DELETE that is over. What it writes then is removed with the rest. The nodes that confirm the write
  * tell it, and it writes the points again.
+ *
+ * `cluster/gate.ts` first checks the node's clock and its contacts, and `write-proofs.ts` claims the type of a new field. The WAL record
+ * gets a stamp and the node's applied Raft index. Each peer long-polls the WAL (`cluster/pull-logs.ts`, `cluster/answer-nodes.ts`),
+ * applies the Raft log up to that index, and stores the record (`replica/local-replica.ts`). Its next request acknowledges the record,
+ * `cluster/node/write-acks.ts` counts that, and `confirm` in `cluster/member.ts` resolves.
  */
 
 import type { AskedConsistency } from '../domain/consistency.js'

@@ -1,6 +1,9 @@
 /**
  * Parses the body of a write, in slices. store-points.ts does the rest: check types and limits, write to the WAL, put into
  * the memtable.
+ *
+ * `small-writes.ts` joins small writes that arrive together. `kernel/assembly/parse-lines.ts` turns plain lines into packed rows, and
+ * `line-protocol/parse-line.ts` reads all other lines by InfluxDB's exact rules.
  */
 
 import { HyperbyteError } from '../domain/errors.js'

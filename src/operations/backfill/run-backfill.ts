@@ -2,6 +2,9 @@
  * Runs a backfill: copies the slices of the plan to a sink, a few at a time, and notes each in the journal when it is
  * durable. Running it again goes on where the journal ends. A slice that the source cannot answer is tried again in
  * halves.
+ *
+ * From files, a backfill passes `influx-files/find-influx-files.ts`, and in `files`: `plan-from-files.ts`, `plan-passes.ts`,
+ * `shard-readers.ts` and `copy-pass.ts`. From a server it reads with `rows/read-rows.ts`, as `debug diff`, `export` and `restore` do.
  */
 
 import type { PointColumns, TimeRange } from '../../engine/index.js'

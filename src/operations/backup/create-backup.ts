@@ -4,6 +4,9 @@
  * several at a time. The manifest is written last, and only when everything before it went well. So a backup that is
  * cut off leaves no set, only blobs, which the next backup uses. When the server cannot read a file of its own, the set
  * is made without it and says so.
+ *
+ * `repository/repository-root.ts` opens a repository, and `encryption/encrypted-store.ts` encrypts it. The later WAL goes from
+ * `engine/state/redo/redo-log.ts` through `engine/backup/log-source.ts` to `archive/extend-archive.ts`.
  */
 
 import { printRun } from '../../client/documents/log-state.js'

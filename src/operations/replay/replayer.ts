@@ -1,6 +1,9 @@
 /**
  * Runs the samples of a shape on both servers, one request at a time, and judges the results. A difference is real only if it
  * remains without the points that still arrive or expire, if ties do not explain it, and if a repetition shows the same row.
+ *
+ * `parse-log.ts`, `workload.ts` and `shape-index.ts` find the shapes. `read-only.ts` lets only reading statements pass, and
+ * `compare-results.ts` compares.
  */
 
 import { ClientError } from '../../client/client-error.js'

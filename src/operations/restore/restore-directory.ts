@@ -4,6 +4,9 @@
  * A restore that was cut off goes on where it stopped: a file that has its final name is complete.
  *
  *   DIR/restoring/restore.json   which set, which parts     DIR/replaced-TIME   the old database, until the end
+ *
+ * A recovery to a moment passes `timelines/choose-routes.ts`, `choose-set.ts`, `read-log.ts`, `plan-restore.ts`, `guard-replace.ts` and
+ * `write-stores.ts`. Then `engine/recovery/roll-forward.ts` applies the archived records.
  */
 
 import { existsSync } from 'node:fs'

@@ -3,6 +3,9 @@
  * limit it gets an error. The counts are estimates, and leave out memory that is freed soon.
  *
  * Slow readers share the limit too, but they never cause that error. When memory is short, they end in the order in which they began to wait.
+ *
+ * `query/memory-guard.ts` also watches the real memory, `query/result-reader.ts` stands for a slow reader, and `query/query-starts.ts`
+ * queues new queries.
  */
 
 import { HyperbyteError } from '../errors.js'

@@ -2,6 +2,9 @@
  * What the metadata stores for the clients of InfluxDB 2.x. A bucket is a retention policy. Its alias has the name and the ID under
  * which those clients know it, and the mappings under which clients of 1.x find it. So all of these end with the policy, and come back
  * with it from a backup.
+ *
+ * Read `find-bucket.ts`, `mappings.ts`, `bucket-changes.ts` and `bucket-scopes.ts` next. `query/resolve-names.ts` and the routes in
+ * `daemon/http/v2` use them.
  */
 
 /** There is one organization. */

@@ -1,4 +1,9 @@
-/** Plans CREATE ROLLUP: a command for its policy, and one for its view. After a crash between the two, the same statement completes it. */
+/**
+ * Plans CREATE ROLLUP: a command for its policy, and one for its view. After a crash between the two, the same statement completes it.
+ *
+ * `summarise-points.ts` and `late-values.ts` fill a rollup. A query reads it through `route-select.ts`, `inspect-buckets.ts` and
+ * `read-across-seam.ts`. `views/rollup-seams.ts` places the seam.
+ */
 
 import { HyperbyteError } from '../../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../../domain/range-set.js'

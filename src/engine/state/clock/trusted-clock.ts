@@ -4,6 +4,9 @@
  *
  * Each question names a span, such as the duration of a policy. A jump is believed once that span has really passed since it.
  * Each question also reads the clocks, so no decision falls between a jump and its discovery.
+ *
+ * After a jump, `views/plan-rewind.ts`, `query/continuous/plan-resumption.ts` and `upkeep/guard-catch-up.ts` correct the progress
+ * of background jobs.
  */
 
 import type { MetaState } from '../../metadata/meta-state.js'

@@ -1,6 +1,10 @@
 /**
  * Writes a frozen memtable to files, one table or pack of small tables after the other. Queries read the memtable until the files replace it. Rows
  * that a delete hides during the flush are hidden in the files too. A table that is dropped during the flush leaves no file.
+ *
+ * `pack-memtable.ts` chooses the tables that share a file, and `encode-rows.ts` sorts and encodes the rows. Later,
+ * `merge-shard-group.ts` merges small files with `encode-merge.ts`, and `upkeep/warm-up.ts` decodes the columns that queries use. For
+ * shared files, `compaction/plan-sharing.ts`, `plan-outputs.ts` and `pack-tables.ts` plan the merge.
  */
 
 import { pushAll } from '../../domain/collections/push-all.js'

@@ -1,6 +1,8 @@
 /**
  * Decides which files move to the bucket, and runs the rounds that move them. Uploads, deletes and recalls share one queue, so a
  * key is never deleted while it is uploaded. Nothing else waits for a round. After a fault the rounds come less often.
+ *
+ * `file-mover.ts` moves one file, and `bucket-upkeep.ts` maintains the bucket.
  */
 
 import pLimit from 'p-limit'

@@ -1,6 +1,8 @@
 /**
  * Lists a directory or the backups of InfluxDB 2.x. The shards are those of 1.x, in `engine/data/BUCKET_ID/autogen/ID`. So they are
  * listed under the IDs of their buckets first, and `influxd.bolt` then gives the names.
+ *
+ * `read-catalog.ts` reads that file with `bolt-file.ts`. `place-buckets.ts` and `translate-logins.ts` convert its content.
  */
 
 import { basename, dirname, join } from 'node:path'
