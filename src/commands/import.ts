@@ -18,7 +18,7 @@ import { quoteName } from '../engine/client.js'
 import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
-import { TIME_UNITS } from '../operations/transfer/table/values/read-time.js'
+import { TIME_UNITS } from '../operations/transfer/table/cell.js'
 
 const TABLE = 'CSV, JSON, PARQUET, XLSX'
 

@@ -4,7 +4,16 @@
  */
 
 import type { FieldType } from '../../../engine/index.js'
-import type { TimeUnit } from './values/read-time.js'
+
+export type DecimalSign = 'point' | 'comma'
+
+export interface OddCell {
+  readonly text: string
+  readonly line: number
+}
+
+export const TIME_UNITS = ['auto', 's', 'ms', 'us', 'ns'] as const
+export type TimeUnit = (typeof TIME_UNITS)[number]
 
 /** null = an empty cell. Times of spreadsheets are ISO texts. */
 export type Cell = string | number | bigint | boolean | null

@@ -2,8 +2,7 @@
 
 import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
-import { type Heading, type Role, TableFault } from './cell.js'
-import type { TimeUnit } from './values/read-time.js'
+import { type Heading, type Role, TableFault, type TimeUnit } from './cell.js'
 
 export interface RowLayout {
   /** The column of the time, or those of its parts; empty when these rows have no time. */

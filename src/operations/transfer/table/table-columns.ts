@@ -13,11 +13,10 @@ import {
   TIMESTAMP_NAMES,
   timeFlagsOf,
 } from './assign-roles.js'
-import { type Heading, type Role, type RowBlock, TableFault } from './cell.js'
+import { type Heading, type Role, type RowBlock, TableFault, type TimeUnit } from './cell.js'
 import { type FieldPlace, layOut, type RowLayout } from './row-layout.js'
 import type { TimeWishes } from './values/decide-time.js'
 import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
-import type { TimeUnit } from './values/read-time.js'
 
 export interface TableColumnsOptions {
   readonly roles: RoleWishes

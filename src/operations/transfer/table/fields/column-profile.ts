@@ -1,18 +1,11 @@
 /** Counts the kinds of cells in one column over all rows of all files, and derives the type of the field. */
 
 import type { FieldType } from '../../../../engine/index.js'
-import type { Cell } from '../cell.js'
+import type { Cell, DecimalSign, OddCell } from '../cell.js'
 import { isRounded, isUnavailable, KIND, KIND_COUNT, kindOf } from '../values/read-number.js'
 import { splitQuantity, unitOf } from '../values/units.js'
 import type { AskedNumbers } from './asked-numbers.js'
 import { DroppedUnits } from './dropped-units.js'
-
-export type DecimalSign = 'point' | 'comma'
-
-export interface OddCell {
-  readonly text: string
-  readonly line: number
-}
 
 /** The cells of a column that are numbers with units. */
 export interface UnitCells {

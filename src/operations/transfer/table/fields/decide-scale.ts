@@ -3,11 +3,11 @@
  * without a prefix. The rows never choose it, so that all files of one shape get the same scale. Pure.
  */
 
-import { TableFault } from '../cell.js'
+import { type OddCell, TableFault } from '../cell.js'
 import { type Unit, unitOf, unitsInName } from '../values/units.js'
-import type { ColumnProfile, OddCell } from './column-profile.js'
+import type { ColumnProfile } from './column-profile.js'
 import { shown } from './field-oddity.js'
-import { type FieldQuestion, mapTo } from './field-question.js'
+import { type FieldQuestion, mapTo, PLAIN_NUMBERS } from './field-question.js'
 
 export interface Scale {
   /** The number of a cell is multiplied by the factor of its unit. */
@@ -15,9 +15,6 @@ export interface Scale {
   /** Tells the user the scale. */
   readonly remark: string
 }
-
-export const PLAIN_NUMBERS =
-  'export plain numbers (in Grafana, turn off "Formatted data"; for nvidia-smi, use --format=csv,nounits)'
 
 /**
  * null when the column has no numbers with known units, or is text. `isWanted`: the user or the target asks for

@@ -2,7 +2,8 @@
 
 import { quoteForShell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
-import type { ColumnProfile, DecimalSign, OddCell } from './column-profile.js'
+import type { DecimalSign, OddCell } from '../cell.js'
+import type { ColumnProfile } from './column-profile.js'
 import { type FieldQuestion, mapTo } from './field-question.js'
 
 /** A column with fewer numbers than this share is text, whatever its other cells look like. */

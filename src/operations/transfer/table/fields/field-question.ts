@@ -18,6 +18,9 @@ export interface FieldQuestion {
   readonly isStored?: boolean
 }
 
+export const PLAIN_NUMBERS =
+  'export plain numbers (in Grafana, turn off "Formatted data"; for nvidia-smi, use --format=csv,nounits)'
+
 export function mapTo({ column, field }: FieldQuestion, name: string, type: string): string {
   return `--map ${quoteForShell(`${column || field}=field:${name}:${type}`)}`
 }

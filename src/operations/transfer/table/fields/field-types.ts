@@ -4,10 +4,10 @@
  */
 
 import type { FieldType } from '../../../../engine/index.js'
-import { TableFault } from '../cell.js'
+import { type DecimalSign, type OddCell, TableFault } from '../cell.js'
 import { doubtOfMark } from '../values/missing-marks.js'
 import { isNumeric } from './asked-numbers.js'
-import { ColumnProfile, type DecimalSign, type OddCell } from './column-profile.js'
+import { ColumnProfile } from './column-profile.js'
 import { decideScale, type Scale } from './decide-scale.js'
 import { emptinessOf, noNumbers, oddityOf } from './field-oddity.js'
 import { type FieldQuestion, mapTo } from './field-question.js'

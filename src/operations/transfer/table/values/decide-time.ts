@@ -4,7 +4,7 @@
  */
 
 import { quoteForShell } from '../../../../engine/client.js'
-import { type Cell, TableFault } from '../cell.js'
+import { type Cell, TableFault, type TimeUnit } from '../cell.js'
 import {
   compileTimePattern,
   type DateOrder,
@@ -12,7 +12,6 @@ import {
   plainIsoToNs,
   readTime,
   type TimeFormat,
-  type TimeUnit,
   UTC,
   unknownDirective,
   type WrittenDate,

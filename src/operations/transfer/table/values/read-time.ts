@@ -4,10 +4,7 @@
  */
 
 import { NANOSECONDS_PER } from '../../../../engine/client.js'
-import type { Cell } from '../cell.js'
-
-export const TIME_UNITS = ['auto', 's', 'ms', 'us', 'ns'] as const
-export type TimeUnit = (typeof TIME_UNITS)[number]
+import type { Cell, TimeUnit } from '../cell.js'
 
 /** `ymd`: the year comes first, or the month has a name. */
 export type DateOrder = 'ymd' | 'dmy' | 'mdy'
