@@ -171,12 +171,12 @@ test('a revocation ends a waiting change feed', async () => {
 
 test('a JWT ends with its user', async () => {
   const create = "CREATE USER ada WITH PASSWORD 'p'; GRANT WRITE ON db TO ada"
-  const issue = () => `Bearer ${signJwt({ username: 'ada', exp: 2 ** 32 }, SECRET)}`
-  const early = issue()
+  const issue = async () => `Bearer ${await signJwt({ username: 'ada', exp: 2 ** 32 }, SECRET)}`
+  const early = await issue()
   await ask(create)
   expect(await write(early)).toBe(204)
   await ask(`DROP USER ada; ${create}`)
-  expect([await write(early), await write(issue())]).toEqual([401, 204])
+  expect([await write(early), await write(await issue())]).toEqual([401, 204])
 })
 
 test('logs, metrics, bundles, backups and the data directory have no value', async () => {

@@ -30,9 +30,9 @@ test.each([
   expect(Math.round((end - Date.now() / 1000) / DAY_SECONDS)).toBe(90)
   // Also on a server whose clock is behind.
   for (const now of [end - 91 * DAY_SECONDS, end]) {
-    expect(verifyJwt(token, SECRET, now)).toMatchObject({ kind: 'user', username: 'ädä "x"' })
+    expect(await verifyJwt(token, SECRET, now)).toMatchObject({ kind: 'user', username: 'ädä "x"' })
   }
-  expect(verifyJwt(token, SECRET, end + 1)).toEqual({ kind: 'refused', text: 'Token is expired' })
+  expect(await verifyJwt(token, SECRET, end + 1)).toEqual({ kind: 'refused', text: 'Token is expired' })
 })
 
 test.each([

@@ -53,7 +53,7 @@ EXIT CODES
       throw new OperationError(`http.shared-secret ${fault}`, { exit: 'usage', hint })
     }
     const exp = Math.ceil((Date.now() + flags.expires) / 1000)
-    const token = signJwt({ username: args.name, exp }, secret)
+    const token = await signJwt({ username: args.name, exp }, secret)
     this.log(token)
     const expires = new Date(exp * 1000).toISOString().replace('.000', '')
     return { schema: 'hyperbyte.user.token/1', name: args.name, token, expires }

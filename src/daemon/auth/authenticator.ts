@@ -167,10 +167,10 @@ export class Authenticator {
     return this.#lookUp(password) ?? this.#lookUp(`${username}:${password}`) ?? FAILED
   }
 
-  #checkJwt(token: string): Authentication {
+  async #checkJwt(token: string): Promise<Authentication> {
     const secret = this.#options.sharedSecret
     if (Buffer.byteLength(secret) < SECRET_BYTES_MIN) return { kind: 'refused', text: 'bearer auth disabled' }
-    const outcome = verifyJwt(token, secret, Date.now() / 1000)
+    const outcome = await verifyJwt(token, secret, Date.now() / 1000)
     if (outcome.kind === 'refused') return outcome
     const user = this.#userOf(outcome.username)
     if (user === undefined) return { kind: 'refused', text: 'user not found' }
