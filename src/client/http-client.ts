@@ -15,7 +15,7 @@ import { encodeLines } from './codec/encode-line-protocol.js'
 import { groupBySeries } from './codec/group-by-series.js'
 import { type DeclaredTypes, MsgpackColumnReader } from './codec/msgpack-column-reader.js'
 import { parseAnswers } from './codec/parse-answers.js'
-import { parseExactJson } from './codec/parse-exact-json.js'
+import { parseResponse } from './codec/parse-exact-json.js'
 import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from './codec/parse-flux-csv.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
 import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
@@ -242,7 +242,7 @@ export class HttpClient implements Target {
     const text = await readText(answer)
     const isDocument = answer.statusCode === 200 || (isAnyStatus && answer.statusCode !== 401)
     if (!isDocument) throw this.#refusal(answer, text, this.#host + path)
-    return parseDocument(text)
+    return parseResponse(text)
   }
 
   /** Returns the whole answer as text, unchanged. */
@@ -305,7 +305,7 @@ export class HttpClient implements Target {
     const answer = await this.#call({ ...get(path), method, timeoutMsMin, ...(body && { body }) })
     const text = await readText(answer)
     if (answer.statusCode >= 300) throw this.#refusal(answer, text, this.#host + path)
-    return text === '' ? null : parseDocument(text)
+    return text === '' ? null : parseResponse(text)
   }
 
   /** Sends any request, and returns the text of the response in pieces. Throws unless the status is a success. */
@@ -606,13 +606,5 @@ async function readText(answer: Answer): Promise<string> {
     return await answer.body.text()
   } catch (error) {
     throw translateFailure(error, 'the server')
-  }
-}
-
-function parseDocument(text: string): unknown {
-  try {
-    return parseExactJson(text)
-  } catch (cause) {
-    throw new ClientError('unexpected', `the response is not JSON: ${text.slice(0, 80)}`, { cause })
   }
 }

@@ -3,25 +3,24 @@
  * print 64-bit integers, which `JSON.parse` alone would round.
  */
 
+import { JSONParse } from 'json-with-bigint'
+import { ClientError } from '../client-error.js'
+
 export type ExactJson = null | boolean | number | bigint | string | ExactJson[] | { [key: string]: ExactJson }
 
-/** Matches strings and numbers. Strings are matched so that digits inside them stay unchanged. */
-const TOKEN = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?/g
-const DIGITS_SAFE = 15
-const MARK = '\u0000integer:'
+/** A safe integer may have 16 digits too. Digits of a fraction do not count. */
+const LONG_INTEGER = /(?<![.\d])\d{16}/
 
+/** Text without long integers takes the faster way of `JSON.parse`. */
 export function parseExactJson(text: string): ExactJson {
-  if (!/\d{16}/.test(text)) return JSON.parse(text)
-  let isMarked = false
-  const marked = text.replace(TOKEN, (token) => {
-    if (token[0] === '"' || token.length <= DIGITS_SAFE || !/^-?\d+$/.test(token)) return token
-    if (Number.isSafeInteger(Number(token))) return token
-    isMarked = true
-    return JSON.stringify(MARK + token)
-  })
-  return isMarked ? JSON.parse(marked, restoreInteger) : JSON.parse(text)
+  return LONG_INTEGER.test(text) ? JSONParse(text) : JSON.parse(text)
 }
 
-function restoreInteger(_key: string, value: unknown): unknown {
-  return typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value
+/** Throws `ClientError` when the body of a response is not JSON. */
+export function parseResponse<T>(text: string): T {
+  try {
+    return parseExactJson(text) as T
+  } catch (cause) {
+    throw new ClientError('unexpected', `the response is not JSON: ${text.slice(0, 80)}`, { cause })
+  }
 }

@@ -26,3 +26,12 @@ test('everything else is what JSON.parse gives', () => {
     }),
   )
 })
+
+test('strings that look like big integers stay strings, and any key stays a key', () => {
+  const parsed = parseExactJson('{"__proto__":"12n","7n":"-9007199254740993nn","big":9007199254740993}')
+  expect(Object.entries(parsed!)).toEqual([
+    ['__proto__', '12n'],
+    ['7n', '-9007199254740993nn'],
+    ['big', 9007199254740993n],
+  ])
+})
