@@ -3,6 +3,8 @@
  * even. A pause earns no credit, so the limit holds over every span of time and not only on average.
  */
 
+import { delay } from 'es-toolkit/promise'
+
 export interface RateClock {
   /** Monotonic milliseconds. */
   nowMs(): number
@@ -34,16 +36,5 @@ export const SYSTEM_CLOCK: RateClock = { nowMs: () => performance.now(), sleep: 
 
 /** Rejects with the signal's own reason, not with a timer's. */
 export function sleepUnlessAborted(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) return reject(signal.reason)
-    const abort = () => {
-      clearTimeout(timer)
-      reject(signal.reason)
-    }
-    const timer = setTimeout(() => {
-      signal.removeEventListener('abort', abort)
-      resolve()
-    }, ms)
-    signal.addEventListener('abort', abort, { once: true })
-  })
+  return delay(ms, { signal }).catch(() => signal.throwIfAborted())
 }

@@ -5,6 +5,7 @@
  */
 
 import { isAscii, isUtf8 } from 'node:buffer'
+import { StringDecoder } from 'node:string_decoder'
 import { TableFault } from '../cell.js'
 
 export type EncodingName = string
@@ -79,23 +80,14 @@ function wholeCharacters(bytes: Buffer): number {
 
 export async function* decodeText(pieces: AsyncIterable<Buffer>, encoding: EncodingName): AsyncGenerator<string> {
   if (encoding === 'utf-8') {
-    yield* decodeUtf8(pieces)
+    // Unlike `TextDecoder`, it keeps a byte order mark, and makes one-byte strings of ASCII.
+    const decoder = new StringDecoder()
+    for await (const piece of pieces) yield decoder.write(piece)
+    yield decoder.end()
     return
   }
   const decoder = new TextDecoder(encoding)
   // Always stream: without it Node 20 decodes Windows-1252 as Latin-1.
   for await (const piece of pieces) yield decoder.decode(piece, { stream: true })
   yield decoder.decode()
-}
-
-async function* decodeUtf8(pieces: AsyncIterable<Buffer>): AsyncGenerator<string> {
-  let rest: Buffer = Buffer.alloc(0)
-  for await (const piece of pieces) {
-    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
-    const end = wholeCharacters(bytes)
-    rest = bytes.subarray(end)
-    const whole = bytes.subarray(0, end)
-    yield isAscii(whole) ? whole.toString('latin1') : whole.toString()
-  }
-  if (rest.length > 0) yield rest.toString()
 }
