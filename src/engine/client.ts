@@ -33,6 +33,13 @@ export {
 export { NANOSECONDS_PER, printInUnits, secondsPer, type TimeUnit } from './domain/time-units.js'
 export { eachAtOnce } from './domain/work/each-at-once.js'
 export { quoteIdentifier as quoteSqlName, quoteString as quoteSqlString } from './duckdb/quote-sql.js'
+export {
+  AnnotatedCsvReader,
+  type Annotations,
+  type CsvColumn,
+  type CsvItem,
+  csvColumnsOf,
+} from './flux/csv/annotated-csv.js'
 export { quoteString as quoteFluxString } from './flux/syntax/quote-string.js'
 export { formatDuration } from './influxql/duration.js'
 export { formatTime, printExpr, quoteIdent, quoteName, quoteString as quoteText } from './influxql/print-expr.js'

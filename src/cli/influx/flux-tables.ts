@@ -3,11 +3,10 @@
  * The first row of a table sets the widths. A longer value moves its row, where the original would cut it.
  */
 
-interface Column {
-  readonly index: number
-  readonly name: string
+import { type Annotations, type CsvColumn, type CsvItem, csvColumnsOf } from '../../engine/client.js'
+
+interface Column extends CsvColumn {
   readonly type: string
-  readonly isKey: boolean
   readonly widthMin: number
 }
 
@@ -20,43 +19,33 @@ const TYPES: Readonly<Record<string, readonly [string, number]>> = {
   string: ['string', 22],
   dateTime: ['time', 30],
 }
-/** The columns of a table follow those for annotations, `result` and `table`. */
-const FIRST_COLUMN = 3
 
 export class FluxTables {
-  /** The message of an error table. */
-  error: string | null = null
-  readonly #isFormatting: boolean
-  readonly #annotations = new Map<string, readonly string[]>()
-  #columns: readonly Column[] | 'error' | null = null
+  readonly #annotations: Annotations
+  #columns: readonly Column[] = []
   #widths: readonly number[] = []
   #result: string | null = null
   #table: string | null = null
 
-  /** Without `isFormatting`, it only looks for an error. */
-  constructor(isFormatting: boolean) {
-    this.#isFormatting = isFormatting
+  constructor(annotations: Annotations) {
+    this.#annotations = annotations
   }
 
-  /** Returns the lines for this record. */
-  add(record: readonly string[]): string {
-    if (record[0].startsWith('#') || record.length === 1) {
-      this.#annotations.set(record[0], record)
-      this.#columns = null
-      this.#table = null
-    } else if (this.#columns === null) this.#columns = record[1] === 'error' ? 'error' : this.#readHeader(record)
-    else if (this.#columns === 'error') this.error = record[1]
-    else if (this.#isFormatting) return this.#formatRow(record, this.#columns)
+  /** Returns the lines for this item. */
+  add(item: CsvItem): string {
+    if (item.kind === 'row') return this.#formatRow(item.cells, this.#columns)
+    if (item.kind === 'header') this.#columns = this.#readHeader(item.cells)
+    this.#table = null
     return ''
   }
 
   #readHeader(names: readonly string[]): Column[] {
-    const columns = names.map((name, index) => {
-      const [given] = (this.#annotations.get('#datatype')?.[index] ?? '').split(':')
+    const columns = csvColumnsOf(names, this.#annotations).map((column) => {
+      const [given] = column.datatype.split(':')
       const [type, widthMin] = TYPES[given] ?? [given, 0]
-      return { index, name, type, widthMin, isKey: this.#annotations.get('#group')?.[index] === 'true' }
+      return { type, widthMin, ...column }
     })
-    return columns.slice(FIRST_COLUMN).sort((a, b) => Number(b.isKey) - Number(a.isKey))
+    return columns.sort((a, b) => Number(b.isKey) - Number(a.isKey))
   }
 
   #formatRow(record: readonly string[], columns: readonly Column[]): string {

@@ -4,7 +4,15 @@
  * The CSV has no way to tell an empty string from null, so both are null.
  */
 
-import { NANOSECONDS_PER, type TimeUnit } from '../../engine/client.js'
+import {
+  AnnotatedCsvReader,
+  type Annotations,
+  type CsvColumn,
+  type CsvItem,
+  csvColumnsOf,
+  NANOSECONDS_PER,
+  type TimeUnit,
+} from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import type { AnswerSeries, AnswerValue, QueryAnswer } from '../query-answer.js'
 
@@ -12,13 +20,8 @@ import type { AnswerSeries, AnswerValue, QueryAnswer } from '../query-answer.js'
 export const FLUX_DIALECT = { header: true, delimiter: ',', annotations: ['datatype', 'group'] }
 
 const PIECE_ROWS = 10_000
-/** The columns of a table follow those for annotations, `result` and `table`. */
-const FIRST_COLUMN = 3
 
-interface Column {
-  readonly name: string
-  readonly index: number
-  readonly isKey: boolean
+interface Column extends CsvColumn {
   readonly read: (text: string) => AnswerValue
 }
 
@@ -32,15 +35,13 @@ interface OpenTable {
 
 /** `epoch` is that of `QueryCall`. An error table becomes the error of the last statement. */
 export async function* parseFluxCsv(pieces: AsyncIterable<string>, epoch: string): AsyncGenerator<QueryAnswer> {
-  const reader = new TableReader(epoch)
-  let rest = ''
+  const csv = new AnnotatedCsvReader()
+  const reader = new TableReader(csv.annotations, epoch)
   for await (const piece of pieces) {
-    const cut = cutRecords(rest + piece)
-    rest = cut.rest
-    for (const record of cut.records) reader.add(record)
+    for (const item of csv.read(piece)) reader.add(item)
     yield* reader.answers.splice(0)
   }
-  if (rest !== '') throw notFlux(rest)
+  if (csv.rest !== '') throw notFlux(csv.rest)
   reader.end()
   yield* reader.answers
 }
@@ -62,22 +63,22 @@ class TableReader {
   readonly answers: QueryAnswer[] = []
   readonly #epoch: string
   readonly #statements = new Map<string, number>()
-  readonly #annotations = new Map<string, readonly string[]>()
-  #columns: readonly Column[] | 'error' | null = null
+  readonly #annotations: Annotations
+  #columns: readonly Column[] = []
+  #cellCount = 0
   #table: OpenTable | null = null
 
-  constructor(epoch: string) {
+  constructor(annotations: Annotations, epoch: string) {
+    this.#annotations = annotations
     this.#epoch = epoch
   }
 
-  add(record: readonly string[]): void {
-    if (record[0].startsWith('#') || (record.length === 1 && record[0] === '')) {
-      this.#closeTable()
-      this.#columns = null
-      this.#annotations.set(record[0], record)
-    } else if (this.#columns === null) this.#columns = this.#readHeader(record)
-    else if (this.#columns !== 'error') this.#addRow(record, this.#columns)
-    else this.answers.push({ results: [{ statement_id: Math.max(0, this.#statements.size - 1), error: record[1] }] })
+  add(item: CsvItem): void {
+    if (item.kind === 'error') {
+      this.answers.push({ results: [{ statement_id: Math.max(0, this.#statements.size - 1), error: item.message }] })
+    } else if (item.kind === 'end') this.#closeTable()
+    else if (item.kind === 'header') this.#readHeader(item.cells)
+    else this.#addRow(item.cells, this.#columns)
   }
 
   end(): void {
@@ -85,22 +86,16 @@ class TableReader {
     if (this.#statements.size === 0) this.answers.push({ results: [{ statement_id: 0 }] })
   }
 
-  #readHeader(names: readonly string[]): Column[] | 'error' {
-    if (names[1] === 'error') return 'error'
+  #readHeader(names: readonly string[]): void {
     const [types, group] = [this.#annotations.get('#datatype'), this.#annotations.get('#group')]
     if (types?.length !== names.length || group?.length !== names.length) throw notFlux(names.join())
-    return names
-      .map((name, index) => ({
-        name,
-        index,
-        isKey: group[index] === 'true',
-        read: readerOf(types[index], this.#epoch),
-      }))
-      .slice(FIRST_COLUMN)
+    const columns = csvColumnsOf(names, this.#annotations)
+    this.#columns = columns.map((column) => ({ read: readerOf(column.datatype, this.#epoch), ...column }))
+    this.#cellCount = names.length
   }
 
   #addRow(record: readonly string[], columns: readonly Column[]): void {
-    if (record.length !== FIRST_COLUMN + columns.length) throw notFlux(record.join())
+    if (record.length !== this.#cellCount) throw notFlux(record.join())
     if (this.#table?.id !== record[2]) this.#closeTable()
     this.#table ??= this.#openTable(record, columns)
     const table = this.#table
@@ -151,29 +146,6 @@ function readerOf(type: string, epoch: string): Column['read'] {
 
 function exactInteger(value: string | bigint): number | bigint {
   return Number.isSafeInteger(Number(value)) ? Number(value) : BigInt(value)
-}
-
-/** Returns the complete records. A line break ends one only after an even number of quotes. */
-export function cutRecords(text: string): { records: string[][]; rest: string } {
-  const records: string[][] = []
-  let start = 0
-  let isQuoted = false
-  for (const { 0: mark, index } of text.matchAll(/"|\r?\n/g)) {
-    if (mark === '"') isQuoted = !isQuoted
-    else if (!isQuoted) {
-      records.push(splitCells(text.slice(start, index)))
-      start = index + mark.length
-    }
-  }
-  return { records, rest: text.slice(start) }
-}
-
-/** Like InfluxDB, the server writes a line break within a string as CRLF. */
-function splitCells(line: string): string[] {
-  if (!line.includes('"')) return line.split(',')
-  return Array.from(`,${line}`.matchAll(/,((?:"[^"]*")+|[^,]*)/g), ([, cell]) =>
-    cell.startsWith('"') ? cell.slice(1, -1).replaceAll('""', '"').replaceAll('\r\n', '\n') : cell,
-  )
 }
 
 function notFlux(text: string): ClientError {

@@ -1,6 +1,6 @@
 /** `influx query`: runs a Flux script, and prints its tables while they arrive. */
 
-import { cutRecords } from '../../../client/codec/parse-flux-csv.js'
+import { AnnotatedCsvReader } from '../../../engine/client.js'
 import { readWholeFile } from '../../read-input.js'
 import { type Commands, command } from '../command.js'
 import { failAs, failure } from '../failure.js'
@@ -41,14 +41,17 @@ export async function readScript(file: string, argument = ''): Promise<string> {
 
 /** Fails on an error after the first rows, also with `isRaw`. */
 async function printResponse(pieces: AsyncIterable<string>, isRaw: boolean): Promise<void> {
-  const tables = new FluxTables(!isRaw)
-  let rest = ''
+  const csv = new AnnotatedCsvReader()
+  const tables = new FluxTables(csv.annotations)
   for await (const piece of pieces) {
-    const cut = cutRecords(rest + piece)
-    rest = cut.rest
-    const formatted = cut.records.map((record) => tables.add(record)).join('')
-    await printText(isRaw ? piece : formatted)
-    if (tables.error !== null) throw failure(tables.error)
+    let text = isRaw ? piece : ''
+    let error: string | null = null
+    for (const item of csv.read(piece)) {
+      if (item.kind === 'error') error = item.message
+      else if (!isRaw) text += tables.add(item)
+    }
+    await printText(text)
+    if (error !== null) throw failure(error)
   }
-  if (rest !== '') throw failure('the response is cut off')
+  if (csv.rest !== '') throw failure('the response is cut off')
 }

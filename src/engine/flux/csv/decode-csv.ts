@@ -8,6 +8,7 @@ import type { Cell, Chunk, Table } from '../table.js'
 import { COLUMN_TYPES } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import { dataColumn, keyColumn, tableOf } from '../tables/schemas.js'
+import { csvColumnsOf, recordAt } from './annotated-csv.js'
 import { DATATYPES } from './datatypes.js'
 
 /** Annotations, a header and rows. */
@@ -15,10 +16,6 @@ interface Block {
   readonly annotations: Map<string, readonly string[]>
   readonly lines: (readonly string[])[]
 }
-
-const FIELD = /(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|$)/y
-/** After the columns for annotations, result and table. */
-const FIRST_COLUMN = 3
 
 /** All columns are strings. */
 export function* decodeRawCsv(text: string): Pieces<Chunk> {
@@ -53,16 +50,15 @@ export function* decodeAnnotatedCsv(text: string): Pieces<Chunk> {
 }
 
 function* decodeBlock({ annotations, lines: [names, ...lines] }: Block): Pieces<Chunk> {
-  const datatypes =
-    annotations.get('#datatype') ??
+  if (!annotations.has('#datatype'))
     fail('missing expected annotation datatype; for CSV without annotations, use mode: "raw"')
   const defaults = annotations.get('#default') ?? []
   for (const line of [...annotations.values(), ...lines]) requireLength(line, names)
   if (names[1] === 'error') fail(`the CSV contains an error: ${lines[0]?.[1]}`)
-  const columns = [...names.keys()].slice(FIRST_COLUMN).map((place) => {
-    const type = typeOfDatatype(datatypes[place])
-    const read = (line: readonly string[]) => convert(line[place] || defaults[place] || null, 'string', type) as Cell
-    return { name: names[place], place, type, isKey: annotations.get('#group')?.[place] === 'true', read }
+  const columns = csvColumnsOf(names, annotations).map(({ name, index, datatype, isKey }) => {
+    const type = typeOfDatatype(datatype)
+    const read = (line: readonly string[]) => convert(line[index] || defaults[index] || null, 'string', type) as Cell
+    return { name, index, type, isKey, read }
   })
   const tableFor = (line: readonly string[]): Table =>
     tableOf(
@@ -76,7 +72,7 @@ function* decodeBlock({ annotations, lines: [names, ...lines] }: Block): Pieces<
   for (const [i, line] of lines.entries()) {
     rows.push(data.map(({ read }) => read(line)))
     const next = lines[i + 1]
-    const isLast = next === undefined || columns.some(({ isKey, place }) => isKey && next[place] !== line[place])
+    const isLast = next === undefined || columns.some(({ isKey, index }) => isKey && next[index] !== line[index])
     yield isLast ? chunkOf(tableFor(line), rows.splice(0)) : null
   }
 }
@@ -93,14 +89,10 @@ function requireLength(line: readonly string[], names: readonly string[]): void 
 
 /** Skips empty lines. */
 function* linesOf(text: string): Generator<string[]> {
-  let line: string[] = []
-  for (let at = 0; at < text.length || line.length > 0; ) {
-    FIELD.lastIndex = at
-    const [whole, quoted, plain, separator] = FIELD.exec(text) ?? fail('the CSV has a misplaced quote')
-    at += whole.length
-    line.push(plain ?? quoted.replaceAll('""', '"').replaceAll('\r\n', '\n'))
-    if (separator === ',') continue
-    if (line.length > 1 || plain !== '') yield line
-    line = []
+  const ended = `${text}\r\n`
+  for (let at = 0; at < text.length; ) {
+    const { cells, end } = recordAt(ended, at) ?? fail('the CSV has a misplaced quote')
+    if (cells.length > 0) yield cells
+    at = end
   }
 }
