@@ -57,11 +57,6 @@ function withAdmin(handle: (call: Call, admin: ServedTasks) => Promise<Reply>) {
   }
 }
 
-/** Our own commands of 0.7.0 know only the responses of version 1. Unlike the clients of InfluxDB, they send no `User-Agent`. */
-function isForVersion2(call: Call): boolean {
-  return isVersion2(metaOf(call)) && call.exchange.req.headers['user-agent'] !== undefined
-}
-
 async function listTasks(call: Call, admin: ServedTasks): Promise<Reply> {
   const { exchange } = call
   const matches = (key: string, value: string | undefined) => ['', value].includes(exchange.param(key))
@@ -104,14 +99,14 @@ function firstPage<T extends { readonly id: string }>(call: Call, all: readonly 
 
 function limitOf(call: Call): number | undefined {
   const limit = Number(call.exchange.param('limit') || Number.NaN)
-  if (!isForVersion2(call)) return limit >= 1 ? limit : undefined
+  if (!isVersion2(metaOf(call))) return limit >= 1 ? limit : undefined
   if (call.exchange.param('limit') === '') return LIMIT_DEFAULT
   if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit
   throw new HyperbyteError('invalid', `limit must be between 1 and ${LIMIT_MAX}`)
 }
 
 async function runsOf(call: Call, admin: ServedTasks): Promise<RunDocument[]> {
-  const open = isForVersion2(call) ? await admin.openRuns(call.id) : []
+  const open = isVersion2(metaOf(call)) ? await admin.openRuns(call.id) : []
   return [...open, ...(await admin.runs(call.id))]
 }
 
@@ -122,7 +117,7 @@ async function requireRun(call: Call, admin: ServedTasks): Promise<RunDocument> 
 }
 
 async function startRun(call: Call, admin: ServedTasks, scheduledFor: string | undefined) {
-  const isQueued = isForVersion2(call) && call.body['wait'] !== true && call.context.engine.tasks.hasService
+  const isQueued = isVersion2(metaOf(call)) && call.body['wait'] !== true && call.context.engine.tasks.hasService
   return linkRun(await (isQueued ? admin.request(call.id, scheduledFor) : admin.run(call.id, scheduledFor)))
 }
 

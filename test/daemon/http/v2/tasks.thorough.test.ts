@@ -62,6 +62,17 @@ afterAll(async () => {
   await db.remove()
 })
 
+test('a client without User-Agent gets the same responses as others', async () => {
+  const runsPath = `/api/v2/tasks/${await create(IDLE)}/runs`
+  // Node's `http.request` sends no such header.
+  const send = async (method: string, path: string, body?: string) =>
+    JSON.parse((await served.send(method, path, { headers: { authorization: `Token ${TOKEN}` }, body })).text)
+  expect(await send('POST', runsPath, '{}')).toMatchObject({ status: 'scheduled' })
+  expect((await send('GET', runsPath)).runs).toMatchObject([{ status: 'scheduled' }])
+  expect((await send('GET', '/api/v2/tasks?limit=501')).message).toBe('limit must be between 1 and 500')
+  await runQueued()
+})
+
 test('an admin who pauses a task, or sends its script, lends it no rights', async () => {
   const { api, name } = await loginWith([...both('buckets', outId), ...both('tasks')])
   const taskID = await create(COPY, api)
