@@ -125,7 +125,6 @@ EXIT CODES
       summary: 'Cell separator of a text file; "tab" for a tab [default: detected].',
     }),
     'header-line': Flags.integer({
-      aliases: ['heading-line'],
       min: 1,
       helpGroup: TABLE,
       helpValue: 'N',

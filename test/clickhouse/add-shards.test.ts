@@ -223,8 +223,6 @@ needs('a spare shard').describe('two shards become three', () => {
     const [full, after] = [await backUp(), await backUp()]
     expect([full.type, after.type]).toEqual(['full', 'incr'])
     expect(readFileSync(path.join(repo, 'sets', `${after.id}.json`), 'utf8')).toMatch(/^hyperbyte-manifest 3 /)
-    const ofOlderClient = await fetch(`${node.url}/api/v1/clickhouse/backup?place=${repo}/old`, { method: 'POST' })
-    expect(await ofOlderClient.text()).toContain('0.6.0 or newer')
 
     for (const set of [before, after]) {
       const [target, into] = [newDatabase(), newFolder()]

@@ -160,7 +160,6 @@ export class ClickHouseRows implements RowStore, SharedNames {
       const hint = `check clickhouse.url and clickhouse.database ("${database}"); only if its nodes are lost, start one with --adopt and an empty data directory: that locks them out`
       throw new HyperbyteError('conflict', fault, { hint })
     }
-    await this.#servers.replaceBareKeys()
     await this.#mirror.look()
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
   }

@@ -20,8 +20,6 @@ export interface ServerFacts extends Place {
   readonly layout: ShardLayout | null
   /** Whether the database began without a cluster. */
   readonly beganAlone: boolean
-  /** Whether its sharding key is the bare `series` of earlier versions, which an edit of `remote_servers` makes wrong. */
-  readonly hasBareKey: boolean
   readonly hasTables: boolean
   /** Of the table of points on this server. */
   readonly partCount: number
@@ -109,7 +107,6 @@ export async function readFacts(
     layout,
     hasTables: layout !== null && (cluster === '' || row.distributed !== ''),
     beganAlone: row.tableName === 'points',
-    hasBareKey: row.distributed.endsWith(' series)'),
   }
   return { ...place, ...sizes, ...partitions, ...tables, replicaCount, position, version: row.version }
 }

@@ -9,19 +9,11 @@ import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
 import { readFacts, type ServerFacts } from './read-facts.js'
 import { explainCreation, findLag, readGranuleRows } from './replicas.js'
-import {
-  createDistributed,
-  createStatements,
-  createView,
-  FIRST_SHARD,
-  type TableNames,
-  tableNamesOf,
-} from './schema.js'
+import { createStatements, createView, FIRST_SHARD, type TableNames, tableNamesOf } from './schema.js'
 import { ClickHouseError, Server, type Statement } from './server.js'
 import { grownTo, type ShardLayout } from './shard-layout.js'
 
 const CLOSED = 'this server is stopping'
-const ACCESS_DENIED = 497
 /** ALL_CONNECTION_TRIES_FAILED and ALL_REPLICAS_ARE_STALE. ClickHouse also reports these for a shard without the table. */
 const SHARD_MISSING = [279, 369]
 
@@ -220,17 +212,6 @@ export class Servers {
         await server.run({ sql: createView(this.tables, database, 'keep') })
     }
     if (allowed.length > 0) await this.probeAnew()
-  }
-
-  /** This only protects nodes of older versions, which insert through the key. So a missing privilege is no error. */
-  async replaceBareKeys(): Promise<void> {
-    for (const { server, facts } of this.states.filter((state) => isUsable(state) && state.facts!.hasBareKey)) {
-      await server
-        .run({ sql: createDistributed(this.#access, this.tables, facts!.layout!, 'replace') })
-        .catch((error) => {
-          if (error.number !== ACCESS_DENIED) throw error
-        })
-    }
   }
 
   /** Ends the statements that run. Later ones fail. */

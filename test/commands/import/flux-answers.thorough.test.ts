@@ -100,9 +100,11 @@ test('values that 0.7.0 made a tag stay in their series, with a warning', async 
   ])
 })
 
-test('an answer without a measurement fits the ordinary table that 0.7.0 made of it', async () => {
+test('an answer without a measurement is refused where its columns are ordinary fields', async () => {
   const place = await open({ 'old.lp': `m table=0i,v=1i ${A}\n`, 'm.csv': `result,table,_time,v\nr,0,${ISO_B},2\n` })
   await place.run('old.lp')
-  expect((await place.run('m.csv')).stderr).toContain('table is a field in the target')
-  expect(await place.points()).toEqual([`m table=0i,v=1i ${A}`, `m table=0i,v=2i,result="r" ${B}`])
+  const { exit, stderr } = await place.run('m.csv')
+  expect([exit, stderr]).toEqual([2, expect.stringMatching(/column table is a field in the target.*--measurement/s)])
+  expect((await place.run('m.csv --measurement other')).exit).toBe(0)
+  expect(await place.points()).toEqual([`m table=0i,v=1i ${A}`, `other v=2 ${B}`])
 })

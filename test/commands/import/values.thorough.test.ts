@@ -93,7 +93,7 @@ test.each<[what: string, files: () => Files, words: string, points: string[]]>([
   [
     'a day in each row, with the ends of its parts',
     () => ({ 'm.csv': 'date,12:00,00:00\n2025-04-30,1,2\n' }),
-    'm.csv --heading-line 1',
+    'm.csv --header-line 1',
     [`m value=1i ${at('2025-04-30T12:00')}`, `m value=2i ${at('00:00')}`],
   ],
   ...['', ' --timestamp-format "%F %H:%M to %F %H:%M"'].map((flag): [string, () => Files, string, string[]] => [

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
-import { Registry } from '../../../src/engine/registry/registry.js'
 import { TableReader } from '../../../src/engine/storage/table-reader.js'
 import type { DayDigests } from '../../../src/engine/upkeep/digests/digest-tree.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
@@ -146,23 +145,13 @@ test('a restart reads no rows, a write only those of its table and day, and chan
   expect(node.engine.replica.buckets.damaged()).toHaveLength(2)
 })
 
-test.each([
-  ['this release', 3_600_000],
-  ['an earlier release', 0],
-])('cold files that %s has digested are not read again', async (_, digestRestMs) => {
-  const tiered = await Tiered.open({}, { digestRestMs })
+test('cold files that have a digest are not read again', async () => {
+  const tiered = await Tiered.open({}, { digestRestMs: 3_600_000 })
   const { engine, dataDir, write } = tiered.db
   await write(`m,host=a v=3 ${DAY_NS}`)
   await moveAll(engine)
-  const [{ file }] = engine.observe.inspection.files()
   await engine.close()
   const digest = '1-8b244431897fa42'
-  if (digestRestMs === 0) {
-    const registry = await Registry.open(join(dataDir, 'meta'))
-    const text = JSON.stringify({ content: `1 ${file.id}-${file.sha256.slice(0, 16)}`, digest })
-    await registry.apply([{ kind: 'set-digest', key: `["db","autogen","m"] ${file.bucketStartNs} ${DAY_NS}`, text }])
-    await registry.close()
-  }
   const takeQueries = watchQueries()
   tiered.db = await openAt(dataDir, tiered.optionsWith({}))
   expect((await digestsOf(tiered.db)).days).toMatchObject([{ digest }])

@@ -3,8 +3,6 @@
  *
  *   GET                                      describes the database
  *   POST  ?place=&base=&bytes_per_second=    sends a line of JSON for each step, or for an error; ClickHouse stops when the client leaves
- *
- * After shards were added, a POST needs `format=3`. An older client would not record them, and its set would misplace overwrites.
  */
 
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
@@ -38,9 +36,6 @@ async function sendSteps(backups: TableBackups, exchange: Exchange): Promise<voi
   }
   if (!Number.isSafeInteger(bytesPerSecond) || bytesPerSecond < 0) {
     return exchange.error(400, 'bytes_per_second must be a whole number')
-  }
-  if (Number(exchange.param('format')) < 3 && (await backups.origin()).layout?.firstShardCount !== undefined) {
-    return exchange.error(400, 'shards were added to ClickHouse, so a backup needs hyperbyte 0.6.0 or newer')
   }
   // nginx would hold the lines back.
   res.writeHead(200, [...exchange.headers(), 'Content-Type', 'application/x-ndjson', 'X-Accel-Buffering', 'no'])

@@ -104,10 +104,7 @@ async function rename(call: Call, bucket: NamedBucket, name: string): Promise<vo
     throw denied(call, 'renaming a bucket needs an admin')
   if (isVersion2(meta)) checkBucketName(name, meta, bucket.policy)
   logChangeByRoute(context, exchange, `rename bucket ${quoteName(bucket.name)} to ${quoteName(name)}`)
-  const alias = { name, id: bucketIdOf(bucket), renamed: true } as const
-  // The nodes of 0.7.0 know only the second command.
-  if (isVersion2(meta)) await applyBucketChange(call, bucket, { kind: 'rename', name })
-  else await context.engine.applyMeta({ kind: 'set-alias', alias, ...placeOf(bucket) })
+  await applyBucketChange(call, bucket, { kind: 'rename', name })
   // A deleted bucket may have left its database, which a restore or a backfill could not create beside the alias.
   // The alias already keeps new policies out of it, so no point can be dropped.
   const namesake = context.engine.catalog.database(name)

@@ -1,10 +1,3 @@
-/**
- * Keeps digests in the registry, in two entries for each day of a shard group. The day's sum is also in memory. The digests of its tables
- * are read only when the day has changed, or when nodes differ there. Entries that a full disk refuses wait in memory.
- */
-
-import { bucketKey } from '../../domain/bucket.js'
-import type { TableName } from '../../domain/table-name.js'
 import type { MetaChange } from '../../registry/meta-change.js'
 import type { FileState } from '../../state/file-state.js'
 import type { DigestSum } from './digest-tree.js'
@@ -48,14 +41,6 @@ export class DigestStore {
     if (text === null) this.#sums.delete(key)
     const stored: StoredBatch[] = JSON.parse(text ?? '[]')
     return new Map(stored.map(([content, digests]) => [content, digests === 'failed' ? digests : new Map(digests)]))
-  }
-
-  /** Releases before 0.6.0 stored an entry for each table and day with cold files. It saves a download, and is removed. */
-  async takeEarlier(table: TableName, { scope }: Day, content: string): Promise<string | null> {
-    const key = `${bucketKey({ table, bucketStartNs: scope.bucketStartNs })} ${scope.startNs}`
-    const stored: { content: string; digest: string } | null = JSON.parse((await this.#read(key)) ?? 'null')
-    if (stored !== null) this.#unsaved.set(key, null)
-    return stored?.content === content ? stored.digest : null
   }
 
   put({ key, content }: Day, sum: StoredSum['sum'], batches: BatchDigests): void {

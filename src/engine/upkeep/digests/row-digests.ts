@@ -192,14 +192,8 @@ export class RowDigests {
 
   /** Returns null for a batch that is still changing. */
   async #digest(day: Day, batch: Batch, pace: Pace): Promise<Map<string, string> | 'failed' | null> {
-    const { tables, files, hidden, content } = batch
+    const { tables, files, hidden } = batch
     if (this.#waits.isStopped || this.#countRestless([...files, ...hidden.flat()], pace) > 0) return null
-    const earlier = new Map<string, string>()
-    for (const { name } of files.some(isCold) ? tables : []) {
-      const digest = await this.#store.takeEarlier(name, day, content)
-      if (digest !== null) earlier.set(name.measurement, digest)
-    }
-    if (earlier.size === tables.length) return earlier
     try {
       return await digestBatch(this.#state, day.scope, batch, pace.pause)
     } catch (error) {

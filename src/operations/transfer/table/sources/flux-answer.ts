@@ -55,13 +55,12 @@ export async function explainAnswer(
     if (PANDAS_INDEX.test(name) && !stored.tags.has(name)) return { kind: 'skip' }
     return name === '_field' && !hasValue ? { kind: 'tag', key: 'field' } : answerRole(name, '', true, names)
   })
-  // Up to 0.7.0, an answer without `_measurement` was an ordinary table.
-  const old = names.find((name, at) => stored.fields.has(name) && (hasValue || roles[at].kind !== 'tag'))
-  if (old !== undefined && !names.includes('_measurement')) {
-    remarks.add(
-      `${old} is a field in the target, so the file is read as an ordinary table; with another --measurement, it is read as an answer of Flux`,
-    )
-    return heading
+  // The answer would not continue the series of a measurement that has its columns as ordinary fields.
+  const field = names.find((name, at) => stored.fields.has(name) && (hasValue || roles[at].kind !== 'tag'))
+  if (field !== undefined && !names.includes('_measurement')) {
+    throw new TableFault(`the file is an answer of Flux, but its column ${field} is a field in the target`, {
+      answers: ['--measurement OTHER'],
+    })
   }
   if (!hasValue) {
     const open = [...names.keys()].filter((at) => roles[at].kind === 'tag' && names[at] !== '_field')
