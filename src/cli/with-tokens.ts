@@ -34,14 +34,12 @@ function explain(error: unknown): null {
   if (!(error instanceof ClientError)) throw error
   const { status, message } = error
   if (message === 'token not found') return null
-  if (status === 400 && !message.endsWith('finish the upgrade first'))
-    throw new OperationError(message, { exit: 'usage' })
+  if (status === 400) throw new OperationError(message, { exit: 'usage' })
   if (status === 409) {
     const hint = message.endsWith('this value')
       ? 'revoke that token, and create one with all the scopes that its clients need'
       : 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
     throw new OperationError(message, { exit: 'conflict', hint })
   }
-  if (status !== 404) throw error
-  throw new OperationError('this server has no stored tokens', { exit: 'missing', hint: 'they need HyperbyteDB 0.6.0' })
+  throw error
 }

@@ -18,7 +18,8 @@ import { parseAnswers } from './codec/parse-answers.js'
 import { parseResponse } from './codec/parse-exact-json.js'
 import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from './codec/parse-flux-csv.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
-import { NODE_HEADER, NodePin, type PinnedRequest } from './node-pin.js'
+import { NODE_HEADER, NodePin } from './node-pin.js'
+import { isOwnRoute, OWN_PREFIX, refuseOldVersion } from './own-routes.js'
 import type { QueryAnswer } from './query-answer.js'
 import type { Exchanged, RequestTrace } from './request-trace.js'
 import { translateSqlAnswer } from './sql-failure.js'
@@ -137,8 +138,8 @@ export class HttpClient implements Target {
   #silentNodes = ''
   #pin: NodePin | null = null
   #closing: Promise<void> | null = null
-  /** Whether the server accepts columns; null = not known yet. */
-  #isColumnar: boolean | null = null
+  /** The version of HyperbyteDB in the last response. Null: another server has sent it. Undefined: there was none yet. */
+  #ownVersion: string | null | undefined
 
   private constructor(options: ClientOptions, undici: typeof import('undici')) {
     this.#options = options
@@ -380,10 +381,10 @@ export class HttpClient implements Target {
 
   /** Sends columns to a HyperbyteDB, which accepts every name. Other servers get line protocol. */
   async writeColumns({ columns, ...call }: ColumnWriteCall): Promise<number> {
-    this.#isColumnar ??= (await this.#isHyperbyte()) && IS_COLUMNAR_POSSIBLE
+    const isColumnar = (await this.#learnOwnVersion()) !== null && IS_COLUMNAR_POSSIBLE
     const place = { precision: 'ns', ...call }
-    const text = this.#isColumnar && isColumnarWorthwhile(columns) ? null : encodeBody(columns)
-    if (text === null || (this.#isColumnar && text.unspelledCount > 0)) {
+    const text = isColumnar && isColumnarWorthwhile(columns) ? null : encodeBody(columns)
+    if (text === null || (isColumnar && text.unspelledCount > 0)) {
       await this.#write({ ...place, body: encodeColumnarMsgpack(columns.map(groupBySeries)) }, COLUMNAR_TYPE)
       return 0
     }
@@ -393,10 +394,14 @@ export class HttpClient implements Target {
 
   async flush(): Promise<void> {}
 
-  async #isHyperbyte(): Promise<boolean> {
-    const answer = await this.#call(get('/ping'))
-    await answer.body.dump()
-    return header(answer, 'x-hyperbyte-version') !== null
+  /** Throws `conflict` for a HyperbyteDB whose own routes this program does not know. */
+  async refuseOldServer(): Promise<void> {
+    refuseOldVersion(await this.#learnOwnVersion(), this.#host)
+  }
+
+  async #learnOwnVersion(): Promise<string | null> {
+    if (this.#ownVersion === undefined) await (await this.#call(get('/ping'))).body.dump()
+    return this.#ownVersion ?? null
   }
 
   close(): Promise<void> {
@@ -470,8 +475,23 @@ export class HttpClient implements Target {
     throw this.#refusal(answer, await readText(answer), this.#host + path)
   }
 
-  /** Waits out the server's rate limits. A request that they refuse has had no effect. */
+  /** An old server gets no request to our own routes that changes something, and its responses to others are not used. */
   async #call(call: Call, pin?: NodePin): Promise<Answer> {
+    if (isOwnRoute(call.path) && call.method !== 'GET') await this.refuseOldServer()
+    const answer = await this.#callWithinLimits(call, pin)
+    // The error page of a proxy has no version.
+    this.#ownVersion = header(answer, 'x-hyperbyte-version') ?? this.#ownVersion ?? null
+    try {
+      if (isOwnRoute(call.path)) refuseOldVersion(this.#ownVersion, this.#host)
+      return answer
+    } catch (error) {
+      await answer.body.dump()
+      throw error
+    }
+  }
+
+  /** Waits out the server's rate limits. A request that they refuse has had no effect. */
+  async #callWithinLimits(call: Call, pin?: NodePin): Promise<Answer> {
     for (;;) {
       const answer = await this.#callAnyHost(call, pin)
       const error = header(answer, 'x-influxdb-error') ?? ''
@@ -491,7 +511,7 @@ export class HttpClient implements Target {
       const index = this.#hostIndex
       const host = hosts[index]
       try {
-        const ask = (pinned?: PinnedRequest) => this.#callHost(host, call, pinned)
+        const ask = (node?: string) => this.#callHost(host, call, node)
         const answer = await ((pin ?? this.#pin)?.send(host, ask) ?? ask())
         this.#tell(call, startedMs, { host, status: answer.statusCode, failure: '' })
         if (call.headers['accept'] !== 'application/json') this.#warnOfSilentNodes(answer)
@@ -527,12 +547,14 @@ export class HttpClient implements Target {
 
   /** Makes the error for an answer whose status is not a success. */
   #refusal({ statusCode: status }: Answer, body: string, place: string): ClientError {
+    if (status === 404 && this.#ownVersion === null && place.includes(OWN_PREFIX))
+      return new ClientError('unexpected', `this needs HyperbyteDB, but ${place} does not exist`, { status })
     const { kind, message, hint } = translateAnswer({ status, body, place })
     const denied = this.#options.hintOfDenied?.(message) ?? null
     return new ClientError(kind, message, { status, host: this.#host, hint: kind === 'denied' ? denied : hint })
   }
 
-  #callHost(host: string, call: Call, pinned?: PinnedRequest): Promise<Answer> {
+  #callHost(host: string, call: Call, node?: string): Promise<Answer> {
     const { method, headers, body, signal, readAheadBytes, timeoutMsMin = 0 } = call
     const { credentials, trace } = this.#options
     return this.#request(host + pathOf(call), {
@@ -541,10 +563,9 @@ export class HttpClient implements Target {
         ...headers,
         ...authorization(credentials),
         ...(trace !== undefined && { 'x-request-id': trace.id }),
-        ...(pinned !== undefined && { [NODE_HEADER]: pinned.node }),
+        ...(node !== undefined && { [NODE_HEADER]: node }),
       },
       body,
-      ...(pinned?.isLastOnConnection && { reset: true }),
       dispatcher: this.#dispatcher,
       ...(signal !== undefined && { signal }),
       ...(readAheadBytes !== undefined && { highWaterMark: readAheadBytes }),

@@ -23,13 +23,6 @@ const WAIT_MS_MAX = 10_000
 
 type Answer = Dispatcher.ResponseData
 
-export interface PinnedRequest {
-  /** The value of `NODE_HEADER`. */
-  readonly node: string
-  /** The client closes the connection after the answer. */
-  readonly isLastOnConnection: boolean
-}
-
 export class NodePin {
   readonly #waitMsMax: number
   readonly #chosen: number | null
@@ -51,19 +44,14 @@ export class NodePin {
 
   /**
    * Throws `unreachable` when `host` does not lead to the node. Unless the caller chose that node, the next request then takes any
-   * node, so that a dashboard goes on.
+   * node, so that a dashboard goes on. `ask` gets the value of `NODE_HEADER`.
    */
-  async send(host: string, ask: (request: PinnedRequest) => Promise<Answer>): Promise<Answer> {
+  async send(host: string, ask: (node: string) => Promise<Answer>): Promise<Answer> {
     const node = this.#node
-    let isLastOnConnection = false
     let sinceMs = performance.now()
     for (let tryCount = 1; ; tryCount++) {
-      const answer = await ask({ node: String(node ?? ANY_NODE), isLastOnConnection })
-      const answering = Number(answer.headers[NODE_HEADER]) || null
-      // Older nodes ignore the header, and keep the connection open. They answer 404 to a request for another node's checkpoint.
-      isLastOnConnection = answering === null && answer.statusCode === 404
-      if (node === null || (answer.statusCode !== MISDIRECTED && !isLastOnConnection))
-        return this.#take(answer, answering)
+      const answer = await ask(String(node ?? ANY_NODE))
+      if (node === null || answer.statusCode !== MISDIRECTED) return this.#take(answer)
       await answer.body.dump()
       // A balancer that picks the least busy node avoids this one until its answers end.
       if (this.#openCount > 0) sinceMs = performance.now()
@@ -73,8 +61,8 @@ export class NodePin {
     }
   }
 
-  #take(answer: Answer, answering: number | null): Answer {
-    this.#node ??= answering
+  #take(answer: Answer): Answer {
+    this.#node ??= Number(answer.headers[NODE_HEADER]) || null
     this.#openCount++
     answer.body.once('close', () => this.#openCount--)
     return answer

@@ -7,6 +7,7 @@ import type { Checkpoint, CheckpointInfo } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { type RunDocument, readRun } from './documents/log-state.js'
 import type { HttpClient } from './http-client.js'
+import { NODE_HEADER } from './node-pin.js'
 
 const PATH = '/api/v1/checkpoints'
 /** The server releases a checkpoint when its client is silent for some minutes, or for 15 s when there are many. */
@@ -18,8 +19,7 @@ interface CheckpointDocument {
   readonly id: string
   readonly instance: string
   readonly node: number
-  /** Absent from servers that know no clusters. */
-  readonly silent_nodes?: readonly number[]
+  readonly silent_nodes: readonly number[]
   readonly time_ns: string
   readonly files_in: string
   readonly flushed_sequence: string
@@ -46,7 +46,7 @@ export class RemoteCheckpoint implements Checkpoint {
     this.info = {
       instanceId: document.instance,
       nodeId: document.node,
-      silentNodes: document.silent_nodes ?? [],
+      silentNodes: document.silent_nodes,
       timeNs: BigInt(document.time_ns),
       filesIn: document.files_in,
       flushedSequence: BigInt(document.flushed_sequence),
@@ -63,13 +63,14 @@ export class RemoteCheckpoint implements Checkpoint {
   /** Throws `denied` when the user is no admin. When `client` stays with a node, the checkpoint is of that node. */
   static async open(client: HttpClient, repository: string | null = null): Promise<RemoteCheckpoint> {
     const wanted = client.node
-    const document = await askForCheckpoint(client, repository)
+    const search = repository === null ? '' : `?repository=${encodeURIComponent(repository)}`
+    const document = (await client.askApi('POST', PATH + search, CATCH_UP_MS_MAX)) as CheckpointDocument
     if (document.node > 0) client.stayWithNode(document.node)
     const checkpoint = new RemoteCheckpoint(client, document)
     if (wanted === null || wanted === document.node) return checkpoint
     await checkpoint.release()
     throw new ClientError('conflict', `node ${document.node} responded at ${client.name} instead of node ${wanted}`, {
-      hint: 'a load balancer leads to a chosen node only when all nodes are upgraded; give --host the address of the node',
+      hint: `a load balancer must pass on the header ${NODE_HEADER}; or give --host the address of the node`,
     })
   }
 
@@ -99,16 +100,5 @@ export class RemoteCheckpoint implements Checkpoint {
     // Errors are ignored here, because the next read reports them.
     await this.#client.askApi('GET', this.#path).catch(() => undefined)
     this.#isKeepingAlive = false
-  }
-}
-
-async function askForCheckpoint(client: HttpClient, repository: string | null): Promise<CheckpointDocument> {
-  const search = repository === null ? '' : `?repository=${encodeURIComponent(repository)}`
-  try {
-    return (await client.askApi('POST', PATH + search, CATCH_UP_MS_MAX)) as CheckpointDocument
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.status !== 404) throw error
-    const text = 'the server cannot be backed up this way: it is not hyperbyte, or an older version'
-    throw new ClientError('unexpected', text, { status: 404, cause: error })
   }
 }

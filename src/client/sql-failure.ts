@@ -33,7 +33,7 @@ export function sqlFailure({ error, code, position }: SqlRefusal, text: string):
 /** Translates the statuses that `/sql` has for itself. Returns null for those that mean the same on every route. */
 export function translateSqlAnswer(status: number, body: string, text: string): ClientError | null {
   if (status === 404 && !body.startsWith('{')) {
-    return new ClientError('rejected', 'this server has no SQL', { hint: 'use InfluxQL, or upgrade HyperbyteDB' })
+    return new ClientError('rejected', 'this server has no SQL', { hint: 'SQL needs HyperbyteDB; use InfluxQL' })
   }
   if (status !== 400 && status !== 404) return null
   try {

@@ -68,11 +68,11 @@ afterAll(async () => {
   vi.unstubAllEnvs()
 })
 
-/** Gives each request to the next server. `isOld`: the servers do not get the header, as if they did not know it. */
-async function balanceRequests(urls: readonly string[], isOld = false): Promise<string> {
+/** Gives each request to the next server. With `dropsHeader`, the servers do not learn which node is meant. */
+async function balanceRequests(urls: readonly string[], dropsHeader = false): Promise<string> {
   let count = 0
   const proxy = createServer((req, res) => {
-    if (isOld) delete req.headers[NODE_HEADER]
+    if (dropsHeader) delete req.headers[NODE_HEADER]
     const { method, headers } = req
     const passed = request(urls[count++ % urls.length] + req.url, { method, headers }, (answer) => {
       answer.pipe(res.writeHead(answer.statusCode!, answer.headers))
@@ -103,7 +103,7 @@ describe.each([
 ])('through a balancer of %s', (_, balance) => {
   test('a backup reads its checkpoint, also from a chosen node', async () => {
     const host = await balance()
-    expect(await readCheckpoint(host)).toBe(1)
+    expect(NODES).toContain(await readCheckpoint(host))
     for (const node of NODES) expect(await readCheckpoint(host, String(node))).toBe(node)
     expect(await readCheckpoint(host, 'leader')).toBe(CLUSTER.leader)
   })
@@ -129,13 +129,7 @@ test('top gets all samples from one node', async () => {
   for (const _ of NODES) expect((await source.sample(LOGIN.timeout)).sample.raft?.term).toBe(1)
 })
 
-test('a backup reads its checkpoint from nodes that do not know the header', async () => {
-  expect(await readCheckpoint(await balanceRequests(urls(), true))).toBe(1)
-  const nodes = await Promise.all(urls().map((url) => balanceRequests([url], true)))
-  expect(await readCheckpoint(await balanceConnections(nodes))).toBe(1)
-})
-
-test('--from-node does not take another node when the nodes do not know the header', async () => {
+test('--from-node does not take another node when the balancer drops the header', async () => {
   const reading = readCheckpoint(await balanceRequests(urls(), true), '1')
   await expect(reading).rejects.toThrow(/^node 2 responded at \S+ instead of node 1$/)
 })
@@ -154,7 +148,7 @@ test('a node does nothing for a request that names another one', async () => {
 describe('when the balancer does not lead to the node', () => {
   /** Plays a balancer that always picks `picked()`. */
   const through = (pin: NodePin, picked: () => number) =>
-    pin.send('HOST', async ({ node: wanted }) => {
+    pin.send('HOST', async (wanted) => {
       const node = String(picked())
       const body = Object.assign(new PassThrough(), { dump: async () => {} })
       const statusCode = wanted === 'any' || wanted === node ? 200 : 421

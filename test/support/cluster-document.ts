@@ -14,6 +14,7 @@ export function viewOf(node: number, readers: ClusterNodeView['readers'], clock_
     elections: [{ time: '2026-11-20T03:00:00Z', term: 7, leader: 2 }],
     raft: { last_index: 9, commit_index: 9, applied_index: 10 - node, snapshot_index: 0 },
     readers,
+    unreachable: [],
     server: { id: 'host', state: 'active', role: 'follower', rss_bytes: node },
   }
 }

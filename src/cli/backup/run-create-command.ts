@@ -167,7 +167,7 @@ async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: 
 }
 
 /**
- * The set is complete by now. When the database cannot store the note (an older server, a full disk), only warn. The earlier
+ * The set is complete by now. When the database cannot store the note (a full disk), only warn. The earlier
  * notes show a repository that has lost its sets, such as the mount point of a disk that is not mounted.
  */
 export async function leaveNote(

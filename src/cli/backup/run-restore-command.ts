@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
-import { remoteLog } from '../../client/remote-log.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
 import { type Checkpoint, ROWS_IN_CLICKHOUSE, readTokenNames } from '../../engine/index.js'
@@ -188,7 +187,6 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       readShare: flags['read-data'] ?? 0,
       now: () => BigInt(Date.now()) * 1_000_000n,
       openCheckpoint: checkpointsOf(target),
-      targetLog: target.kind === 'directory' ? undefined : remoteLog(target as HttpClient),
       safeguard: async (databases) => {
         const { manifest } = await createBackup({
           ...parts,

@@ -5,20 +5,18 @@ import { formatCounted } from '../progress/format-quantity.js'
 
 /** Each node that has compared gives a report, and the worst one counts. `verdict` is the sentence for nodes that agree, or null if they do not. */
 export function describeCoverage(
-  reports: readonly (ComparisonCoverage | undefined)[],
+  reports: readonly ComparisonCoverage[],
   verdict: string | null,
 ): { lines: string[]; hasGaps: boolean } {
-  const known = reports.filter((report) => report !== undefined).sort((a, b) => a.days - b.days)
+  const known = reports.toSorted((a, b) => a.days - b.days)
   const worst = known.find(hasGaps) ?? known.at(0)
   const hasAnyGaps = known.some(hasGaps)
   const isWhole = worst?.changing_days === 0
   const head = verdict === null || hasAnyGaps ? [] : [isWhole ? verdict : 'the compared days have no difference']
-  const details =
-    worst === undefined ? ['nodes before version 0.6.0 do not report how much they compare'] : detailsOf(worst)
   const healed = [...new Set(known.flatMap((report) => report.healed_nodes))].map(
     (node) => `node ${node} had damaged or missing files, and has replaced them from another node`,
   )
-  return { lines: [...healed, ...head, ...details], hasGaps: hasAnyGaps }
+  return { lines: [...healed, ...head, ...(worst ? detailsOf(worst) : [])], hasGaps: hasAnyGaps }
 }
 
 /** The current day of a busy cluster always changes. That is a gap only if nothing else was compared. */

@@ -57,7 +57,7 @@ export function statusOf(
   time: string,
   expected?: StatusExpectations,
 ): StatusDocument {
-  const { cluster = null } = server
+  const { cluster } = server
   const { reasons, notices } = judgeServer(server, time, expected)
   return {
     schema: 'hyperbyte.debug.status/1',
@@ -66,7 +66,7 @@ export function statusOf(
     state: reasons.length === 0 ? 'healthy' : 'degraded',
     reasons,
     notices,
-    influxdb_version: server.influxdb_version ?? 1,
+    influxdb_version: server.influxdb_version,
     leader: { node: cluster?.leader ?? 0, term: cluster?.term ?? null, since: null },
     nodes: [nodeOf(server, name)],
     members: cluster === null ? [] : membersOf(cluster),

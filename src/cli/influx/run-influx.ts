@@ -21,7 +21,7 @@ export async function runInflux(words: readonly string[], runCommand: RunCommand
     if (isReaderGone(error as Error)) return
     const { isExpected, code, exit } = describeFailure(error)
     if (!isExpected) throw error
-    // Version 0.7.0 had `influx ping` already, with the exit codes of `hyperbyte ping`.
+    // `influx ping` has the exit codes of `hyperbyte ping`.
     if (words[0] === 'ping') process.exitCode = describeFailure((error as Error).cause ?? error).exit
     else process.exitCode = code === 'interrupted' ? exit : 1
     // A command of hyperbyte has printed its own failure.

@@ -61,7 +61,7 @@ async function askPreview(target: QueryTarget, call: QueryCall, repair: Repair):
   }
 }
 
-/** Replaces the timestamp of each line with its date. An older server sends no dates. */
+/** Replaces the timestamp of each line with its date. */
 function sampleOf(rows: readonly AnswerRow[]): Sample {
   const lineOf = (row: AnswerRow, side: string): string => {
     const [line, date] = [String(row[side] ?? ''), row[`${side}_time`]]

@@ -9,7 +9,7 @@ interface PolicyName {
   readonly retention_policy: string
 }
 
-/** The optional body of a POST. 0.7.0 ignores it. */
+/** The optional body of a POST. */
 export interface AliasDetails {
   readonly created_ms?: number
   readonly mappings?: readonly (PolicyName & { readonly id: string; readonly default: boolean })[]

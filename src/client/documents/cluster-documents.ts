@@ -63,8 +63,8 @@ export interface ClusterNodeView {
   }
   /** How far other nodes have its records. */
   readonly readers: readonly ClusterReader[]
-  /** Nodes that have not answered its calls for three seconds. Absent on nodes of version 0.2. */
-  readonly unreachable?: readonly number[]
+  /** Nodes that have not answered its calls for three seconds. */
+  readonly unreachable: readonly number[]
   /** As an entry of `nodes` of `/api/v1/top`; null while its HTTP server starts. */
   readonly server: unknown
 }
@@ -108,8 +108,7 @@ export interface ComparisonCoverage {
 
 export interface ClusterDiff {
   readonly differences: readonly ClusterDifference[]
-  /** Absent before 0.6.0. */
-  readonly compared?: ComparisonCoverage
+  readonly compared: ComparisonCoverage
 }
 
 /** The answer to `/api/v1/cluster?diff=1,3`. */
@@ -124,7 +123,7 @@ export interface RepairOutcome {
   readonly repaired: readonly ClusterDifference[]
   /** Days on which nobody knows who is right. */
   readonly undecided: readonly ClusterDifference[]
-  /** Absent before 0.6.0. */
+  /** Absent if the node has compared in the background. */
   readonly compared?: ComparisonCoverage
 }
 

@@ -200,8 +200,7 @@ export interface DebugAnalysis {
   readonly running_ms: number
   readonly rows: number
   readonly series: number
-  /** Absent for a server before 0.3.0. */
-  readonly ways?: readonly DebugWay[]
+  readonly ways: readonly DebugWay[]
   /** Empty when columns were read without SQL. */
   readonly sql: readonly DebugSql[]
   readonly error: string | null
@@ -284,29 +283,29 @@ export interface VerdictFacts {
   readonly data_dir: string
   readonly disk_free_bytes: string
   readonly disk_total_bytes: string
-  /** Why the disk refuses writes; null while it takes them. Absent from servers of 0.1.0. */
-  readonly disk_refusal?: string | null
+  /** Why the disk refuses writes; null while it takes them. */
+  readonly disk_refusal: string | null
   /** The newest complete backup, or the newest partial one when there is no complete one. */
   readonly last_backup: (DebugBackup & { readonly age_s: number }) | null
   /** A backup older than this is overdue; null = no limit is configured. */
   readonly backup_age_max_s: number | null
-  /** Null when no damage is known; absent from servers of 0.1.0. */
-  readonly damage?: { readonly count: number; readonly text: string } | null
-  /** Number of shard groups that `retention` lists; absent from servers of 0.1.0. */
-  readonly held_shard_groups?: number
+  /** Null when no damage is known. */
+  readonly damage: { readonly count: number; readonly text: string } | null
+  /** Number of shard groups that `retention` lists. */
+  readonly held_shard_groups: number
   readonly stats: SnakeNames<EngineStats>
-  /** Null on a single node; absent from servers of 0.1.0. */
-  readonly cluster?: ClusterDocument | null
-  /** Why load balancers should ask other nodes of the cluster; null = they need not. Absent from servers of 0.1.0. */
-  readonly refusal?: string | null
-  /** Counters of the HTTP server; null without an HTTP server, absent from servers of 0.1.0. */
-  readonly requests?: Readonly<Record<string, number>> | null
-  /** Seconds until the disk is full; null = it does not fill up, or that is not known yet. Absent from older servers, as are the next two. */
-  readonly disk_full_in_s?: number | null
+  /** Null on a single node. */
+  readonly cluster: ClusterDocument | null
+  /** Why load balancers should ask other nodes of the cluster; null = they need not. */
+  readonly refusal: string | null
+  /** Counters of the HTTP server; null without an HTTP server. */
+  readonly requests: Readonly<Record<string, number>> | null
+  /** Seconds until the disk is full; null = it does not fill up, or that is not known yet. */
+  readonly disk_full_in_s: number | null
   /** The enabled inputs that stay off. */
-  readonly failed_inputs?: readonly { readonly input: string; readonly address: string; readonly reason: string }[]
+  readonly failed_inputs: readonly { readonly input: string; readonly address: string; readonly reason: string }[]
   /** Each is a `RefusalSample`. */
-  readonly refusals?: readonly unknown[]
+  readonly refusals: readonly unknown[]
   /** Absent if there are none. */
   readonly switch_troubles?: readonly SwitchTrouble[]
   /** Says which tokens expire soon, or have expired. Absent if there are none. */
@@ -315,8 +314,8 @@ export interface VerdictFacts {
 
 export interface DebugServer extends VerdictFacts {
   readonly version: string
-  /** The version of InfluxDB that the server stands in for. Absent from servers before 0.8.0, which have version 1. */
-  readonly influxdb_version?: 1 | 2
+  /** The version of InfluxDB that the server stands in for. */
+  readonly influxdb_version: 1 | 2
   /** `v20.18.1`, `linux x64` and `6.1.0` of the machine that answers. */
   readonly node_version: string
   readonly platform: string
@@ -352,7 +351,7 @@ export interface DebugDocuments {
     readonly running: readonly DebugRunningMerge[]
     /** Most merges that may run at the same time. */
     readonly jobs_max: number
-    /** With `rewrite_old=true`: how many chosen files lack pages. Versions up to 0.5.0 ignore that parameter. */
+    /** With `rewrite_old=true`: how many chosen files lack pages. */
     readonly old_files?: number
   }
   readonly buckets: { readonly buckets: readonly DebugBucket[] }

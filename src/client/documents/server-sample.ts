@@ -31,9 +31,6 @@ const http = object({
   queryLatency: histogram,
 })
 
-/** The server forecasts only when it has watched its disk for so long. */
-export const FORECAST_SPAN_SECONDS_MIN = 6 * 3600
-
 const disk = object({
   totalBytes: count,
   freeBytes: count,
@@ -134,7 +131,7 @@ const work = object({
 const node = object({
   id: text,
   address: text,
-  /** The URL of the HTTP listener as it is bound, such as `http://[::]:8086`. Empty before 0.7.0. */
+  /** The URL of the HTTP listener as it is bound, such as `http://[::]:8086`. */
   listenUrl: text,
   /** `silent`: the node has not answered in time, but does not count as down yet. */
   state: oneOf('active', 'lagging', 'down', 'joining', 'draining', 'read-only', 'silent'),
@@ -159,7 +156,6 @@ const node = object({
   lagSeconds: optional(count),
   walBytes: count,
   walKeptBytes: count,
-  /** 0 from older servers. */
   walOldestSequence: count,
   walSyncCount: count,
   memtableBytes: count,
@@ -293,7 +289,7 @@ const sample = object({
   events: listOf(event),
   /** Null when the server does not know about backups, as InfluxDB. */
   backup: optional(backup),
-  /** Null from InfluxDB and from older servers. */
+  /** Null from InfluxDB. */
   verdict: optional(verdict),
 })
 
@@ -334,11 +330,6 @@ export const readColumnList = columnList
 /** Whether the node's figures mean something. */
 export function hasAnswered({ state }: NodeSample): boolean {
   return state !== 'down' && state !== 'silent'
-}
-
-/** Seconds until the disk is full. Older servers forecast from their first minutes; that is left out. */
-export function forecastOf({ disk, uptimeSeconds }: NodeSample): number | null {
-  return uptimeSeconds < FORECAST_SPAN_SECONDS_MIN ? null : disk.fullInSeconds
 }
 
 /** Whether the sample's counts of WAL, memtables, files and rows mean something. */

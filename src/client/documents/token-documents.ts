@@ -56,8 +56,8 @@ export interface CreatedTokens {
 
 export interface Revocation {
   readonly unconfirmed_nodes: readonly number[]
-  /** The tasks that had the token's rights. `goes_on_as` names a user, or is null for a task that stops. 0.7.0 sends no list. */
-  readonly tasks?: readonly { readonly id: string; readonly name: string; readonly goes_on_as: string | null }[]
+  /** The tasks that had the token's rights. `goes_on_as` names a user, or is null for a task that stops. */
+  readonly tasks: readonly { readonly id: string; readonly name: string; readonly goes_on_as: string | null }[]
 }
 
 /** The tokens of a server, or of a data directory. */

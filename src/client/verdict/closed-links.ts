@@ -13,7 +13,7 @@ export function closedLinks({ nodes, views }: ClusterDocument): ClosedLink[] {
   return nodes.flatMap(({ id, address, state }) => {
     const view = viewOf(id)
     const isRunning = state !== 'away' || view !== undefined
-    const callers = views.filter(({ unreachable }) => unreachable?.includes(id)).map(({ node }) => node)
+    const callers = views.filter(({ unreachable }) => unreachable.includes(id)).map(({ node }) => node)
     // An excluded node refuses calls, and has a reason of its own.
     if (!isRunning || callers.length === 0 || view?.fault !== undefined) return []
     const who = callers.length === 1 ? `node ${callers[0]}` : `nodes ${callers.join(', ')}`

@@ -22,7 +22,7 @@ export function judgeServer(
   time: string,
   expected: StatusExpectations = { backupAgeMsMax: null },
 ): Verdict {
-  const { cluster = null, refusal = null } = server
+  const { cluster, refusal } = server
   const ofCluster = cluster === null ? [] : clusterReasons(cluster)
   // What has no other reason: the node has not joined yet, or is behind.
   if (refusal !== null && ofCluster.length === 0) {
@@ -38,7 +38,7 @@ export function judgeServer(
   )
   const others = cluster?.views.filter(({ node }) => node !== cluster.node) ?? []
   const refusals = [
-    ...(server.refusals ?? []).map(readRefusalSample),
+    ...server.refusals.map(readRefusalSample),
     ...others.flatMap((view) => readNodeSample(view.server).refusals),
   ]
   return {

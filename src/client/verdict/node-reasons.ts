@@ -4,7 +4,7 @@
  */
 
 import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.js'
-import { forecastOf, readNodeSample } from '../documents/server-sample.js'
+import { readNodeSample } from '../documents/server-sample.js'
 import { METADATA_TROUBLE } from '../sections/metadata-section.js'
 import { SAFETY_TROUBLE } from '../sections/safety-section.js'
 import type { Trouble } from '../sections/section.js'
@@ -64,7 +64,7 @@ function troublesIn({ server, disk_free_bytes: freeBytes }: ClusterNodeView): Tr
     if (isPassing || trouble === undefined) return []
     return [{ ...trouble, text: name === 'certificate' ? `certificate: ${message}` : message }]
   })
-  const fullInSeconds = forecastOf(node)
+  const fullInSeconds = node.disk.fullInSeconds
   return [...failed, ...diskTroubles({ freeBytes, totalBytes: disk.totalBytes, fullInSeconds, flushErrorCount })]
 }
 

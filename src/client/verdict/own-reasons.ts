@@ -43,7 +43,7 @@ export function describeReadOnly({ disk_refusal: why }: VerdictFacts): string {
 }
 
 function engineReasons(server: VerdictFacts): Trouble[] {
-  const { stats, disk_free_bytes, disk_total_bytes, damage, held_shard_groups = 0, data_dir } = server
+  const { stats, disk_free_bytes, disk_total_bytes, damage, held_shard_groups, data_dir } = server
   const reasons: Trouble[] = []
   const add = (code: string, severity: Trouble['severity'], text: string, hint: string) =>
     reasons.push({ code, severity, text, hint })
@@ -62,14 +62,14 @@ function engineReasons(server: VerdictFacts): Trouble[] {
     const hint = 'if the clock is correct: hyperbyte debug retention --accept-clock'
     add('clock_jumped', 'warning', `the clock has jumped ahead; ${groups} kept for now`, hint)
   }
-  for (const { input, address, reason } of server.failed_inputs ?? []) {
+  for (const { input, address, reason } of server.failed_inputs) {
     const hint = 'correct that, or set enabled = false for the input, and restart the server'
     add('input_off', 'warning', `the input ${input} on ${address} stays off: ${reason}`, hint)
   }
   const ofDisk = diskTroubles({
     freeBytes: Number(disk_free_bytes),
     totalBytes: Number(disk_total_bytes),
-    fullInSeconds: server.disk_full_in_s ?? null,
+    fullInSeconds: server.disk_full_in_s,
     flushErrorCount: Number(stats.flush_error_count),
   })
   return [...reasons, ...ofDisk]

@@ -66,7 +66,7 @@ EXIT CODES
       const isEqual = undecided.size === 0 && document.nodes.every(({ repaired }) => repaired.length === 0)
       const verdict = flags.node === undefined ? 'all nodes have the same points' : `node ${flags.node} needs no repair`
       const { lines, hasGaps } = describeCoverage(
-        document.nodes.map(({ compared }) => compared),
+        document.nodes.flatMap(({ compared }) => compared ?? []),
         isEqual ? verdict : null,
       )
       for (const line of lines) this.log(line)

@@ -25,7 +25,6 @@ import type {
   DebugParams,
   DebugTable,
 } from '../../client/documents/debug-documents.js'
-import { HyperbyteError } from '../../engine/client.js'
 
 const REASON = {
   level: 'several files of one level',
@@ -89,9 +88,7 @@ EXIT CODES
       const params = { ...tableParams(flags), ...timeRangeParams(flags) }
       const buckets = flags.explain ? (await source.ask('buckets', params)).buckets : null
       const order = flags['rewrite-old'] ? { rewrite_old: 'true', ...params } : params
-      const { merges, running, jobs_max: jobsMax, old_files: oldCount } = await source.ask('merges', order)
-      if (flags['rewrite-old'] && oldCount === undefined)
-        throw new HyperbyteError('unsupported', `${source.name} cannot write pages; upgrade it to 0.6.0 or later`)
+      const { merges, running, jobs_max: jobsMax } = await source.ask('merges', order)
       if (flags['rewrite-old']) {
         if (merges.length === 0) await requireMeasurement(source, flags)
         this.note('--rewrite-old skips cold files and files of up to 64 KiB')

@@ -79,7 +79,7 @@ function renderRead(read: DebugRead): string {
   ].join('\n')
 }
 
-function renderAnalysis({ planning_ms, running_ms, rows, series, ways = [], sql, error }: DebugAnalysis): string {
+function renderAnalysis({ planning_ms, running_ms, rows, series, ways, sql, error }: DebugAnalysis): string {
   return [
     `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),

@@ -32,7 +32,7 @@ export default class DebugRaft extends BaseCommand {
   async run() {
     const { flags } = await this.parse(DebugRaft)
     return await withDebugSource(flags, async (source) => {
-      const { cluster = null, log_sequence: sequence, log_flushed_sequence: flushed } = await source.ask('server')
+      const { cluster, log_sequence: sequence, log_flushed_sequence: flushed } = await source.ask('server')
       if (cluster !== null) {
         const { entries: log } =
           flags.log === undefined ? { entries: [] } : await source.ask('raft', { log: String(flags.log) })

@@ -38,7 +38,7 @@ export default class DebugReplication extends BaseCommand {
   async run() {
     const { flags } = await this.parse(DebugReplication)
     return await withDebugSource(flags, async (source) => {
-      const { cluster = null } = await source.ask('server')
+      const { cluster } = await source.ask('server')
       const limits = { warn_s: flags.warn / 1000, crit_s: flags.crit / 1000 }
       if (cluster === null) {
         requireNode(flags)

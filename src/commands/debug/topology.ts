@@ -57,7 +57,7 @@ interface TopologyNode {
   readonly version: string
 }
 
-function nodesOf({ cluster = null, version }: DebugServer, name: string): readonly TopologyNode[] {
+function nodesOf({ cluster, version }: DebugServer, name: string): readonly TopologyNode[] {
   if (cluster === null) return [{ id: 0, addr: name, role: 'single', state: 'active', version }]
   return membersOf(cluster).map(({ id, address, role, state, version: its }) => {
     return { id, addr: address ?? '?', role, state, version: its ?? '?' }

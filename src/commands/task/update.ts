@@ -2,7 +2,6 @@
 
 import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
-import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { readScript, taskArgs, withTask } from '../../cli/with-tasks.js'
 import { maskFor } from '../../client/text/mask-controls.js'
@@ -35,14 +34,7 @@ EXIT CODES
     const { flags, args } = await this.parse(TaskUpdate)
     const flux = flags.file === undefined ? undefined : await readScript(flags.file)
     const request = { status: flags.status, flux, adopt: flags.adopt }
-    const { id, name, status, influxdbVersion } = await withTask(flags, args.task, (task, admin) =>
-      admin.change(task.id, request),
-    )
-    if (flags.adopt && influxdbVersion === undefined)
-      throw new OperationError('this server is too old for --adopt', {
-        exit: 'failed',
-        hint: 'there, setting the script with --file makes you the owner',
-      })
+    const { id, name, status } = await withTask(flags, args.task, (task, admin) => admin.change(task.id, request))
     this.log(maskFor(process.stdout, `changed task ${name}, which is ${status}`))
     return { schema: 'hyperbyte.task.update/1', id, name, status }
   }

@@ -34,7 +34,7 @@ EXIT CODES
       })
     }
     this.log(`revoked token ${args.name}`)
-    for (const { id, name, goes_on_as: user } of revoked.tasks ?? []) {
+    for (const { id, name, goes_on_as: user } of revoked.tasks) {
       if (user !== null) this.log(maskFor(process.stdout, `task ${name} goes on as the user ${user}`))
       else
         talk.trouble(

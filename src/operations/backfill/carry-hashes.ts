@@ -10,7 +10,7 @@ import { warnIfRefused } from './carry-metadata.js'
 
 const NONE: Hashes = { users: [], tokens: [] }
 
-/** Returns none when the source does not give them to this user, or when either side is InfluxDB or an older version. */
+/** Returns none when the source does not give them to this user, or when either side is InfluxDB. */
 export async function readHashes(source: HttpClient, target: Target): Promise<Hashes> {
   const hashes = await source.getJson(HASHES_PATH).catch(asRefusal)
   if (hashes instanceof ClientError) return NONE
@@ -19,7 +19,7 @@ export async function readHashes(source: HttpClient, target: Target): Promise<Ha
   return answer instanceof ClientError && answer.kind !== 'denied' ? NONE : { ...NONE, ...(hashes as Hashes) }
 }
 
-/** Whether a server has users or tokens, but checks none. False when it does not tell, like InfluxDB or an older version. */
+/** Whether a server has users or tokens, but checks none. False when it does not tell, like InfluxDB. */
 export async function ignoresLogins(target: Target): Promise<boolean> {
   if (!(target instanceof HttpClient)) return false
   const answer = await target.getJson(TOKENS_PATH).catch(asRefusal)

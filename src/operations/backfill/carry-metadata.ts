@@ -158,9 +158,7 @@ export async function carryUsers(
 }
 
 function explainRefusedHash(message: string): string {
-  const isTooOld = message.includes('found HASH, expected string')
-  const cause = isTooOld ? 'the target is too old to accept a password hash; upgrade it first' : message
-  return `${cause}. Fix this, or create the user with \`hyperbyte user create\`. Then run this command again`
+  return `${message}. Fix this, or create the user with \`hyperbyte user create\`. Then run this command again`
 }
 
 /** Users of the plan that the target does not have. */

@@ -2,6 +2,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
+import { hasOwnRoutes } from '../../client/own-routes.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
 import { type CarriedTask, carryTasks } from '../metadata/carry-tasks.js'
@@ -9,10 +10,10 @@ import type { BackfillSource } from './backfill-source.js'
 
 /** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
 export async function listTasks(source: HttpClient): Promise<readonly CarriedTask[]> {
-  if (!(await source.ping()).isHyperbyte) return []
+  if (!hasOwnRoutes(await source.ping())) return []
   return await (await tasksOf(source)).list().catch((error) => {
-    // An older version, or one without Flux, runs none.
-    if (error instanceof ClientError && (error.status === 404 || error.status === 403)) return []
+    // A server without Flux runs none.
+    if (error instanceof ClientError && error.status === 403) return []
     throw error
   })
 }
@@ -33,8 +34,7 @@ export async function copyTasks(
   let createdCount = 0
   const refusals = await carryTasks(
     target,
-    // 0.7.0 sends no version.
-    tasks.map((task) => ({ influxdbVersion: 1, awaitsSwitch: task.status === 'active', ...task, status: 'inactive' })),
+    tasks.map((task) => ({ awaitsSwitch: task.status === 'active', ...task, status: 'inactive' })),
     () => createdCount++,
   )
   for (const { subject, reason } of refusals) warn(`${subject} is not carried over: ${reason}`)

@@ -4,6 +4,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
+import { hasOwnRoutes } from '../../client/own-routes.js'
 import type { TimeRange } from '../../engine/index.js'
 import { countValues } from '../rows/read-rows.js'
 import { type BackfillPlan, type PlannedMeasurement, rangesOf } from './backfill-plan.js'
@@ -14,13 +15,18 @@ export interface PlanOptions extends Omit<DiscoverOptions, 'version' | 'nowMs'> 
   readonly isEstimated: boolean
 }
 
+const OLD_SOURCE =
+  'the source is older than HyperbyteDB 0.8.0, so its views, rollups, tasks, tokens, passwords and bucket names stay behind; to copy them, upgrade it first'
+
 /** Counting costs the source time, and a rough number is enough. */
 const ESTIMATE_MS_MAX = 10_000
 
 export async function planBackfill(source: HttpClient, options: PlanOptions): Promise<BackfillPlan> {
   const nowMs = Date.now()
-  const { version } = await source.ping()
-  const plan = await discoverSource(source, { ...options, version, nowMs })
+  const server = await source.ping()
+  const found = await discoverSource(source, { ...options, version: server.version, nowMs })
+  const isOld = server.isHyperbyte && !hasOwnRoutes(server)
+  const plan = isOld ? { ...found, warnings: [...found.warnings, OLD_SOURCE] } : found
   if (!options.isEstimated) return plan
   return { ...plan, estimatedPointCount: await estimate(source, plan) }
 }

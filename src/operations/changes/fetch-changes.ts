@@ -38,13 +38,8 @@ export async function* fetchChanges(client: HttpClient, options: FetchOptions): 
 }
 
 function explain(error: unknown): never {
-  if (!(error instanceof ClientError)) throw error
-  const { status, kind, message } = error
-  if (status === 410) {
-    const hint =
-      'a copy may lack points and deletes: drop it, save a new position with --from now, and run hyperbyte backfill'
-    throw new ClientError('conflict', message, { status, hint, cause: error })
-  }
-  if (status !== 404 || kind === 'missing') throw error
-  throw new ClientError('rejected', 'the server has no change feed', { status, hint: 'it needs a newer HyperbyteDB' })
+  if (!(error instanceof ClientError) || error.status !== 410) throw error
+  const hint =
+    'a copy may lack points and deletes: drop it, save a new position with --from now, and run hyperbyte backfill'
+  throw new ClientError('conflict', error.message, { status: 410, hint, cause: error })
 }

@@ -15,9 +15,7 @@ export interface AliasedPolicy {
   readonly description?: string
 }
 
-const NEEDS_VERSION_2 = 'the target needs HyperbyteDB 0.8.0 for it'
-
-/** By policy. InfluxDB and earlier versions have none. */
+/** By policy. InfluxDB has none. */
 export async function readAliases(source: Target, database: string): Promise<Map<string, BucketAlias>> {
   if (!(source instanceof HttpClient)) {
     const policies = (source as { engine?: Engine }).engine?.catalog.database(database)?.retentionPolicies ?? []
@@ -100,8 +98,7 @@ async function setAlias(target: Target, place: BucketPlace, alias: BucketAlias):
     await engine.applyMeta({ kind: 'set-alias', alias, ...place })
     isServed = engine.catalog.meta.version2 !== undefined
   }
-  if (alias.mappings === undefined || isServed) return undefined
-  return isServed === false ? 'it works once you run hyperbyte influxdb-version 2' : NEEDS_VERSION_2
+  return alias.mappings === undefined || isServed ? undefined : 'it works once you run hyperbyte influxdb-version 2'
 }
 
 async function describe(target: Target, place: BucketPlace, description: string): Promise<undefined> {
@@ -117,8 +114,8 @@ async function failureOf(change: () => Promise<string | undefined>) {
     return reason === undefined ? null : { reason, isConflict: false }
   } catch (error) {
     if (!isRefused(error)) throw error
-    const status = error instanceof ClientError ? error.status : null
-    const reason = status === 404 ? 'the target needs HyperbyteDB 0.7.0 for it' : error.message
-    return { reason, isConflict: status === 409 || ('code' in error && error.code === 'conflict') }
+    const isConflict =
+      error instanceof ClientError ? error.status === 409 : 'code' in error && error.code === 'conflict'
+    return { reason: error.message, isConflict }
   }
 }

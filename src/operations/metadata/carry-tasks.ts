@@ -1,7 +1,7 @@
 /** Creates tasks in a target, after their points and their owners. Each goes on from its last run. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { TaskAdmin, TaskRequest } from '../../client/documents/task-documents.js'
+import type { TaskRequest } from '../../client/documents/task-documents.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
 import { formatTime, HyperbyteError, type Task } from '../../engine/index.js'
@@ -28,17 +28,9 @@ export async function carryTasks(
   const present = await admin.list().catch((error) => refuse('the list of tasks', error))
   for (const task of tasks) {
     if (present?.every(({ id }) => id !== task.id))
-      await create(admin, task).then(onCreated, (error) => refuse(`task ${task.name ?? task.id}`, error))
+      await admin.create(task).then(onCreated, (error) => refuse(`task ${task.name ?? task.id}`, error))
   }
   return refusals
-}
-
-/** 0.7.0 ignores the keys that it does not know, and would run the task with another meaning or with more rights. */
-async function create(admin: TaskAdmin, task: CarriedTask): Promise<void> {
-  const { influxdbVersion } = await admin.create(task)
-  if (influxdbVersion !== undefined || (task.influxdbVersion !== 2 && !task.editors?.length)) return
-  await admin.remove(task.id)
-  throw new HyperbyteError('unsupported', 'the target would run it by other rules; upgrade the target first')
 }
 
 /** The listing of InfluxDB's files lacks this key, because the records of 0.7.0 have a hash of that listing. */

@@ -22,7 +22,7 @@ export async function warnOfLostTasks({ end }: RestorePlan, options: PlanOptions
   )
 }
 
-/** InfluxDB and earlier versions refuse the question. */
+/** InfluxDB refuses the question. */
 async function listTaskIds(target: Target): Promise<string[]> {
   try {
     return (await (await tasksOf(target)).list()).map(({ id }) => id)

@@ -1,23 +1,18 @@
 /** Asks the target of a restore where it comes from, so that the restore takes the target's own timeline. */
 
 import { ClientError } from '../../client/client-error.js'
-import { type Checkpoint, decodeRegistry, type LogSource, metadataOf, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
+import { type Checkpoint, decodeRegistry, metadataOf, ROWS_IN_CLICKHOUSE } from '../../engine/index.js'
 import type { History } from '../backup/history.js'
 import type { TargetOrigin } from '../backup/timelines/timeline.js'
 
 /** Null when the target does not tell: it is no hyperbyte, its rows are in ClickHouse, or the user may not back it up. */
-export async function readTarget(
-  openCheckpoint: () => Promise<Checkpoint>,
-  log?: LogSource,
-): Promise<TargetOrigin | null> {
+export async function readTarget(openCheckpoint: () => Promise<Checkpoint>): Promise<TargetOrigin | null> {
   const checkpoint = await openCheckpoint().catch(nullIfRefused)
   if (checkpoint === null) return null
   try {
     let restores: History = []
     for await (const entry of decodeRegistry(checkpoint.registry())) restores = metadataOf(entry)?.restores ?? restores
-    const { instanceId: instance, nodeId: node, lastSequence: sequence, timeNs } = checkpoint.info
-    // The checkpoints of version 0.6.0 have no runs.
-    const runs = checkpoint.info.runs ?? (await log?.state().catch(nullIfRefused))?.runs ?? []
+    const { instanceId: instance, nodeId: node, lastSequence: sequence, timeNs, runs = [] } = checkpoint.info
     return { instance, restores, node, runs, sequence, timeNs }
   } finally {
     await checkpoint.release()

@@ -22,7 +22,6 @@ import {
   type Engine,
   type EngineOptions,
   HyperbyteError,
-  type LogSource,
   makeDirectory,
   makePrivateDirectory,
   openRestored,
@@ -87,8 +86,6 @@ export interface RestoreDirectoryOptions extends PlanOptions {
   readonly isDiscarding?: boolean
   /** Opens a checkpoint of the server that will get the rows. Its ancestry decides between timelines. */
   readonly openCheckpoint?: () => Promise<Checkpoint>
-  /** The WAL of that server, if it is remote. */
-  readonly targetLog?: LogSource | undefined
   /** Called before anything is written. It refuses the restore by throwing. */
   readonly approve?: (plan: RestorePlan) => Promise<void>
   /** Opens the restored directory, which replays its WAL, and closes it. */
@@ -229,15 +226,11 @@ class DirectoryRestore {
   }
 
   async #choose(unfinished: StageState | null): Promise<ChosenSet> {
-    const { choice, isResumed, pace, openCheckpoint, targetLog } = this.#options
+    const { choice, isResumed, pace, openCheckpoint } = this.#options
     if (isResumed && unfinished !== null) {
       return { manifest: await this.#repository.manifest(unfinished.set), goal: goalOf(unfinished) }
     }
-    const chosen = await chooseSet(
-      this.#repository,
-      choice,
-      openCheckpoint && (() => readTarget(openCheckpoint, targetLog)),
-    )
+    const chosen = await chooseSet(this.#repository, choice, openCheckpoint && (() => readTarget(openCheckpoint)))
     if (chosen.successor !== undefined) {
       pace.warn(
         `another timeline has continued the one that --set names; for its changes, use --set ${chosen.successor}`,

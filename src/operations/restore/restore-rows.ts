@@ -12,6 +12,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { replaceFile } from '../../engine/client.js'
 import { type Checkpoint, HyperbyteError } from '../../engine/index.js'
@@ -92,6 +93,8 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
       hint: 'leave out --read-data, or --if-exists merge',
     })
   }
+  // Its rollups and bucket names would be overlooked.
+  if (options.target instanceof HttpClient) await options.target.refuseOldServer()
   const stage = path.join(options.stageIn, `hyperbyte-restore-${digestOf(options)}`)
   const dataDir = path.join(stage, DATA)
   if (options.isDryRun) {

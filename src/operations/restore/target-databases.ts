@@ -162,7 +162,7 @@ export class TargetDatabases {
     return names.filter((name) => !known.has(name))
   }
 
-  /** The names of tokens that the target does not have. InfluxDB and earlier versions have none. */
+  /** The names of tokens that the target does not have. InfluxDB has none. */
   async missingTokens(names: readonly string[]): Promise<string[]> {
     if (names.length === 0) return []
     const { tokens } = await this.#readListing<{ tokens: { name: string }[] }>(TOKENS_PATH)

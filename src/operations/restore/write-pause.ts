@@ -35,7 +35,7 @@ export class WritePause {
       if (!(error instanceof ClientError) || (error.status !== 404 && error.status !== 409)) throw error
       const [reason, remedy] =
         error.status === 404
-          ? [`${this.#target.name} is InfluxDB or a hyperbyte before 0.8.0`, 'upgrade the server']
+          ? [`${this.#target.name} is not HyperbyteDB`, 'restore into a HyperbyteDB']
           : [error.message, 'try again when all nodes run']
       throw new BackupError('conflict', `${this.#flag} must pause writes, so that it loses none, but ${reason}`, {
         hint: `${remedy}; or stop the clients, make a backup, drop ${databases.join(', ')}, and restore again`,

@@ -3,7 +3,7 @@
  * the server's verdict alone, as in `debug status`. Everything that only the dashboard sees is a notice.
  */
 
-import { forecastOf, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
+import type { NodeSample, ServerSample } from '../../client/documents/server-sample.js'
 import { SECTIONS } from '../../client/sections/sections.js'
 import type { StatusNotice } from '../../client/verdict/node-reasons.js'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.js'
@@ -106,7 +106,7 @@ function itemOf({ code, node, text }: StatusNotice, severity: Severity, { nodes 
   }
 }
 
-/** For a sample without a verdict: that of InfluxDB, or one in an older recording. */
+/** For a sample without a verdict: that of InfluxDB. */
 function probeItems(node: NodeSample, sample: ServerSample): AttentionItem[] {
   const failed = node.probes.filter(({ isPassing }) => !isPassing)
   const severity = node.isReadOnly ? 'critical' : 'warning'
@@ -124,7 +124,7 @@ function nodeItems(node: NodeSample, sample: ServerSample, rates: Rates | null):
   if (share < DISK_FREE_SHARE_MIN) {
     add('disk-free', `disk has ${formatBytes(disk.freeBytes)} left (${formatShare(share)})`, 'storage')
   }
-  const fullInSeconds = forecastOf(node)
+  const fullInSeconds = node.disk.fullInSeconds
   if (fullInSeconds !== null && fullInSeconds < FULL_IN_SECONDS_NOTICED) {
     add('disk-forecast', `disk full in about ${formatAbout(fullInSeconds)} at today's rate`, 'storage')
   }

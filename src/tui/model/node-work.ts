@@ -1,6 +1,6 @@
 /**
  * Lists the queries, statements, jobs and events of all nodes. Each row gets its node, and a key that is unique in the cluster.
- * A single server and an older one report only their own, and such a row has no `nodeId`.
+ * A single server reports only its own, and such a row has no `nodeId`.
  */
 
 import type { NodeWork, ServerSample } from '../../client/documents/server-sample.js'
@@ -56,9 +56,7 @@ export function nodeColumns(sample: ServerSample | null): Column[] {
 /** A list must not look complete when it lacks a node. */
 export function missingNodeLines(sample: ServerSample | null): Line[] {
   if (sample === null || sample.nodes.length <= 1) return []
-  const names = sample.nodes
-    .filter(({ work }) => !work)
-    .map(({ id, version }) => `${id} (${version ? 'older version' : 'no answer'})`)
+  const names = sample.nodes.filter(({ work }) => !work).map(({ id }) => `${id} (no answer)`)
   if (names.length === 0) return []
   const text = hasNodeWork(sample) ? `not included: ${names.join(', ')}` : 'this server reports only its own node'
   return [lineOf(span(` ▲ ${text}`, 'warning'))]

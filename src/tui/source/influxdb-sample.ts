@@ -77,7 +77,7 @@ function nodeOf(
     id,
     address: id,
     version,
-    // Older servers do not show their start. A restart is then found only by counters that go back.
+    // Older versions of InfluxDB do not show their start. A restart is then found only by counters that go back.
     started_at: typeof started === 'string' ? started : '',
     uptime_seconds: uptimeSeconds,
     rss_bytes: numberOf(memory['Sys']),

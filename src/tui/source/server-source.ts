@@ -5,7 +5,6 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { VerdictFacts } from '../../client/documents/debug-documents.js'
 import {
   type NodeSample,
   readColumnList,
@@ -16,7 +15,6 @@ import {
 import { type ClientOptions, HttpClient } from '../../client/http-client.js'
 import { listNewest } from '../../client/newest-of-series.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
-import { judgeServer } from '../../client/verdict/judge-server.js'
 import type { DetailAnswer, DetailRequest, ServerAction } from '../model/top-state.js'
 import { sampleInfluxdb } from './influxdb-sample.js'
 import { readFieldChart } from './read-field-chart.js'
@@ -124,9 +122,9 @@ export class ServerSource implements SampleSource {
     const client = await this.#clientOf(host)
     if (!this.#others.has(host)) {
       try {
-        return await withVerdict(client, readServerSample(await client.getJson(SAMPLE_PATH)))
+        return readServerSample(await client.getJson(SAMPLE_PATH))
       } catch (error) {
-        if (!isNotOurs(error)) throw error
+        if (!(error instanceof ClientError) || error.status !== 404) throw error
         this.#others.add(host)
       }
     }
@@ -167,24 +165,6 @@ export class ServerSource implements SampleSource {
     this.#clients.set(host, client.stayWithNode())
     return client
   }
-}
-
-/**
- * An older server sends no verdict. It is then made here, from the document that `debug status` judges. Without that
- * document, as behind a proxy that passes on only some paths, the sample stays as it is.
- */
-async function withVerdict(client: HttpClient, sample: ServerSample): Promise<ServerSample> {
-  if (sample.verdict !== null) return sample
-  const facts = (await client.getJson('/api/v1/debug/server').catch((error) => {
-    if (!isNotOurs(error)) throw error
-    return null
-  })) as VerdictFacts | null
-  return facts?.stats === undefined ? sample : { ...sample, verdict: judgeServer(facts, sample.time) }
-}
-
-/** Whether the server does not know the path. */
-function isNotOurs(error: unknown): boolean {
-  return error instanceof ClientError && error.status === 404
 }
 
 async function within<T>(waitMs: number, host: string, work: Promise<T>): Promise<T> {

@@ -63,9 +63,7 @@ function clientTable(state: TopState): Table {
 
 function emptyTextOf({ sample }: TopState): string {
   const hasServed = sample?.nodes.some(({ http }) => http.writeCount + http.queryCount > 0)
-  return hasServed
-    ? 'the server lists no clients; older versions do not record them'
-    : 'no client has written or queried yet'
+  return hasServed ? 'the server lists no clients' : 'no client has written or queried yet'
 }
 
 function isRefused({ refusals: [latest] }: ClientTotals): boolean {

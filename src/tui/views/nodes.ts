@@ -1,6 +1,6 @@
 /** View 2: the nodes. Enter shows all facts about a node. */
 
-import { forecastOf, type HistogramSample, type NodeSample, storeOf } from '../../client/documents/server-sample.js'
+import { type HistogramSample, type NodeSample, storeOf } from '../../client/documents/server-sample.js'
 import { NO_RATES, quantileOf } from '../model/rates.js'
 import { type Table, textTable } from '../model/table.js'
 import { crumbOf, type TopState } from '../model/top-state.js'
@@ -126,7 +126,7 @@ function storeLines(node: NodeSample, store: string | null): string[] {
     row(
       'disk',
       `${formatBytes(disk.freeBytes)} of ${formatBytes(disk.totalBytes)} free`,
-      forecastOf(node) === null ? 'no forecast' : `full in about ${formatAbout(forecastOf(node))}`,
+      node.disk.fullInSeconds === null ? 'no forecast' : `full in about ${formatAbout(node.disk.fullInSeconds)}`,
     ),
   ]
 }

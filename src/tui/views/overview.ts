@@ -1,12 +1,6 @@
 /** View 1: six charts, the nodes, the problems that need attention, and the last events. */
 
-import {
-  forecastOf,
-  hasAnswered,
-  hasFiles,
-  type NodeSample,
-  type ServerSample,
-} from '../../client/documents/server-sample.js'
+import { hasAnswered, hasFiles, type NodeSample, type ServerSample } from '../../client/documents/server-sample.js'
 import { BLIND_TEXT, isBlind } from '../model/freshness.js'
 import { valuesOf } from '../model/history.js'
 import { eventsOf } from '../model/node-work.js'
@@ -106,7 +100,7 @@ function cpuCell(cpu: number | null, { settings }: TopState): Cell {
 
 function diskCell(node: NodeSample): Cell {
   const { disk } = node
-  const fullInSeconds = forecastOf(node)
+  const fullInSeconds = node.disk.fullInSeconds
   if (disk.totalBytes === 0) return numberCell(null, () => UNKNOWN)
   const forecast = fullInSeconds === null ? '' : ` (${formatAbout(fullInSeconds)})`
   const isUrgent = fullInSeconds !== null && fullInSeconds < 7 * 86_400

@@ -1,7 +1,7 @@
 /** View 7: WAL, memory, files by size, waiting merges, the next expiries, and the time until the disk is full. */
 
 import type { MergeGroupSample, StorageSample } from '../../client/documents/server-sample.js'
-import { forecastOf, hasFiles, type NodeSample } from '../../client/documents/server-sample.js'
+import { hasFiles, type NodeSample } from '../../client/documents/server-sample.js'
 import { sectionsOfSample } from '../../client/sections/sections.js'
 import { SHARED_LABEL } from '../../engine/client.js'
 import { NO_RATES } from '../model/rates.js'
@@ -60,7 +60,7 @@ function headLines(state: TopState): Line[] {
   // Each node stores all data, so the fullest one counts.
   const most = (read: (node: NodeSample) => number) => Math.max(0, ...nodes.map(read))
   const free = nodes.filter(({ disk }) => disk.totalBytes > 0).map(({ disk }) => disk.freeBytes)
-  const forecasts = nodes.flatMap((node) => forecastOf(node) ?? [])
+  const forecasts = nodes.flatMap((node) => node.disk.fullInSeconds ?? [])
   const storage = sample!.storage
   const work = [storage.isFlushing ? 'flushing' : '', storage.isCompacting ? 'merging' : ''].filter(
     (word) => word !== '',

@@ -7,27 +7,25 @@ import { toSnakeNames } from '../../../src/client/documents/read-shape.js'
 import { describeBackupAge, overdueBackup } from '../../../src/client/verdict/own-reasons.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 import { CLUSTER, viewOf } from '../../support/cluster-document.js'
+import { HEALTHY_FACTS } from '../../support/healthy-facts.js'
 
 const GIB = 2 ** 30
 const TIME = '2026-11-20T03:44:17.000Z'
 
 function server(changes: Partial<DebugServer> = {}, stats: Record<string, number | boolean> = {}): DebugServer {
   return {
+    ...HEALTHY_FACTS,
     version: '1.0.0',
+    influxdb_version: 1,
     node_version: 'v20.18.1',
     platform: 'linux x64',
     kernel: '6.1.0',
     pid: 1,
     uptime_s: 60,
-    data_dir: '/data',
-    disk_free_bytes: String(50 * GIB),
-    disk_total_bytes: String(100 * GIB),
     memory_rss_bytes: 1000,
     log_sequence: '9',
     log_flushed_sequence: '5',
     durability: 'every_write',
-    last_backup: null,
-    backup_age_max_s: null,
     stats: {
       ...toSnakeNames(EMPTY_STATS),
       wal_bytes: 10,

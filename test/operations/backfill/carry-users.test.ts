@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { ClientError } from '../../../src/client/client-error.js'
 import type { Target } from '../../../src/client/target.js'
 import type { BackfillPlan } from '../../../src/operations/backfill/backfill-plan.js'
 import { carryTheRest } from '../../../src/operations/backfill/carry-metadata.js'
@@ -46,18 +45,4 @@ test('users keep their hashes, admins come first, and a refused hash gets no oth
     ['ann', SECRET_HASH, 'READ'],
     ['plain', expect.stringMatching(/^scrypt/), 'READ'],
   ])
-})
-
-test('a target that does not know hashes is called too old', async () => {
-  const older = {
-    async *query({ text }: { text: string }) {
-      if (text.startsWith('SHOW')) yield { results: [] }
-      else throw new ClientError('usage', 'error parsing query: found HASH, expected string at line 1, char 33')
-    },
-  }
-  expect(await carry(older as unknown as Target, { ann: SECRET_HASH })).toEqual({
-    made: [],
-    kept: [],
-    warnings: [expect.stringContaining('the target is too old to accept a password hash; upgrade it first')],
-  })
 })

@@ -99,6 +99,6 @@ test('a server that cannot pause is refused by name, and keeps its points', asyn
   const { db, write, proxy, replace } = await openSite()
   await write()
   proxy.before = async (request) => (request.includes('write-pauses') ? 404 : undefined)
-  expect(await replace()).toMatchObject({ exit: 7, stderr: expect.stringContaining('before 0.8.0') })
+  expect(await replace()).toMatchObject({ exit: 7, stderr: expect.stringContaining('is not HyperbyteDB') })
   expect(await countsOf(db)).toEqual({ probe: 1, temp: 3 })
 })

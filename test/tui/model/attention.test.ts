@@ -2,25 +2,15 @@
 
 import { expect, test } from 'vitest'
 import type { VerdictFacts } from '../../../src/client/documents/debug-documents.js'
-import { toSnakeNames } from '../../../src/client/documents/read-shape.js'
 import type { ServerSample } from '../../../src/client/documents/server-sample.js'
 import { judgeServer } from '../../../src/client/verdict/judge-server.js'
 import { healthOf, listAttention } from '../../../src/tui/model/attention.js'
-import { EMPTY_STATS } from '../../engine/empty-stats.js'
 import { CLUSTER } from '../../support/cluster-document.js'
+import { HEALTHY_FACTS } from '../../support/healthy-facts.js'
 import { degradedSample, healthySample } from '../samples.js'
 
 const GIB = 2 ** 30
 const HEALTHY = healthySample(0)
-
-const FACTS: VerdictFacts = {
-  data_dir: '/data',
-  disk_free_bytes: String(50 * GIB),
-  disk_total_bytes: String(100 * GIB),
-  last_backup: null,
-  backup_age_max_s: null,
-  stats: toSnakeNames(EMPTY_STATS),
-}
 
 const LOGIN = { cause: 'login', use: 'write', address: '10.0.0.5', count: 7, reason: 'no credentials', idle_seconds: 2 }
 const QUERY = { database: 'demo', name: 'q' }
@@ -32,7 +22,7 @@ function shown(sample: ServerSample): string[] {
 }
 
 function judged(facts: Partial<VerdictFacts>): ServerSample {
-  return { ...HEALTHY, verdict: judgeServer({ ...FACTS, ...facts }, HEALTHY.time) }
+  return { ...HEALTHY, verdict: judgeServer({ ...HEALTHY_FACTS, ...facts }, HEALTHY.time) }
 }
 
 test.each<[string, Partial<VerdictFacts>, string[]]>([
@@ -66,12 +56,6 @@ test.each<[string, Partial<VerdictFacts>, string[]]>([
 test('what only the dashboard sees is a notice, and the server stays healthy', () => {
   const [word, ...items] = shown({ ...degradedSample(0), verdict: { reasons: [], notices: [] } })
   expect([word, items.length, items.every((item) => item.startsWith('notice'))]).toEqual(['healthy', 5, true])
-})
-
-test('the forecast of an older server from its first minutes is left out', () => {
-  const [node] = HEALTHY.nodes
-  const nodes = [{ ...node, uptimeSeconds: 900, disk: { ...node.disk, fullInSeconds: 600 } }]
-  expect(shown({ ...judged({}), nodes })).toEqual(['healthy'])
 })
 
 test('the refusals of all nodes are joined, and many clients of one cause are summed up', () => {

@@ -1,5 +1,4 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -7,8 +6,6 @@ import { toSnakeNames } from '../../../src/client/documents/read-shape.js'
 import { readServerSample } from '../../../src/client/documents/server-sample.js'
 import { parseGoSeconds, toSample } from '../../../src/tui/source/influxdb-sample.js'
 import { Recorder, readRecording } from '../../../src/tui/source/recording.js'
-import { ServerSource } from '../../../src/tui/source/server-source.js'
-import { listen } from '../../support/listen.js'
 import { degradedSample, healthySample } from '../samples.js'
 
 const folders: string[] = []
@@ -40,29 +37,6 @@ describe('the document of a sample', () => {
       state: 'active',
       rssBytes: 0,
     })
-  })
-})
-
-describe('a server without a verdict in its sample', () => {
-  it.each([
-    [200, ['disk_full']],
-    [404, undefined],
-  ])('is judged from the document of debug status, when that has status %i', async (status, codes) => {
-    const facts = { disk_free_bytes: '1', disk_total_bytes: '9', last_backup: null, backup_age_max_s: null, stats: {} }
-    const server = createServer((req, res) => {
-      res.statusCode = req.url === '/api/v1/top' ? 200 : status
-      res.end(JSON.stringify(req.url === '/api/v1/top' ? toSnakeNames(healthySample(0)) : facts))
-    })
-    const source = new ServerSource({
-      hosts: [await listen(server)],
-      credentials: { kind: 'none' },
-      timeoutMs: 60_000,
-      authorityPem: null,
-      isCertificateChecked: true,
-      unixSocket: null,
-    })
-    const { sample } = await source.sample(60_000).finally(() => source.close().then(() => server.close()))
-    expect(sample.verdict?.reasons.map(({ code }) => code)).toEqual(codes)
   })
 })
 

@@ -1,0 +1,30 @@
+/**
+ * The routes that InfluxDB lacks, or whose documents have more keys here. This program knows them as they are since 0.8.0.
+ * It treats an older server like InfluxDB: it reads and writes points there, and refuses everything else.
+ */
+
+import { ClientError } from './client-error.js'
+import { TASKS_PATH } from './documents/task-documents.js'
+
+export const OWN_PREFIX = '/api/v1/'
+
+export function isOwnRoute(path: string): boolean {
+  return path.startsWith(OWN_PREFIX) || path.startsWith(TASKS_PATH)
+}
+
+export function hasOwnRoutes(server: { readonly isHyperbyte: boolean; readonly version: string }): boolean {
+  return server.isHyperbyte && !isTooOld(server.version)
+}
+
+/** `version` is that of a HyperbyteDB, and null for another server. */
+export function refuseOldVersion(version: string | null, host: string): void {
+  if (version === null || !isTooOld(version)) return
+  throw new ClientError('conflict', `${host} runs HyperbyteDB ${version}, but this needs 0.8.0 or newer`, {
+    host,
+    hint: `upgrade the server, or use the hyperbyte of version ${version}`,
+  })
+}
+
+function isTooOld(version: string): boolean {
+  return /^0\.[0-7]\./.test(version)
+}

@@ -1,0 +1,24 @@
+import type { VerdictFacts } from '../../src/client/documents/debug-documents.js'
+import { toSnakeNames } from '../../src/client/documents/read-shape.js'
+import { EMPTY_STATS } from '../engine/empty-stats.js'
+
+const GIB = 2 ** 30
+
+/** A single server without any trouble. */
+export const HEALTHY_FACTS: VerdictFacts = {
+  data_dir: '/data',
+  disk_free_bytes: String(50 * GIB),
+  disk_total_bytes: String(100 * GIB),
+  disk_refusal: null,
+  disk_full_in_s: null,
+  last_backup: null,
+  backup_age_max_s: null,
+  damage: null,
+  held_shard_groups: 0,
+  stats: toSnakeNames(EMPTY_STATS),
+  cluster: null,
+  refusal: null,
+  requests: null,
+  failed_inputs: [],
+  refusals: [],
+}
