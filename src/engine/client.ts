@@ -4,7 +4,9 @@
  */
 
 export { ByteWriter } from './domain/collections/byte-writer.js'
+export { addToGroup, groupBy } from './domain/collections/group-by.js'
 export { pushAll } from './domain/collections/push-all.js'
+export { upsert } from './domain/collections/upsert.js'
 export { isValid, setValid, validityWordCount } from './domain/columns/column.js'
 export { takeTimes, takeValues } from './domain/columns/take-values.js'
 export { silentNodesWarning } from './domain/consistency.js'
@@ -20,6 +22,8 @@ export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js
 export { SHARED_LABEL } from './domain/table-name.js'
 export { csvQuoter, quoteCsv, quoteGoCsv } from './domain/text/quote-csv.js'
 export { quoteForShell } from './domain/text/quote-for-shell.js'
+export { quoteGoJson } from './domain/text/quote-go-json.js'
+export { listFirst, shorten } from './domain/text/shorten.js'
 export { suggestName } from './domain/text/suggest-name.js'
 export {
   ALL_TIME,

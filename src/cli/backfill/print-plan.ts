@@ -1,6 +1,7 @@
 /** Prints a plan on one screen. Pure. */
 
 import { counted } from '../../client/text/format-counted.js'
+import { listFirst } from '../../engine/client.js'
 import {
   type BackfillPlan,
   conflictsOf,
@@ -58,6 +59,5 @@ function shardsLine({ shardCount, byteCount, walOnlyShardCount }: PlannedFiles):
 }
 
 function list(names: readonly string[]): string {
-  const more = names.length > SHOWN_MAX ? ` and ${names.length - SHOWN_MAX} more` : ''
-  return names.slice(0, SHOWN_MAX).join(', ') + more
+  return listFirst(names, SHOWN_MAX)
 }

@@ -1,6 +1,7 @@
 /** Collects the parts of a bundle one by one. A part that fails is listed in `failures`; the others are still collected. */
 
 import { release } from 'node:os'
+import { text } from 'node:stream/consumers'
 import { isAboutFiles } from '../../client/documents/debug-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import { runStatement } from '../../client/run-statement.js'
@@ -55,7 +56,7 @@ export async function collectBundle(source: DebugSource, { version, sinceNs }: B
   const { target } = source
   if (!(target instanceof HttpClient)) return { files, failures }
   await add('messages.jsonl', () => readMessages(source, sinceNs))
-  await add('metrics.prom', () => readText(target, '/metrics'))
+  await add('metrics.prom', () => text(target.readApi('/metrics')))
   await add('top.json', () => target.getJson('/api/v1/top'))
   await add('statements.json', () => target.getJson('/api/v1/statements'))
   await add('plans.json', () => planRunning(source))
@@ -69,12 +70,6 @@ function fileOf(statement: string): string {
 async function readMessages(source: DebugSource, sinceNs: bigint): Promise<string> {
   const { lines } = await source.ask('messages', { start: String(sinceNs) })
   return lines.map((line) => `${line}\n`).join('')
-}
-
-async function readText(client: HttpClient, path: string): Promise<string> {
-  const pieces: Uint8Array[] = []
-  for await (const piece of client.readApi(path)) pieces.push(piece)
-  return Buffer.concat(pieces).toString()
 }
 
 const PLANNED_COUNT_MAX = 20

@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { sum } from 'es-toolkit/math'
 import type { AsyncBuffer, ColumnMetaData, FileMetaData } from 'hyparquet'
+import { shorten } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 
 export interface ParquetColumn {
@@ -152,5 +153,5 @@ function extreme(values: readonly unknown[], isBefore: (a: never, b: never) => b
 function printStatistic(value: Statistic): string {
   if (value instanceof Date) return value.toISOString()
   const text = value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value)
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text
+  return shorten(text, VALUE_LENGTH_MAX)
 }

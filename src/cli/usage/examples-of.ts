@@ -1,5 +1,8 @@
 /** The examples of a command as lines to copy, and the example nearest to a typed command line. Pure. */
 
+import { maxBy } from 'es-toolkit/array'
+import { sumBy } from 'es-toolkit/math'
+
 export type Example = string | { readonly command: string }
 
 interface ExampleNames {
@@ -26,13 +29,11 @@ const OWN_NUMBER = /(?<= [a-z]\S* )\d+(?= |$)/
  */
 export function nearestExample(typed: readonly string[], examples: readonly string[]): string | null {
   const words = new Set(typed.map((word) => word.split('=', 1)[0]))
-  let best: string | null = null
-  let bestScore = -1
-  for (const example of examples) {
-    const shared = new Set(example.split(/[\s=]+/).filter((word) => words.has(word)))
-    const score = [...shared].reduce((sum, word) => sum + (word.startsWith('-') ? 2 : 1), 0)
-    if (score > bestScore) [best, bestScore] = [example, score]
-  }
+  const best =
+    maxBy(examples, (example) => {
+      const shared = new Set(example.split(/[\s=]+/).filter((word) => words.has(word)))
+      return sumBy([...shared], (word) => (word.startsWith('-') ? 2 : 1))
+    }) ?? null
   const number = typed.find((word) => /^\d+$/.test(word))
   return number === undefined ? best : (best?.replace(OWN_NUMBER, number) ?? null)
 }

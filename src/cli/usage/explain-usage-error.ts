@@ -3,6 +3,7 @@
  * nearest valid one. Recognises errors by their names, because oclif exports them under no stable path. Pure.
  */
 
+import { lowerFirst } from 'es-toolkit/string'
 import { suggestName } from '../../engine/client.js'
 import { flagOfSynonym } from './flag-synonyms.js'
 
@@ -85,8 +86,4 @@ function explainChoice(message: string): string {
 function explainConstraints(message: string): string {
   const [, ...reasons] = message.split('\n').map((line) => line.trim())
   return reasons.map((reason) => reason.replace(/^Missing required flag (\S+)$/, '--$1 is missing')).join('; ')
-}
-
-function lowerFirst(text: string): string {
-  return text.charAt(0).toLowerCase() + text.slice(1)
 }

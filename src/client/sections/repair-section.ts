@@ -1,5 +1,6 @@
 /** The status of repairs. A running one is a notice, which shows its progress. One that waits is a warning. */
 
+import { shorten } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
 import { count, listOf, object, oneOf, optional, type Shape, text } from '../documents/read-shape.js'
 import { formatCount } from '../text/format-number.js'
@@ -67,7 +68,7 @@ function reasons(repairs: readonly RepairState[]): Trouble[] {
 function notices(repairs: readonly RepairState[]): Omit<Trouble, 'severity'>[] {
   return running(repairs).flatMap((repair) => {
     if (repair.lastError !== null) return []
-    const text = `${nameOf(repair)} is at ${progressOf(repair)}: ${shorten(repair.statement)}`
+    const text = `${nameOf(repair)} is at ${progressOf(repair)}: ${shorten(repair.statement, STATEMENT_CHARACTERS_MAX)}`
     return [{ code: 'repair_runs', text, hint: wayOut(repair) }]
   })
 }
@@ -88,8 +89,4 @@ function progressOf({ points, expectedPoints }: RepairState): string {
 
 function wayOut({ id }: RepairState): string {
   return `STOP REPAIR ${id} stops it after its current slice`
-}
-
-function shorten(statement: string): string {
-  return statement.length > STATEMENT_CHARACTERS_MAX ? `${statement.slice(0, STATEMENT_CHARACTERS_MAX)}…` : statement
 }

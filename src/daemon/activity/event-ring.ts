@@ -1,5 +1,7 @@
 /** Keeps the last events for dashboards. Events are numbered without gaps from the start of the process. */
 
+import { shorten } from '../../engine/client.js'
+
 export type EventLevel = 'info' | 'warn' | 'error'
 
 export interface ServerEvent {
@@ -28,7 +30,7 @@ export class EventRing {
 
   add(level: EventLevel, kind: string, text: string): void {
     const time = new Date(this.#nowMs()).toISOString()
-    const shown = text.length > TEXT_CHARACTERS_MAX ? `${text.slice(0, TEXT_CHARACTERS_MAX)}…` : text
+    const shown = shorten(text, TEXT_CHARACTERS_MAX)
     this.#events.push({ sequence: ++this.#lastSequence, time, level, kind, text: shown })
     // Drop half at a time: dropping one event each time would copy all others each time.
     if (this.#events.length >= 2 * EVENT_COUNT_MAX) this.#events = this.#events.slice(-EVENT_COUNT_MAX)

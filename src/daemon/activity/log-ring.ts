@@ -3,6 +3,8 @@
  * Bounded by size; the oldest lines go first.
  */
 
+import { shorten } from '../../engine/client.js'
+
 /** Some thousand lines; a healthy server writes a dozen a day. */
 const CHARACTERS_MAX = 2 ** 20
 /** A stack trace is shorter, a statement may be longer. */
@@ -25,7 +27,7 @@ export class LogRing {
 
   readonly add = (line: string): void => {
     const whole = line.trimEnd()
-    const text = whole.length > LINE_CHARACTERS_MAX ? `${whole.slice(0, LINE_CHARACTERS_MAX)}…` : whole
+    const text = shorten(whole, LINE_CHARACTERS_MAX)
     this.#lines.push({ atMs: this.#nowMs(), text })
     this.#characterCount += text.length
     if (this.#characterCount > 2 * CHARACTERS_MAX) this.#dropOldest()

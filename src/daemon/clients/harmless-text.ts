@@ -4,6 +4,7 @@
  */
 
 import { maskControls } from '../../client/text/mask-controls.js'
+import { shorten } from '../../engine/client.js'
 import { hideTokenValues } from '../auth/token-value.js'
 
 export const NAME_CHARACTERS_MAX = 100
@@ -36,12 +37,8 @@ export function hideUrlPasswords(text: string): string {
 }
 
 function harmless(text: string, characterCountMax: number): string {
-  const line = maskControls(hideUrlPasswords(cut(text, characterCountMax))).replace(/[\t\n\u2028\u2029]/g, ' ')
+  const line = maskControls(hideUrlPasswords(shorten(text, characterCountMax))).replace(/[\t\n\u2028\u2029]/g, ' ')
   return Buffer.from(hideTokenValues(line)).toString()
-}
-
-function cut(text: string, characterCountMax: number): string {
-  return text.length > characterCountMax ? `${text.slice(0, characterCountMax)}…` : text
 }
 
 /** Null unless the message is a parse error of a query, or says that a statement needs a privilege. */
@@ -66,6 +63,6 @@ function withShortLine(message: string): string | null {
   const first = next === -1 ? message : message.slice(0, next)
   const end = first.lastIndexOf("': ")
   if (end === -1) return null
-  const line = cut(first.slice(start.length, end), QUOTED_LINE_CHARACTERS_MAX)
+  const line = shorten(first.slice(start.length, end), QUOTED_LINE_CHARACTERS_MAX)
   return `${start}${/passw/i.test(line) ? REDACTED : line}${first.slice(end)}`
 }

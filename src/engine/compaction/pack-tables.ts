@@ -5,7 +5,7 @@
  * A query decodes rows of a file's other tables too. The limits of a shared file bound that work.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
+import { addToGroup, groupBy } from '../domain/collections/group-by.js'
 import type { Steps } from '../domain/work/steps.js'
 import type { FileColumn } from '../registry/column-list.js'
 
@@ -67,7 +67,7 @@ export function* packTables<T extends SmallTable>(tables: readonly T[], limits: 
   const bySchema = new Map<string, T[]>()
   for (const [i, table] of tables.entries()) {
     const key = table.columns.map(describe).sort().join()
-    if (bySchema.get(key)?.push(table) === undefined) bySchema.set(key, [table])
+    addToGroup(bySchema, key, table)
     if (i % TABLES_PER_STEP === 0) yield null
   }
   const bins: Bin<T>[] = []

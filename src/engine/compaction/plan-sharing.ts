@@ -6,7 +6,7 @@
  * ends up in one file, and files that are mostly empty are joined.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
+import { addToGroup, groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { type FileEntry, isCold, isShared, measurementsIn } from '../registry/file-entry.js'
 import { type SharingLimits, weighStored } from './pack-tables.js'
@@ -34,7 +34,7 @@ export function planSharing(files: readonly FileEntry[], facts: SharingFacts): C
 export function filesByMeasurement(files: readonly FileEntry[]): Map<string, FileEntry[]> {
   const lists = new Map<string, FileEntry[]>()
   for (const file of files) {
-    for (const name of measurementsIn(file)) if (lists.get(name)?.push(file) === undefined) lists.set(name, [file])
+    for (const name of measurementsIn(file)) addToGroup(lists, name, file)
   }
   return lists
 }

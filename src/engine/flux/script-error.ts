@@ -4,6 +4,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { shorten } from '../domain/text/shorten.js'
 import { suggestName } from '../domain/text/suggest-name.js'
 
 /** Offsets into the script. Expressions of the library and of `extern` have none. */
@@ -17,7 +18,7 @@ export class ScriptError extends HyperbyteError {
   at: Span
 
   constructor(message: string, at: Span = null, code: 'invalid' | 'limit-exceeded' = 'invalid') {
-    super(code, message.length > MESSAGE_LENGTH_MAX ? `${message.slice(0, MESSAGE_LENGTH_MAX)}…` : message)
+    super(code, shorten(message, MESSAGE_LENGTH_MAX))
     this.at = at
   }
 }

@@ -1,5 +1,6 @@
 /** Buckets of a materialized view, by the measurement of its source. A list is immutable, and its size is bounded. */
 
+import { addToGroup } from '../domain/collections/group-by.js'
 import { coarsenRanges, type RangeSet, rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import type { TimeRange } from '../domain/time-range.js'
 
@@ -23,7 +24,7 @@ export function bucketListOf(runs: readonly BucketRun[]): BucketList {
   const ranges = new Map<string, TimeRange[]>()
   for (const { measurement, range } of runs) {
     if (range.startNs >= range.endNs) continue
-    if (ranges.get(measurement)?.push(range) === undefined) ranges.set(measurement, [range])
+    addToGroup(ranges, measurement, range)
   }
   return new Map(Array.from(ranges, ([measurement, each]) => [measurement, rangeSetOf(each)]))
 }

@@ -1,5 +1,6 @@
 /** Finds the claims of a scope. Building it takes a step for each measurement and each shard group of a claim, and none for a field. */
 
+import { addToGroup } from '../domain/collections/group-by.js'
 import type { Schema } from '../domain/type-run.js'
 import { fieldsIn, groupsOf, measurementsOf, type NewFields } from './new-fields.js'
 
@@ -23,11 +24,7 @@ export class ClaimIndex {
   }
 
   add(claim: TypeClaim): void {
-    for (const name of measurementsOf(claim)) {
-      const known = this.#byMeasurement.get(name)
-      if (known === undefined) this.#byMeasurement.set(name, [claim])
-      else known.push(claim)
-    }
+    for (const name of measurementsOf(claim)) addToGroup(this.#byMeasurement, name, claim)
     for (const { startNs } of groupsOf(claim))
       this.#byStart.set(startNs, (this.#byStart.get(startNs) ?? new Set<TypeClaim>()).add(claim))
   }

@@ -113,3 +113,14 @@ export function explainEnd(error: unknown, signal: EndSignal): HyperbyteError {
 export function reasonOfEnd({ reason }: EndSignal): HyperbyteError {
   return reason instanceof HyperbyteError ? reason : new HyperbyteError('query-interrupted', 'query interrupted')
 }
+
+/** Rejects as soon as the query is ended. The work goes on, because other queries may share it. */
+export function untilEnded<T>(work: Promise<T>, signal: EndSignal | undefined): Promise<T> {
+  if (signal === undefined) return work
+  return new Promise((resolve, reject) => {
+    const end = (): void => reject(reasonOfEnd(signal))
+    if (signal.aborted) end()
+    signal.addEventListener('abort', end)
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', end))
+  })
+}

@@ -4,6 +4,7 @@
  * is made, so a large copy needs little memory.
  */
 
+import { addToGroup } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { type Column, isValid } from '../domain/columns/column.js'
 import { takeTimes } from '../domain/columns/take-values.js'
@@ -98,9 +99,7 @@ export function seriesOf({ tags, columns, rowCount }: SeriesFrame, measurement: 
   const rowsByTags = new Map<string, number[]>()
   for (let row = 0; row < rowCount; row++) {
     const key = JSON.stringify(tagColumns.map(({ column }) => textAt(column, row)))
-    const rows = rowsByTags.get(key)
-    if (rows === undefined) rowsByTags.set(key, [row])
-    else rows.push(row)
+    addToGroup(rowsByTags, key, row)
   }
   return Array.from(rowsByTags.values(), (rows) => {
     const taken = Int32Array.from(rows)

@@ -9,7 +9,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Agreement, CatchUpScope } from '../ports/agreement.js'
 import type { QueryRequest } from '../query/catalog.js'
-import { reasonOfEnd } from '../query/pace.js'
+import { untilEnded } from '../query/pace.js'
 import { type EndWatch, watchForEnd } from '../query/query-ending.js'
 import type { ResultMessage } from '../query/result.js'
 import type { RunningQueries, RunningQuery } from '../query/running-queries.js'
@@ -131,7 +131,7 @@ async function catchUp(
   const purpose = hasCopy ? 'a copy' : readScope === null ? 'this change' : `a read with consistency=${consistency}`
   let silent: readonly number[]
   try {
-    silent = await untilEnd(agreement.catchUp(scope, purpose), signal)
+    silent = await untilEnded(agreement.catchUp(scope, purpose), signal)
   } catch (error) {
     if (readScope !== null || !(error instanceof HyperbyteError)) throw error
     return { doubt: error, warnings: [] }
@@ -140,13 +140,4 @@ async function catchUp(
   if (scope !== 'all-rows' || silent.length === 0) return CAUGHT_UP
   onSilentNodes?.(silent)
   return { doubt: null, warnings: [{ level: 'warning', text: silentNodesWarning(silent.join(', ')) }] }
-}
-
-function untilEnd<T>(work: Promise<T>, signal: EndSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const end = (): void => reject(reasonOfEnd(signal))
-    if (signal.aborted) end()
-    signal.addEventListener('abort', end)
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', end))
-  })
 }

@@ -3,7 +3,7 @@
  */
 
 import { bySequence, hidesMember } from '../compaction/plan-compaction.js'
-import { groupBy } from '../domain/collections/group-by.js'
+import { addToGroup, groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
 import { later, TIMESTAMP_NS_MIN, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import { subsumes } from '../domain/tombstone.js'
@@ -150,7 +150,7 @@ export class TableState {
 function indexByFile(tombstones: readonly TombstoneEntry[]): Map<number, TombstoneEntry[]> {
   const byFile = new Map<number, TombstoneEntry[]>()
   for (const tombstone of tombstones) {
-    for (const id of tombstone.fileIds) if (byFile.get(id)?.push(tombstone) === undefined) byFile.set(id, [tombstone])
+    for (const id of tombstone.fileIds) addToGroup(byFile, id, tombstone)
   }
   return byFile
 }

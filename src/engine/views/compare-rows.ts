@@ -3,6 +3,7 @@
  * stale, and must be deleted, when the new result lacks it or one of its fields, or has another type for one.
  */
 
+import { upsert } from '../domain/collections/upsert.js'
 import { isValid } from '../domain/columns/column.js'
 import { takeTimes } from '../domain/columns/take-values.js'
 import { isInside, rangeAround, type TimeRange } from '../domain/time-range.js'
@@ -59,8 +60,7 @@ export function* compareRows(
   const unmatched = new Map<string, Map<bigint, StoredRow>>()
   for (const part of stored) {
     const key = seriesKey(part.tags)
-    const rows = unmatched.get(key) ?? new Map<bigint, StoredRow>()
-    unmatched.set(key, rows)
+    const rows = upsert(unmatched, key, () => new Map<bigint, StoredRow>())
     series.set(key, { tags: part.tags, staleTimes: [], overwrittenTimes: [] })
     for (let row = 0; row < part.rowCount; row++) rows.set(part.timestamps[row], { part, row })
     yield null

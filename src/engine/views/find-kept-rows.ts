@@ -8,6 +8,7 @@
  *   bounds are known is no news to the cells outside it.
  */
 
+import { upsert } from '../domain/collections/upsert.js'
 import { type RangeSet, rangeAt } from '../domain/range-set.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
@@ -86,9 +87,7 @@ class CellPlaces {
   }
 
   groupOf(tags: readonly Tag[]): string {
-    const group = this.#groups.get(tags) ?? seriesKey(tags.filter(([key]) => this.#view.groupsBy(key)))
-    this.#groups.set(tags, group)
-    return group
+    return upsert(this.#groups, tags, () => seriesKey(tags.filter(([key]) => this.#view.groupsBy(key))))
   }
 
   add(cells: Cells, { tags, timeNs }: RowPlace): void {

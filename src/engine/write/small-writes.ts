@@ -4,6 +4,7 @@
  * anything is wrong with one of them, each goes the usual way.
  */
 
+import { addToGroup } from '../domain/collections/group-by.js'
 import { parseBodies } from '../line-protocol/parse-bodies.js'
 import type { WriteOutcome, WriteRequest } from '../ports/write-request.js'
 import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'
@@ -39,11 +40,7 @@ export class SmallWrites {
     if (!isSmall || (this.#runningCount === 0 && this.#groups.size === 0)) return this.#writeAlone(request)
     if (this.#groups.size === 0) setImmediate(() => this.#startAll())
     this.#waitingBytes += body.length
-    return new Promise((resolve, reject) => {
-      const group = this.#groups.get(database)
-      if (group === undefined) this.#groups.set(database, [{ request, resolve, reject }])
-      else group.push({ request, resolve, reject })
-    })
+    return new Promise((resolve, reject) => addToGroup(this.#groups, database, { request, resolve, reject }))
   }
 
   #startAll(): void {

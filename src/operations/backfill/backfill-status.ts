@@ -1,8 +1,8 @@
 /** Computes from plan and journal how far a backfill is, by measurement. Pure. */
 
+import { upsert } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { subtractRanges } from '../rows/time-ranges.js'
-import { upsert } from '../upsert.js'
 import { type BackfillPlan, toRange } from './backfill-plan.js'
 import { type DonePass, doneSlices, isRedone, type JournalEntry } from './journal.js'
 

@@ -4,6 +4,7 @@
  * changes nothing. When the target refuses something, the backfill warns and goes on.
  */
 
+import { escapeRegExp } from 'es-toolkit/string'
 import { defaultPolicyOf, toNamedPolicy } from '../../client/ensure-policy.js'
 import { listUsers } from '../../client/list-schema.js'
 import { runStatement } from '../../client/run-statement.js'
@@ -176,10 +177,6 @@ function renameDatabase(text: string, plan: BackfillPlan, database: string): str
   return text
     .replace(new RegExp(`(\\bON )${old}(?= )`), (_, on) => on + quoteName(database))
     .replace(new RegExp(`(\\b(?:INTO|FROM) )${old}(?=\\.)`, 'g'), (_, word) => word + quoteName(database))
-}
-
-function escapeRegExp(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 }
 
 async function createUser(target: Target, { name, isAdmin }: PlannedUser, passwordClause: string): Promise<void> {

@@ -8,7 +8,7 @@ import { HttpClient } from '../../client/http-client.js'
 import { listOwnDatabases, listPolicies } from '../../client/list-schema.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { pushAll, quoteName } from '../../engine/client.js'
+import { listFirst, pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { readAliases, readDescriptions } from '../metadata/carry-aliases.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
@@ -38,11 +38,6 @@ export interface DiscoverOptions {
 
 /** Names shown in a message. */
 const SHOWN_MAX = 10
-
-function someOf(names: readonly string[]): string {
-  const more = names.length > SHOWN_MAX ? ` and ${names.length - SHOWN_MAX} more` : ''
-  return names.slice(0, SHOWN_MAX).join(', ') + more
-}
 
 /** Throws `missing` when the source has no such database. */
 export async function discoverSource(source: Target, options: DiscoverOptions): Promise<BackfillPlan> {
@@ -80,7 +75,7 @@ export function refuseUnknownDatabase(
   sourceName: string,
   database: string,
   databases: readonly string[],
-  hint = databases.length === 0 ? 'it has no database' : `it has ${someOf(databases)}`,
+  hint = databases.length === 0 ? 'it has no database' : `it has ${listFirst(databases, SHOWN_MAX)}`,
 ): void {
   if (databases.includes(database)) return
   throw new ClientError('missing', `${sourceName} has no database ${quoteName(database)}`, { hint })
@@ -111,7 +106,7 @@ export function resampleWarnings(continuousQueries: readonly PlannedContinuousQu
 export function refuseUnknown(what: string, wanted: readonly string[], existing: readonly string[]): void {
   const unknown = wanted.find((name) => !existing.includes(name))
   if (unknown === undefined) return
-  const hint = existing.length === 0 ? 'there is none' : `there are ${someOf(existing)}`
+  const hint = existing.length === 0 ? 'there is none' : `there are ${listFirst(existing, SHOWN_MAX)}`
   throw new ClientError('missing', `the source has no ${what} ${quoteName(unknown)}`, { hint })
 }
 

@@ -7,7 +7,8 @@
  * `shard-readers.ts` and `copy-pass.ts`. From a server it reads with `rows/read-rows.ts`, as `debug diff`, `export` and `restore` do.
  */
 
-import type { PointColumns, TimeRange } from '../../engine/index.js'
+import { groupBy } from '../../engine/client.js'
+import type { PointColumns } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { SliceReader } from '../rows/slice-reader.js'
 import { type PlannedWork, type Slice, WorkList } from '../rows/work-list.js'
@@ -61,13 +62,7 @@ export async function runBackfill(options: RunOptions): Promise<RunTally> {
 }
 
 function plannedWork(plan: BackfillPlan, journal: Pick<Journal, 'entries'>): PlannedWork[] {
-  const done = new Map<string, TimeRange[]>()
-  for (const slice of doneSlices(journal.entries)) {
-    const key = keyOf(slice.retentionPolicy, slice.measurement)
-    const ranges = done.get(key)
-    if (ranges === undefined) done.set(key, [slice])
-    else ranges.push(slice)
-  }
+  const done = groupBy(doneSlices(journal.entries), (slice) => keyOf(slice.retentionPolicy, slice.measurement))
   const ranges = new Map(plan.policies.map((policy) => [policy.name, policy.ranges.map(toRange)]))
   return plan.measurements.map(({ retentionPolicy, name }) => ({
     retentionPolicy,

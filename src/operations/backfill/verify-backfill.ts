@@ -6,6 +6,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
+import { upsert } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { ALL_TIME, type FieldType, HyperbyteError } from '../../engine/index.js'
 import { printLimits } from '../metadata/carry-definitions.js'
@@ -14,7 +15,6 @@ import { compareDigests, type Difference, digestOf, type FieldDigest } from '../
 import { countValues, readRows } from '../rows/read-rows.js'
 import { clipRanges, joinOverlapping, keptRange, subtractRanges } from '../rows/time-ranges.js'
 import type { Slice } from '../rows/work-list.js'
-import { upsert } from '../upsert.js'
 import {
   type BackfillPlan,
   hasWriteLimit,

@@ -15,6 +15,7 @@
  * A set that lacks files may not push out a whole one, so the rules are applied to whole sets alone as well.
  */
 
+import { groupBy } from '../../engine/client.js'
 import { inOrderMade, type MadeSet } from './made-order.js'
 
 export interface RetentionRules {
@@ -56,12 +57,7 @@ export function hasRules(rules: RetentionRules): boolean {
 /** `sets` in any order. */
 export function planRetention(sets: readonly DatedSet[], rules: RetentionRules): RetentionPlan {
   const newestFirst = inOrderMade(sets).reverse()
-  const groups = new Map<string, DatedSet[]>()
-  for (const set of newestFirst) {
-    const group = groups.get(set.group)
-    if (group === undefined) groups.set(set.group, [set])
-    else group.push(set)
-  }
+  const groups = groupBy(newestFirst, ({ group }) => group)
   const kept = new Map<string, string[]>()
   for (const group of groups.values()) {
     planGroup(group, rules, kept)

@@ -15,7 +15,7 @@
 
 import { createHash } from 'node:crypto'
 import { ClientError } from '../../client/client-error.js'
-import { eachAtOnce } from '../../engine/client.js'
+import { addToGroup, eachAtOnce } from '../../engine/client.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { type ArchiveReport, verifyArchive } from './archive/verify-archive.js'
@@ -323,11 +323,7 @@ function manifestFaults(id: string, manifest: Manifest): Fault[] {
 /** SHA-256 → names of what the blob holds for the set. */
 function usersOf({ id, files, registry, log }: Manifest): Map<string, string[]> {
   const users = new Map<string, string[]>()
-  const add = (sha256: string, name: string): void => {
-    const known = users.get(sha256)
-    if (known === undefined) users.set(sha256, [name])
-    else known.push(name)
-  }
+  const add = (sha256: string, name: string): void => addToGroup(users, sha256, name)
   for (const { sha256, path } of files) add(sha256, path)
   for (const { sha256 } of registry.segments) add(sha256, `registry of ${id}`)
   for (const { sha256 } of log.segments) add(sha256, `log of ${id}`)

@@ -9,7 +9,7 @@ import { ENDLESS, ensureDatabase, ensurePolicy } from '../../client/ensure-polic
 import { isRefusal } from '../../client/find-rejected.js'
 import type { Target } from '../../client/target.js'
 import { BatchWriter, type BatchWriterOptions, type WriteTotals } from '../../client/write-batches.js'
-import { quoteName } from '../../engine/client.js'
+import { quoteName, upsert } from '../../engine/client.js'
 import { decodeSeriesKey, type FieldColumn, type PointChange, type PointColumns } from '../../engine/index.js'
 import { retryUntilAvailable } from '../retry.js'
 import { applyRemoval } from './apply-removal.js'
@@ -83,8 +83,7 @@ class PointWriter {
 
   add(place: Place, lines: readonly string[]): void {
     const key = JSON.stringify([place.database, place.retentionPolicy])
-    const pending = this.#pending.get(key) ?? { place, lines: [] }
-    this.#pending.set(key, pending)
+    const pending = upsert(this.#pending, key, () => ({ place, lines: [] }))
     for (const line of lines) {
       pending.lines.push(line)
       this.#characterCount += line.length

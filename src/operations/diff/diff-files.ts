@@ -5,7 +5,7 @@
  */
 
 import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
-import type { TimeRange } from '../../engine/client.js'
+import { groupBy, type TimeRange } from '../../engine/client.js'
 import { parseTime } from '../rows/list-tables.js'
 import { dayOf } from '../rows/time-ranges.js'
 import type { DiffTable } from './side-reader.js'
@@ -85,14 +85,7 @@ function identityOf({ sha256, hidden }: DebugFile): string {
 }
 
 function groupByShardGroup(files: readonly DebugFile[]): Map<string, DebugFile[]> {
-  const groups = new Map<string, DebugFile[]>()
-  for (const file of files) {
-    const key = `${tableKey(file)}\0${file.bucket}`
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [file])
-    else group.push(file)
-  }
-  return groups
+  return groupBy(files, (file) => `${tableKey(file)}\0${file.bucket}`)
 }
 
 function tableKey({ database, retention_policy, measurement }: DebugTable): string {

@@ -4,8 +4,7 @@
  */
 
 import { basename, dirname, join, relative } from 'node:path'
-import { quoteForShell } from '../../engine/client.js'
-import { upsert } from '../upsert.js'
+import { quoteForShell, upsert } from '../../engine/client.js'
 import { type Backup, findBackups } from './backup/find-backups.js'
 import type { FilesDamage, InfluxFiles, InfluxPlace } from './influx-files.js'
 import { type Found, INTERNAL, joinMeta, listSome } from './join-meta.js'

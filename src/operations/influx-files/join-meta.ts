@@ -1,5 +1,6 @@
 /** Joins the shards that were found with `meta.db`, which says what exists, and names every difference between the two. */
 
+import { listFirst } from '../../engine/client.js'
 import type { FilesDamage, InfluxFiles, InfluxShard } from './influx-files.js'
 import type { Meta, MetaDatabase, MetaPolicy } from './read-meta.js'
 import type { SourceDamage } from './shard.js'
@@ -130,8 +131,7 @@ export function listShards(shards: readonly ShardName[]): string {
 }
 
 export function listSome(names: readonly string[], separator = ', '): string {
-  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
-  return names.slice(0, LISTED_MAX).join(separator) + more
+  return listFirst(names, LISTED_MAX, separator)
 }
 
 function byTime(a: MetaPolicy['shards'][number], b: MetaPolicy['shards'][number]): number {

@@ -1,5 +1,6 @@
 /** Collects what a log says about a server's use: the shapes of its queries, its clients, and what cannot be replayed. */
 
+import { shorten } from '../../engine/client.js'
 import { type BindValues, HyperbyteError, parseQuery, type Statement } from '../../engine/index.js'
 import type { LogEntry, LoggedRequest } from './parse-log.js'
 import { mayWrite, roleOf } from './read-only.js'
@@ -112,7 +113,7 @@ export class Workload {
     const isSecret = mayWrite(text) || /passw|;\s*\S/i.test(text)
     const example = isSecret
       ? { text: '(hidden, because it may contain a password)', error: 'invalid syntax', isAccepted }
-      : { text: shorten(text), error: shorten(error), isAccepted }
+      : { text: shorten(text, SHOWN_LENGTH_MAX), error: shorten(error, SHOWN_LENGTH_MAX), isAccepted }
     if (this.unparsed.size >= UNPARSED_COUNT_MAX * (isAccepted ? 2 : 1)) return
     this.unparsed.set(JSON.stringify(example), structuredClone(example))
   }
@@ -127,7 +128,7 @@ export class Workload {
   }
 
   #clientOf(request: LoggedRequest): Client {
-    const own = JSON.stringify([shorten(request.address), shorten(request.agent)])
+    const own = JSON.stringify([shorten(request.address, SHOWN_LENGTH_MAX), shorten(request.agent, SHOWN_LENGTH_MAX)])
     const key = this.clients.has(own) || this.clients.size < CLIENT_COUNT_MAX ? own : '["(others)","-"]'
     if (!this.clients.has(key)) {
       const [address, agent] = JSON.parse(key)
@@ -150,8 +151,4 @@ function databasesOf(statement: Statement, ofRequest: string): string[] {
   const database = ('database' in statement && statement.database) || ofRequest
   const measurements = measurementsOf(statement)
   return measurements.length === 0 ? [database] : measurements.map((each) => each.database || database)
-}
-
-function shorten(text: string): string {
-  return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text
 }

@@ -5,9 +5,8 @@
  * rows, series or columns, nor on how the rows were cut into answers. Nulls and empty tags do not count.
  */
 
-import { earlier, type FieldColumn, isValid, later, type PointColumns } from '../../engine/client.js'
+import { earlier, type FieldColumn, isValid, later, type PointColumns, upsert } from '../../engine/client.js'
 import { HASH_SEED, hasherOf, hashSeries, hashText, mix } from '../hash-values.js'
-import { upsert } from '../upsert.js'
 import { dayOf } from './time-ranges.js'
 
 export interface FieldDigest {

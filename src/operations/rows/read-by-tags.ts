@@ -4,6 +4,7 @@
  * single value has too many series, the next tag divides them further.
  */
 
+import { chunk } from 'es-toolkit/array'
 import { ClientError } from '../../client/client-error.js'
 import { listTagKeys, listTagValues, type SchemaPlace } from '../../client/list-schema.js'
 import { quoteName, quoteText } from '../../engine/client.js'
@@ -47,19 +48,17 @@ export function readByTags<T>(
 async function divide(place: SchemaPlace, conditions: readonly TagCondition[], key: string | undefined) {
   const last = conditions.at(-1)
   if (last !== undefined && last.values.length > 1) {
-    return cut(last.values, Math.ceil(last.values.length / 2)).map((values) => conditions.with(-1, { ...last, values }))
+    return chunk(last.values, Math.ceil(last.values.length / 2)).map((values) =>
+      conditions.with(-1, { ...last, values }),
+    )
   }
   if (key === undefined) return []
   const all = ['', ...(await listTagValues(place, key, printConditions(conditions)))]
-  return cut(all, VALUES_MAX).map((values) => [...conditions, { key, values }])
+  return chunk(all, VALUES_MAX).map((values) => [...conditions, { key, values }])
 }
 
 function printConditions(conditions: readonly TagCondition[]): string {
   return conditions
     .map(({ key, values }) => `(${values.map((value) => `${quoteName(key)}::tag = ${quoteText(value)}`).join(' OR ')})`)
     .join(' AND ')
-}
-
-function cut<T>(items: readonly T[], length: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / length) }, (_, i) => items.slice(i * length, (i + 1) * length))
 }

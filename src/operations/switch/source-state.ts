@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
+import { upsert } from '../../engine/client.js'
 import { ALL_TIME, type TimeRange } from '../../engine/index.js'
 import { ShardReaders } from '../backfill/files/shard-readers.js'
 import { type SurveyOptions, surveyOf } from '../backfill/files/shard-surveys.js'
@@ -12,7 +13,6 @@ import { withoutIndex } from '../influx-files/directory-shard.js'
 import type { InfluxFiles, InfluxShard } from '../influx-files/influx-files.js'
 import type { ShardSurvey } from '../influx-files/shard.js'
 import { Digest } from '../rows/digest.js'
-import { upsert } from '../upsert.js'
 import type { StepJournal, Task } from './step-journal.js'
 
 /** The files of each shard and the hash of its points, by `DATABASE/POLICY/ID`. */

@@ -3,8 +3,8 @@
  * of such a table are split by the types that they have.
  */
 
+import { upsert } from '../../engine/client.js'
 import { isValid, type PointColumns } from '../../engine/index.js'
-import { upsert } from '../upsert.js'
 import { pickRows } from './pick-rows.js'
 
 export function splitByType(points: PointColumns): PointColumns[] {

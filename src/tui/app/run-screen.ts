@@ -4,6 +4,7 @@
  */
 
 import { constants } from 'node:os'
+import { debounce } from 'es-toolkit/function'
 import type { ServerSample } from '../../client/documents/server-sample.js'
 import type { TopState } from '../model/top-state.js'
 import type { Recorder } from '../source/recording.js'
@@ -74,11 +75,11 @@ export async function runScreen(state: TopState, options: ScreenOptions): Promis
     process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`)
     process.exit(1)
   }
-  const onResize = debounce(RESIZE_QUIET_MS, () => {
+  const onResize = debounce(() => {
     terminal.clear()
     session.dispatch({ kind: 'resize', columns: stdout.columns, rows: stdout.rows })
     drawing.drawAll()
-  })
+  }, RESIZE_QUIET_MS)
   const onKeys = (chunk: string | Buffer) => session.type(String(chunk))
 
   process.removeAllListeners('warning')
@@ -167,12 +168,4 @@ function firstSample(session: Session): Promise<void> {
       if (session.state.sample !== null) end()
     })
   })
-}
-
-function debounce(quietMs: number, call: () => void): () => void {
-  let timer: NodeJS.Timeout | null = null
-  return () => {
-    if (timer !== null) clearTimeout(timer)
-    timer = setTimeout(call, quietMs)
-  }
 }

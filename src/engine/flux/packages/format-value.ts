@@ -1,5 +1,6 @@
 /** Any value as text: for people, and as JSON. Properties and keys are sorted. */
 
+import { quoteGoJson } from '../../domain/text/quote-go-json.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { convert } from '../evaluate/convert.js'
@@ -26,7 +27,7 @@ export function* display(value: Value, indent = '\n'): Steps<string> {
 }
 
 export function* encodeJson(value: Value): Steps<string> {
-  const items = yield* formatItems(value, encodeJson, (key) => `${quote(key)}:`)
+  const items = yield* formatItems(value, encodeJson, (key) => `${quoteGoJson(key)}:`)
   if (items !== null) return value.type === 'array' ? `[${items}]` : `{${items}}`
   switch (value.type) {
     case 'null':
@@ -38,11 +39,11 @@ export function* encodeJson(value: Value): Steps<string> {
     case 'float':
       return Number.isFinite(value.raw) ? String(value.raw) : fail(`JSON has no ${plainText(value)}`)
     case 'time':
-      return quote(formatShortTime(value.raw))
+      return quoteGoJson(formatShortTime(value.raw))
     case 'bytes':
-      return quote(value.raw.toString('base64'))
+      return quoteGoJson(value.raw.toString('base64'))
     default:
-      return isBasic(value.type) ? quote(plainText(value)) : fail(`cannot encode a ${value.type}`)
+      return isBasic(value.type) ? quoteGoJson(plainText(value)) : fail(`cannot encode a ${value.type}`)
   }
 }
 
@@ -75,12 +76,4 @@ function plainText(value: Value): string {
   if (value.type === 'bytes') return `0x${value.raw.toString('hex')}`
   if (value.type === 'regexp') return value.raw
   return isBasic(value.type) ? (convert(value.raw as Raw, value.type, 'string') as string) : `<${value.type}>`
-}
-
-/** Like Go, it also escapes what is special in HTML. */
-function quote(text: string): string {
-  return JSON.stringify(text).replace(
-    /[<>&\u2028\u2029]/g,
-    (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
 }

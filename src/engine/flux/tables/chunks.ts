@@ -1,5 +1,6 @@
 /** Reads, cuts and builds chunks. Inside a transformation a chunk may have any length: its driver cuts the output. */
 
+import { addToGroup } from '../../domain/collections/group-by.js'
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { takeValues } from '../../domain/columns/take-values.js'
@@ -106,12 +107,7 @@ export function partitionRows(chunk: Chunk, indexes: readonly number[]): Iterabl
   if (only?.type === 'time' && only.validity === null && isAscending(only.values, chunk.rowCount))
     return new Array(chunk.rowCount).fill(0).map((_, row) => [row])
   const parts = new Map<Cell, number[]>()
-  for (let row = 0; row < chunk.rowCount; row++) {
-    const id = rowId(chunk, indexes, row)
-    const rows = parts.get(id)
-    if (rows === undefined) parts.set(id, [row])
-    else rows.push(row)
-  }
+  for (let row = 0; row < chunk.rowCount; row++) addToGroup(parts, rowId(chunk, indexes, row), row)
   return parts.values()
 }
 

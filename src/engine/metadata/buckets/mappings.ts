@@ -11,6 +11,7 @@
  * Version 1 has only stored names.
  */
 
+import { groupBy } from '../../domain/collections/group-by.js'
 import type { MetaState } from '../meta-state.js'
 import { isVersion2, type Place } from './bucket-state.js'
 import { aliasesOf, type Bucket, bucketIdOf, idOfBucketName, isBucket, placeOf, withMainName } from './find-bucket.js'
@@ -88,11 +89,8 @@ function buildIndex(meta: MetaState): MappingIndex {
     const name = implicitNameOf(bucket.name)
     return { id: bucketIdOf(bucket), isDefault: name.database === bucket.name, isVirtual: true, bucket, ...name }
   })
-  const candidates = new Map<string, Mapping[]>()
-  for (const mapping of [...stored.sort((a, b) => (a.id < b.id ? -1 : 1)), ...implicit]) {
-    if (!candidates.has(mapping.database)) candidates.set(mapping.database, [])
-    candidates.get(mapping.database)!.push(mapping)
-  }
+  stored.sort((a, b) => (a.id < b.id ? -1 : 1))
+  const candidates = groupBy<string, Mapping>([...stored, ...implicit], ({ database }) => database)
   return new Map(Array.from(candidates, ([name, own]) => [name, settle(storedNamesIn(meta, name), own)]))
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { MeasurementRef } from '../../influxql/ast.js'
@@ -17,14 +18,8 @@ export function resolveSources(
   catalog: Catalog,
   request: QueryRequest,
 ): readonly (readonly TableName[])[] {
-  const byName = new Map<string, TableName[]>()
-  for (const source of sources) {
-    for (const table of tablesOf(source, catalog, request)) {
-      const tables = byName.get(table.measurement)
-      if (tables === undefined) byName.set(table.measurement, [table])
-      else tables.push(table)
-    }
-  }
+  const tables = sources.flatMap((source) => tablesOf(source, catalog, request))
+  const byName = groupBy(tables, ({ measurement }) => measurement)
   return [...byName.values()].sort((a, b) => compareBytewise(a[0].measurement, b[0].measurement))
 }
 

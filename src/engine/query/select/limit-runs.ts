@@ -4,6 +4,7 @@
  * Without functions in the subquery, it does this twice: first in each shard, and then over all shards.
  */
 
+import { groupBy } from '../../domain/collections/group-by.js'
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { mapInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
@@ -136,15 +137,10 @@ function framesByGroup(
   dimensions: readonly string[],
   frames: readonly SeriesFrame[],
 ): ReadonlyMap<string, readonly number[]> {
-  const groups = new Map<string, number[]>()
-  frames.forEach(({ name, tags }, frame) => {
-    const values = (tags ?? []).filter(([key]) => dimensions.includes(key))
-    const group = JSON.stringify([name, values])
-    const known = groups.get(group)
-    if (known === undefined) groups.set(group, [frame])
-    else known.push(frame)
+  return groupBy(frames.keys(), (frame) => {
+    const { name, tags } = frames[frame]
+    return JSON.stringify([name, (tags ?? []).filter(([key]) => dimensions.includes(key))])
   })
-  return groups
 }
 
 /** A row continues a run when the row before it has the same key. */

@@ -4,6 +4,7 @@
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { Statement } from '../../influxql/ast.js'
@@ -37,13 +38,7 @@ export function* showFieldKeys(statement: ShowFieldKeys, context: ShowContext): 
 
 /** Groups tables by measurement. Tables of several policies with the same name are one measurement. */
 export function tablesByMeasurement(tables: readonly TableName[]): Map<string, TableName[]> {
-  const groups = new Map<string, TableName[]>()
-  for (const table of tables) {
-    const group = groups.get(table.measurement)
-    if (group === undefined) groups.set(table.measurement, [table])
-    else group.push(table)
-  }
-  return groups
+  return groupBy(tables, ({ measurement }) => measurement)
 }
 
 export function typesIn(catalog: Catalog, tables: readonly TableName[]): TypesByField {

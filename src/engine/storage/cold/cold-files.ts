@@ -4,12 +4,13 @@
  */
 
 import path from 'node:path'
+import { upsert } from '../../domain/collections/upsert.js'
 import { COLD_FOLDERS } from '../../domain/disk/cold-folders.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import { FileLayout } from '../../parquet/file-layout.js'
-import { throwIfEnded } from '../../query/pace.js'
+import { throwIfEnded, untilEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ObjectRequests } from '../../tier/object-requests.js'
 import type { ByteRange } from '../../tier/tier-options.js'
@@ -25,7 +26,6 @@ import {
   lostError,
   type OpenedFiles,
   RANGES_AT_A_TIME,
-  untilEnded,
 } from './cold-reads.js'
 import { SparseCache } from './sparse-cache.js'
 import { ThinCopies } from './thin-copies.js'
@@ -231,18 +231,15 @@ export class ColdFiles implements FileBytes {
   /** `range` is one of `requestsFor`. Takes from the cache what it has. `isKept`: the rest goes into it. */
   async #load(file: FileEntry, range: ByteRange, isKept: boolean): Promise<Loaded> {
     const name = `${coldNameOf(file)} ${range.start} ${range.end} ${isKept}`
-    let loading = this.#loading.get(name)
-    if (loading === undefined) {
-      loading = this.cache.load().then(() => {
+    return await upsert(this.#loading, name, () =>
+      this.cache.load().then(() => {
         const unpin = this.cache.pin(file)
         return this.#loadPinned(file, range, isKept).finally(() => {
           this.#loading.delete(name)
           unpin()
         })
-      })
-      this.#loading.set(name, loading)
-    }
-    return await loading
+      }),
+    )
   }
 
   async #loadPinned(file: FileEntry, range: ByteRange, isKept: boolean): Promise<Loaded> {

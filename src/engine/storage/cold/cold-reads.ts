@@ -2,7 +2,6 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import { reasonOfEnd } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
 import { diskBytesOf } from './sparse-cache.js'
@@ -47,15 +46,4 @@ export function diskBytesIn(files: readonly FileEntry[]): number {
 /** Many tiny files, or a few large ones. */
 export function filesAtATime(files: readonly FileEntry[]): number {
   return Math.max(2, Math.min(GETS_AT_A_TIME, Math.floor((READER_BYTES * files.length) / (diskBytesIn(files) + 1))))
-}
-
-/** A query that is ended does not wait for its GETs. They go on, because other queries may share them. */
-export function untilEnded<T>(work: Promise<T>, signal: EndSignal | undefined): Promise<T> {
-  if (signal === undefined) return work
-  return new Promise((resolve, reject) => {
-    const end = (): void => reject(reasonOfEnd(signal))
-    if (signal.aborted) end()
-    signal.addEventListener('abort', end)
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', end))
-  })
 }

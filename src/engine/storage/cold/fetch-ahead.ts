@@ -9,7 +9,7 @@ import type { EndSignal } from '../../domain/work/ending.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { openCodecs } from '../../parquet/open-codecs.js'
-import { throwIfEnded } from '../../query/pace.js'
+import { throwIfEnded, untilEnded } from '../../query/pace.js'
 import type { ScanRequest } from '../../query/scan.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
@@ -18,7 +18,7 @@ import { blocksOf, type FileReader } from '../blocks/file-reader.js'
 import type { BlockContext } from '../blocks/lookup-batch.js'
 import type { ColdFiles } from './cold-files.js'
 import { bytesIn, chunksOf, requestsFor } from './cold-index.js'
-import { diskBytesIn, isFetchedWhole, untilEnded } from './cold-reads.js'
+import { diskBytesIn, isFetchedWhole } from './cold-reads.js'
 
 const LOOKUPS_PER_PAUSE = 2048
 

@@ -1,5 +1,6 @@
 /** Compiles SQL that reads a field of one source as the type that a request asks for. */
 
+import { addToGroup } from '../../domain/collections/group-by.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import { quoteIdentifier, quoteString } from '../../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../../duckdb/sql-type.js'
@@ -37,17 +38,12 @@ interface TypedSql {
 /** Returns the fields of a source. A memtable part may span several shards, in which a field has different types. */
 export function columnsByName(source: Source): ReadonlyMap<string, readonly TypedSql[]> {
   const columns = new Map<string, TypedSql[]>()
-  const add = (name: string, column: TypedSql): void => {
-    const known = columns.get(name)
-    if (known === undefined) columns.set(name, [column])
-    else known.push(column)
-  }
   if (source.kind === 'memtable') {
-    for (const [i, { name, type }] of source.fields.entries()) add(name, { sql: `c${i}`, type })
+    for (const [i, { name, type }] of source.fields.entries()) addToGroup(columns, name, { sql: `c${i}`, type })
     return columns
   }
   for (const { kind, name, column, type } of source.file.columns) {
-    if (kind === 'field') add(name, { sql: quoteIdentifier(column), type })
+    if (kind === 'field') addToGroup(columns, name, { sql: quoteIdentifier(column), type })
   }
   return columns
 }

@@ -5,6 +5,7 @@
 
 import { bySequence } from '../../compaction/plan-compaction.js'
 import { bucketKey } from '../../domain/bucket.js'
+import { addToGroup } from '../../domain/collections/group-by.js'
 import { floorToInterval, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 import type { Tombstone } from '../../domain/tombstone.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
@@ -67,7 +68,7 @@ export async function batchesOf({ storage }: FileState, day: Day): Promise<Batch
   for (const file of day.files) {
     for (const table of tablesIn(file).map((name) => storage.table(name))) {
       if (table === undefined || table.hasLeft(file)) continue
-      if (byTable.get(table)?.push(file) === undefined) byTable.set(table, [file])
+      addToGroup(byTable, table, file)
     }
     await storage.pause()
   }

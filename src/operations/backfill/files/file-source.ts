@@ -1,6 +1,6 @@
 /** The files of InfluxDB as the source of a backfill: a data directory, or backups. They are listed once, and never written. */
 
-import { eachAtOnce } from '../../../engine/client.js'
+import { eachAtOnce, upsert } from '../../../engine/client.js'
 import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
 import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
@@ -8,7 +8,6 @@ import type { ShardSurvey, SourceDamage } from '../../influx-files/shard.js'
 import type { ProgressSink } from '../../progress.js'
 import { Digest, type FieldDigest } from '../../rows/digest.js'
 import { clipRanges } from '../../rows/time-ranges.js'
-import { upsert } from '../../upsert.js'
 import type { BackfillPlan, FileChoices } from '../backfill-plan.js'
 import type { BackfillSource, SliceCall } from '../backfill-source.js'
 import { type DiscoverOptions, refuseUnknown, refuseUnknownDatabase } from '../discover-source.js'

@@ -4,12 +4,12 @@ import { createHash } from 'node:crypto'
 import { formatBytes, formatCount } from '../../../client/text/format-number.js'
 import { toDuration } from '../../../client/text/parse-go-duration.js'
 import { SERIES_LIMITS } from '../../../config/option-table.js'
+import { upsert } from '../../../engine/client.js'
 import { type FieldType, formatGoDuration, type TimeRange } from '../../../engine/index.js'
 import type { InfluxDatabase, InfluxFiles, InfluxPolicy, InfluxShard } from '../../influx-files/influx-files.js'
 import { SAMPLE_STEP, type ShardSurvey, type SurveyedMeasurement } from '../../influx-files/shard.js'
 import { inOrder } from '../../rows/list-tables.js'
 import { clipRanges, joinOverlapping, oldestKeptNs } from '../../rows/time-ranges.js'
-import { upsert } from '../../upsert.js'
 import {
   type BackfillPlan,
   type FileChoices,

@@ -4,9 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { pushAll } from '../../../engine/client.js'
+import { pushAll, upsert } from '../../../engine/client.js'
 import type { SourceDamage } from '../../influx-files/shard.js'
-import { upsert } from '../../upsert.js'
 import { type DonePass, isRedone, type JournalEntry } from '../journal.js'
 
 export interface ShardState {

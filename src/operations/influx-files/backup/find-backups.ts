@@ -4,6 +4,7 @@
  */
 
 import { basename, dirname, join, relative, sep } from 'node:path'
+import { upsert } from '../../../engine/client.js'
 import { keyOf, type ShardName, shardsOf } from '../join-meta.js'
 import { decodeMeta, type Meta } from '../read-meta.js'
 import { LEGACY_ARCHIVE, LEGACY_META, MANIFEST, PORTABLE_ARCHIVE } from '../recognise-influx-files.js'
@@ -110,8 +111,7 @@ function legacyBackupsOf(source: string, unsorted: readonly string[]): Backup[] 
     if (id === undefined) continue
     const archive = { database, policy, id: Number(id), path }
     const key = keyOf(archive)
-    const owners = ownersByKey.get(key) ?? backups.filter(({ meta, keys }) => meta === null || keys.has(key))
-    ownersByKey.set(key, owners)
+    const owners = upsert(ownersByKey, key, () => backups.filter(({ meta, keys }) => meta === null || keys.has(key)))
     const owner = owners.pop() ?? backups[0]
     owner.archives.unshift(archive)
   }

@@ -1,6 +1,6 @@
 /** Collects the names of the things that a copy of InfluxDB 2.x lacks, in one sentence for each reason. */
 
-import { upsert } from '../../upsert.js'
+import { upsert } from '../../../engine/client.js'
 import { listSome } from '../join-meta.js'
 
 export class LeftBehind {

@@ -3,9 +3,9 @@
  * a mapping. So a bucket gets a free database name if a mapping to another bucket needs its own.
  */
 
+import { upsert } from '../../../engine/client.js'
 import { freeDatabaseName, implicitNameOf, type StoredMapping } from '../../../engine/index.js'
 import { BackupError } from '../../backup/backup-error.js'
-import { upsert } from '../../upsert.js'
 import type { Version2Target } from '../influx-files.js'
 import { adviseOneOrganization, type PlacedBucket } from './place-buckets.js'
 import type { Catalog } from './read-catalog.js'

@@ -1,8 +1,8 @@
 /** Gives each bucket a database and a policy: on version 1, those of its DBRP mapping, or those that its name gives. */
 
+import { upsert } from '../../../engine/client.js'
 import { placeOfBucket, type StoredMapping } from '../../../engine/index.js'
 import { BackupError } from '../../backup/backup-error.js'
-import { upsert } from '../../upsert.js'
 import type { InfluxDatabase, InfluxPolicy } from '../influx-files.js'
 import { listSome } from '../join-meta.js'
 import type { LeftBehind } from './left-behind.js'

@@ -1,6 +1,6 @@
 /** Reads what the target has already: the values of the column of `--skip-existing`, or points in the time of the files. */
 
-import { quoteName } from '../../../engine/client.js'
+import { quoteName, upsert } from '../../../engine/client.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { indexOfName } from '../table/assign-roles.js'
 import { TableFault } from '../table/cell.js'
@@ -21,8 +21,7 @@ export interface TimeRange {
 
 /** Extends the range of the measurement to these rows. */
 export function widen(ranges: Map<string, TimeRange>, { measurement, timestamps, rowCount }: PointColumns): void {
-  const range = ranges.get(measurement) ?? { firstNs: timestamps[0], lastNs: timestamps[0] }
-  ranges.set(measurement, range)
+  const range = upsert(ranges, measurement, () => ({ firstNs: timestamps[0], lastNs: timestamps[0] }))
   for (const ns of timestamps.subarray(0, rowCount)) {
     if (ns < range.firstNs) range.firstNs = ns
     if (ns > range.lastNs) range.lastNs = ns

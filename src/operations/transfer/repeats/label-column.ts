@@ -9,8 +9,8 @@
  * Any other difference is a correction, unless all rows are to be kept.
  */
 
+import { upsert } from '../../../engine/client.js'
 import { type FieldColumn, isValid } from '../../../engine/index.js'
-import { upsert } from '../../upsert.js'
 import { isNoValue, KIND, kindOf } from '../table/values/read-number.js'
 import { parseStart } from '../table/values/read-time.js'
 import { type Conflict, NumberLabels } from './number-labels.js'

@@ -3,7 +3,7 @@
  * the columns do not mean what the import took them for: a second column has the time of day, or names the device.
  */
 
-import { quoteForShell } from '../../../engine/client.js'
+import { quoteForShell, upsert } from '../../../engine/client.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
@@ -53,8 +53,7 @@ export class Losses {
   watch({ fields, rowCount }: PointColumns): void {
     for (const field of fields) {
       if (field.type !== 'string' && !isIdentifierName(field.name)) continue
-      const texts = this.#texts.get(field.name) ?? new Set()
-      this.#texts.set(field.name, texts)
+      const texts = upsert(this.#texts, field.name, () => new Set())
       for (let row = 0; row < rowCount && texts.size <= TAG_VALUES_MAX; row++) {
         if (isValid(field.validity, row)) texts.add(String(field.values[row]).slice(0, 100))
       }

@@ -9,9 +9,8 @@
  */
 
 import { ClientError } from '../../../client/client-error.js'
-import { quoteForShell } from '../../../engine/client.js'
+import { quoteForShell, upsert } from '../../../engine/client.js'
 import type { PointColumns } from '../../../engine/index.js'
-import { upsert } from '../../upsert.js'
 import { TableFault } from '../table/cell.js'
 import { type TablePlace, typesIn } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'

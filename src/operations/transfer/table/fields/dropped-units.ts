@@ -3,6 +3,7 @@
  * and percent in cells. A field has no unit, so two scales of one quantity could not be told apart afterwards.
  */
 
+import { upsert } from '../../../../engine/client.js'
 import { TableFault } from '../cell.js'
 import { unitOf } from '../values/units.js'
 
@@ -25,8 +26,7 @@ export class DroppedUnits {
     const unit = unitOf(text)
     const quantity = QUANTITY_OF_SIGN.get(text) ?? unit?.base
     if (quantity === undefined) return
-    const first = this.#firsts.get(quantity) ?? text
-    this.#firsts.set(quantity, first)
+    const first = upsert(this.#firsts, quantity, () => text)
     if (first !== text && (unit === null || unit.factor !== unitOf(first)!.factor)) this.#clash ??= [first, text]
   }
 

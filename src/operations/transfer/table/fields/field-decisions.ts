@@ -1,5 +1,6 @@
 /** The fields that the rows of one table have, and what is decided about each. */
 
+import { upsert } from '../../../../engine/client.js'
 import type { FieldQuestion } from './field-question.js'
 import type { ExistingTypes, FieldDecision, FieldSurvey } from './field-types.js'
 
@@ -24,12 +25,9 @@ export class FieldDecisions {
 
   of(question: FieldQuestion): FieldDecision {
     const key = keyOf(question)
-    let decision = this.#decisions.get(key)
-    if (decision === undefined) {
-      decision = this.#survey!.decide(question, this.#existing.get(question.measurement) ?? new Map())
-      this.#decisions.set(key, decision)
-    }
-    return decision
+    return upsert(this.#decisions, key, () =>
+      this.#survey!.decide(question, this.#existing.get(question.measurement) ?? new Map()),
+    )
   }
 
   hasValues(measurement: string, field: string): boolean {

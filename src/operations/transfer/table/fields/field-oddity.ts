@@ -1,6 +1,6 @@
 /** Says why a column became text although it looks like numbers, and how it becomes numbers. */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { quoteForShell, shorten } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 import type { DecimalSign, OddCell } from '../cell.js'
 import type { ColumnProfile } from './column-profile.js'
@@ -68,5 +68,5 @@ export function noNumbers(count: number, total: number): string {
 }
 
 export function shown({ text, line }: OddCell): string {
-  return `${JSON.stringify(text.length > 50 ? `${text.slice(0, 50)}…` : text)} in line ${line}`
+  return `${JSON.stringify(shorten(text, 50))} in line ${line}`
 }

@@ -6,7 +6,7 @@
  * one value in each `table`, and the tags stand before the fields. A flag changes only the column that it names.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { groupBy, quoteForShell } from '../../../../engine/client.js'
 import { type Cell, type Heading, type Role, type RowBlock, TableFault } from '../cell.js'
 import { isNoValue, KIND, kindOf } from '../values/read-number.js'
 import { answerRole } from './known-headings.js'
@@ -133,14 +133,7 @@ function tablesOf(names: readonly string[], rows: Rows): readonly Rows[] {
 }
 
 function groupRows(rows: Rows, columns: readonly number[]): Iterable<Rows> {
-  const groups = new Map<string, (readonly Cell[])[]>()
-  for (const row of rows) {
-    const key = columns.map((at) => row[at]).join('\0')
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [row])
-    else group.push(row)
-  }
-  return groups.values()
+  return groupBy(rows, (row) => columns.map((at) => row[at]).join('\0')).values()
 }
 
 function kindOfColumn(cells: readonly Cell[]): OpenColumn['kind'] {
