@@ -9,7 +9,6 @@ import { CLUSTER } from '../../support/cluster-document.js'
 import { HEALTHY_FACTS } from '../../support/healthy-facts.js'
 import { degradedSample, healthySample } from '../samples.js'
 
-const GIB = 2 ** 30
 const HEALTHY = healthySample(0)
 
 const LOGIN = { cause: 'login', use: 'write', address: '10.0.0.5', count: 7, reason: 'no credentials', idle_seconds: 2 }
@@ -62,7 +61,7 @@ test('the refusals of all nodes are joined, and many clients of one cause are su
   const crowd = Array.from({ length: 10 }, (_, i) => ({ ...LOGIN, address: `10.1.0.${i}`, count: 1 }))
   const views = CLUSTER.views.map((view) => ({ ...view, server: { refusals: [LOGIN] } }))
   const { notices } = judgeServer(
-    { ...FACTS, refusals: [LOGIN, ...crowd], cluster: { ...CLUSTER, views } },
+    { ...HEALTHY_FACTS, refusals: [LOGIN, ...crowd], cluster: { ...CLUSTER, views } },
     HEALTHY.time,
   )
   expect(notices.map(({ text }) => text)).toEqual([
