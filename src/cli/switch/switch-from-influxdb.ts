@@ -29,6 +29,7 @@ import {
   progressFolderOf,
   readFingerprint,
   readRecord,
+  refuseEarlierStage,
   type SwitchRecord,
   saveFingerprint,
   saveRecord,
@@ -78,6 +79,7 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
     // After the switch, InfluxDB's files may be gone or unreadable.
     return await checkLaterStart(dataDir, await find().catch(() => null), call)
   }
+  refuseEarlierStage(dataDir)
   const temporary = findTemporaryDirectory(config, call.influxDir).map(({ text, hint }) => `${text}; ${hint}`)
   const obstacles = new Obstacles([...call.faults, ...faultsOfInherited(inputs), ...temporary])
   if (unfinishedSwitch(dataDir) === null) await obstacles.attempt(() => refuseForeignDirectory(dataDir))

@@ -10,8 +10,6 @@ import { ALL_TIME, type BucketAlias, type FieldType, type TimeRange } from '../.
 import type { InfluxFiles, InfluxPlace } from '../influx-files/influx-files.js'
 
 const PLAN_SCHEMA = 'hyperbyte.backfill.plan/2'
-/** The older form, with names in camelCase: `plannedAt`. */
-const CAMEL_SCHEMA = 'hyperbyte.backfill.plan/1'
 
 export interface BackfillPlan {
   readonly source: {
@@ -199,6 +197,5 @@ export function parsePlan(text: string): BackfillPlan {
   const document: unknown = JSON.parse(text)
   const { schema, ...plan } = Object(document) as Record<string, unknown>
   if (schema === PLAN_SCHEMA) return toCamelNames(plan) as BackfillPlan
-  if (schema === CAMEL_SCHEMA) return plan as unknown as BackfillPlan
   throw new Error(`its schema is ${JSON.stringify(schema)}, not ${PLAN_SCHEMA}`)
 }

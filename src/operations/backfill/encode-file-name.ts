@@ -1,9 +1,9 @@
 import { hashedFileName } from '../hashed-file-name.js'
 
 /** The file name for a database, policy or measurement. A name with capitals gets a hash, because the disk may ignore case. */
-export function encodeFileName(name: string, isHashed = /[A-Z]/.test(name)): string {
+export function encodeFileName(name: string): string {
   const escaped = escapeName(name)
-  return isHashed ? hashedFileName({ name, escaped }) : escaped
+  return /[A-Z]/.test(name) ? hashedFileName({ name, escaped }) : escaped
 }
 
 /** Escapes everything but letters, digits and `-_`. */

@@ -59,19 +59,18 @@ export class StateDirectory {
 
   /** The directory of one database, when a backfill has several. */
   partOf(database: string): StateDirectory {
-    const part = (isHashed?: boolean) =>
-      new StateDirectory(join(this.path, 'databases', encodeFileName(database, isHashed)))
-    // Earlier versions hashed no name. On a disk that ignores case, their directory may belong to another database.
-    const plain = part(false)
-    return plain.hasPlan ? part(plain.readPlan().source.database !== database) : part()
+    return new StateDirectory(join(this.path, 'databases', encodeFileName(database)))
   }
 
-  /** The directories of all databases whose backfill has begun. */
+  /** The directories of all databases whose backfill has begun. Throws `conflict` if an earlier release has named them otherwise. */
   begun(): StateDirectory[] {
     if (this.hasPlan) return [this]
     const folder = join(this.path, 'databases')
     const names = existsSync(folder) ? readdirSync(folder).sort() : []
-    return names.map((name) => new StateDirectory(join(folder, name))).filter(({ hasPlan }) => hasPlan)
+    const parts = names.map((name) => new StateDirectory(join(folder, name))).filter(({ hasPlan }) => hasPlan)
+    for (const part of parts)
+      if (part.path !== this.partOf(part.readPlan().source.database).path) throw earlierStateError(this.path)
+    return parts
   }
 
   /** null = all databases of the source. */
@@ -98,7 +97,9 @@ export class StateDirectory {
   }
 
   readPlan(): BackfillPlan {
-    return parsePlan(readFileSync(join(this.path, 'plan.json'), 'utf8'))
+    const text = readFileSync(join(this.path, 'plan.json'), 'utf8')
+    if (text.includes('"hyperbyte.backfill.plan/1"')) throw earlierStateError(this.path)
+    return parsePlan(text)
   }
 
   readSettings(): BackfillSettings {
@@ -150,7 +151,16 @@ export class StateDirectory {
   }
 }
 
-/** Applied when reading too, because earlier versions stored addresses with their passwords. */
+function earlierStateError(path: string): HyperbyteError {
+  const hint = 'finish it with that release, or name a new directory with --state'
+  return new HyperbyteError(
+    'conflict',
+    `a release before 0.8.0 began the backfill in ${path}, so it has to start again`,
+    { hint },
+  )
+}
+
+/** Applied when reading too, so that no command prints a password from an old file. */
 function withoutSecrets(settings: BackfillSettings): BackfillSettings {
   return { ...settings, hosts: settings.hosts?.map(withoutLogin) ?? null }
 }

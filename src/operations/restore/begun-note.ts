@@ -4,13 +4,13 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { replaceFile } from '../../engine/client.js'
 import type { NamedBucket } from './bucket-names.js'
+import { earlierStageError } from './earlier-stage.js'
 import type { RollupName } from './lost-rollups.js'
 import type { PlannedGrant } from './plan-grants.js'
 import type { ClosedPolicy } from './reopen-policies.js'
 
 const BEGUN = 'begun'
 
-/** A stage of an earlier version may lack the optional keys. */
 export interface Begun {
   /** The place of the copy of the replaced databases; null when there are none. */
   readonly copy: string | null
@@ -18,32 +18,32 @@ export interface Begun {
   readonly laterCopies?: readonly string[]
   readonly replaced: readonly string[]
   /** Those of them that the restore has yet to drop. */
-  readonly undropped?: readonly string[]
+  readonly undropped: readonly string[]
   /** The privileges on them, as statements. */
-  readonly grants?: readonly string[]
+  readonly grants: readonly string[]
   /** The privileges in the backup for which a user of the target had no entry. */
-  readonly lackedGrants?: readonly PlannedGrant[]
+  readonly lackedGrants: readonly PlannedGrant[]
   /** The rollups whose source policies this restore creates. Those policies are infinite until they have their rollups. */
-  readonly rollups?: readonly RollupName[]
+  readonly rollups: readonly RollupName[]
   /** Rows of those policies count as expired by this time, so that all slices have the same limit. Decimal nanoseconds. */
-  readonly time?: string
+  readonly time: string
   /** The policies that the target had and that keep their settings, for each database. */
-  readonly keptPolicies?: readonly (readonly [database: string, policies: readonly string[]])[]
+  readonly keptPolicies: readonly (readonly [database: string, policies: readonly string[]])[]
   /** All policies that the target had in the restored databases. */
-  readonly buckets?: readonly NamedBucket[]
+  readonly buckets: readonly NamedBucket[]
   /** The policies whose rollups are dropped while the restore writes. */
   readonly reopened?: readonly ClosedPolicy[]
   /** All rows are written and checked. Views and expiry may change them from then on, so no later run checks them again. */
   readonly isWritten?: true
 }
 
-/** Null: the restore has not changed the target. */
+/** Null: the restore has not changed the target. Throws `conflict` for the note of an earlier release. */
 export async function readBegun(stage: string): Promise<Begun | null> {
-  try {
-    return JSON.parse(await readFile(path.join(stage, BEGUN), 'utf8')) as Begun
-  } catch {
-    return null
-  }
+  const begun: Begun | null = await readFile(path.join(stage, BEGUN), 'utf8')
+    .then(JSON.parse)
+    .catch(() => null)
+  if (begun !== null && begun.buckets === undefined) throw earlierStageError(stage)
+  return begun
 }
 
 export async function saveBegun(stage: string, begun: Begun): Promise<Begun> {
@@ -52,6 +52,9 @@ export async function saveBegun(stage: string, begun: Begun): Promise<Begun> {
 }
 
 /** Undefined for a database that the restore creates, or that it treats as new. */
-export function keptPoliciesOf({ keptPolicies = [] }: Begun, database: string): readonly string[] | undefined {
+export function keptPoliciesOf(
+  { keptPolicies }: Pick<Begun, 'keptPolicies'>,
+  database: string,
+): readonly string[] | undefined {
   return keptPolicies.find(([name]) => name === database)?.[1]
 }

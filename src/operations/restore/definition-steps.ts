@@ -70,7 +70,7 @@ function durationSteps({ name: database, retentionPolicies }: Database, options:
   const { begun, isPolicyRenamed, warn } = options
   const target = new TargetDatabases(options.target)
   return retentionPolicies.flatMap(({ name, durationNs }) => {
-    const rollups = (begun.rollups ?? []).filter(isSourceOf(database, name))
+    const rollups = begun.rollups.filter(isSourceOf(database, name))
     if (rollups.length === 0) return []
     return {
       describe: () =>

@@ -16,7 +16,7 @@ import type { WritePause } from './write-pause.js'
 /** Notes how the target is, and pauses and copies the databases to replace. Throws `conflict` when `ifExists` is `fail`. */
 export async function surveyTarget(
   databases: readonly Database[],
-  { plan, pause }: { readonly plan: TargetPlan | undefined; readonly pause: WritePause },
+  { plan, pause }: { readonly plan: TargetPlan; readonly pause: WritePause },
   options: RestoreRowsOptions,
 ): Promise<Begun> {
   const { ifExists, safeguard, emptyDatabases = [] } = options
@@ -34,17 +34,17 @@ export async function surveyTarget(
     if (copy === null) keptPolicies.push([database, own.map(({ name }) => name)])
   }
   const kept = { copy, replaced, keptPolicies }
-  const rollups = (plan?.rollups ?? []).filter(({ database, source }) => {
+  const rollups = plan.rollups.filter(({ database, source }) => {
     const policies = databases.find(({ name }) => name === database)?.retentionPolicies ?? []
     return policies.some(({ name }) => name === source) && !keptPoliciesOf(kept, database)?.includes(source)
   })
-  const [grants, lackedGrants] = [await target.grantsOn(replaced), await target.lacked(plan?.grants ?? [])]
+  const [grants, lackedGrants] = [await target.grantsOn(replaced), await target.lacked(plan.grants)]
   return { ...kept, undropped: replaced, grants, lackedGrants, rollups, buckets, time: String(options.now()) }
 }
 
 /** Clients may have written since the first copy. So a resumed restore copies a database again before it drops it. */
 export async function copyUndropped(stage: string, begun: Begun, options: RestoreRowsOptions): Promise<Begun> {
-  const { undropped = [], laterCopies = [] } = begun
+  const { undropped, laterCopies = [] } = begun
   const existing = undropped.length === 0 ? [] : await new TargetDatabases(options.target).existing(undropped)
   if (existing.length === 0) return begun
   return await saveBegun(stage, { ...begun, laterCopies: [...laterCopies, await options.safeguard!(existing)] })
@@ -63,7 +63,7 @@ export async function prepareTarget(
   { stage, begun, pause }: { readonly stage: string; readonly begun: Begun; readonly pause: WritePause },
   options: RestoreRowsOptions,
 ): Promise<{ readonly begun: Begun; readonly leftOut: readonly string[] }> {
-  const { replaced, buckets: before = [], grants = [] } = begun
+  const { replaced, buckets: before, grants } = begun
   const target = new TargetDatabases(options.target)
   const restored = new Set(databases.map(({ name }) => name))
   const naming = { target: options.target, before, restored, warn: (text: string) => options.pace.warn(text) }
@@ -75,7 +75,7 @@ export async function prepareTarget(
   const leftOut: string[] = []
   for (const group of areEntangled ? [databases] : databases.map((database) => [database])) {
     for (const { name } of group) {
-      if (!begun.undropped?.includes(name)) continue
+      if (!begun.undropped.includes(name)) continue
       await target.drop(name, pause.id)
       begun = await saveBegun(stage, { ...begun, undropped: begun.undropped.filter((other) => other !== name) })
     }
@@ -91,13 +91,13 @@ export async function prepareTarget(
 async function create(target: TargetDatabases, database: Database, begun: Begun): Promise<void> {
   const { name } = database
   const retentionPolicies = database.retentionPolicies.map((policy) =>
-    begun.rollups?.some(isSourceOf(name, policy.name)) ? { ...policy, durationNs: 0n } : policy,
+    begun.rollups.some(isSourceOf(name, policy.name)) ? { ...policy, durationNs: 0n } : policy,
   )
-  const isOwn = begun.keptPolicies !== undefined && keptPoliciesOf(begun, name) === undefined
+  const isOwn = keptPoliciesOf(begun, name) === undefined
   await target.create({ ...database, retentionPolicies }, isOwn)
 }
 
 /** The GRANT statements that undo the revocations of an earlier DROP DATABASE. */
-export function returnedGrantsOf({ lackedGrants = [] }: Begun): string[] {
+export function returnedGrantsOf({ lackedGrants }: Begun): string[] {
   return lackedGrants.filter(({ isCertain }) => isCertain).map(printGrant)
 }

@@ -39,7 +39,6 @@ import type { BlobStore } from '../../object-store/blob-store.js'
 import { Archive } from '../backup/archive/archive.js'
 import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
-import type { History } from '../backup/history.js'
 import { writtenRows } from '../backup/log-records.js'
 import type { Manifest, ManifestFile, Selection } from '../backup/repository/manifest.js'
 import { Repository } from '../backup/repository/repository.js'
@@ -53,6 +52,7 @@ import { archiveReplaced } from './archive-replaced.js'
 import { checkDirectory } from './check-directory.js'
 import { type ChosenSet, chooseSet } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
+import { earlierStageError } from './earlier-stage.js'
 import { warnOfLostTasks } from './lost-tasks.js'
 import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
 import { readTarget } from './read-target.js'
@@ -139,10 +139,7 @@ export async function restoreDirectory(options: RestoreDirectoryOptions): Promis
 
 interface StageState {
   readonly set: string
-  readonly goal?: LogGoal | null
-  /** The stage of an earlier version has these two instead of `goal`. */
-  readonly atNs?: string | null
-  readonly history?: History
+  readonly goal: LogGoal | null
   readonly selection: Selection | null
   readonly renames: Renames
   /** The bucket of the old files. */
@@ -184,7 +181,7 @@ class DirectoryRestore {
     const request = { set: manifest.id, selection, renames, tier: this.#options.tier?.options.store.location }
     // The files of a set serve any goal.
     const isUsable = unfinished !== null && isSame(unfinished, request)
-    const wholeStage = isUsable && unfinished.isWhole && isSameGoal(goalOf(unfinished), goal) ? unfinished : null
+    const wholeStage = isUsable && unfinished.isWhole && isSameGoal(unfinished.goal, goal) ? unfinished : null
     const plan = await planRestore(this.#repository, { manifest, goal }, this.#options)
     await approve?.(plan)
     if (!this.#options.isStage) await warnOfLostTasks(plan, this.#options)
@@ -228,7 +225,7 @@ class DirectoryRestore {
   async #choose(unfinished: StageState | null): Promise<ChosenSet> {
     const { choice, isResumed, pace, openCheckpoint } = this.#options
     if (isResumed && unfinished !== null) {
-      return { manifest: await this.#repository.manifest(unfinished.set), goal: goalOf(unfinished) }
+      return { manifest: await this.#repository.manifest(unfinished.set), goal: unfinished.goal }
     }
     const chosen = await chooseSet(this.#repository, choice, openCheckpoint && (() => readTarget(openCheckpoint)))
     if (chosen.successor !== undefined) {
@@ -474,20 +471,17 @@ class DirectoryRestore {
   }
 
   async #readState(): Promise<StageState | null> {
-    try {
-      return parseJson(await readFile(path.join(this.#stage, RESTORE_STATE), 'utf8')) as StageState
-    } catch {
-      return null
-    }
+    const file = path.join(this.#stage, RESTORE_STATE)
+    const state = (await readFile(file, 'utf8')
+      .then(parseJson)
+      .catch(() => null)) as StageState | null
+    if (state?.set !== undefined && state.goal === undefined) throw earlierStageError(this.#stage)
+    return state
   }
 
   #writeState(state: StageState): Promise<void> {
     return replaceFile(path.join(this.#stage, RESTORE_STATE), `${printJson(state)}\n`)
   }
-}
-
-function goalOf({ goal = null, atNs = null, history = [] }: StageState): LogGoal | null {
-  return atNs === null ? goal : { history, chain: null, atNs: BigInt(atNs), after: 0n, through: null, doubt: null }
 }
 
 /** Once a chain has passed the goal, its further growth changes nothing. */

@@ -76,8 +76,8 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
   readonly suggestions: readonly string[]
 }
 
-/** The content of `STAGE/outcome`. A stage of an earlier version has no `target`. */
-type Staged = RestoreOutcome & { readonly target?: TargetPlan }
+/** The content of `STAGE/outcome`. */
+type Staged = RestoreOutcome & { readonly target: TargetPlan }
 
 const DATA = 'data'
 const OUTCOME = 'outcome'
@@ -99,7 +99,7 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
   const dataDir = path.join(stage, DATA)
   if (options.isDryRun) {
     const { target, ...outcome } = await putTogether(options, path.join(stage, 'plan'))
-    const { databases, existing, replaced } = target!
+    const { databases, existing, replaced } = target
     return { ...outcome, ...NOTHING_WRITTEN, databases, existing, replaced }
   }
   // Until the target has changed, the repository may have got more of the WAL, and the target newer points.
@@ -110,17 +110,7 @@ export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreR
   await replaceFile(path.join(stage, OUTCOME), JSON.stringify(staged))
   const written = await writeRows(options, stage, staged)
   await rm(stage, { recursive: true, force: true })
-  // A stage of an earlier version has neither.
-  const { missingFiles = [], isRowCountExact = false } = outcome
-  return {
-    ...outcome,
-    ...written,
-    missingFiles,
-    isRowCountExact,
-    removedDatabases: [],
-    existing: '',
-    elapsedMs: performance.now() - startedMs,
-  }
+  return { ...outcome, ...written, removedDatabases: [], existing: '', elapsedMs: performance.now() - startedMs }
 }
 
 async function putTogether(options: RestoreRowsOptions, into: string): Promise<Staged> {
@@ -140,7 +130,7 @@ async function putTogether(options: RestoreRowsOptions, into: string): Promise<S
 }
 
 async function writeRows(options: RestoreRowsOptions, stage: string, staged: Staged): Promise<Written> {
-  const { missingFiles = [], target: plan } = staged
+  const { missingFiles, target: plan } = staged
   try {
     return await options.withEngine(path.join(stage, DATA), (engine) =>
       new RowRestore(options, engine, stage).run(plan, missingFiles.length === 0),

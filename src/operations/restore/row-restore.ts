@@ -51,11 +51,11 @@ export class RowRestore {
   }
 
   /** `isWhole`: the stage has all files of the set. */
-  run(plan: TargetPlan | undefined, isWhole: boolean): Promise<Written> {
+  run(plan: TargetPlan, isWhole: boolean): Promise<Written> {
     return this.#run(plan, isWhole).finally(() => this.#pause.end())
   }
 
-  async #run(plan: TargetPlan | undefined, isWhole: boolean): Promise<Written> {
+  async #run(plan: TargetPlan, isWhole: boolean): Promise<Written> {
     if (isWhole) await this.#catchUpViews()
     await this.#engine.flush()
     const resumed = await readBegun(this.#stage)
@@ -64,8 +64,6 @@ export class RowRestore {
     const skippedSlices = done.size
     const survey = () => surveyTarget(databases, { plan, pause: this.#pause }, this.#options)
     this.#begun = resumed ?? (await saveBegun(this.#stage, await survey()))
-    // A stage of an earlier version does not say whether its drops are done, until a slice is written.
-    if (done.size === 0) this.#begun = { undropped: this.#begun.replaced, ...this.#begun }
     const { pace, isVerified, readShare } = this.#options
     const warn = (text: string) => pace.warn(text)
     const prepare: Step = {
@@ -86,7 +84,7 @@ export class RowRestore {
       },
     }
     await runSteps([prepare, write, ...this.#definitionSteps(databases, slices, isWhole)], warn)
-    const { copy, laterCopies = [], replaced, lackedGrants = [] } = this.#begun
+    const { copy, laterCopies = [], replaced, lackedGrants } = this.#begun
     const [written, leftOut] = [[...done.values()], this.#leftOut]
     const suggestions = await suggestStatements(this.#target, { databases, lackedGrants, leftOut }, this.#options)
     if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
@@ -184,7 +182,7 @@ export class RowRestore {
     const { target, now } = this.#options
     const begun = this.#begun
     const reopened = [...this.#reopened]
-    for (const [database] of begun.reopened ? [] : (begun.keptPolicies ?? []))
+    for (const [database] of begun.reopened ? [] : begun.keptPolicies)
       reopened.push(...(await findClosedPolicies(target, database, slices, now())))
     if (reopened.length > 0) this.#begun = await saveBegun(this.#stage, { ...begun, reopened })
     for (const policy of reopened) await reopenPolicy(target, policy)
@@ -198,7 +196,7 @@ export class RowRestore {
   #keptSince(database: string, policy: string): bigint {
     const reopened = this.#reopened.find((each) => each.database === database && each.name === policy)
     if (reopened !== undefined) return keptSince(reopened.duration, this.#options.now())
-    const { rollups = [], time = this.#options.now() } = this.#begun
+    const { rollups, time } = this.#begun
     if (!rollups.some(isSourceOf(database, policy))) return ALL_TIME.startNs
     const { retentionPolicies } = this.#engine.catalog.database(database)!
     return BigInt(time) - retentionPolicies.find(({ name }) => name === policy)!.durationNs
@@ -274,7 +272,7 @@ export class RowRestore {
     const { views = [], retentionPolicies } = this.#engine.catalog.database(view.database)!
     const { sourcePolicy, rollup } = views.find(({ definition }) => definition.name === view.name)!.definition
     const isHit = expired.some((slice) => slice.database === view.database && slice.retentionPolicy === sourcePolicy)
-    const isCreated = this.#begun.rollups?.some(isSourceOf(view.database, sourcePolicy))
+    const isCreated = this.#begun.rollups.some(isSourceOf(view.database, sourcePolicy))
     const isMerged = this.#options.ifExists === 'merge' && !isCreated
     if (!isHit || rollup === undefined || view.error !== null || isMerged) return view
     const { durationNs } = retentionPolicies.find(({ name }) => name === sourcePolicy)!

@@ -20,7 +20,7 @@ export interface WrittenSlice {
   readonly key: string
   readonly writtenRows: number
   readonly expiredRows: number
-  /** Absent in the notes of an earlier version. */
+  /** Absent for a slice that has expired as a whole. */
   readonly keptBuckets?: number
 }
 

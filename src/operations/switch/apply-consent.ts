@@ -5,14 +5,12 @@
 
 import { inputsNeedingConsent, listenerOf, withConsent } from '../../config/inputs/load-inputs.js'
 import type { LoadedConfig } from '../../config/load-config.js'
-import { isBegunWithoutConsent, isFirstStart, readRecord } from './switch-record.js'
+import { isFirstStart, readRecord } from './switch-record.js'
 
 export async function applyConsent(config: LoadedConfig): Promise<LoadedConfig> {
   const dataDir = config.values['data.dir']
   const inputs = inputsNeedingConsent(config)
-  if (config.influxFolders !== undefined && (await isFirstStart(dataDir))) {
-    return isBegunWithoutConsent(dataDir) ? config : withConsent(config, inputs)
-  }
+  if (config.influxFolders !== undefined && (await isFirstStart(dataDir))) return withConsent(config, inputs)
   // `checkSwitch` reports a record that cannot be read.
   const record = await readRecord(dataDir).catch(() => null)
   return withConsent(

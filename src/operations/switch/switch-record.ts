@@ -13,6 +13,7 @@ import { readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '../../engine/client.js'
 import {
+  HyperbyteError,
   isDataDirectory,
   makeDirectory,
   missingRegistry,
@@ -61,9 +62,16 @@ export async function isFirstStart(dataDir: string): Promise<boolean> {
   return !isSwitched(dataDir) && !isDataDirectory(dataDir) && (await missingRegistry(dataDir)) === null
 }
 
-/** 0.5.0 kept its progress in this folder, and its `http.insecure` covered no input. */
-export function isBegunWithoutConsent(dataDir: string): boolean {
-  return existsSync(join(dataDir, SWITCH_STAGE, 'backfill'))
+/** Throws `conflict` if an earlier release has begun the copy. It kept its progress in another folder. */
+export function refuseEarlierStage(dataDir: string): void {
+  if (!existsSync(join(dataDir, SWITCH_STAGE, 'backfill'))) return
+  throw new HyperbyteError(
+    'conflict',
+    `a release before 0.8.0 began the switch in ${dataDir}, so it has to start again`,
+    {
+      hint: 'finish it with that release, or name a new directory with --data-dir',
+    },
+  )
 }
 
 export async function readRecord(dataDir: string): Promise<SwitchRecord & { readonly finishedAtMs: number }> {

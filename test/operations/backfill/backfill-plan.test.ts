@@ -35,10 +35,6 @@ test('a plan that was kept is read as it was, names of the database untouched', 
   expect(parsePlan(JSON.stringify(document))).toEqual(PLAN)
 })
 
-test('a plan of the form before is read too', () => {
-  expect(parsePlan(JSON.stringify({ schema: 'hyperbyte.backfill.plan/1', ...PLAN }))).toEqual(PLAN)
-})
-
 test.each(['{"schema":"hyperbyte.backfill.plan/3"}', '{}', '[]', 'null', '1', '{"schema":"hyperbyte.backup.list/2"}'])(
   '%s is no plan, and that is told',
   (text) => {

@@ -1,4 +1,4 @@
-import fs, { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -63,10 +63,18 @@ test('databases that differ only in case have their own directories on any disk'
   expect(state.partOf('Home').path.toLowerCase()).not.toBe(state.partOf('home').path.toLowerCase())
 })
 
-test.each(['Home', 'home'])('%s resumes in a directory without a hash only if the plan there is its own', (name) => {
-  vi.spyOn(StateDirectory.prototype, 'hasPlan', 'get').mockReturnValue(true)
-  vi.spyOn(StateDirectory.prototype, 'readPlan').mockReturnValue({ source: { database: 'Home' } } as BackfillPlan)
-  expect(path.basename(new StateDirectory(directory).partOf(name).path)).toMatch(/^(Home|home~\w+)$/)
+test.each([
+  ['a name without its hash', 'Home', '2'],
+  ['an earlier form of the plan', 'home', '1'],
+])('a backfill with %s has to start again, and keeps its files', (_, database, form) => {
+  const part = path.join(directory, 'databases', database)
+  mkdirSync(part, { recursive: true })
+  writeFileSync(
+    path.join(part, 'plan.json'),
+    JSON.stringify({ schema: `hyperbyte.backfill.plan/${form}`, source: { database } }),
+  )
+  expect(() => new StateDirectory(directory).begun()).toThrow('has to start again')
+  expect(readdirSync(part)).toEqual(['plan.json'])
 })
 
 test('the lock works on a disk without hard links', () => {

@@ -22,7 +22,7 @@ export interface SurveyOptions {
   readonly signal: AbortSignal
 }
 
-/** The surveys of 0.5.0 have no version. They did not check the tsi1 index. */
+/** A survey of another version is made again. */
 const VERSION = 2
 
 interface KeptSurvey {

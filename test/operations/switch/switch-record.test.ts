@@ -1,0 +1,15 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { SWITCH_STAGE } from '../../../src/engine/index.js'
+import { progressFolderOf, refuseEarlierStage } from '../../../src/operations/switch/switch-record.js'
+
+test('only the switch that an earlier release has begun has to start again', () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'hyperbyte-switch-'))
+  onTestFinished(() => rmSync(dataDir, { recursive: true }))
+  mkdirSync(progressFolderOf(dataDir), { recursive: true })
+  expect(() => refuseEarlierStage(dataDir)).not.toThrow()
+  mkdirSync(join(dataDir, SWITCH_STAGE, 'backfill'))
+  expect(() => refuseEarlierStage(dataDir)).toThrow('has to start again')
+})
