@@ -1,3 +1,8 @@
+/**
+ * Keeps digests in the registry, in two entries for each day of a shard group. The day's sum is also in memory. The digests of its tables
+ * are read only when the day has changed, or when nodes differ there. Entries that a full disk refuses wait in memory.
+ */
+
 import type { MetaChange } from '../../registry/meta-change.js'
 import type { FileState } from '../../state/file-state.js'
 import type { DigestSum } from './digest-tree.js'
