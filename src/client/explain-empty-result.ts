@@ -16,9 +16,8 @@ import type { Expr, SelectStatement } from '../engine/index.js'
 import { ClientError } from './client-error.js'
 import { parseBindParams } from './codec/parse-bind-params.js'
 import { explainEmptyRange, type Schema } from './explain-empty-range.js'
-import type { QueryCall } from './http-client.js'
 import { columnOf, runStatement } from './run-statement.js'
-import type { QueryTarget } from './target.js'
+import type { QueryCall, QueryTarget } from './target.js'
 
 /** Of the measurements or tag values among which the nearest name is searched. */
 const NAME_COUNT_MAX = 50_000

@@ -23,7 +23,7 @@ import { isOwnRoute, OWN_PREFIX, refuseOldVersion } from './own-routes.js'
 import type { QueryAnswer } from './query-answer.js'
 import type { Exchanged, RequestTrace } from './request-trace.js'
 import { translateSqlAnswer } from './sql-failure.js'
-import type { ColumnWriteCall, ReadCall, Target } from './target.js'
+import type { ColumnWriteCall, QueryCall, ReadCall, Target, WriteCall } from './target.js'
 import { isFromTlsPort, kindOfStatementError, translateAnswer } from './translate-answer.js'
 
 export interface ClientOptions {
@@ -51,39 +51,6 @@ export type Credentials =
   | { readonly kind: 'none' }
   | { readonly kind: 'password'; readonly username: string; readonly password: string }
   | { readonly kind: 'token'; readonly token: string }
-
-export interface QueryCall {
-  readonly text: string
-  /** The text is one statement of SQL, and `paramsJson` is an array. */
-  readonly isSql?: boolean
-  /** The text is a Flux script, and `paramsJson` is its `extern`. Only `query` takes one. */
-  readonly isFlux?: boolean
-  readonly database: string
-  readonly retentionPolicy: string
-  /** Unit of times in the answer; '' = text in RFC 3339. */
-  readonly epoch: string
-  /** A JSON object with a value for each `$name`; '' = none. Text, so that long integers keep their digits. */
-  readonly paramsJson: string
-  readonly isPretty: boolean
-  /** Rows in one piece of the answer; absent or 0: the server's default. */
-  readonly chunkRowCount?: number
-  /** `rollups=off`: the query reads stored points, and no rollup in their place. */
-  readonly isStoredOnly?: boolean
-  /** The client waits for the answer without a time limit. */
-  readonly isUntimed?: boolean
-  /** An abort ends the query, and reading the answer then fails. */
-  readonly signal?: AbortSignal
-  /** The ID of a pause of writes. A server runs the statement only while that pause holds. */
-  readonly pause?: string | undefined
-}
-
-export interface WriteCall {
-  readonly database: string
-  readonly retentionPolicy: string
-  readonly precision: string
-  readonly body: Uint8Array
-  readonly isCompressed: boolean
-}
 
 export interface ServerIdentity {
   readonly host: string

@@ -2,9 +2,8 @@
 
 import { ClientError } from './client-error.js'
 import { mergeAnswers } from './codec/merge-answers.js'
-import type { QueryCall } from './http-client.js'
 import type { AnswerSeries, AnswerValue, QueryAnswer } from './query-answer.js'
-import type { QueryTarget } from './target.js'
+import type { QueryCall, QueryTarget } from './target.js'
 import { kindOfStatementError } from './translate-answer.js'
 
 export interface StatementOptions {

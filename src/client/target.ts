@@ -9,7 +9,6 @@
 
 import type { FieldType, PointColumns } from '../engine/index.js'
 import type { TaskAdmin } from './documents/task-documents.js'
-import type { QueryCall, WriteCall } from './http-client.js'
 import type { QueryAnswer } from './query-answer.js'
 
 export interface Target {
@@ -61,4 +60,37 @@ export interface ColumnWriteCall {
   readonly isCompressed: boolean
   /** The rows come from a backup: the target's limits of series do not apply. A server grants that only to an admin. */
   readonly isRestore?: boolean
+}
+
+export interface QueryCall {
+  readonly text: string
+  /** The text is one statement of SQL, and `paramsJson` is an array. */
+  readonly isSql?: boolean
+  /** The text is a Flux script, and `paramsJson` is its `extern`. Only `query` takes one. */
+  readonly isFlux?: boolean
+  readonly database: string
+  readonly retentionPolicy: string
+  /** Unit of times in the answer; '' = text in RFC 3339. */
+  readonly epoch: string
+  /** A JSON object with a value for each `$name`; '' = none. Text, so that long integers keep their digits. */
+  readonly paramsJson: string
+  readonly isPretty: boolean
+  /** Rows in one piece of the answer; absent or 0: the server's default. */
+  readonly chunkRowCount?: number
+  /** `rollups=off`: the query reads stored points, and no rollup in their place. */
+  readonly isStoredOnly?: boolean
+  /** The client waits for the answer without a time limit. */
+  readonly isUntimed?: boolean
+  /** An abort ends the query, and reading the answer then fails. */
+  readonly signal?: AbortSignal
+  /** The ID of a pause of writes. A server runs the statement only while that pause holds. */
+  readonly pause?: string | undefined
+}
+
+export interface WriteCall {
+  readonly database: string
+  readonly retentionPolicy: string
+  readonly precision: string
+  readonly body: Uint8Array
+  readonly isCompressed: boolean
 }

@@ -21,8 +21,7 @@ import { consoleOfProcess, type RepairConsole, repairFlags } from '../cli/repair
 import { withRepairs } from '../cli/repair/with-repairs.js'
 import { ClientError } from '../client/client-error.js'
 import { isUnanswered } from '../client/connection-failure.js'
-import type { QueryCall } from '../client/http-client.js'
-import type { QueryTarget, Target } from '../client/target.js'
+import type { QueryCall, QueryTarget, Target } from '../client/target.js'
 
 const FORMATS = ['table', 'vertical', 'chart', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]

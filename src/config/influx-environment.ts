@@ -8,7 +8,8 @@
 import { IGNORED_KEYS } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, influxName } from './influx-file.js'
 import { isInputVariable } from './inputs/load-inputs.js'
-import { ConfigError, type LoadedConfig } from './load-config.js'
+import { ConfigError } from './load-config.js'
+import type { LoadedConfig } from './loaded-config.js'
 import { CONFIG_KEYS, type ConfigKey, environmentName, optionRow } from './option-table.js'
 import { isOn, refusalOfInfluxKey } from './protective-settings.js'
 

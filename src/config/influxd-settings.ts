@@ -5,8 +5,8 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Candidate, Layer } from './config-sources.js'
 import { INMEM_LIMITS } from './influx-keys.js'
-import type { Candidate, Layer } from './load-config.js'
 import type { ConfigKey } from './option-table.js'
 
 export type InfluxdSettings = ReadonlyMap<string, Candidate & { readonly raw: string }>

@@ -7,12 +7,14 @@
 
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { withoutCredentials } from '../client/address-login.js'
+import type { Candidate, ConfigFile, ConfigSources, Layer, Origin } from './config-sources.js'
 import { fitCache, fitValue, MEMORY_PARTS } from './fit-tuning.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, type InfluxFolders, influxName, isInfluxFile, presentNameOf } from './influx-file.js'
 import { findOpenBackupPort, INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { INPUT_KINDS, inputRows } from './inputs/input-options.js'
-import { type Input, type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
+import { type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
+import type { LoadedConfig } from './loaded-config.js'
 import { boolean, describeFault, isLoopback, isRawValue, printListenAddress, type RawValue } from './option-parsers.js'
 import {
   CONFIG_KEYS,
@@ -21,59 +23,10 @@ import {
   type ConfigValues,
   type ConnectionKey,
   environmentName,
-  type Machine,
   optionRow,
 } from './option-table.js'
 import { AUTH_SWITCH, isOff, isOn, mayAskForProtection, refusalOfVariable } from './protective-settings.js'
 import { unknownName } from './unknown-name.js'
-
-export interface ConfigFile {
-  readonly path: string
-  readonly text: string
-}
-
-export interface ConfigSources {
-  /** The flags that the user gave, by the key of their option. */
-  readonly flags: ReadonlyMap<ConfigKey, string>
-  readonly environment: Readonly<Record<string, string | undefined>>
-  /** Existing files. The first one wins. */
-  readonly files: readonly ConfigFile[]
-  /** Name of the profile to apply, or null. */
-  readonly profile: string | null
-  readonly machine: Machine
-  /** Reads the file of a variable `<ENV>_FILE`; throws when it cannot. */
-  readonly readSecretFile: (path: string) => string
-  /** InfluxDB's variables apply, and its settings for directories name the source of the copy. */
-  readonly isFromInfluxdb?: boolean
-  /** The options that follow from the settings of InfluxDB 2.x. Only flags and our own variables win over them. */
-  readonly ofVersion2?: Layer | undefined
-  /** Whether a data directory has authentication unless a setting turns it off. */
-  readonly isAuthDefault?: (dataDir: string) => boolean
-  /** Receives the faults instead of an error, for a caller that has further checks. A faulty option then has its default. */
-  readonly faults?: string[] | undefined
-}
-
-export type Origin =
-  | { readonly kind: 'flag'; readonly name: string }
-  | { readonly kind: 'environment'; readonly name: string }
-  | { readonly kind: 'file'; readonly path: string; readonly profile: string | null }
-  | { readonly kind: 'default' }
-
-export interface LoadedConfig {
-  readonly values: ConfigValues
-  readonly origins: Readonly<Record<ConfigKey, Origin>>
-  /** The repeated sections, enabled or not. */
-  readonly inputs: readonly Input[]
-  readonly warnings: readonly string[]
-  /** The listeners of the inputs that `http.insecure` covers after a switch. */
-  readonly openInputs?: readonly string[]
-  /** See `findOpenBackupPort`. */
-  readonly openBackupPort?: string
-  /** Present if this server takes the place of InfluxDB 2.x. The paths are absolute. */
-  readonly version2?: { readonly boltPath: string; readonly enginePath: string; readonly ignoresVersion1: boolean }
-  /** Present with `isFromInfluxdb`. */
-  readonly influxFolders?: InfluxFolders
-}
 
 /** Lists all faults, one line each. */
 export class ConfigError extends Error {
@@ -84,15 +37,6 @@ export class ConfigError extends Error {
     this.name = 'ConfigError'
     this.faults = faults
   }
-}
-
-export interface Candidate {
-  readonly raw: RawValue
-  readonly origin: Origin
-  /** Flag, variable, or file and key, for messages. */
-  readonly where: string
-  /** It comes from InfluxDB's file or variables. */
-  readonly isInherited?: boolean
 }
 
 interface Findings {
@@ -196,8 +140,6 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
   }
   return { values, origins, inherited }
 }
-
-export type Layer = ReadonlyMap<ConfigKey, Candidate>
 
 function readFlags(flags: ReadonlyMap<ConfigKey, string>): Layer {
   const layer = new Map<ConfigKey, Candidate>()

@@ -6,7 +6,8 @@
 import { lstatSync, readlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { faultsOfInherited } from './inputs/load-inputs.js'
-import { ConfigError, type LoadedConfig } from './load-config.js'
+import { ConfigError } from './load-config.js'
+import type { LoadedConfig } from './loaded-config.js'
 import { CONFIG_KEYS, CONNECTION_KEYS, optionRow } from './option-table.js'
 import { renderChosen } from './render-config.js'
 

@@ -7,7 +7,8 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { describeEnd, RENEWAL_HINT } from '../client/documents/certificate-end.js'
-import { ConfigError, type LoadedConfig } from './load-config.js'
+import { ConfigError } from './load-config.js'
+import type { LoadedConfig } from './loaded-config.js'
 import type { ConfigValues } from './option-table.js'
 
 export interface ServerCertificate {

@@ -4,16 +4,9 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import {
-  ConfigError,
-  type ConfigFile,
-  type Layer,
-  type LoadedConfig,
-  type LoadedConnection,
-  loadConfig,
-  loadConnection,
-  profileNames,
-} from './load-config.js'
+import type { ConfigFile, Layer } from './config-sources.js'
+import { ConfigError, type LoadedConnection, loadConfig, loadConnection, profileNames } from './load-config.js'
+import type { LoadedConfig } from './loaded-config.js'
 import type { ConfigKey } from './option-table.js'
 import { memoryWarning, thisMachine } from './this-machine.js'
 import { userDirectory } from './user-directory.js'

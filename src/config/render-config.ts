@@ -1,7 +1,8 @@
 /** Prints the configuration as TOML for `config show`, and as tables for the manual. Hides secrets by default. */
 
+import type { Origin } from './config-sources.js'
 import { INPUT_KINDS, type InputKind, inputRows, inputVariable } from './inputs/input-options.js'
-import type { LoadedConfig, Origin } from './load-config.js'
+import type { LoadedConfig } from './loaded-config.js'
 import {
   CONFIG_KEYS,
   type ConfigKey,

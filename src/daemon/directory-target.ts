@@ -11,10 +11,9 @@ import { parseAnswers } from '../client/codec/parse-answers.js'
 import { parseBindParams } from '../client/codec/parse-bind-params.js'
 import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from '../client/codec/parse-flux-csv.js'
 import type { TaskAdmin } from '../client/documents/task-documents.js'
-import type { QueryCall, WriteCall } from '../client/http-client.js'
 import type { QueryAnswer } from '../client/query-answer.js'
 import { sqlFailure } from '../client/sql-failure.js'
-import type { ColumnWriteCall, ReadCall, Target } from '../client/target.js'
+import type { ColumnWriteCall, QueryCall, ReadCall, Target, WriteCall } from '../client/target.js'
 import { kindOfStatementError, translateAnswer } from '../client/translate-answer.js'
 import {
   type Engine,

@@ -1,6 +1,6 @@
 /** Turns the configuration into settings of the HTTP server. */
 
-import type { LoadedConfig } from '../config/load-config.js'
+import type { LoadedConfig } from '../config/loaded-config.js'
 import type { ConfigValues } from '../config/option-table.js'
 import type { QueryLimits } from '../engine/index.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http/http-settings.js'

@@ -2,7 +2,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { gunzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ClientError } from '../../src/client/client-error.js'
-import type { HttpClient, QueryCall } from '../../src/client/http-client.js'
+import type { HttpClient } from '../../src/client/http-client.js'
+import type { QueryCall } from '../../src/client/target.js'
 import { listen } from '../support/listen.js'
 import { openTestClient } from './open-test-client.js'
 

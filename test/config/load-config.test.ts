@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { ConfigError, type ConfigSources, loadConfig } from '../../src/config/load-config.js'
+import type { ConfigSources } from '../../src/config/config-sources.js'
+import { ConfigError, loadConfig } from '../../src/config/load-config.js'
 import type { ConfigKey } from '../../src/config/option-table.js'
 import { sharedPlaces } from '../../src/config/read-config.js'
 import { describeOrigin, renderConfig, renderTemplate } from '../../src/config/render-config.js'

@@ -1,8 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
+import type { ConfigSources } from '../../src/config/config-sources.js'
 import { checkInputFiles, readPasswords, readTypes } from '../../src/config/inputs/read-input-files.js'
-import { type ConfigSources, loadConfig } from '../../src/config/load-config.js'
+import { loadConfig } from '../../src/config/load-config.js'
 import { configDocument, renderConfig, renderDefaults } from '../../src/config/render-config.js'
 import { section, TYPES_DB, writeTemporary } from '../daemon/inputs/open-test-inputs.js'
 

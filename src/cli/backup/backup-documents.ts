@@ -1,8 +1,8 @@
 /** Parts of a backup set as `--json` prints them. The names of labels are the user's and stay unchanged. */
 
+import { contentOf } from '../../operations/backup/content-of.js'
 import type { Manifest, Selection } from '../../operations/backup/repository/manifest.js'
 import type { SetCheck } from '../../operations/backup/repository/repository.js'
-import { contentOf } from '../../operations/backup/set-content.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import type { ShownSet } from '../../operations/backup/show-set.js'
 

@@ -1,6 +1,6 @@
 /** Prints the result of `backup create`: as text, and as the document of `--json`. */
 
-import { contentOf } from '../../operations/backup/set-content.js'
+import { contentOf } from '../../operations/backup/content-of.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { formatBytes } from '../progress/format-quantity.js'
 import { contentDocument } from './backup-documents.js'

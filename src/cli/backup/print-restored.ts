@@ -1,9 +1,9 @@
 /** Prints the result of `restore`: as text, and as the document of `--json`. */
 
 import { pushAll } from '../../engine/client.js'
-import type { RestoreRowsOutcome } from '../../operations/restore/restore-rows.js'
+import type { RestoreRowsOutcome } from '../../operations/restore/restore-outcome.js'
 import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progress/format-quantity.js'
-import type { Restored } from './run-restore-command.js'
+import type { Restored } from './restored.js'
 
 /** Whether some data of the set was left out. */
 export function isPartial({ rowOutcome, missingFiles, shortfall, endedRepairs = [] }: Restored): boolean {

@@ -6,7 +6,8 @@ import { restoreClickHouse } from '../../operations/restore/restore-clickhouse.j
 import { OperationError } from '../failure/operation-error.js'
 import { readConfigFromFlags } from '../flags/config-flags.js'
 import { withDirectory } from '../open-target.js'
-import type { Restored, RestoreFlags, RestoreParts } from './run-restore-command.js'
+import type { RestoreFlags, RestoreParts } from './restore-flags.js'
+import type { Restored } from './restored.js'
 
 const WHOLE_SET_HINT =
   'restore the whole set with --into DIR --clickhouse URL; then backfill or export copies from there'

@@ -9,7 +9,8 @@ import { readConfigFromFlags } from '../flags/config-flags.js'
 import { withDirectory } from '../open-target.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 import { runInterruptible } from '../run-interruptible.js'
-import type { Restored, RestoreFlags } from './run-restore-command.js'
+import type { RestoreFlags } from './restore-flags.js'
+import type { Restored } from './restored.js'
 
 /** The ages and the upload rate are those of the server's configuration. */
 export async function readTierOptions(url: string, { config }: RestoreFlags): Promise<TierOptions> {

@@ -18,74 +18,26 @@ import { Repository } from '../../operations/backup/repository/repository.js'
 import { ROOT_KEY } from '../../operations/backup/repository/repository-root.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { chooseSet, ForeignSetError, type SetChoice } from '../../operations/restore/choose-set.js'
-import {
-  type IfExists,
-  type RestoreDirectoryOptions,
-  type RestoreOutcome,
-  restoreDirectory,
-} from '../../operations/restore/restore-directory.js'
-import { type RestoreRowsOutcome, restoreRows } from '../../operations/restore/restore-rows.js'
+import { restoreDirectory } from '../../operations/restore/restore-directory.js'
+import { restoreRows } from '../../operations/restore/restore-rows.js'
 import { OperationError } from '../failure/operation-error.js'
-import { type TargetFlagValues, withDirectory, withTarget } from '../open-target.js'
-import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
+import { withDirectory, withTarget } from '../open-target.js'
+import { ProgressReporter } from '../progress/progress-reporter.js'
 import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { connectionFlagsOf, resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { talk } from '../talk/talk.js'
-import { type Moment, type PaceFlagValues, type SelectionFlagValues, toSelectionFlags } from './backup-flags.js'
+import { toSelectionFlags } from './backup-flags.js'
 import { checkZone } from './check-zone.js'
 import { openRepoStore } from './open-repo-store.js'
+import type { RestoreFlags, RestoreParts } from './restore-flags.js'
 import { restoreIntoClickHouse } from './restore-into-clickhouse.js'
 import { readTierOptions, runFromTier } from './restore-with-tier.js'
+import type { Restored } from './restored.js'
 import { warnOfMetadata } from './warn-of-metadata.js'
-
-export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, PaceFlagValues {
-  readonly repo?: string
-  readonly tier?: string
-  readonly 'from-tier'?: string
-  readonly owner?: string
-  readonly yes?: boolean
-  readonly 'wait-lock': number
-  readonly set: string
-  readonly at?: Moment
-  readonly measurement?: readonly string[]
-  readonly 'to-database'?: string
-  readonly 'to-rp'?: string
-  readonly into?: string
-  readonly clickhouse?: string
-  readonly config?: string
-  readonly 'temp-dir'?: string
-  readonly 'passphrase-file'?: string
-  readonly 'if-exists': IfExists
-  readonly 'skip-damaged': boolean
-  readonly 'discard-unarchived'?: boolean
-  readonly verify: boolean
-  readonly 'read-data'?: number
-  readonly resume: boolean
-  readonly 'dry-run': boolean
-  readonly progress: ProgressMode
-  readonly quiet: boolean
-}
-
-export interface Restored extends RestoreOutcome {
-  /** Directory or address of the target. */
-  readonly place: string
-  /** Null when files were copied instead of rows. */
-  readonly rowOutcome: RestoreRowsOutcome | null
-  /** Present when ClickHouse has restored the rows. */
-  readonly clickhouseDatabase?: string
-  /** Present when the directory needs this bucket. */
-  readonly tierUrl?: string | undefined
-  /** The source is the bucket of tiering, not a backup set. */
-  readonly isFromTier?: boolean
-  /** The tokens of a restored directory. */
-  readonly tokens?: readonly string[]
-}
 
 const UPLOAD_BATCH_BYTES = 2 ** 30
 const SAFETY_DAYS = 7
-
-export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>
 
 /** `program`: the version of this program, for the backup of a database that is replaced. */
 export async function runRestoreCommand(flags: RestoreFlags, program: string): Promise<Restored> {
@@ -185,7 +137,6 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
       ifExists: flags['if-exists'],
       stageIn: flags['temp-dir'] ?? tmpdir(),
       readShare: flags['read-data'] ?? 0,
-      now: () => BigInt(Date.now()) * 1_000_000n,
       openCheckpoint: checkpointsOf(target),
       safeguard: async (databases) => {
         const { manifest } = await createBackup({

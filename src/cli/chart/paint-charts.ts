@@ -1,7 +1,7 @@
 /** Turns the results of a query into the text of their charts, one for each statement, in the size and the colours of stdout. */
 
-import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerResult, AnswerSeries, QueryAnswer } from '../../client/query-answer.js'
+import type { QueryCall } from '../../client/target.js'
 import { type Statement, splitTime } from '../../engine/index.js'
 import { chooseTheme, paintLine } from '../../tui/app/theme.js'
 import { ChartData } from '../../tui/chart/chart-data.js'

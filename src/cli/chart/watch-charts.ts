@@ -2,8 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseBindParams } from '../../client/codec/parse-bind-params.js'
-import type { QueryCall } from '../../client/http-client.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { parseQuery } from '../../engine/index.js'
 import { Terminal } from '../../tui/app/terminal.js'
 import { OperationError } from '../failure/operation-error.js'

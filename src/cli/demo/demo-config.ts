@@ -3,7 +3,8 @@
  * variable, because those may name real data.
  */
 
-import { type LoadedConfig, loadConfig } from '../../config/load-config.js'
+import { loadConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { thisMachine } from '../../config/this-machine.js'
 import { OperationError } from '../failure/operation-error.js'
 import { givenOptions } from '../flags/config-flags.js'

@@ -4,7 +4,7 @@
  */
 
 import { loginOf } from '../../client/address-login.js'
-import type { Origin } from '../../config/load-config.js'
+import type { Origin } from '../../config/config-sources.js'
 import { CONNECTION_KEYS, type ConnectionKey } from '../../config/option-table.js'
 
 export interface ConnectionLayer {

@@ -4,7 +4,7 @@
  */
 
 import { Flags } from '@oclif/core'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { CONFIG_KEYS, type ConfigKey, optionRow } from '../../config/option-table.js'
 
 export const configFlags = {

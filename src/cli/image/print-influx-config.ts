@@ -4,7 +4,7 @@
  */
 
 import { join, resolve } from 'node:path'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { configDocument } from '../../config/render-config.js'
 import { readConfigFromFlags } from '../flags/config-flags.js'
 import { usageError } from './parse-go-flags.js'

@@ -194,12 +194,15 @@ async function writeBackup(
   const filled = await findFilled(target, [{ databases }], job)
   const outcome = await restoreRows({
     emptyDatabases: databases.map((name) => job.newdb ?? name).filter((name) => !filled.includes(name)),
-    ...{ target, pace, store: repository.store, choice: { kind: 'id', id: manifest.id }, ifExists: 'merge' },
+    target,
+    pace,
+    store: repository.store,
+    choice: { kind: 'id', id: manifest.id },
+    ifExists: 'merge',
     selection: { databases, excluded: [], retentionPolicies: policy ? [policy] : null, start, end },
     renames: { database: job.newdb ?? null, retentionPolicy: job.newrp ?? null },
-    ...{ stageIn: job.scratch, isStageRemoved: true, isResumed: false, isDryRun: false },
-    ...{ isSkippingDamaged: false, isVerified: true, readShare: 0, jobCount: 4, waitLockMs: 0 },
-    now: () => BigInt(Date.now()) * 1_000_000n,
+    stageIn: job.scratch,
+    isStageRemoved: true,
     withEngine: withStagedEngine,
     openCheckpoint: checkpointsOf(target),
   })

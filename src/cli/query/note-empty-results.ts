@@ -1,7 +1,6 @@
 /** InfluxQL responds to a wrong name with an empty result, which prints nothing. A user at a terminal gets a note instead. */
 
-import type { QueryCall } from '../../client/http-client.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import type { Charts } from '../chart/paint-charts.js'
 import { talk } from '../talk/talk.js'
 

@@ -5,9 +5,8 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { mergeAnswers } from '../../client/codec/merge-answers.js'
-import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerResult } from '../../client/query-answer.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { formulaWarning } from '../../operations/transfer/spreadsheet-cells.js'

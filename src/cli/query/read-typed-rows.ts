@@ -1,7 +1,6 @@
 /** Reads the rows of a SELECT as typed columns up to a limit. Ends the query on the server when the caller stops reading. */
 
-import type { QueryCall } from '../../client/http-client.js'
-import type { Target } from '../../client/target.js'
+import type { QueryCall, Target } from '../../client/target.js'
 import { type FieldType, type PointColumns, printStatement } from '../../engine/index.js'
 import { talk } from '../talk/talk.js'
 import type { RowLimit } from './row-limit.js'

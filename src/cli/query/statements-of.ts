@@ -1,7 +1,7 @@
 /** The InfluxQL statements of a call, for commands that look at them before the server does. */
 
 import { parseBindParams } from '../../client/codec/parse-bind-params.js'
-import type { QueryCall } from '../../client/http-client.js'
+import type { QueryCall } from '../../client/target.js'
 import { HyperbyteError, parseQuery, type Statement } from '../../engine/index.js'
 
 /** None for a text with a syntax error, which the server reports. */

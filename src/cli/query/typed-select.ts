@@ -4,9 +4,8 @@
  */
 
 import { parseBindParams } from '../../client/codec/parse-bind-params.js'
-import type { QueryCall } from '../../client/http-client.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
-import type { Target } from '../../client/target.js'
+import type { QueryCall, Target } from '../../client/target.js'
 import { quoteForShell } from '../../engine/client.js'
 import { type FieldType, parseQuery, printStatement, type Statement } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'

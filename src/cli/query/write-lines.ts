@@ -4,8 +4,7 @@
  */
 
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
-import type { QueryCall } from '../../client/http-client.js'
-import type { Target } from '../../client/target.js'
+import type { QueryCall, Target } from '../../client/target.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { AnswerSink } from './answer-sink.js'

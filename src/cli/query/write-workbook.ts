@@ -3,9 +3,8 @@
  * of GROUP BY, and the selected columns. A new sheet begins where these columns change. SQL has only the selected columns.
  */
 
-import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerValue } from '../../client/query-answer.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { type Cell, cellWarnings } from '../../operations/transfer/spreadsheet-cells.js'
 import { Workbook } from '../../operations/transfer/workbook.js'
 import { talk } from '../talk/talk.js'

@@ -2,9 +2,8 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { mergeAnswers } from '../../client/codec/merge-answers.js'
-import type { QueryCall } from '../../client/http-client.js'
 import { type AnswerRow, rowsOf } from '../../client/run-statement.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { maskControls } from '../../client/text/mask-controls.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { printStatement, type Statement } from '../../engine/index.js'

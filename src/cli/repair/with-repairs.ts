@@ -3,8 +3,7 @@
  * An UNDO REPAIR gets progress. The text then goes to the server once and unchanged, and no timeout of the client ends it. Other texts pass through.
  */
 
-import type { QueryCall } from '../../client/http-client.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import type { RepairConsole } from './repair-console.js'
 
 export function withRepairs(target: QueryTarget, console: RepairConsole): QueryTarget {

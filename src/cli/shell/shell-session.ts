@@ -5,10 +5,9 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { parseExactJson } from '../../client/codec/parse-exact-json.js'
-import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerResult, QueryAnswer } from '../../client/query-answer.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
-import type { Target } from '../../client/target.js'
+import type { QueryCall, Target } from '../../client/target.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { quoteName } from '../../engine/client.js'
 import { checkPrecision } from '../check-precision.js'

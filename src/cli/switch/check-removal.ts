@@ -4,7 +4,7 @@
  */
 
 import { resolve } from 'node:path'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { quoteForShell } from '../../engine/client.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'

@@ -2,7 +2,7 @@
 
 import { join, relative, resolve, sep } from 'node:path'
 import type { InfluxFolders } from '../../config/influx-file.js'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { layoutOf, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'

@@ -1,7 +1,7 @@
 /** The files and settings of InfluxDB 1.x for the mode `upgrade`, in the order in which the image influxdb:2 looks for them. */
 
 import { dirname, resolve } from 'node:path'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { readConfig } from '../../config/read-config.js'
 import { statOf } from '../../operations/influx-files/source-disk.js'
 import { OperationError } from '../failure/operation-error.js'

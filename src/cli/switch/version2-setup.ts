@@ -3,7 +3,7 @@
  * image's variables, the setup is left to the first client. The mode `upgrade` adds the same to a copy of InfluxDB 1.x.
  */
 
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { checkSetup, makeFirstLogins, type SetupRequest } from '../../daemon/auth/set-up.js'
 import { randomId } from '../../daemon/auth/token-value.js'
 import { userIdOf } from '../../daemon/http/v2/user-ids.js'

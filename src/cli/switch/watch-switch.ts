@@ -6,7 +6,7 @@
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import type { SwitchWatch } from '../../daemon/status/switch-troubles.js'
 import { quoteForShell } from '../../engine/client.js'
 import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'

@@ -2,7 +2,7 @@
 
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { planHandOver } from '../../config/plan-hand-over.js'
 import { makeDirectorySync, replaceFile } from '../../engine/client.js'
 

@@ -8,7 +8,8 @@ import { parseShareFlag } from '../../cli/flags/parse-share-flag.js'
 import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
-import type { Fault, SetReport, VerifyOutcome } from '../../operations/backup/verify-repository.js'
+import type { Fault } from '../../operations/backup/verify-fault.js'
+import type { SetReport, VerifyOutcome } from '../../operations/backup/verify-repository.js'
 
 export default class BackupVerify extends BaseCommand {
   static override summary = 'Check that backup sets are complete and intact'

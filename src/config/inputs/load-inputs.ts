@@ -5,27 +5,15 @@
  * A fault in a section stops only the first start of a switch. Otherwise the input stays off, and a warning says why.
  */
 
+import type { ConfigSources, Origin } from '../config-sources.js'
 import { isIgnoredKey } from '../ignored-keys.js'
-import type { ConfigSources, LoadedConfig, Origin } from '../load-config.js'
+import type { LoadedConfig } from '../loaded-config.js'
 import { describeFault, isLoopback, isRawValue, printListenAddress } from '../option-parsers.js'
 import type { Machine, OptionRow } from '../option-table.js'
 import { isOn } from '../protective-settings.js'
 import { unknownName } from '../unknown-name.js'
-import { INPUT_KINDS, type InputKind, type InputValues, inputRows, inputVariable } from './input-options.js'
-
-export interface InputOf<Kind extends InputKind> {
-  readonly kind: Kind
-  /** Among the sections of its kind, from 0. */
-  readonly index: number
-  readonly values: InputValues<Kind>
-  readonly origins: Readonly<Record<string, Origin>>
-  /** InfluxDB's file or variables ask for this input. */
-  readonly isInherited: boolean
-  /** With a fault, the input stays off. */
-  readonly faults: readonly string[]
-}
-
-export type Input = { [Kind in InputKind]: InputOf<Kind> }[InputKind]
+import type { Input } from './input.js'
+import { INPUT_KINDS, type InputKind, inputRows, inputVariable } from './input-options.js'
 
 type Table = Readonly<Record<string, unknown>>
 

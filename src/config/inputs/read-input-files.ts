@@ -2,10 +2,12 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { ConfigError, type LoadedConfig } from '../load-config.js'
+import { ConfigError } from '../load-config.js'
+import type { LoadedConfig } from '../loaded-config.js'
 import type { ConfigValues } from '../option-table.js'
 import { readCertificateFile, type ServerCertificate, warningOfEnd } from '../read-certificate.js'
-import { type Input, withInputs } from './load-inputs.js'
+import type { Input } from './input.js'
+import { withInputs } from './load-inputs.js'
 
 /** For each type, the names of its values. */
 export type CollectdTypes = ReadonlyMap<string, readonly string[]>

@@ -7,10 +7,9 @@ import { ClientError } from '../../client/client-error.js'
 import { parseAnswers } from '../../client/codec/parse-answers.js'
 import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from '../../client/codec/parse-flux-csv.js'
 import { CONSOLE_HEADER, SESSION_PATH, type SessionDocument } from '../../client/documents/session-document.js'
-import type { QueryCall } from '../../client/http-client.js'
 import type { QueryAnswer } from '../../client/query-answer.js'
 import { translateSqlAnswer } from '../../client/sql-failure.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { translateAnswer } from '../../client/translate-answer.js'
 
 export interface RouteCall {

@@ -1,9 +1,8 @@
 /** Runs a query in any language, and keeps no more of its answer than a page can show. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { QueryCall } from '../../client/http-client.js'
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
-import type { QueryTarget } from '../../client/target.js'
+import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
 import { POINT_COUNT_MAX, type Table } from './choice.js'
 import type { Language } from './view.js'

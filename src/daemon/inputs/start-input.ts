@@ -5,7 +5,8 @@
  * needs no batcher.
  */
 
-import { type Input, type InputOf, isTcpInput } from '../../config/inputs/load-inputs.js'
+import type { Input, InputOf } from '../../config/inputs/input.js'
+import { isTcpInput } from '../../config/inputs/load-inputs.js'
 import { readInputCertificate, readPasswords, readTypes } from '../../config/inputs/read-input-files.js'
 import { printListenAddress } from '../../config/option-parsers.js'
 import type { ConfigValues } from '../../config/option-table.js'

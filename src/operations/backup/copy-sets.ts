@@ -7,32 +7,18 @@
 
 import { createHash } from 'node:crypto'
 import { eachAtOnce } from '../../engine/client.js'
-import type { BlobStore } from '../../object-store/blob-store.js'
 import { copyArchive } from './archive/copy-archive.js'
 import { BackupError } from './backup-error.js'
-import type { BytePace } from './byte-pace.js'
 import { refuseEncryption } from './clickhouse-set.js'
+import { contentOf } from './content-of.js'
 import { copyHere } from './copy-here.js'
+import type { CopyOptions } from './copy-options.js'
 import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
-import { contentOf } from './set-content.js'
 import { findSet } from './show-set.js'
 import { writeEndMarks } from './timelines/end-marks.js'
 import { readTimelines } from './timelines/read-timelines.js'
-
-export interface CopyOptions {
-  readonly from: BlobStore
-  readonly to: BlobStore
-  /** `all`, `latest` or an id. */
-  readonly set: string
-  readonly jobCount: number
-  readonly waitLockMs: number
-  readonly isDryRun: boolean
-  /** Read each written blob again and compare it, before the manifest is written. */
-  readonly isReadBack: boolean
-  readonly pace: BytePace
-}
 
 export interface CopyOutcome {
   readonly copied: readonly string[]

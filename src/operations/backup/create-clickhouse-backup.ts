@@ -10,11 +10,11 @@ import { type BackupOrigin, type BackupStep, HyperbyteError, syncPath, type Tabl
 import { BackupError } from './backup-error.js'
 import { chooseType } from './choose-type.js'
 import { doneBytesOf, placeOf, refuseEncryption } from './clickhouse-set.js'
+import { contentOf } from './content-of.js'
 import type { CreateOptions, CreateOutcome } from './create-backup.js'
 import type { ClickHouseSet, Manifest } from './repository/manifest.js'
 import { folderOf, Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
-import { contentOf } from './set-content.js'
 import { formatTimeNs, setIdOf } from './set-id.js'
 
 type Options = Omit<CreateOptions, 'openCheckpoint' | 'compression'> & { readonly backups: TableBackups }

@@ -2,11 +2,11 @@
 
 import { eachAtOnce } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
+import { contentOf } from './content-of.js'
 import { inOrderMade, type MadeSet, setsBefore } from './made-order.js'
 import { blobsOf, type Manifest, timeRange } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { isBeingWritten } from './repository/repository-lock.js'
-import { contentOf } from './set-content.js'
 import { setTimeMs } from './set-id.js'
 
 /**

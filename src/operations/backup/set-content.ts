@@ -1,12 +1,6 @@
-/**
- * A set is one of two kinds. This program stores Parquet files, registry and WAL as blobs. ClickHouse writes its own files into
- * the folder of the set. All commands ask `contentOf` about a set, and only this file tells the kinds apart.
- */
+/** What commands need to know about the content of a set, whichever program wrote its files. */
 
-import { clickhouseSet } from './clickhouse-set.js'
 import type { CreateOutcome } from './create-backup.js'
-import { parquetSet } from './parquet-set.js'
-import type { Manifest } from './repository/manifest.js'
 import type { Repository } from './repository/repository.js'
 
 export interface SetContent {
@@ -25,8 +19,4 @@ export interface SetContent {
   describe(): string[]
   /** The lines of `backup create` about the work. */
   describeCreation(outcome: CreateOutcome, isDryRun: boolean): string[]
-}
-
-export function contentOf(manifest: Manifest): SetContent {
-  return manifest.clickhouse === undefined ? parquetSet(manifest) : clickhouseSet(manifest.id, manifest.clickhouse)
 }

@@ -2,11 +2,11 @@
 
 import { bytesIn, decodeRegistry, fileEntryOf, rowsIn, shownMeasurement, tablesIn } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
+import { contentOf } from './content-of.js'
 import { LogReader, wholeRecords, writtenRows } from './log-records.js'
 import type { Manifest } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { readSegments } from './repository/segments.js'
-import { contentOf } from './set-content.js'
 import { chooseRoutes } from './timelines/choose-routes.js'
 import { readTimelines } from './timelines/read-timelines.js'
 

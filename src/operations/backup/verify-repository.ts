@@ -17,40 +17,20 @@ import { createHash } from 'node:crypto'
 import { ClientError } from '../../client/client-error.js'
 import { addToGroup, eachAtOnce } from '../../engine/client.js'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.js'
-import type { BlobStore } from '../../object-store/blob-store.js'
 import { type ArchiveReport, verifyArchive } from './archive/verify-archive.js'
 import { BackupError } from './backup-error.js'
-import type { BytePace } from './byte-pace.js'
+import { contentOf } from './content-of.js'
 import { LogReader, wholeRecords } from './log-records.js'
 import { FileTail, readFooter } from './parquet-footer.js'
 import { blobsOf, type Manifest, type ManifestFile } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
-import { readSegments, type SegmentedBlob } from './repository/segments.js'
-import { contentOf } from './set-content.js'
+import type { SegmentedBlob } from './repository/segmented-blob.js'
+import { readSegments } from './repository/segments.js'
 import { findSet } from './show-set.js'
 import { suspectBlobs } from './suspect-blobs.js'
-
-export interface VerifyOptions {
-  readonly store: BlobStore
-  /** null = every complete set. */
-  readonly setId: string | null
-  /** Share of the bytes whose hashes are checked: 1 = all. */
-  readonly readShare: number
-  readonly jobCount: number
-  readonly waitLockMs: number
-  readonly nowMs: number
-  readonly pace: BytePace
-}
-
-export type VerifyStage = 'manifest' | 'files' | 'hashes' | 'content'
-
-export interface Fault {
-  readonly stage: VerifyStage
-  /** The damaged thing: a key of the repository, or a file's path in the database. */
-  readonly name: string
-  readonly reason: string
-}
+import type { Fault, VerifyStage } from './verify-fault.js'
+import type { VerifyOptions } from './verify-options.js'
 
 export interface SetReport {
   readonly id: string

@@ -10,7 +10,7 @@ import type { FilesDamage, InfluxFiles, InfluxPlace } from './influx-files.js'
 import { type Found, INTERNAL, joinMeta, listSome } from './join-meta.js'
 import { hasRivalData, layoutOf, ownPartFlags, recogniseInfluxFiles } from './recognise-influx-files.js'
 import { statOf } from './source-disk.js'
-import type { SourceFile } from './walk-source.js'
+import type { SourceFile } from './source-file.js'
 
 type Way = Pick<FilesDamage, 'database' | 'reason'>
 

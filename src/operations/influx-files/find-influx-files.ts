@@ -21,11 +21,12 @@ import {
 } from './recognise-influx-files.js'
 import { renamePaths } from './rename-paths.js'
 import { readDocument, statOf } from './source-disk.js'
+import type { SourceFile } from './source-file.js'
 import { tarFormOf } from './tar-form.js'
 import { type UnpackOptions, unpackSource } from './unpack-source.js'
 import { isBolt } from './version2/bolt-file.js'
 import { listVersion2 } from './version2/list-version2.js'
-import { type SourceFile, TAR_NAME, walkSource } from './walk-source.js'
+import { TAR_NAME, walkSource } from './walk-source.js'
 
 /** Without `unpacking`, the source must be a directory. */
 export async function findInfluxFiles(place: InfluxPlace, unpacking?: UnpackOptions): Promise<InfluxFiles> {

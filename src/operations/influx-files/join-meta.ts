@@ -4,7 +4,7 @@ import { listFirst } from '../../engine/client.js'
 import type { FilesDamage, InfluxFiles, InfluxShard } from './influx-files.js'
 import type { Meta, MetaDatabase, MetaPolicy } from './read-meta.js'
 import type { SourceDamage } from './shard.js'
-import type { SourceFile } from './walk-source.js'
+import type { SourceFile } from './source-file.js'
 
 export const INTERNAL = '_internal'
 

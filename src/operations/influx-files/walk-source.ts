@@ -6,16 +6,8 @@ import { BackupError } from '../backup/backup-error.js'
 import { INTERNAL } from './join-meta.js'
 import { isOfBackup, LEGACY_ARCHIVE, PORTABLE_ARCHIVE } from './recognise-influx-files.js'
 import { namesIn, realPathOf, statOf } from './source-disk.js'
+import type { SourceFile } from './source-file.js'
 import { tarFormOf } from './tar-form.js'
-
-export interface SourceFile {
-  readonly path: string
-  /**
-   * `archive`: one shard of a backup. `listing`: a manifest, or the meta file of a legacy backup. `unopened`: any other tar,
-   * or a broken link.
-   */
-  readonly kind: 'tsm' | 'wal' | 'archive' | 'listing' | 'unopened' | 'unreadable'
-}
 
 export const TAR_NAME = /\.(?:tar|tar\.gz|tgz)$/
 

@@ -10,7 +10,8 @@ import { type RollupName, rollupsOf } from './lost-rollups.js'
 import { warnOfLostTasks } from './lost-tasks.js'
 import { type PlannedGrant, planGrants } from './plan-grants.js'
 import type { RestorePlan } from './plan-restore.js'
-import type { RestoreRowsOptions, RestoreRowsOutcome } from './restore-rows.js'
+import type { RestoreRowsOptions } from './restore-options.js'
+import type { RestoreRowsOutcome } from './restore-outcome.js'
 import { TargetDatabases } from './target-databases.js'
 
 /** All names are those in the target. */
@@ -48,7 +49,9 @@ export async function checkTarget(plan: RestorePlan, options: RestoreRowsOptions
       source: renames.retentionPolicy ?? source,
     }))
   return {
-    ...{ databases, replaced, rollups },
+    databases,
+    replaced,
+    rollups,
     existing: options.isDryRun ? await new TargetDatabases(target).describe(existing) : '',
     grants: renames.database === null && !options.areGrantsCarried ? await grantsFor(plan, options) : [],
   }

@@ -9,7 +9,7 @@ import { type NamedBucket, nameBuckets, namesOtherDatabase, readBuckets } from '
 import { refuseExisting, type TargetPlan } from './check-target.js'
 import { isSourceOf } from './lost-rollups.js'
 import { printGrant } from './plan-grants.js'
-import type { RestoreRowsOptions } from './restore-rows.js'
+import type { RestoreRowsOptions } from './restore-options.js'
 import { TargetDatabases } from './target-databases.js'
 import type { WritePause } from './write-pause.js'
 

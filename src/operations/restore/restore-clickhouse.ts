@@ -5,11 +5,12 @@ import { readdir } from 'node:fs/promises'
 import { type ClickHouseAccess, checkWritable, restoreTables } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { doneBytesOf, placeOf } from '../backup/clickhouse-set.js'
+import { contentOf } from '../backup/content-of.js'
 import type { Manifest } from '../backup/repository/manifest.js'
 import { Repository } from '../backup/repository/repository.js'
 import { withLock } from '../backup/repository/repository-lock.js'
-import { contentOf } from '../backup/set-content.js'
-import type { RestoreDirectoryOptions, RestoreOutcome } from './restore-directory.js'
+import type { RestoreDirectoryOptions } from './restore-options.js'
+import type { RestoreOutcome } from './restore-outcome.js'
 
 export interface RestoreClickHouseOptions
   extends Pick<RestoreDirectoryOptions, 'store' | 'into' | 'isVerified' | 'isDryRun' | 'waitLockMs' | 'pace'> {

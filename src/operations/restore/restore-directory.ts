@@ -16,11 +16,9 @@ import { eachAtOnce, replaceFile } from '../../engine/client.js'
 import {
   abandonWal,
   assert,
-  type Checkpoint,
   countRegisteredFiles,
   decodeRegistry,
   type Engine,
-  type EngineOptions,
   HyperbyteError,
   makeDirectory,
   makePrivateDirectory,
@@ -35,7 +33,6 @@ import {
   syncPath,
   UploadDirectory,
 } from '../../engine/index.js'
-import type { BlobStore } from '../../object-store/blob-store.js'
 import { Archive } from '../backup/archive/archive.js'
 import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -54,75 +51,18 @@ import { type ChosenSet, chooseSet } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
 import { earlierStageError } from './earlier-stage.js'
 import { warnOfLostTasks } from './lost-tasks.js'
-import { type PlanOptions, planRestore, type RestorePlan, type Shortfall } from './plan-restore.js'
+import { planRestore, type RestorePlan } from './plan-restore.js'
 import { readTarget } from './read-target.js'
-import { isOld, type RestoreTier, uploadOldFiles } from './upload-old-files.js'
+import { DIRECTORY_DEFAULTS, type RestoreDirectoryCall, type RestoreDirectoryOptions } from './restore-options.js'
+import type { RestoreOutcome } from './restore-outcome.js'
+import { isOld, uploadOldFiles } from './upload-old-files.js'
 import { writeStores } from './write-stores.js'
-
-export type IfExists = 'fail' | 'merge' | 'replace'
-
-export interface RestoreDirectoryOptions extends PlanOptions {
-  readonly store: BlobStore
-  readonly into: string
-  readonly ifExists: Exclude<IfExists, 'merge'>
-  /** Go on with the set of the restore that was cut off, even if there is a newer one. */
-  readonly isResumed: boolean
-  /** Go on without files that are damaged in the repository, as without those that the set lacks. */
-  readonly isSkippingDamaged: boolean
-  readonly isVerified: boolean
-  readonly isDryRun: boolean
-  readonly jobCount: number
-  readonly waitLockMs: number
-  /**
-   * What happens with files that the set lacks. `listed`, the default: the restored database knows them as missing, so
-   * queries that need them fail. `forgotten`: it answers without their rows.
-   */
-  readonly missingFiles?: 'listed' | 'forgotten'
-  /** Nothing will run in the restored directory, so no repair goes on. */
-  readonly isStage?: boolean
-  /** Present: old files go into this bucket, under a new owner. */
-  readonly tier?: RestoreTier
-  /** Replace the directory without archiving its last records. */
-  readonly isDiscarding?: boolean
-  /** Opens a checkpoint of the server that will get the rows. Its ancestry decides between timelines. */
-  readonly openCheckpoint?: () => Promise<Checkpoint>
-  /** Called before anything is written. It refuses the restore by throwing. */
-  readonly approve?: (plan: RestorePlan) => Promise<void>
-  /** Opens the restored directory, which replays its WAL, and closes it. */
-  readonly withEngine: <T>(
-    dataDir: string,
-    run: (engine: Engine) => Promise<T>,
-    options?: Pick<EngineOptions, 'tier' | 'rollForward'>,
-  ) => Promise<T>
-}
-
-export interface RestoreOutcome extends RowCount, Pick<ChosenSet, 'timeline' | 'newerArchive'> {
-  readonly set: string
-  /** RFC 3339: the moment that the restored data is from. */
-  readonly time: string
-  /** Present when the restore has not reached the asked moment. */
-  readonly shortfall?: Shortfall
-  /** The records of a replaced directory that were archived first. */
-  readonly archivedRecords?: number
-  readonly files: number
-  readonly bytes: number
-  readonly logRecords: number
-  /** Files that an earlier, unfinished restore had copied. */
-  readonly reusedFiles: number
-  readonly replaced: boolean
-  /** Databases of a replaced directory that the set does not hold. */
-  readonly removedDatabases: readonly string[]
-  /** Files that the set lacks, because the server could not read them, or they are damaged in the repository. */
-  readonly missingFiles: readonly string[]
-  /** Describes each running repair that the restore has left half done. */
-  readonly endedRepairs?: readonly string[] | undefined
-  readonly elapsedMs: number
-}
 
 /** The restore moves them in this order, so that a directory with a registry holds a whole database. */
 export const PARTS = ['data', 'cold', 'wal', 'meta'] as const
 
-export async function restoreDirectory(options: RestoreDirectoryOptions): Promise<RestoreOutcome> {
+export async function restoreDirectory(call: RestoreDirectoryCall): Promise<RestoreOutcome> {
+  const options = { ...DIRECTORY_DEFAULTS, ...call }
   const { store, waitLockMs, pace } = options
   store.stopOn?.(pace.signal)
   const repository = await Repository.open(store)

@@ -26,7 +26,8 @@ import type { S3Store } from '../../object-store/s3-store.js'
 import { listOwners } from '../../object-store/tier-owners.js'
 import { BackupError } from '../backup/backup-error.js'
 import { NO_RENAMES, toManifestFile } from '../backup/selection.js'
-import { describeMissing, PARTS, type RestoreOutcome } from './restore-directory.js'
+import { describeMissing, PARTS } from './restore-directory.js'
+import type { RestoreOutcome } from './restore-outcome.js'
 
 export interface FromTierOptions {
   readonly bucket: S3Store

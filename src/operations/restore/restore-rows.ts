@@ -13,68 +13,18 @@ import { existsSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { HttpClient } from '../../client/http-client.js'
-import type { Target } from '../../client/target.js'
 import { replaceFile } from '../../engine/client.js'
-import { type Checkpoint, HyperbyteError } from '../../engine/index.js'
+import { HyperbyteError } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { readBegun } from './begun-note.js'
 import { checkTarget, type TargetPlan } from './check-target.js'
 import type { RestorePlan } from './plan-restore.js'
 import { warnOfLaterCopies } from './prepare-target.js'
 import { closingStatements } from './reopen-policies.js'
-import {
-  type IfExists,
-  type RestoreDirectoryOptions,
-  type RestoreOutcome,
-  restoreDirectory,
-} from './restore-directory.js'
+import { restoreDirectory } from './restore-directory.js'
+import { type RestoreRowsCall, type RestoreRowsOptions, ROWS_DEFAULTS } from './restore-options.js'
+import type { RestoreOutcome, RestoreRowsOutcome } from './restore-outcome.js'
 import { RowRestore, type Written } from './row-restore.js'
-
-export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into' | 'ifExists'> {
-  readonly target: Target
-  readonly ifExists: IfExists
-  /** If the target has these databases, they get the set's policies as new ones do. */
-  readonly emptyDatabases?: readonly string[]
-  /** A directory with room for the whole set; the restore makes a folder of its own there. */
-  readonly stageIn: string
-  /** The caller removes `stageIn`, so the restore cannot be resumed. */
-  readonly isStageRemoved?: boolean
-  /** The caller creates the tasks afterwards. */
-  readonly areTasksCarried?: boolean
-  /** The caller gives users their privileges afterwards. */
-  readonly areGrantsCarried?: boolean
-  readonly openCheckpoint: () => Promise<Checkpoint>
-  /** Copies databases that the restore is about to replace; resolves with the place of the copy. Only `replace` needs this and the next two. */
-  readonly safeguard?: (databases: readonly string[]) => Promise<string>
-  /** The command that restores that copy. */
-  readonly undoCommand?: (place: string) => string
-  /** Lets that copy expire, after everything went well. */
-  readonly releaseSafeguard?: (place: string) => Promise<void>
-  /** Share of the written slices that the restore reads back and compares by value, 0 to 1. */
-  readonly readShare: number
-  readonly now: () => bigint
-}
-
-export interface RestoreRowsOutcome extends RestoreOutcome {
-  readonly databases: readonly string[]
-  /** In a dry run: which of the databases the target has, and what they hold; '' when it has none. */
-  readonly existing: string
-  readonly writtenRows: number
-  /** Rows that the target left out because they are older than the retention policy keeps. */
-  readonly expiredRows: number
-  /** Buckets of rollups that a merge has left as they were, although the set has other values for them. */
-  readonly keptBuckets: number
-  /** Slices that an earlier restore had written before it was cut off. */
-  readonly skippedSlices: number
-  /** Users, continuous queries and subscriptions that the target did not get, and why. */
-  readonly leftOut: readonly string[]
-  /** The copy of the replaced databases; null = none. */
-  readonly safetySet: string | null
-  /** The GRANT statements that have undone the revocations of a DROP DATABASE. */
-  readonly grants: readonly string[]
-  /** Statements that clients may need, and that the restore leaves to the user. */
-  readonly suggestions: readonly string[]
-}
 
 /** The content of `STAGE/outcome`. */
 type Staged = RestoreOutcome & { readonly target: TargetPlan }
@@ -82,11 +32,18 @@ type Staged = RestoreOutcome & { readonly target: TargetPlan }
 const DATA = 'data'
 const OUTCOME = 'outcome'
 const NOTHING_WRITTEN = {
-  ...{ writtenRows: 0, expiredRows: 0, keptBuckets: 0, skippedSlices: 0 },
-  ...{ leftOut: [], safetySet: null, grants: [], suggestions: [] },
+  writtenRows: 0,
+  expiredRows: 0,
+  keptBuckets: 0,
+  skippedSlices: 0,
+  leftOut: [],
+  safetySet: null,
+  grants: [],
+  suggestions: [],
 }
 
-export async function restoreRows(options: RestoreRowsOptions): Promise<RestoreRowsOutcome> {
+export async function restoreRows(call: RestoreRowsCall): Promise<RestoreRowsOutcome> {
+  const options = { ...ROWS_DEFAULTS, ...call }
   const startedMs = performance.now()
   if (options.readShare > 0 && options.ifExists === 'merge') {
     throw new BackupError('usage', 'merged rows cannot be compared with the set: the target may have rows of its own', {

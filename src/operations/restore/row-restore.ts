@@ -17,8 +17,8 @@ import { definitionSteps } from './definition-steps.js'
 import { isSourceOf } from './lost-rollups.js'
 import { copyUndropped, prepareTarget, returnedGrantsOf, surveyTarget, warnOfLaterCopies } from './prepare-target.js'
 import { type ClosedPolicy, closePolicy, findClosedPolicies, keptSince, reopenPolicy } from './reopen-policies.js'
-import type { RestoreOutcome } from './restore-directory.js'
-import type { RestoreRowsOptions, RestoreRowsOutcome } from './restore-rows.js'
+import type { RestoreRowsOptions } from './restore-options.js'
+import type { RestoreOutcome, RestoreRowsOutcome } from './restore-outcome.js'
 import { describeEach, runSteps, type Step } from './run-steps.js'
 import { SliceCopier } from './slice-copier.js'
 import { keyOf, ROWS_PER_SCAN, type Slice, StagedRows } from './staged-rows.js'
@@ -221,7 +221,10 @@ export class RowRestore {
     }
     const definitions = databases.flatMap((database) =>
       definitionSteps(database, {
-        ...{ target, leaveOut, begun: this.#begun, isPolicyRenamed: renames.retentionPolicy !== null },
+        target,
+        leaveOut,
+        begun: this.#begun,
+        isPolicyRenamed: renames.retentionPolicy !== null,
         stateOf: (name) => states.find((state) => state.database === database.name && state.name === name),
         source: ifExists === 'merge' ? (text) => this.#staged.count(database.name, text) : undefined,
         warn: (text) => pace.warn(text),

@@ -11,7 +11,7 @@ import { openJsonLines, printJsonLines } from '../json-lines.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { mergeBuckets } from './merge-buckets.js'
 import type { ClosedPolicy } from './reopen-policies.js'
-import type { RestoreRowsOptions } from './restore-rows.js'
+import type { RestoreRowsOptions } from './restore-options.js'
 import { RowRefusals } from './row-refusals.js'
 import { keyOf, type Slice, type StagedRows } from './staged-rows.js'
 

@@ -24,7 +24,7 @@ import { readSegments } from '../backup/repository/segments.js'
 import { isPolicyIn, NO_RENAMES, toRegistrySelection } from '../backup/selection.js'
 import { describeLostRollup, type RollupName, rollupsOf } from './lost-rollups.js'
 import type { RestorePlan } from './plan-restore.js'
-import type { RestoreDirectoryOptions } from './restore-directory.js'
+import type { RestoreDirectoryOptions } from './restore-options.js'
 
 export interface StoreParts {
   readonly dataDir: string

@@ -4,7 +4,7 @@
  */
 
 import { inputsNeedingConsent, listenerOf, withConsent } from '../../config/inputs/load-inputs.js'
-import type { LoadedConfig } from '../../config/load-config.js'
+import type { LoadedConfig } from '../../config/loaded-config.js'
 import { isFirstStart, readRecord } from './switch-record.js'
 
 export async function applyConsent(config: LoadedConfig): Promise<LoadedConfig> {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { applyConnection } from '../../../src/cli/flags/apply-connection.js'
-import { type ConfigFile, loadConnection } from '../../../src/config/load-config.js'
+import type { ConfigFile } from '../../../src/config/config-sources.js'
+import { loadConnection } from '../../../src/config/load-config.js'
 
 const PROFILES: ConfigFile = {
   path: 'hyperbyte.toml',

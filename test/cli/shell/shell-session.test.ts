@@ -3,9 +3,8 @@ import { consoleOfProcess } from '../../../src/cli/repair/repair-console.js'
 import { ShellSession } from '../../../src/cli/shell/shell-session.js'
 import { SHELL_DEFAULTS } from '../../../src/cli/shell/shell-settings.js'
 import { ClientError } from '../../../src/client/client-error.js'
-import type { QueryCall, WriteCall } from '../../../src/client/http-client.js'
 import type { QueryAnswer } from '../../../src/client/query-answer.js'
-import type { Target } from '../../../src/client/target.js'
+import type { QueryCall, Target, WriteCall } from '../../../src/client/target.js'
 
 const ANSWERS: Readonly<Record<string, QueryAnswer>> = {
   'SHOW DATABASES': names('telegraf', 'other'),

@@ -21,17 +21,12 @@ import {
 import { Repository } from '../../../src/operations/backup/repository/repository.js'
 import { NO_RENAMES } from '../../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
-import {
-  type VerifyOptions,
-  type VerifyOutcome,
-  verifyRepository,
-} from '../../../src/operations/backup/verify-repository.js'
+import type { VerifyOptions } from '../../../src/operations/backup/verify-options.js'
+import { type VerifyOutcome, verifyRepository } from '../../../src/operations/backup/verify-repository.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
-import {
-  type RestoreDirectoryOptions,
-  type RestoreOutcome,
-  restoreDirectory,
-} from '../../../src/operations/restore/restore-directory.js'
+import { restoreDirectory } from '../../../src/operations/restore/restore-directory.js'
+import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-options.js'
+import type { RestoreOutcome } from '../../../src/operations/restore/restore-outcome.js'
 import { openAt, openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 
 export interface TestRepository {

@@ -8,7 +8,7 @@ import { toSelection } from '../../../src/operations/backup/selection.js'
 import { findSet } from '../../../src/operations/backup/show-set.js'
 import { NO_PROGRESS } from '../../../src/operations/progress.js'
 import { chooseSet, type SetChoice } from '../../../src/operations/restore/choose-set.js'
-import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-directory.js'
+import type { RestoreDirectoryOptions } from '../../../src/operations/restore/restore-options.js'
 import { openAt, type TestEngine } from '../../engine/open-test-engine.js'
 import { openTestRepository, type TestRepository } from '../backup/open-test-repository.js'
 

@@ -2,9 +2,9 @@
 
 import path from 'node:path'
 import { vi } from 'vitest'
-import { NO_RENAMES } from '../../../src/operations/backup/selection.js'
 import { DirectoryStore } from '../../../src/operations/backup/store/directory-store.js'
-import { type RestoreRowsOptions, restoreRows } from '../../../src/operations/restore/restore-rows.js'
+import type { RestoreRowsOptions } from '../../../src/operations/restore/restore-options.js'
+import { restoreRows } from '../../../src/operations/restore/restore-rows.js'
 import { openTestClient } from '../../client/open-test-client.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
@@ -24,10 +24,17 @@ export async function restoreIntoServer(
   try {
     return await restoreRows({
       store: new DirectoryStore(path.join(folder, 'repo')),
-      ...{ choice: { kind: 'latest' }, selection: null, renames: NO_RENAMES, target, pace: testPace(), withEngine },
-      ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, isDryRun: false, jobCount: 2, waitLockMs: 0 },
-      ...{ ifExists: 'fail', stageIn: folder, readShare: 0, now: () => TEST_NOW_NS },
-      ...{ safeguard: async () => 'nowhere', releaseSafeguard: async () => {}, undoCommand: String },
+      choice: { kind: 'latest' },
+      target,
+      pace: testPace(),
+      withEngine,
+      jobCount: 2,
+      ifExists: 'fail',
+      stageIn: folder,
+      now: () => TEST_NOW_NS,
+      safeguard: async () => 'nowhere',
+      releaseSafeguard: async () => {},
+      undoCommand: String,
       openCheckpoint: () => engine.requireFiles().checkpoint(),
       ...options,
     })

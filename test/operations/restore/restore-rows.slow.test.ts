@@ -4,11 +4,9 @@ import type { HttpClient } from '../../../src/client/http-client.js'
 import type { Target } from '../../../src/client/target.js'
 import type { Engine, PointColumns } from '../../../src/engine/index.js'
 import { NO_RENAMES, toSelection } from '../../../src/operations/backup/selection.js'
-import {
-  type RestoreRowsOptions,
-  type RestoreRowsOutcome,
-  restoreRows,
-} from '../../../src/operations/restore/restore-rows.js'
+import type { RestoreRowsOptions } from '../../../src/operations/restore/restore-options.js'
+import type { RestoreRowsOutcome } from '../../../src/operations/restore/restore-outcome.js'
+import { restoreRows } from '../../../src/operations/restore/restore-rows.js'
 import { openTestClient } from '../../client/open-test-client.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'

@@ -4,47 +4,19 @@
  */
 
 import { readdir } from 'node:fs/promises'
-import {
-  bucketIdOf,
-  findBucket,
-  findBucketById,
-  listBuckets,
-  type MetaState,
-  type NamedBucket,
-  type TelegrafConfig,
-} from '../../../engine/index.js'
+import { bucketIdOf, findBucket, findBucketById, listBuckets, type NamedBucket } from '../../../engine/index.js'
 import { BackupError } from '../../../operations/backup/backup-error.js'
 import type { BytePace } from '../../../operations/backup/byte-pace.js'
 import { type FlatBackup, readFlatBackups } from '../../../operations/backup/flat-backups.js'
 import { isPolicyIn } from '../../../operations/backup/selection.js'
 import { verifyRepository } from '../../../operations/backup/verify-repository.js'
 import { BOLT_OF_BACKUP } from '../../../operations/influx-files/recognise-influx-files.js'
-import { type CarriedTask, toCarriedTask } from '../../../operations/metadata/carry-tasks.js'
+import { toCarriedTask } from '../../../operations/metadata/carry-tasks.js'
 import { readMetadata } from '../../../operations/restore/log-pieces.js'
 import { failure } from '../failure.js'
 import { quote } from '../values.js'
 import { convertVersion2 } from './convert-version2.js'
-
-export interface BucketJob {
-  readonly folder: string
-  readonly scratch: string
-  readonly pace: BytePace
-  /** Each is '' when absent. `org` is a name or an ID, and counts only in InfluxDB's backups. */
-  readonly wanted: { readonly name: string; readonly id: string; readonly org: string }
-}
-
-export interface SavedServer extends FlatBackup {
-  readonly meta: MetaState
-  readonly tasks: readonly CarriedTask[]
-  readonly telegrafs: readonly TelegrafConfig[]
-  /** It has all buckets that the server had. */
-  readonly isWhole: boolean
-}
-
-export interface Source extends SavedServer {
-  /** Those to take from it. */
-  readonly buckets: readonly NamedBucket[]
-}
+import type { BucketJob, SavedServer, Source } from './saved-server.js'
 
 /** Newest first. Each source is verified, so a damaged one stops the restore before it changes the server. */
 export async function chooseBuckets(job: BucketJob): Promise<Source[]> {

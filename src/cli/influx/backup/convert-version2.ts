@@ -8,7 +8,7 @@ import { readMetadata } from '../../../operations/restore/log-pieces.js'
 import { convertBackups, linkBackups } from '../../image/convert-backups.js'
 import { withDirectory } from '../../open-target.js'
 import { failure } from '../failure.js'
-import type { BucketJob, SavedServer } from './choose-buckets.js'
+import type { BucketJob, SavedServer } from './saved-server.js'
 
 /** `stamp` is that of the newest backup. */
 export async function convertVersion2(job: BucketJob, stamp: string): Promise<SavedServer> {

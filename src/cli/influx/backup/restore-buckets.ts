@@ -28,8 +28,9 @@ import { checkpointsOf, withStagedEngine } from '../../backup/run-restore-comman
 import { formatCounted } from '../../progress/format-quantity.js'
 import { talk } from '../../talk/talk.js'
 import { failure } from '../failure.js'
-import type { BucketJob, Source } from './choose-buckets.js'
 import { type ListedBucket, locateBucket } from './locate-bucket.js'
+import { type BucketsPlan, type Part, planBuckets } from './plan-buckets.js'
+import type { BucketJob, Source } from './saved-server.js'
 
 export interface RestoreJob extends BucketJob {
   readonly client: HttpClient
@@ -67,10 +68,15 @@ export async function checkRoom(sources: readonly Source[], { scratch, pace }: R
     const databases = [...new Set(buckets.map(({ database }) => database.name))]
     const retentionPolicies = buckets.length === 1 ? policiesOf(buckets[0], NO_RENAMES) : null
     await restoreDirectory({
-      ...{ pace, renames: NO_RENAMES, store: repository.store, choice: { kind: 'id', id: manifest.id } },
+      pace,
+      store: repository.store,
+      choice: { kind: 'id', id: manifest.id },
       selection: { databases, excluded: [], retentionPolicies, start: null, end: null },
-      ...{ into: join(scratch, 'plan'), ifExists: 'replace', missingFiles: 'forgotten', isStage: true, isDryRun: true },
-      ...{ isResumed: false, isSkippingDamaged: false, isVerified: true, jobCount: 4, waitLockMs: 0 },
+      into: join(scratch, 'plan'),
+      ifExists: 'replace',
+      missingFiles: 'forgotten',
+      isStage: true,
+      isDryRun: true,
       withEngine: withStagedEngine,
     }).catch((error) => {
       if (!(error instanceof HyperbyteError && error.code === 'no-space')) throw error
@@ -100,44 +106,35 @@ function isDefault({ database, policy }: NamedBucket): boolean {
 
 /** Resolves with whether the server has got everything but expired points. */
 export async function restoreBuckets(sources: readonly Source[], job: RestoreJob): Promise<boolean> {
-  const parts = sources.flatMap((source) => source.buckets.map((bucket) => ({ source, bucket })))
-  const isHome = await Promise.all(parts.map(({ source, bucket }) => hasFreePlace(source, bucket, job)))
-  const present = job.isFull ? [] : await listDatabases(job.client)
-  const atHome = parts.filter((_, at) => isHome[at])
-  const created = atHome.filter(({ bucket }) => !present.includes(bucket.database.name))
+  const { client, isFull } = job
+  const chosen = sources.flatMap((source) => source.buckets.map((bucket) => ({ source, bucket })))
+  const parts = await Promise.all(chosen.map(async (part) => ({ isHome: await hasFreePlace(part, job), ...part })))
+  return await runPlan(planBuckets(parts, isFull ? [] : await listDatabases(client)), job)
+}
+
+async function runPlan({ prepared, groups, created, copies }: BucketsPlan, job: RestoreJob): Promise<boolean> {
+  for (const bucket of prepared) await new TargetDatabases(job.client).create(databaseOf(bucket), false)
   const emptyDatabases = created.map(({ bucket }) => bucket.database.name)
-  const isEntire = ({ source, bucket: { database } }: (typeof parts)[number]) =>
-    bucketsIn(source.meta, database).every(({ policy }) => atHome.some(({ bucket }) => bucket.policy === policy)) &&
-    atHome.every((other) => other.source === source || other.bucket.database.name !== database.name)
-  // A continuous query comes with the first bucket of its database, and may name the others.
-  for (const { bucket } of created.filter((part) => !isEntire(part)))
-    await new TargetDatabases(job.client).create(databaseOf(bucket), false)
   let isWhole = true
-  for (const source of sources) {
-    const own = atHome.filter((part) => part.source === source)
-    const groups = [own.filter(isEntire), ...own.filter((part) => !isEntire(part)).map((part) => [part])]
-    for (const [at, group] of groups.entries()) {
-      const buckets = group.map(({ bucket }) => bucket)
-      const how = { isEntire: at === 0, renames: NO_RENAMES, emptyDatabases }
-      if (buckets.length > 0) isWhole = (await writeRows(source, buckets, how, job)) && isWhole
-    }
-  }
+  for (const { source, buckets, isEntire } of groups)
+    isWhole = (await writeRows(source, buckets, { isEntire, renames: NO_RENAMES, emptyDatabases }, job)) && isWhole
   for (const { source, bucket } of created) await finishDatabase(bucket.database, source.meta, job)
-  // New buckets come last, because they could take the place of another one.
-  for (const { source, bucket } of parts.filter((_, at) => !isHome[at])) {
-    const { database, retentionPolicy } = await createLike(bucket, job)
-    const isAlone = bucketsIn(source.meta, bucket.database).length === 1 && retentionPolicy === bucket.policy.name
-    const renames = { database, retentionPolicy: isAlone ? null : retentionPolicy }
-    isWhole = (await writeRows(source, [bucket], { isEntire: isAlone, renames, emptyDatabases: [] }, job)) && isWhole
-  }
+  for (const part of copies) isWhole = (await writeCopy(part, job)) && isWhole
   return isWhole
 }
 
-async function hasFreePlace({ meta }: Source, bucket: NamedBucket, { client, newName, isFull }: RestoreJob) {
+async function writeCopy({ source, bucket }: Part, job: RestoreJob): Promise<boolean> {
+  const { database, retentionPolicy } = await createLike(bucket, job)
+  const isAlone = bucketsIn(source.meta, bucket.database).length === 1 && retentionPolicy === bucket.policy.name
+  const renames = { database, retentionPolicy: isAlone ? null : retentionPolicy }
+  return await writeRows(source, [bucket], { isEntire: isAlone, renames, emptyDatabases: [] }, job)
+}
+
+async function hasFreePlace({ source, bucket }: Part, { client, newName, isFull }: RestoreJob) {
   if (isFull) return true
   if (newName || (await hasBucket(client, { id: bucketIdOf(bucket) }))) return false
   const policies = await new TargetDatabases(client).policiesOf(bucket.database.name)
-  const isShared = bucketsIn(meta, bucket.database).length > 1
+  const isShared = bucketsIn(source.meta, bucket.database).length > 1
   return isShared ? !policies.includes(bucket.policy.name) : policies.length === 0
 }
 
@@ -186,12 +183,18 @@ async function writeRows(
   const retentionPolicies = isEntire ? null : policiesOf(buckets[0], renames)
   const names = newName || buckets.map(({ name }) => name).join(', ')
   const outcome = await restoreRows({
-    ...{ target, pace, renames, store: repository.store, choice: { kind: 'id', id: manifest.id }, ifExists: 'merge' },
+    target,
+    pace,
+    renames,
+    store: repository.store,
+    choice: { kind: 'id', id: manifest.id },
+    ifExists: 'merge',
     selection: { databases, excluded: [], retentionPolicies, start: null, end: null },
-    ...{ stageIn: scratch, isStageRemoved: true, isResumed: false, isDryRun: false },
-    ...{ emptyDatabases, areTasksCarried: isFull, areGrantsCarried: true },
-    ...{ isSkippingDamaged: false, isVerified: true, readShare: 0, jobCount: 4, waitLockMs: 0 },
-    now: () => BigInt(Date.now()) * 1_000_000n,
+    stageIn: scratch,
+    isStageRemoved: true,
+    emptyDatabases,
+    areTasksCarried: isFull,
+    areGrantsCarried: true,
     withEngine: withStagedEngine,
     openCheckpoint: checkpointsOf(target),
   }).catch((error) => {

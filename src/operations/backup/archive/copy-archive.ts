@@ -1,7 +1,7 @@
 /** Copies the records that the target's archive lacks. The target may keep a longer history than the source. */
 
 import { eachAtOnce } from '../../../engine/client.js'
-import type { CopyOptions } from '../copy-sets.js'
+import type { CopyOptions } from '../copy-options.js'
 import type { Repository } from '../repository/repository.js'
 import { Archive, describeGap, isDamage } from './archive.js'
 import { type Chain, endOf, isInRuns, joinRuns } from './chain.js'

@@ -4,7 +4,8 @@ import { eachAtOnce } from '../../../engine/client.js'
 import { earlier, later } from '../../../engine/index.js'
 import { readRecords } from '../log-records.js'
 import type { Repository } from '../repository/repository.js'
-import type { Fault, VerifyOptions } from '../verify-repository.js'
+import type { Fault } from '../verify-fault.js'
+import type { VerifyOptions } from '../verify-options.js'
 import { Archive, describeGap, isDamage } from './archive.js'
 
 export interface ArchiveReport {

@@ -5,7 +5,7 @@
 
 import type { RunDocument } from '../../../client/documents/log-state.js'
 import type { CheckpointInfo, PastRestore } from '../../../engine/index.js'
-import type { SegmentedBlob } from './segments.js'
+import type { SegmentedBlob } from './segmented-blob.js'
 
 export type BackupType = 'full' | 'incr'
 

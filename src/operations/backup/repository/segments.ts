@@ -9,6 +9,7 @@ import { gunzip, gzip } from 'node:zlib'
 import { BackupError } from '../backup-error.js'
 import type { Repository } from './repository.js'
 import { sha256Of } from './sealed-document.js'
+import type { Segment, SegmentedBlob } from './segmented-blob.js'
 
 const pack = promisify(gzip)
 const unpack = promisify(gunzip)
@@ -21,20 +22,6 @@ const PACK_LEVEL = 3
 
 /** `auto`: gzip where it makes a segment smaller. */
 export type Compression = 'auto' | 'none'
-
-export interface Segment {
-  readonly sha256: string
-  /** As stored. */
-  readonly size: number
-  readonly unpackedSize: number
-  /** Absent means gzip. */
-  readonly packing?: 'gzip' | 'none'
-}
-
-export interface SegmentedBlob {
-  readonly unpackedSize: number
-  readonly segments: readonly Segment[]
-}
 
 export interface StoredSegments extends SegmentedBlob {
   readonly addedBytes: number

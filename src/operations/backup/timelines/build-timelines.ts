@@ -8,7 +8,7 @@ import { parseTimeNs } from '../set-id.js'
 import { firstSeenNs, hasBegun, isCurrent, RULES } from './clock-rules.js'
 import { findMarked } from './end-marks.js'
 import { positionIn, RunTree } from './run-tree.js'
-import { lastForkOf, splitWal, type Wal, type WalRange } from './split-wal.js'
+import { lastForkOf, splitWal } from './split-wal.js'
 import {
   type EndMark,
   isSameKind,
@@ -20,6 +20,7 @@ import {
   type TimelineTree,
 } from './timeline.js'
 import { withTargetRun } from './version-0-6.js'
+import type { Wal, WalRange } from './wal-range.js'
 
 /** Everything of one server between two restores. */
 interface HistoryContent {

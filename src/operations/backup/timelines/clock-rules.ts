@@ -8,8 +8,8 @@
 import { earlier, type LogPosition, later } from '../../../engine/index.js'
 import type { SetOrigin } from '../made-order.js'
 import type { RunTree } from './run-tree.js'
-import type { Wal, WalRange } from './split-wal.js'
 import { type Fork, type ForkSide, lastBackupNs, type RepositoryContent, type Timeline } from './timeline.js'
+import type { Wal, WalRange } from './wal-range.js'
 
 /** `timeNs` is null for the newest state. */
 export interface ChoiceContext {

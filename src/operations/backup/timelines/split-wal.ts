@@ -5,32 +5,12 @@
  * The runs usually prove whether two places are on one WAL. Where they do not, the rules of clock-rules.ts decide.
  */
 
-import { earlier, type LogPosition, later } from '../../../engine/index.js'
+import { earlier, later } from '../../../engine/index.js'
 import { RULES } from './clock-rules.js'
 import type { RunTree } from './run-tree.js'
 import type { Fork, ForkSide } from './timeline.js'
 import { latestUndatedStartNs } from './version-0-6.js'
-
-/** A set, a chain or the target of a restore, as a range of one WAL. */
-export interface WalRange {
-  readonly id: string
-  readonly kind: 'set' | 'chain' | 'target'
-  readonly after: bigint
-  readonly end: LogPosition
-  readonly fromNs: bigint
-  readonly toNs: bigint
-  /** The place of its first set in the order in which sets were made. */
-  readonly rank: number
-}
-
-export interface Wal {
-  /** Newest first. The ranges before a fork are in both WALs. */
-  readonly ranges: Set<WalRange>
-  /** The ranges that no other one is proven to continue: the last one, and the last one before each gap. */
-  readonly ends: WalRange[]
-  /** By elder WAL. Empty for the one that was there first. */
-  readonly forks: Map<Wal, Fork>
-}
+import type { Wal, WalRange } from './wal-range.js'
 
 /** Returns the oldest WAL first. */
 export function splitWal(ranges: readonly WalRange[], runs: RunTree): Wal[] {

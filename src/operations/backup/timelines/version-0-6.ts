@@ -14,8 +14,8 @@ import { ChainReader } from '../archive/chain-reader.js'
 import type { SetOrigin } from '../made-order.js'
 import type { Route } from './route.js'
 import { positionIn } from './run-tree.js'
-import type { WalRange } from './split-wal.js'
 import type { TargetOrigin, TimelineTree } from './timeline.js'
+import type { WalRange } from './wal-range.js'
 
 export const OVERWRITTEN = {
   cause: 'another timeline was alive at that time, and version 0.6.0 has overwritten its chain',

@@ -8,7 +8,7 @@
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import type { IfExists } from '../../../../src/operations/restore/restore-directory.js'
+import type { IfExists } from '../../../../src/operations/restore/restore-options.js'
 import { Random } from '../../../support/random.js'
 import { besideClient } from './busy-client.js'
 import type { Lab } from './open-lab.js'

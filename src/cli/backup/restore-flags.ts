@@ -1,0 +1,36 @@
+/** The flags of `restore`, and the options that all kinds of restore make of them. */
+
+import type { IfExists, RestoreDirectoryOptions } from '../../operations/restore/restore-options.js'
+import type { TargetFlagValues } from '../open-target.js'
+import type { ProgressMode } from '../progress/progress-reporter.js'
+import type { Moment, PaceFlagValues, SelectionFlagValues } from './backup-flags.js'
+
+export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, PaceFlagValues {
+  readonly repo?: string
+  readonly tier?: string
+  readonly 'from-tier'?: string
+  readonly owner?: string
+  readonly yes?: boolean
+  readonly 'wait-lock': number
+  readonly set: string
+  readonly at?: Moment
+  readonly measurement?: readonly string[]
+  readonly 'to-database'?: string
+  readonly 'to-rp'?: string
+  readonly into?: string
+  readonly clickhouse?: string
+  readonly config?: string
+  readonly 'temp-dir'?: string
+  readonly 'passphrase-file'?: string
+  readonly 'if-exists': IfExists
+  readonly 'skip-damaged': boolean
+  readonly 'discard-unarchived'?: boolean
+  readonly verify: boolean
+  readonly 'read-data'?: number
+  readonly resume: boolean
+  readonly 'dry-run': boolean
+  readonly progress: ProgressMode
+  readonly quiet: boolean
+}
+
+export type RestoreParts = Omit<RestoreDirectoryOptions, 'into' | 'ifExists'>

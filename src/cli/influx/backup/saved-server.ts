@@ -1,0 +1,27 @@
+/** What `influx restore` looks for in a folder, and the backups that it finds there. */
+
+import type { MetaState, NamedBucket, TelegrafConfig } from '../../../engine/index.js'
+import type { BytePace } from '../../../operations/backup/byte-pace.js'
+import type { FlatBackup } from '../../../operations/backup/flat-backups.js'
+import type { CarriedTask } from '../../../operations/metadata/carry-tasks.js'
+
+export interface BucketJob {
+  readonly folder: string
+  readonly scratch: string
+  readonly pace: BytePace
+  /** Each is '' when absent. `org` is a name or an ID, and counts only in InfluxDB's backups. */
+  readonly wanted: { readonly name: string; readonly id: string; readonly org: string }
+}
+
+export interface SavedServer extends FlatBackup {
+  readonly meta: MetaState
+  readonly tasks: readonly CarriedTask[]
+  readonly telegrafs: readonly TelegrafConfig[]
+  /** It has all buckets that the server had. */
+  readonly isWhole: boolean
+}
+
+export interface Source extends SavedServer {
+  /** Those to take from it. */
+  readonly buckets: readonly NamedBucket[]
+}

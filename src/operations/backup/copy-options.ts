@@ -1,0 +1,17 @@
+/** What a copy of sets and of their archive takes, and where it goes. */
+
+import type { BlobStore } from '../../object-store/blob-store.js'
+import type { BytePace } from './byte-pace.js'
+
+export interface CopyOptions {
+  readonly from: BlobStore
+  readonly to: BlobStore
+  /** `all`, `latest` or an id. */
+  readonly set: string
+  readonly jobCount: number
+  readonly waitLockMs: number
+  readonly isDryRun: boolean
+  /** Read each written blob again and compare it, before the manifest is written. */
+  readonly isReadBack: boolean
+  readonly pace: BytePace
+}

@@ -1,0 +1,93 @@
+/** What a restore is asked to do. A caller may leave out each option that has a default. */
+
+import type { Target } from '../../client/target.js'
+import type { Checkpoint, Engine, EngineOptions } from '../../engine/index.js'
+import type { BlobStore } from '../../object-store/blob-store.js'
+import { NO_RENAMES } from '../backup/selection.js'
+import type { PlanOptions, RestorePlan } from './plan-restore.js'
+import type { RestoreTier } from './upload-old-files.js'
+
+export type IfExists = 'fail' | 'merge' | 'replace'
+
+export interface RestoreDirectoryOptions extends PlanOptions {
+  readonly store: BlobStore
+  readonly into: string
+  readonly ifExists: Exclude<IfExists, 'merge'>
+  /** Go on with the set of the restore that was cut off, even if there is a newer one. */
+  readonly isResumed: boolean
+  /** Go on without files that are damaged in the repository, as without those that the set lacks. */
+  readonly isSkippingDamaged: boolean
+  readonly isVerified: boolean
+  readonly isDryRun: boolean
+  readonly jobCount: number
+  readonly waitLockMs: number
+  /**
+   * What happens with files that the set lacks. `listed`, the default: the restored database knows them as missing, so
+   * queries that need them fail. `forgotten`: it answers without their rows.
+   */
+  readonly missingFiles?: 'listed' | 'forgotten'
+  /** Nothing will run in the restored directory, so no repair goes on. */
+  readonly isStage?: boolean
+  /** Present: old files go into this bucket, under a new owner. */
+  readonly tier?: RestoreTier
+  /** Replace the directory without archiving its last records. */
+  readonly isDiscarding?: boolean
+  /** Opens a checkpoint of the server that will get the rows. Its ancestry decides between timelines. */
+  readonly openCheckpoint?: () => Promise<Checkpoint>
+  /** Called before anything is written. It refuses the restore by throwing. */
+  readonly approve?: (plan: RestorePlan) => Promise<void>
+  /** Opens the restored directory, which replays its WAL, and closes it. */
+  readonly withEngine: <T>(
+    dataDir: string,
+    run: (engine: Engine) => Promise<T>,
+    options?: Pick<EngineOptions, 'tier' | 'rollForward'>,
+  ) => Promise<T>
+}
+
+export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into' | 'ifExists'> {
+  readonly target: Target
+  readonly ifExists: IfExists
+  /** If the target has these databases, they get the set's policies as new ones do. */
+  readonly emptyDatabases?: readonly string[]
+  /** A directory with room for the whole set; the restore makes a folder of its own there. */
+  readonly stageIn: string
+  /** The caller removes `stageIn`, so the restore cannot be resumed. */
+  readonly isStageRemoved?: boolean
+  /** The caller creates the tasks afterwards. */
+  readonly areTasksCarried?: boolean
+  /** The caller gives users their privileges afterwards. */
+  readonly areGrantsCarried?: boolean
+  readonly openCheckpoint: () => Promise<Checkpoint>
+  /** Copies databases that the restore is about to replace; resolves with the place of the copy. Only `replace` needs this and the next two. */
+  readonly safeguard?: (databases: readonly string[]) => Promise<string>
+  /** The command that restores that copy. */
+  readonly undoCommand?: (place: string) => string
+  /** Lets that copy expire, after everything went well. */
+  readonly releaseSafeguard?: (place: string) => Promise<void>
+  /** Share of the written slices that the restore reads back and compares by value, 0 to 1. */
+  readonly readShare: number
+  readonly now: () => bigint
+}
+
+/** The whole set under its own names, verified. */
+export const DIRECTORY_DEFAULTS = {
+  selection: null,
+  renames: NO_RENAMES,
+  isResumed: false,
+  isSkippingDamaged: false,
+  isVerified: true,
+  isDryRun: false,
+  jobCount: 4,
+  waitLockMs: 0,
+} satisfies Partial<RestoreDirectoryOptions>
+
+export const ROWS_DEFAULTS = {
+  ...DIRECTORY_DEFAULTS,
+  readShare: 0,
+  now: () => BigInt(Date.now()) * 1_000_000n,
+} satisfies Partial<RestoreRowsOptions>
+
+type WithOptional<Options, Key extends keyof Options> = Omit<Options, Key> & Partial<Pick<Options, Key>>
+
+export type RestoreDirectoryCall = WithOptional<RestoreDirectoryOptions, keyof typeof DIRECTORY_DEFAULTS>
+export type RestoreRowsCall = WithOptional<RestoreRowsOptions, keyof typeof ROWS_DEFAULTS>
