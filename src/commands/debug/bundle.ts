@@ -54,7 +54,7 @@ EXIT CODES
     if (!flags['dry-run']) {
       const folder = `hyperbyte-bundle-${stamp}`
       const named = files.map(({ name, content }) => ({ name: `${folder}/${name}`, content }))
-      writeBundle(out, gzipSync(writeTar(named, nowMs)))
+      writeBundle(out, gzipSync(await writeTar(named, nowMs)))
       this.log(`wrote ${out}`)
     }
     if (failures.length > 0) process.exitCode = exitCode('partial')

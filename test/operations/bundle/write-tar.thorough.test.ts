@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { writeTar } from '../../../src/operations/bundle/write-tar.js'
 
-test('tar unpacks what was packed', () => {
+test('tar unpacks what was packed', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-tar-'))
   try {
     const files = [
@@ -13,7 +13,7 @@ test('tar unpacks what was packed', () => {
       { name: 'b/empty', content: '' },
       { name: 'b/block', content: 'x'.repeat(512) },
     ]
-    writeFileSync(path.join(folder, 'b.tar'), writeTar(files, Date.UTC(2026, 10, 20)))
+    writeFileSync(path.join(folder, 'b.tar'), await writeTar(files, Date.UTC(2026, 10, 20)))
     execFileSync('tar', ['-xf', 'b.tar'], { cwd: folder })
     for (const { name, content } of files) expect(readFileSync(path.join(folder, name), 'utf8')).toBe(content)
   } finally {
