@@ -1,26 +1,14 @@
 /** Gives a user a right. */
 
-import { Args } from '@oclif/core'
-import { BaseCommand } from '../../cli/base-command.js'
-import { changeRight, grantFlags } from '../../cli/flags/grant-flags.js'
-import { targetFlags } from '../../cli/open-target.js'
+import { PrivilegeCommand } from '../../cli/privilege-command.js'
 
-export default class UserGrant extends BaseCommand {
+export default class UserGrant extends PrivilegeCommand {
   static override summary = 'Grant a privilege to a user'
   static override description = `EXIT CODES
   0 granted   2 no database named   4 server unreachable   5 not allowed   6 no such user or database
   10 the cluster has no leader`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> grafana --database telegraf --privilege read',
-    '<%= config.bin %> <%= command.id %> ada --admin',
-  ]
-  static override args = { name: Args.string({ required: true, description: 'Name of the user.' }) }
-  static override flags = { ...targetFlags, ...grantFlags }
 
   async run() {
-    const { flags, args } = await this.parse(UserGrant)
-    const { statement, ...right } = await changeRight('GRANT', args.name, flags)
-    this.log(`granted: ${statement}`)
-    return { schema: 'hyperbyte.user.grant/1', ...right }
+    return { schema: 'hyperbyte.user.grant/1', ...(await this.change('grant')) }
   }
 }
