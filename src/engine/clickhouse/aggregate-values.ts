@@ -10,10 +10,9 @@ import {
   measurementOf,
   seriesCountOf,
 } from '../query/scan.js'
-import { type ColumnPiece, concatColumns, endOfRun } from '../storage/concat-columns.js'
+import { type ColumnPiece, concatColumns, mapGroups } from '../storage/concat-columns.js'
 import { compileBucket } from './compile-bucket.js'
 import { checkDeviation, compileCall, isCostly, isPushable } from './compile-call.js'
-import type { Block } from './native-format.js'
 import { fieldIdOf } from './schema.js'
 import type { Read } from './select-values.js'
 import {
@@ -39,25 +38,7 @@ export async function aggregateValues(
   const selection = await finishWith(selectValues(read.source, request, false), read.pause)
   if (selection.filter === undefined || (selection.filter !== null && fields.length > COLUMN_COUNT_MAX)) return null
   const { sql, results } = compileAggregate(request, selection, bucket)
-  return groupsOf(read.select(sql, selection.table), (group, pieces) => toAggregates(request, results, group, pieces))
-}
-
-async function* groupsOf(
-  blocks: AsyncIterable<Block>,
-  make: (group: number, pieces: ColumnPiece[]) => GroupAggregates,
-): AsyncGenerator<GroupAggregates> {
-  let group = -1
-  const pieces: ColumnPiece[] = []
-  for await (const { rowCount, columns } of blocks) {
-    const keys = columns[0].values as BigUint64Array
-    for (let from = 0, to = 0; from < rowCount; from = to) {
-      to = endOfRun(keys, from, rowCount)
-      if (Number(keys[from]) !== group && pieces.length > 0) yield make(group, pieces.splice(0))
-      group = Number(keys[from])
-      pieces.push({ columns, from, to })
-    }
-  }
-  if (pieces.length > 0) yield make(group, pieces)
+  return mapGroups(read.select(sql, selection.table), (group, pieces) => toAggregates(request, results, group, pieces))
 }
 
 /** Where the result of a call is: in the rows of a field, the column of its value and perhaps that of its time. */

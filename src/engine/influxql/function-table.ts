@@ -100,7 +100,3 @@ export function functionInfo(name: string): FunctionInfo | null {
 export function isFunctionName(name: string): name is FunctionName {
   return Object.hasOwn(FUNCTIONS, name)
 }
-
-export function isMathFunction(name: string): boolean {
-  return functionInfo(name)?.kind === 'math'
-}

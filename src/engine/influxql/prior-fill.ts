@@ -1,7 +1,7 @@
 /** fill(prior) is for functions whose value in a bucket without points is that of the last point before it. */
 
 import type { FillMode, SelectStatement } from './ast.js'
-import { isMathFunction } from './function-table.js'
+import { isMathFunction } from './scalar-math.js'
 import { walkExpr } from './walk-expr.js'
 
 const FUNCTIONS: readonly string[] = ['first', 'last', 'mean', 'min', 'max', 'median']

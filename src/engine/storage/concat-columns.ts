@@ -56,3 +56,24 @@ export function endOfRun(keys: BigUint64Array | BigInt64Array, from: number, end
   while (keys[to] === key) to++
   return to
 }
+
+/** Collects the pieces of each group, and passes them to `make`. The first column has the group, and the rows come group by group. */
+export async function* mapGroups<T>(
+  chunks: AsyncIterable<{ readonly rowCount: number; readonly columns: ColumnPiece['columns'] }>,
+  make: (group: number, pieces: ColumnPiece[]) => T | Promise<T>,
+  pause?: () => unknown,
+): AsyncGenerator<T> {
+  let group = -1
+  const pieces: ColumnPiece[] = []
+  for await (const { rowCount, columns } of chunks) {
+    const keys = columns[0].values as BigUint64Array
+    for (let from = 0, to = 0; from < rowCount; from = to) {
+      to = endOfRun(keys, from, rowCount)
+      if (Number(keys[from]) !== group && pieces.length > 0) yield make(group, pieces.splice(0))
+      group = Number(keys[from])
+      pieces.push({ columns, from, to })
+    }
+    await pause?.()
+  }
+  if (pieces.length > 0) yield make(group, pieces)
+}

@@ -8,7 +8,8 @@
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn, missingColumn } from '../../domain/columns/empty-column.js'
 import { assert } from '../../domain/errors.js'
-import { applyMath, type MathFunction } from './math-functions.js'
+import type { MathFunction } from '../../influxql/scalar-math.js'
+import { applyMath } from './math-functions.js'
 import type { Value } from './series-builder.js'
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%' | '&' | '|' | '^'

@@ -13,8 +13,8 @@ import { halvesOf } from '../../domain/columns/halves-of.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import type { BinaryOperator, Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
+import { isMathFunction, mathOf } from '../../influxql/scalar-math.js'
 import type { Call, VarRef } from '../../influxql/walk-expr.js'
-import { isMathFunction, mathOf } from './math-functions.js'
 
 type Value = number | bigint | string | boolean | null
 type Binary = Extract<Expr, { kind: 'binary' }>

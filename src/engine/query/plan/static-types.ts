@@ -8,8 +8,8 @@ import { HyperbyteError } from '../../domain/errors.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import type { BinaryOperator, CastType, Expr } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
+import { isMathFunction, keepsType } from '../../influxql/scalar-math.js'
 import { rewriteExpr } from '../../influxql/walk-expr.js'
-import { isMathFunction, keepsType } from '../operators/math-functions.js'
 
 /** `unknown` is the type of a name that is neither field nor tag, and of expressions of such names. */
 export type StaticType = FieldType | 'tag' | 'unknown'

@@ -8,11 +8,10 @@ import type { FieldType } from '../../domain/field-type.js'
 import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval, type TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import type { ColumnChunk } from '../../duckdb/column-reader.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
 import type { FixedWindow } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
-import { type ColumnPiece, concatColumns, endOfRun } from '../concat-columns.js'
+import { type ColumnPiece, concatColumns, mapGroups } from '../concat-columns.js'
 import type { GroupSurvey } from '../plan/read-facts.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
 import { FITS_BIGINT, wrapped } from './compile-field.js'
@@ -64,7 +63,9 @@ export function aggregateBySql(
 ): AsyncGenerator<GroupAggregates> {
   const aggregate = (selection: string | null): AsyncGenerator<GroupAggregates> => {
     const { sql, values, types, startOf } = compileAggregate(context, set, request, survey, selection)
-    return groupsInOrder(streamChecked(context, sql, values, types, signal), { request, startOf, pause: context.pause })
+    const read = { request, startOf, pause: context.pause }
+    const chunks = streamChecked(context, sql, values, types, signal)
+    return mapGroups(chunks, (group, pieces) => makeAggregates(group, pieces, read), read.pause)
   }
   const { groups } = request
   const isSelected = survey.seriesCount >= allSeriesCount || seriesPredicate(groups, survey, context.seriesTable) !== ''
@@ -246,28 +247,6 @@ interface ReadOptions {
   readonly request: AggregateRequest
   readonly startOf: CompiledAggregate['startOf']
   readonly pause: () => Promise<void>
-}
-
-/** The rows come group by group. */
-async function* groupsInOrder(chunks: AsyncGenerator<ColumnChunk>, read: ReadOptions): AsyncGenerator<GroupAggregates> {
-  let group = -1
-  let pieces: ColumnPiece[] = []
-  for await (const { rowCount, columns } of chunks) {
-    const keys = columns[0].values as BigUint64Array
-    for (let from = 0; from < rowCount; ) {
-      const to = endOfRun(keys, from, rowCount)
-      const next = Number(keys[from])
-      if (next !== group && pieces.length > 0) {
-        yield await makeAggregates(group, pieces, read)
-        pieces = []
-      }
-      group = next
-      pieces.push({ columns, from, to })
-      from = to
-    }
-    await read.pause()
-  }
-  if (pieces.length > 0) yield await makeAggregates(group, pieces, read)
 }
 
 const HAS_TIME: ReadonlySet<PushableFunction> = new Set(['min', 'max', 'first', 'last', 'percentile'])
