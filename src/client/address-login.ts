@@ -12,8 +12,8 @@ export function loginOf(address: string): AddressLogin {
   // Not from the URL, which escapes some characters and not a single `%`.
   const [, username = '', password = ''] = /^https?:\/\/([^:/?#]*)(?::([^/?#]*))?@/i.exec(text) ?? []
   return {
-    ...(username !== '' && { username: decode(username) }),
-    ...(password !== '' && { password: decode(password) }),
+    ...(username !== '' && { username: decodeIfValid(username) }),
+    ...(password !== '' && { password: decodeIfValid(password) }),
   }
 }
 
@@ -39,7 +39,7 @@ export function withoutPassword(address: string): string {
 }
 
 /** Returns the text unchanged when it has a `%` that begins no valid code. */
-function decode(text: string): string {
+export function decodeIfValid(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {

@@ -8,7 +8,7 @@ import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import type { Engine, PointColumns } from '../../engine/index.js'
 import type { DaemonLog } from '../open-log.js'
-import type { RunningService } from '../services/continuous-query-service.js'
+import type { RunningService } from '../services/repeat-turns.js'
 import type { StopSignals } from '../stop-signals.js'
 import { demoPoints, historyOf } from './demo-points.js'
 

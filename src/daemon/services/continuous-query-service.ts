@@ -3,45 +3,18 @@
  * a run that takes longer than the interval delays the next check.
  */
 
-import type { ContinuousQueryRunner, Engine, EngineLog } from '../../engine/index.js'
-
-export interface ServiceParts extends Pick<Engine, 'whenAwake'> {
-  readonly intervalMs: number
-  readonly log: EngineLog
-}
+import type { ContinuousQueryRunner } from '../../engine/index.js'
+import { type RunningService, repeatTurns, type ServiceParts } from './repeat-turns.js'
 
 export interface ContinuousQueryServiceParts extends ServiceParts {
   readonly runner: ContinuousQueryRunner
   readonly nowNs: () => bigint
 }
 
-export interface RunningService {
-  /** Stops the running work. May be called several times. */
-  close(): Promise<void>
-}
-
 export function startContinuousQueryService(parts: ContinuousQueryServiceParts): RunningService {
   const { runner, intervalMs, nowNs, log, whenAwake } = parts
-  const controller = new AbortController()
-  let running: Promise<void> = Promise.resolve()
-  let timer = setTimeout(look, intervalMs)
-
-  function look(): void {
-    running = runner
-      .runDue(nowNs(), controller.signal)
-      .catch((error) => log.error('continuous queries could not run', { error }))
-      .then(() =>
-        whenAwake(() => {
-          if (!controller.signal.aborted) timer = setTimeout(look, intervalMs)
-        }),
-      )
-  }
-
-  return {
-    close: async () => {
-      clearTimeout(timer)
-      controller.abort(new Error('server is shutting down'))
-      await running
-    },
-  }
+  return repeatTurns(intervalMs, whenAwake, async (signal) => {
+    await runner.runDue(nowNs(), signal).catch((error) => log.error('continuous queries could not run', { error }))
+    return intervalMs
+  })
 }

@@ -1,7 +1,7 @@
 /** Gives materialized views, repairs or tasks a turn each second, and the next one at once while they have work and no client writes. */
 
 import type { JobRunner } from '../../engine/index.js'
-import type { RunningService, ServiceParts } from './continuous-query-service.js'
+import { type RunningService, repeatTurns, type ServiceParts } from './repeat-turns.js'
 
 const INTERVAL_MS_MAX = 1000
 /** While clients write, a long turn is followed by a rest of twice its length. */
@@ -15,28 +15,9 @@ export function startJobService(
   { intervalMs, log, whenAwake }: ServiceParts,
 ): RunningService {
   const restMsMin = Math.min(intervalMs, INTERVAL_MS_MAX)
-  const controller = new AbortController()
-  let running: Promise<void> = Promise.resolve()
-  let timer = setTimeout(turn, restMsMin)
-
-  function turn(): void {
+  return repeatTurns(restMsMin, whenAwake, async (signal) => {
     const startMs = performance.now()
-    running = jobs
-      .runTurn(controller.signal)
-      .catch((error) => log.error(`${name} could not run`, { error }))
-      .then((isHurried) => {
-        const restMs = Math.max(restMsMin, Math.min(REST_FACTOR * (performance.now() - startMs), REST_MS_MAX))
-        whenAwake(() => {
-          if (!controller.signal.aborted) timer = setTimeout(turn, isHurried ? 0 : restMs)
-        })
-      })
-  }
-
-  return {
-    close: async () => {
-      clearTimeout(timer)
-      controller.abort(new Error('server is shutting down'))
-      await running
-    },
-  }
+    const isHurried = await jobs.runTurn(signal).catch((error) => log.error(`${name} could not run`, { error }))
+    return isHurried ? 0 : Math.max(restMsMin, Math.min(REST_FACTOR * (performance.now() - startMs), REST_MS_MAX))
+  })
 }

@@ -2,8 +2,8 @@
 
 import type { Engine, QueryLimits } from '../../engine/index.js'
 import { taskContextOf } from '../tasks/task-owner.js'
-import type { RunningService, ServiceParts } from './continuous-query-service.js'
 import { startJobService } from './job-service.js'
+import type { RunningService, ServiceParts } from './repeat-turns.js'
 
 export function startTaskService(engine: Engine, limits: QueryLimits, parts: ServiceParts): RunningService {
   const { tasks } = engine

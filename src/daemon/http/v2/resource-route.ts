@@ -3,6 +3,7 @@
  * A handler returns its reply, or throws a `HyperbyteError` or a `Refused`.
  */
 
+import { decodeIfValid } from '../../../client/address-login.js'
 import { HyperbyteError, isVersion2, type MetaState } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import type { Exchange } from '../exchange.js'
@@ -118,18 +119,11 @@ export function isInactiveIn(call: Pick<Call, 'body'>): boolean | undefined {
 function splitPath(below: string, served: ReadonlySet<string>): { id: string; innerId: string; rest: string } {
   const [first, ...others] = below.replace(/\/$/, '').split('/')
   const pattern = ['/ID', ...others.map((part, index) => (index === 1 ? 'ID' : part))].join('/')
-  if (others.length > 0 && served.has(pattern)) return { id: decode(first), innerId: others[1] ?? '', rest: pattern }
+  if (others.length > 0 && served.has(pattern))
+    return { id: decodeIfValid(first), innerId: others[1] ?? '', rest: pattern }
   const isBareName = others.length === 1 && !/^[\da-f]{16}$|%2f/i.test(first)
   const [id, parts] = isBareName ? [`${first}/${others[0]}`, []] : [first, others]
-  return { id: decode(id), innerId: '', rest: id === '' ? '' : ['/ID', ...parts].join('/') }
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
+  return { id: decodeIfValid(id), innerId: '', rest: id === '' ? '' : ['/ID', ...parts].join('/') }
 }
 
 function refuseOperation(exchange: Exchange, path: string, rest: string): void {

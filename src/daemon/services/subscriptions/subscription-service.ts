@@ -4,7 +4,7 @@
  */
 
 import type { Engine, EngineLog, MetaState, Statistic, StoredPoints, Subscription } from '../../../engine/index.js'
-import type { RunningService } from '../continuous-query-service.js'
+import type { RunningService } from '../repeat-turns.js'
 import { type Destination, type DestinationOptions, openDestination } from './destination.js'
 import { Forwarder, type ForwarderCounts, type ForwarderLimits } from './forwarder.js'
 
