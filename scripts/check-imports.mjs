@@ -1,5 +1,6 @@
 // One rule holds for all folders of `src` and `src/engine`: a folder imports only the folders that are listed for it, and these stand
-// before it in its table. So no folders form a cycle. Types count as imports, and a permission that nobody uses is an error.
+// before it in its table. So no folders form a cycle, and no files may form one either.
+// Types count as imports, and a permission that nobody uses is an error.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -81,8 +82,6 @@ const PROGRAM = {
 
 const ENGINE_ENTRIES = ['index.js', 'client.js']
 const ENGINE_FILES_MAX = 8
-/** Within one folder, files may import each other, as those of a recursive descent parser do. */
-const CYCLE_FILES_MAX = 6
 const STATE_IMPORTERS_MAX = 15
 
 const failures = []
@@ -131,7 +130,7 @@ if (stateImporters.length > STATE_IMPORTERS_MAX) {
     `${stateImporters.length} files import engine-state.ts: take Metadata or FileState, or declare what you need`,
   )
 }
-for (const cycle of findCycles().filter((files) => files.length > (files.some(isLoose) ? 1 : CYCLE_FILES_MAX))) {
+for (const cycle of findCycles().filter((files) => files.length > 1)) {
   failures.push(`${cycle.length} files import each other; move the type that closes the cycle: ${cycle.join(', ')}`)
 }
 

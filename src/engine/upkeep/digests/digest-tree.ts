@@ -2,7 +2,8 @@
  * The digests that nodes compare form a hash tree with three levels: shard groups, their days, and the tables of a day. A comparison
  * descends only where the nodes differ. See docs/internals/decisions/digest-tree.md.
  *
- * `group-days.ts` cuts the days, and `row-digests.ts` keeps the digests. `cluster/survey-nodes.ts` and `cluster/compare-nodes.ts` compare them.
+ * `group-days.ts` cuts the days, and `row-digests.ts` keeps the digests.
+ * `cluster/survey-nodes.ts` and `cluster/compare-nodes.ts` compare them.
  */
 
 import { hash } from 'node:crypto'
