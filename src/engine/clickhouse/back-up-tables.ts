@@ -31,8 +31,7 @@ export interface BackupOrigin {
   readonly timeNs: string
   /** Of the points on all shards. */
   readonly byteCount: number
-  /** Absent: the server has an older version. */
-  readonly layout?: ShardLayout
+  readonly layout: ShardLayout
 }
 
 export interface TableBackupRequest extends BackupPlaces {

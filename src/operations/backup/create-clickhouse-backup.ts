@@ -109,7 +109,7 @@ async function chooseBase(
   if (type === 'full' || repository === null || parent === null) return null
   const manifest = await repository.manifest(parent)
   // An added shard has no base.
-  if (origin.layout && origin.layout.weights.length !== manifest.clickhouse?.weights.length) return null
+  if (origin.layout.weights.length !== manifest.clickhouse?.weights.length) return null
   const last = contentOf(manifest)
   const [fault] = await last.checkFolder(repository)
   if (fault !== undefined) options.pace.warn(`this backup is a full one, because ${parent} is damaged: ${fault.reason}`)

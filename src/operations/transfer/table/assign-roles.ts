@@ -86,22 +86,14 @@ function isRowNumber(names: readonly string[], index: number, rows: readonly (re
   )
 }
 
-/**
- * Finds a column by its exact name, by its name in another case, by the path of a nested value (`a.b` for `a_b`), or by
- * the name that earlier releases gave to the second of `V` and `v`: `v_1`.
- */
+/** Finds a column by its exact name, by its name in another case, or by the path of a nested value (`a.b` for `a_b`). */
 export function indexOfName(names: readonly string[], wanted: string): number {
   const exact = names.indexOf(wanted)
   if (exact !== -1) return exact
   const lower = wanted.toLowerCase()
   const alike = names.flatMap((name, index) => (name.toLowerCase() === lower ? [index] : []))
   if (alike.length === 1) return alike[0]
-  const joined = names.indexOf(wanted.replaceAll('.', '_'))
-  if (joined !== -1) return joined
-  const numbered = /^(.*)_(\d+)$/.exec(lower)
-  if (numbered === null) return -1
-  const others = names.flatMap((name, index) => (name.toLowerCase() === numbered[1] ? [index] : []))
-  return others[Number(numbered[2])] ?? -1
+  return names.indexOf(wanted.replaceAll('.', '_'))
 }
 
 function timesOf(names: readonly string[], wanted: readonly string[]): readonly string[] {

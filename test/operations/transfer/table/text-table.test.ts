@@ -27,7 +27,7 @@ test('integers beyond a double stay exact, unsigned ones too', async () => {
 
 test('columns that differ in case only are two', async () => {
   expect((await readTables({ 'm.csv': 'time,V,v\n1700000000,1,2\n' })).lines).toEqual([`m V=1i,v=2i ${NS}`])
-  const maps = ['v_1=field:second']
+  const maps = ['v=field:second']
   expect((await readTables({ 'm.csv': 'time,V,v\n1700000000,1,2\n' }, { maps })).lines).toEqual([
     `m V=1i,second=2i ${NS}`,
   ])
