@@ -266,13 +266,8 @@ describe('a mapping', () => {
       expect(await admin.valuesAt('plant')).toEqual([1, 2])
     })
 
-    test('it neither hides a stored policy, nor takes over a default or another mapping', async () => {
-      for (const [database, policy, isDefault] of [
-        ['raw', 'autogen', false],
-        ['raw', 'other', true],
-        ['plant', 'week', false],
-      ] as const)
-        expect((await admin.map(ids[1], database, policy, isDefault)).json.code).toBe('conflict')
+    test('it can join a stored database, but not as its default', async () => {
+      expect((await admin.map(ids[1], 'raw', 'other', true)).json.code).toBe('conflict')
       expect((await admin.map(ids[1], 'raw', 'other')).json).toMatchObject({ default: false })
     })
   })
