@@ -98,8 +98,6 @@ const { output } = await build({
       { test: /@kubernetes[\\/]client-node[\\/]dist[\\/]/, sideEffects: false },
     ],
   },
-  // test/support/speak-older.mjs changes a constant.
-  optimization: { inlineConst: false },
   onLog: (_level, log) => {
     if (log.code === 'UNRESOLVED_IMPORT') throw new Error(log.message)
   },

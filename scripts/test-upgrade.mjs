@@ -1,17 +1,17 @@
-// `npm run test:release -- upgrade`: builds each release with clusters from this repository's history, and upgrades a cluster of it to this build.
-// It also restores generated repositories of the last release. Arguments go to vitest.
+// `npm run test:release -- upgrade`: builds the last release from this repository's history, and upgrades a cluster of it to this build.
+// It also restores generated repositories of that release. Arguments go to vitest.
 
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { buildRelease } from './build-release.mjs'
 import { prepare, ROOT } from './prepare.mjs'
 
-/** Oldest first. All but the first have materialized views. From the third on, they have rollups and repairs. */
-const RELEASES = ['f0c6fa6d', '2f0555ec', '7f31d582', 'e2bd38fc', '448b7a16', 'a8dc28fc']
+/** Release 0.8.0. */
+const RELEASE = 'a592d86e'
 
-const bins = RELEASES.map((commit) => path.join(buildRelease(commit), 'bin', 'run.js'))
+const bin = path.join(buildRelease(RELEASE), 'bin', 'run.js')
 prepare()
-const env = { ...process.env, HYPERBYTE_TEST: 'all', HYPERBYTE_RELEASED_BINS: bins.join(path.delimiter) }
+const env = { ...process.env, HYPERBYTE_TEST: 'all', HYPERBYTE_RELEASED_BIN: bin }
 const files = [
   'test/cluster/upgrade.heavy.test.ts',
   'test/cluster/upgrade-buckets.heavy.test.ts',

@@ -12,7 +12,7 @@ export interface ClusterLevelParts {
   readonly core: { readonly role: string; readonly members: Members }
   readonly replica: Pick<Replica, 'level' | 'instanceId'>
   readonly changes: Pick<ClusterChanges, 'propose'>
-  /** Returns the newest version that a member supports; 0 if it is unreachable. */
+  /** Returns the newest version that a member supports. An unreachable one counts as `OLDEST_VERSION`, below which it cannot return. */
   readonly versionOf: (node: NodeId) => number
   readonly onFault: (action: string, error: unknown) => void
 }

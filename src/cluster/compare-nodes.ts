@@ -7,7 +7,6 @@ import pLimit from 'p-limit'
 import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
   bucketKey,
-  DIGEST_TREE_LEVEL,
   DIGEST_VERSION,
   type EngineLog,
   groupBy,
@@ -91,22 +90,20 @@ export class NodeComparison {
     if (!(await condition.wait(hasAll, CATCH_UP_MS_MAX))) {
       throw new HyperbyteError('unavailable', `node ${id} does not have all records yet`)
     }
-    const isHealed = isNow && (part === undefined || part.kind === 'groups') && (await this.#waitForHealing())
+    const isHealed = isNow && part.kind === 'groups' && (await this.#waitForHealing())
     const applied = this.#parts.appliedIndex()
     const positions = await positionsOf(replica, id, members())
     const head = { positions, appliedIndex: applied, version: DIGEST_VERSION, isHealed }
     const withSums = (sums: readonly ScopeDigest[]) =>
       sumsHash && hashSums(sums) === sumsHash ? head : { ...head, sums }
     // Only the first request of a round brings the digests up to date.
-    switch (part?.kind) {
+    switch (part.kind) {
       case 'groups':
         return withSums(await replica.buckets.digestSums(isNow))
       case 'days':
         return withSums(await replica.buckets.digestSums(false, part.group))
       case 'tables':
         return { ...head, digests: await replica.buckets.digests(false, part.day) }
-      case undefined:
-        return { ...head, digests: await replica.buckets.digests(isNow) }
     }
   }
 
@@ -186,7 +183,7 @@ export class NodeComparison {
 
   /** `counted` is null in the background; see `SurveyPlan`. */
   async #find(counted: readonly NodeId[] | null, needed: readonly NodeId[]): Promise<Survey> {
-    const { condition, intervalMs, replica } = this.#parts
+    const { condition, intervalMs } = this.#parts
     const isNow = counted !== null
     // Each node first catches up to the highest positions of the round before.
     const surveyAfter = async (earlier?: Survey): Promise<Survey> => {
@@ -194,7 +191,6 @@ export class NodeComparison {
       const appliedIndex = Math.max(0, ...(earlier?.appliedIndexes ?? []))
       const survey = await surveyNodes({
         ask: (part, nodes) => this.#collect({ least, appliedIndex, isNow, part }, nodes, needed),
-        hasTrees: replica.level >= DIGEST_TREE_LEVEL,
         counted,
       })
       if (earlier === undefined) return survey

@@ -2,7 +2,6 @@
 
 import type { ClusterDiff, NodeServer, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
-  AGREED_TYPES_LEVEL,
   type Agreement,
   type AskedConsistency,
   type CatchUpScope,
@@ -193,7 +192,7 @@ export class Member implements Agreement {
     })
     const versionOf = (node: NodeId): number => {
       if (node === this.#id) return parts.protocolVersion ?? PROTOCOL_VERSION
-      return isInContact(node) ? this.#peers.versionOf(node) : 0
+      return isInContact(node) ? this.#peers.versionOf(node) : OLDEST_VERSION
     }
     this.#level = new ClusterLevel({ core, replica, changes, versionOf, onFault })
     const catchUp = new CatchUp({ ...shared, core, replica, puller: this.#puller, nowMs })
@@ -389,8 +388,7 @@ export class Member implements Agreement {
   }
 
   async change(command: MetaCommand, purpose = 'this change'): Promise<void> {
-    const isBounded =
-      rowsRemovedBy(command) !== null && !isOfRepair(command) && this.#parts.replica.level >= AGREED_TYPES_LEVEL
+    const isBounded = rowsRemovedBy(command) !== null && !isOfRepair(command)
     if (isBounded) this.#gate.checkClock()
     const complete = isBounded ? { ...command, bounds: await this.#proofs.readBounds() } : command
     await this.#changes.make(printJson(complete), purpose, command.kind === 'claim-types')

@@ -23,7 +23,6 @@ export interface BucketOfferParts {
 
 interface Held {
   readonly files: HeldBuckets
-  readonly readsPacked: boolean
   heardMs: number
   readingCount: number
 }
@@ -38,14 +37,14 @@ export class BucketOffers {
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS).unref()
   }
 
-  async offer(reader: NodeId, { least, wanted, readsPacked = false }: BucketRequest): Promise<BucketOffer> {
+  async offer(reader: NodeId, { least, wanted }: BucketRequest): Promise<BucketOffer> {
     const { id, replica, condition, nowMs } = this.#parts
     const hasAll = (): boolean => least.every(([node, position]) => node === id || replica.positionOf(node) >= position)
     await condition.wait(hasAll, WAIT_MS_MAX)
     const { hasLostRecords } = replica.buckets
     const files = await replica.buckets.hold(id, wanted)
     this.end(reader)
-    this.#held.set(reader, { files, readsPacked, heardMs: nowMs(), readingCount: 0 })
+    this.#held.set(reader, { files, heardMs: nowMs(), readingCount: 0 })
     const { appliedIndex, clock } = files
     if (hasLostRecords) return { positions: [], appliedIndex, clock, isIncomplete: true }
     const positions = [...files.positions].map(([node, position]) => [Number(node), position] as const)
@@ -58,7 +57,7 @@ export class BucketOffers {
     held.readingCount++
     try {
       if (file !== 0) yield* held.files.file(file)
-      else for await (const line of encodeBuckets(held.files.buckets, held.readsPacked)) yield Buffer.from(`${line}\n`)
+      else for await (const line of encodeBuckets(held.files.buckets)) yield Buffer.from(`${line}\n`)
     } finally {
       held.readingCount--
       held.heardMs = this.#parts.nowMs()

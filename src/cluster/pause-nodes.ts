@@ -1,6 +1,6 @@
 /** Takes a step of a pause of writes on every voter. Each of them acknowledges writes on its own, so a majority is not enough. */
 
-import { HyperbyteError, type PauseStep, type Replica, WRITE_PAUSES_LEVEL } from '../engine/index.js'
+import { HyperbyteError, type PauseStep, type Replica } from '../engine/index.js'
 import type { PeerBook } from './peer-book.js'
 import type { NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
@@ -8,19 +8,13 @@ import type { NodeClient } from './transport/node-client.js'
 export interface PauseParts {
   readonly id: NodeId
   readonly voters: readonly NodeId[]
-  readonly replica: Pick<Replica, 'level' | 'pauses'>
+  readonly replica: Pick<Replica, 'pauses'>
   readonly peers: Pick<PeerBook, 'peerOf'>
   readonly client: Pick<NodeClient, 'pauseWrites'>
 }
 
 /** Throws `conflict`, after all nodes have responded or failed. */
 export async function pauseNodes(step: PauseStep, { id, voters, replica, peers, client }: PauseParts): Promise<void> {
-  if (replica.level < WRITE_PAUSES_LEVEL) {
-    throw new HyperbyteError(
-      'conflict',
-      'a pause of writes needs a newer version on all nodes; finish the upgrade first',
-    )
-  }
   const take = async (node: NodeId): Promise<void> => {
     if (node === id) return await replica.pauses.take(step)
     const peer = peers.peerOf(node)

@@ -2,7 +2,7 @@
 
 import type { NodeId } from './raft/messages.js'
 import type { RaftStore } from './raft/raft-store.js'
-import type { Peer, Sender } from './transport/requests.js'
+import { OLDEST_VERSION, type Peer, type Sender } from './transport/requests.js'
 
 export class PeerBook {
   readonly #store: Pick<RaftStore, 'saveAddresses'>
@@ -37,7 +37,7 @@ export class PeerBook {
 
   /** Returns the newest protocol version that the node supports; 0 before its first request. */
   versionOf(node: NodeId): number {
-    return this.#senders.get(node)?.version ?? 0
+    return this.#senders.get(node)?.version ?? OLDEST_VERSION
   }
 
   hasApplied(node: NodeId, index: number): boolean {

@@ -1,12 +1,6 @@
 /** Defines how far a node must catch up before each kind of operation, and the errors if it cannot. catch-up.ts does the waiting. */
 
-import {
-  type CatchUpScope,
-  GONE_NODES_LEVEL,
-  HyperbyteError,
-  type RemovalBounds,
-  type Replica,
-} from '../engine/index.js'
+import { type CatchUpScope, HyperbyteError, type RemovalBounds, type Replica } from '../engine/index.js'
 import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
 import { noLeaderError } from './cluster-changes.js'
 import type { Condition } from './condition.js'
@@ -83,7 +77,7 @@ export class Proofs {
     const { positions } = await this.#prove({ needsRows: false, isAwaited: canReach }, 'this change')
     const all = highestOf([...positions, ...(await positionsOf(replica, id, core.members))])
     const gone = new Set(core.members.removed?.filter((node) => core.isRemovedForGood(node)))
-    if (gone.size === 0 || replica.level < GONE_NODES_LEVEL) return { timeNs, positions: all }
+    if (gone.size === 0) return { timeNs, positions: all }
     return { timeNs, positions: all.filter(([node]) => !gone.has(node)), gone: [...gone] }
   }
 

@@ -255,7 +255,7 @@ export class ClusterNode implements Agreement {
     if (found === 'founder') await this.#found(replica)
     else if (found !== null) {
       const identity = { cluster: found.cluster, node: found.node }
-      await replica.beginLayout(found.layout ?? null)
+      await replica.beginLayout(found.layout)
       await this.#store!.saveIdentity(identity, new Map(found.addresses), null)
       log.info('joined the cluster', identity)
       await this.#begin(replica, identity)

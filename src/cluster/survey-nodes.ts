@@ -1,6 +1,5 @@
 /**
- * One round of a comparison. It walks down the nodes' trees of digests, and holds the tables of only one day at a time. While the
- * cluster has older members, all nodes send their whole list of tables and days instead.
+ * One round of a comparison. It walks down the nodes' trees of digests, and holds the tables of only one day at a time.
  */
 
 import type { ComparisonCoverage } from '../client/documents/cluster-documents.js'
@@ -15,8 +14,7 @@ const DIFFERENCES_MAX = 50_000
 
 export interface SurveyPlan {
   /** Returns the answers of those of the nodes that respond; null asks all. */
-  readonly ask: (part: DigestPart | undefined, nodes: readonly NodeId[] | null) => Promise<Answers>
-  readonly hasTrees: boolean
+  readonly ask: (part: DigestPart, nodes: readonly NodeId[] | null) => Promise<Answers>
   /** The nodes that the coverage is about. Null: nobody reads the coverage. */
   readonly counted: readonly NodeId[] | null
 }
@@ -31,7 +29,7 @@ export interface Survey {
   readonly appliedIndexes: Set<number>
 }
 
-export async function surveyNodes({ ask, hasTrees, counted }: SurveyPlan): Promise<Survey> {
+export async function surveyNodes({ ask, counted }: SurveyPlan): Promise<Survey> {
   const survey: Survey = {
     found: [],
     coverage: coverageOf(new Map(), []),
@@ -42,7 +40,7 @@ export async function surveyNodes({ ask, hasTrees, counted }: SurveyPlan): Promi
   const count = (more: Partial<ComparisonCoverage>): void => {
     survey.coverage = addCoverage(survey.coverage, more)
   }
-  const collect = async (part?: DigestPart): Promise<[NodeId, DigestAnswer][]> => {
+  const collect = async (part: DigestPart): Promise<[NodeId, DigestAnswer][]> => {
     const answers = await ask(part, nodes)
     nodes = [...answers.keys()]
     count({
@@ -58,13 +56,12 @@ export async function surveyNodes({ ask, hasTrees, counted }: SurveyPlan): Promi
     count(equal)
     return open
   }
-  const compareTables = async (part?: DigestPart): Promise<void> => {
+  const compareTables = async (part: DigestPart): Promise<void> => {
     const known = new Map((await collect(part)).map(([node, { digests }]) => [node, digests!]))
     pushAll(survey.found, findDifferences(known))
     if (counted !== null) count(coverageOf(known, counted))
   }
 
-  if (!hasTrees) return await compareTables().then(() => survey)
   for (const group of await openScopes({ kind: 'groups' })) {
     if (survey.found.length >= DIFFERENCES_MAX) count({ remaining_shard_groups: 1 })
     else for (const day of await openScopes({ kind: 'days', group })) await compareTables({ kind: 'tables', day })

@@ -22,8 +22,7 @@ export async function becomeMember(options: EngineOptions): Promise<void> {
   const registry = await Registry.open(path.join(dataDir, 'meta'))
   try {
     const flushedSequence = await registry.flushedSequence()
-    const lockOut = () => registry.setFeature('segments', true)
-    const wal = await Wal.open({ directory: walDirectoryOf(dataDir), durability, nowNs, flushedSequence, lockOut })
+    const wal = await Wal.open({ directory: walDirectoryOf(dataDir), durability, nowNs, flushedSequence })
     await wal.truncate(flushedSequence).finally(() => wal.close())
     // Clients go on with the numbers that they know. Those of an earlier cluster are in the metadata.
     const { groups, lastId } = await registry.shardGroups()

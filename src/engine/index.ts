@@ -143,13 +143,9 @@ export type {
   User,
 } from './metadata/meta-state.js'
 export {
-  AGREED_TYPES_LEVEL,
-  DIGEST_TREE_LEVEL,
   EMPTY_META_STATE,
-  GONE_NODES_LEVEL,
   hasAdmin,
   JWT_TOLERANCE_MS,
-  WRITE_PAUSES_LEVEL,
 } from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { COPIES_DATABASE } from './metadata/repair.js'

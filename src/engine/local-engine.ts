@@ -40,7 +40,6 @@ import { QueryStarts } from './query/query-starts.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
 import { StatementStatistics } from './query/statement-statistics.js'
-import { allowDowngrade } from './recovery/allow-downgrade.js'
 import { checkDataFolder } from './recovery/check-data-folder.js'
 import { loadState } from './recovery/load-state.js'
 import { giveToOwner } from './recovery/owners.js'
@@ -438,15 +437,12 @@ export class LocalEngine implements Engine, WritePath {
     await this.#flusher.flushLast()
     release()
     const { storage, duckdbs, wal, registry } = this.#state
-    await this.views
-      .dropFeature(wal.acknowledgedSequence)
-      .then(() => this.repairs.dropFeature())
-      .then(() => this.#changes.dropFeature())
-      .then(() => (this.#state.isReadOnly ? undefined : this.#state.feed.noteStop()))
-      .catch((error) => this.#state.logFault('update the format of the directory', error))
+    if (!this.#state.isReadOnly)
+      await this.#state.feed
+        .noteStop()
+        .catch((error) => this.#state.logFault('note the stop for the change feed', error))
     await storage.close()
     for (const store of [duckdbs.background, duckdbs.duckdb, wal]) await store.close()
-    if (this.#state.placeFault === null) await allowDowngrade(this.#state)
     await registry.close()
     await giveToOwner(this.#state.options.dataDir)
   }

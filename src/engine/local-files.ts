@@ -15,7 +15,6 @@ import { FileWatch } from './upkeep/file-watch.js'
 import type { Flusher } from './upkeep/flusher.js'
 import type { Housekeeping } from './upkeep/housekeeping.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
-import { dropColdFeature } from './upkeep/tiering/bucket-upkeep.js'
 import { Tiering } from './upkeep/tiering/tiering.js'
 import { WarmUp } from './upkeep/warm-up.js'
 
@@ -53,8 +52,7 @@ export class LocalFiles implements FileStore {
     const { state, housekeeping } = this.#parts
     await this.#watch.load()
     await this.digests.load()
-    // A crash may have come between the last recall and this change. A full disk puts it off.
-    if (state.options.tier === undefined) return await dropColdFeature(state).catch(() => {})
+    if (state.options.tier === undefined) return
     this.tier = new Tiering(
       state,
       (file) => housekeeping.merges.running.some(({ files }) => files.includes(file)),

@@ -130,7 +130,7 @@ async function openStores(
     keptBytesMax,
     feedLimits: options.rollForward ? undefined : feedLimits,
     holds: { sequences: held.map(({ sequence }) => sequence), byteCountMax: heldBytesMax },
-    lockOut: () => registry.setFeature('segments', true),
+    lockOut: () => registry.updateFormat(),
   })
   opened.push(wal)
   return { registry, wal, reserve }

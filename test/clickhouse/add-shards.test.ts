@@ -134,8 +134,8 @@ test('one server becomes two shards and then three, and serves between all steps
 
 needs('a spare shard').describe('two shards become three', () => {
   /** The nodes in `restarted` know the third shard. */
-  async function openNodes(restarted = [1, 2], level?: number) {
-    const nodes = await TestNodes.open(2, level)
+  async function openNodes(restarted = [1, 2]) {
+    const nodes = await TestNodes.open(2)
     await overwrite(nodes.at(2), [0])
     nodes.database.extend()
     for (const node of restarted) await nodes.restart(node)
@@ -143,18 +143,14 @@ needs('a spare shard').describe('two shards become three', () => {
   }
 
   test.each([
-    ['values', INSERT_VALUES, 8, 2],
-    ['names', /^INSERT INTO \S+\.names/, 8, 3],
-    ['values during an upgrade', INSERT_VALUES, 7, 2],
-    ['names during an upgrade', /^INSERT INTO \S+\.names/, 7, 3],
-  ])('a node that pauses before it sends %s misplaces nothing', async (_, pattern, level, shardCount) => {
-    const { nodes, add } = await openNodes([1, 2], level)
+    ['values', INSERT_VALUES, 2],
+    ['names', /^INSERT INTO \S+\.names/, 3],
+  ])('a node that pauses before it sends %s misplaces nothing', async (_, pattern, shardCount) => {
+    const { nodes, add } = await openNodes()
     nodes.late.add(2)
     const holds = (pattern === INSERT_VALUES ? [1, 2] : [1]).map(() => nodes.hold(2, pattern))
     const paused = nodes.at(2).write(pointsOf(0, [1]))
     for (const { reached } of holds) await reached
-    if (level < 8) await expect(add()).rejects.toThrow('finish the upgrade')
-    await nodes.raiseLevel(8)
     await add()
     await overwrite(nodes.at(1), [0, 1, 2])
     for (const { release } of holds) release()

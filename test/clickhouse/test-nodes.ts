@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import pLimit, { type LimitFunction } from 'p-limit'
 import { onTestFinished } from 'vitest'
+import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import type { Agreement, HttpPost, MetaCommand } from '../../src/engine/index.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
 import { TestDatabase } from './test-database.js'
@@ -22,14 +23,14 @@ export class TestNodes {
   hook: Hook = () => undefined
 
   /** They have the database `db`. */
-  static async open(count: number, level = 8): Promise<TestNodes> {
+  static async open(count: number): Promise<TestNodes> {
     const nodes = new TestNodes()
     onTestFinished(async () => {
       nodes.hook = () => undefined
       for (const engine of nodes.#engines) await engine.remove()
       await nodes.database.drop()
     })
-    for (let node = 1; node <= count; node++) await nodes.#add(node, level)
+    for (let node = 1; node <= count; node++) await nodes.#add(node)
     await nodes.at(1).ask('CREATE DATABASE db', '')
     return nodes
   }
@@ -41,10 +42,6 @@ export class TestNodes {
   async restart(node: number): Promise<void> {
     await this.at(node).engine.close()
     this.#engines[node - 1] = await this.#open(node, this.at(node).dataDir)
-  }
-
-  raiseLevel(level: number): Promise<void> {
-    return this.#agreement(1).change({ kind: 'raise-level', level, instance: this.at(1).engine.replica.instanceId })
   }
 
   /** Holds back the node's next statement that matches, until `release`. */
@@ -87,11 +84,12 @@ export class TestNodes {
     return openAt(dataDir, options)
   }
 
-  async #add(node: number, level: number): Promise<void> {
+  async #add(node: number): Promise<void> {
     this.#engines.push(await this.#open(node, await mkdtemp(path.join(tmpdir(), 'hyperbyte-node-'))))
     this.#applying.set(node, pLimit(1))
     const { replica } = this.at(1).engine
-    if (node === 1) await this.raiseLevel(level)
+    if (node === 1)
+      await this.#agreement(1).change({ kind: 'raise-level', level: PROTOCOL_VERSION, instance: replica.instanceId })
     else await this.at(node).engine.replica.takeState(replica.readState(), replica.appliedIndex)
   }
 

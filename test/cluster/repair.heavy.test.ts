@@ -10,7 +10,6 @@ const NODES = [1, 2, 3]
 const HOSTS = ['a', 'b']
 /** Each hour is a shard group, and so a slice. */
 const HOURS = Array.from({ length: 40 }, (_, hour) => hour)
-const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
 
 beforeAll(requireBuild)
 
@@ -91,11 +90,3 @@ test('a repair outlives its leader, waits for that node, changes each value once
     expect(counts).toEqual([['1970-01-01T00:00:00Z', places.length]])
   }
 }, 600_000)
-
-test('a cluster with older nodes refuses a repair', async () => {
-  const cluster = await TestCluster.start(SPEAK_OLDER)
-  await cluster.ask(1, 'CREATE DATABASE db')
-  await cluster.writeSurely(1, 'm v=1 1')
-  await expect(cluster.ask(2, 'REPAIR m DELETE')).rejects.toThrow('REPAIR needs a newer version on all nodes')
-  await cluster.waitForCount(2, 1)
-})

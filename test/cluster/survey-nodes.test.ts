@@ -1,16 +1,17 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { compareSums } from '../../src/cluster/node/compare-digests.js'
+import { compareSums, findDifferences } from '../../src/cluster/node/compare-digests.js'
+import { coverageOf } from '../../src/cluster/node/comparison-coverage.js'
 import { surveyNodes } from '../../src/cluster/survey-nodes.js'
 import type { DigestAnswer, DigestPart } from '../../src/cluster/transport/requests.js'
-import type { ScopeDigest } from '../../src/engine/index.js'
+import type { DayDigests, ScopeDigest } from '../../src/engine/index.js'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 
 const DAY_NS = 86_400_000_000_000n
 
-async function answerOf({ engine }: TestEngine, part?: DigestPart): Promise<DigestAnswer> {
+async function answerOf({ engine }: TestEngine, part: DigestPart): Promise<DigestAnswer> {
   const { buckets } = engine.replica
   const head = { positions: [], appliedIndex: 0, version: '1' }
-  if (part === undefined || part.kind === 'tables') return { ...head, digests: await buckets.digests(true, part?.day) }
+  if (part.kind === 'tables') return { ...head, digests: await buckets.digests(true, part.day) }
   return { ...head, sums: await buckets.digestSums(true, part.kind === 'days' ? part.group : undefined) }
 }
 
@@ -24,19 +25,21 @@ test('a round descends only where nodes differ, and finds what the whole lists s
     await node.write([0n, 1n, 7n, 14n].map((day) => `a v=1 ${day * DAY_NS}\nb v=2 ${day * DAY_NS}`).join('\n'))
   }
   const asked: unknown[] = []
-  const ask = async (part?: DigestPart) => {
-    asked.push(part?.kind)
+  const ask = async (part: DigestPart) => {
+    asked.push(part.kind)
     return new Map(await Promise.all(nodes.map(async (node, i) => [i + 1, await answerOf(node, part)] as const)))
   }
-  const survey = (hasTrees: boolean) => surveyNodes({ ask, hasTrees, counted: [1, 2, 3] })
-  expect(await survey(true)).toMatchObject({ found: [], coverage: { days: 8, points: 8, absent_nodes: [3] } })
+  const survey = () => surveyNodes({ ask, counted: [1, 2, 3] })
+  expect(await survey()).toMatchObject({ found: [], coverage: { days: 8, points: 8, absent_nodes: [3] } })
   expect(asked.splice(0)).toEqual(['groups'])
 
   await nodes[1].write(`b v=3 ${DAY_NS}\nc v=1 ${70n * DAY_NS}`)
-  const result = await survey(true)
+  const result = await survey()
   expect(asked).toEqual(['groups', 'days', 'tables', 'days', 'tables'])
   expect(result.found.map(({ table, startNs }) => `${table.measurement} ${startNs / DAY_NS}`)).toEqual(['b 1', 'c 70'])
-  expect(result).toEqual(await survey(false))
+  const whole = new Map<number, DayDigests>()
+  for (const [i, { engine }] of nodes.entries()) whole.set(i + 1, await engine.replica.buckets.digests(true))
+  expect(result).toMatchObject({ found: findDifferences(whole), coverage: coverageOf(whole, [1, 2, 3]) })
 })
 
 const SUM = { digest: 'a', dayCount: 1, pointCount: 1 }

@@ -50,10 +50,10 @@ export class TestCluster {
     this.#ports = ports
   }
 
-  /** `prepare` may put data into the directory of the first node. */
+  /** `prepare` may put data into the directory of the first node. It also gets the addresses that the nodes will have. */
   static async start(
     environment: Readonly<Record<string, string>> = {},
-    prepare: (dataDir: string) => Promise<void> = async () => {},
+    prepare: (dataDir: string, addresses: readonly string[]) => Promise<void> = async () => {},
     options: TestClusterOptions = {},
   ): Promise<TestCluster> {
     const directory = options.directory ?? (await mkdtemp(path.join(tmpdir(), 'hyperbyte-cluster-')))
@@ -66,7 +66,10 @@ export class TestCluster {
       if (options.directory === undefined) await rm(directory, { recursive: true, force: true })
     })
     if (options.hasLinks) cluster.#links = await NodeLinks.open(ports)
-    await prepare(cluster.directoryOf(1))
+    await prepare(
+      cluster.directoryOf(1),
+      ports.map((port) => `127.0.0.1:${port}`),
+    )
     await Promise.all(NODES.map((node) => cluster.startNode(node, { bin: options.bin })))
     for (const node of NODES) {
       if (options.isLocked) await cluster.waitForReady(node)

@@ -1,11 +1,10 @@
 /**
- * The server of `switched-buckets` becomes a cluster of 0.7.0, which is upgraded node by node, and then opts in to version 2.
- * `npm run test:release -- upgrade` names that release last in HYPERBYTE_RELEASED_BINS. Otherwise this build speaks its protocol.
+ * The server of `switched-buckets` becomes a cluster of the last release, which is upgraded node by node, and then opts in to version 2.
+ * `npm run test:release -- upgrade` names that release in HYPERBYTE_RELEASED_BIN. Otherwise this build stands in for it.
  */
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { version2Client } from '../daemon/http/v2/version-2-client.js'
@@ -13,8 +12,7 @@ import { idOf, TOKENS } from '../operations/influx-files/version2/make-version2.
 import { TestCluster } from './test-cluster.js'
 
 const FIXTURE = fileURLToPath(new URL('../fixtures/released/switched-buckets.tar.gz', import.meta.url))
-const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter).at(-1)
-const SPEAK_OLDER = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs?9', import.meta.url)}` }
+const RELEASED_BIN = process.env['HYPERBYTE_RELEASED_BIN']
 const LOCKED = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
 const NODES = [1, 2, 3]
 /** The names of one bucket, and its first value. */
@@ -30,9 +28,8 @@ function unpack(dataDir: string): Promise<void> {
   return Promise.resolve()
 }
 
-test('each name reads and writes the same points through an upgrade, and version 2 waits for the last node', async () => {
-  const older = { ...LOCKED, ...(RELEASED_BIN === undefined && SPEAK_OLDER) }
-  const cluster = await TestCluster.start(older, unpack, { bin: RELEASED_BIN, isLocked: true })
+test('each name reads and writes the same points through an upgrade and on version 2', async () => {
+  const cluster = await TestCluster.start(LOCKED, unpack, { bin: RELEASED_BIN, isLocked: true })
   const as = (node: number) => version2Client(cluster.urlOf(node), TOKENS.admin)
   const optIn = async () => (await as(1).send('POST', '/api/v1/influxdb-version', { version: 2 })).text
   const added = BUCKETS.map((): number[] => [])
@@ -51,7 +48,6 @@ test('each name reads and writes the same points through an upgrade, and version
   }
   await expectSamePoints()
   for (const node of NODES) {
-    if (node > 1) await expect.poll(optIn).toContain('finish the upgrade first')
     await cluster.stop(node, 'SIGTERM')
     await cluster.startNode(node, { environment: LOCKED })
     await cluster.waitForReady(node)

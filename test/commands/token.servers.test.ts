@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { InfluxDB } from 'influx'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { signJwt } from '../../src/daemon/auth/sign-jwt.js'
-import { Registry } from '../../src/engine/registry/registry.js'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { needs } from '../support/needs.js'
 import { runHere } from '../support/run-here.js'
@@ -215,18 +214,6 @@ test('a revocation survives a crash, and a restore to a later moment', async () 
   }
 })
 
-test('a directory has the feature only while it has tokens', async () => {
-  const features = async () => {
-    const registry = await Registry.open(at('offline/meta'))
-    return await registry.features().finally(() => registry.close())
-  }
-  await ok('db create db --data-dir offline')
-  await ok('token create a --allow backup --data-dir offline')
-  expect(await features()).toContain('tokens')
-  await ok('token revoke a --data-dir offline')
-  expect(await features()).not.toContain('tokens')
-})
-
 test('all nodes refuse a revoked token at once, and the command names a node that is down', async () => {
   const cluster = await TestCluster.start(LOCKED, undefined, { isLocked: true })
   const host = `--host ${cluster.urlOf(1)}`
@@ -257,14 +244,6 @@ test('all nodes refuse a revoked token at once, and the command names a node tha
   await cluster.startNode(3)
   await cluster.waitForReady(3)
   expect(await writeToAll(second)).toEqual([401, 401, 401])
-})
-
-test('a cluster that is not upgraded refuses to create tokens', async () => {
-  const environment = { NODE_OPTIONS: `--import=${new URL('../support/speak-older.mjs', import.meta.url)}` }
-  const older = await serveBin(['--data-dir', at('older'), '--cluster', '127.0.0.1:0'], { environment })
-  onTestFinished(async () => void (await stopServed(older, 'SIGKILL')))
-  const create = async () => (await run(`token create a --allow backup --host ${older.url}`)).stderr
-  await expect.poll(create).toContain('finish the upgrade first')
 })
 
 test('a token that may only write imports a table with a warning, but cannot skip existing rows', async () => {

@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { EngineOptions } from '../../src/engine/index.js'
 import { parseContinuousQuery } from '../../src/engine/query/continuous/due-statement.js'
-import { checkTextStored } from '../../src/engine/query/ddl/plan-continuous-query-change.js'
 import { expectCalendarSums, ZONES } from './calendar-sums.js'
-import { catalogAt } from './catalog-at.js'
 import { BY_SQL, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 const nsOf = (time: string): bigint => BigInt(Date.parse(time)) * 1_000_000n
@@ -185,16 +183,6 @@ describe('continuous queries', () => {
     ['RESAMPLE EVERY 1mo ', '1d', 'RESAMPLE in months or years needs GROUP BY time in months or years'],
   ])('%sGROUP BY time(%s) is refused', (resample, interval, error) => {
     expect(() => parseContinuousQuery(create(resample, interval))).toThrow(error)
-  })
-
-  test('a cluster stores months only when all its nodes can read them', () => {
-    const check = (text: string, level?: number) => () =>
-      checkTextStored(parseContinuousQuery(text), catalogAt({ agreement: {} }, level))
-    const inner = create('', '1d').replace('db.autogen.m', '(SELECT sum(v) AS v FROM m GROUP BY time(1y))')
-    expect(check(create('', '1mo'), 4)).toThrow('finish the upgrade first')
-    expect(check(inner)).toThrow('finish the upgrade first')
-    expect(check(create('', '1mo'), 5)).not.toThrow()
-    expect(check(create('', '1d'), 4)).not.toThrow()
   })
 })
 

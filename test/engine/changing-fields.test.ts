@@ -1,6 +1,4 @@
-import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { Registry } from '../../src/engine/registry/registry.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 
 const WEEK_NS = 7n * 86_400n * 1_000_000_000n
@@ -34,25 +32,6 @@ test('fields that come and go cost their names once, also in files and after a r
   await expect(db.write('other own="a float" 1')).rejects.toThrow('field type conflict')
   expect(await db.ask('SHOW FIELD KEYS')).toHaveLength(2)
 }, 60_000)
-
-test.each([
-  [7, false],
-  [8, true],
-])("at level %d, a member's directory locks out earlier releases: %s", async (level, isLocked) => {
-  db = await openTestEngine()
-  const withRegistry = async <T>(work: (registry: Registry) => Promise<T>): Promise<T> => {
-    await db.engine.close()
-    const registry = await Registry.open(path.join(db.dataDir, 'meta'))
-    return await work(registry).finally(() => registry.close())
-  }
-  await withRegistry(async (registry) => {
-    const state = { ...((await registry.metaState()) as object), level }
-    await registry.apply([await registry.withFeature('stamps'), { kind: 'set-meta', state }])
-  })
-  db = await db.reopen()
-  await db.write(history(200, 1))
-  expect((await withRegistry((registry) => registry.features())).includes('field-names')).toBe(isLocked)
-})
 
 test('a rollup whose fields would fill the room is refused, and leaves nothing', async () => {
   db = await openTestEngine({ metadataBytesMax: 200_000 })

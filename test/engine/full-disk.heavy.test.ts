@@ -7,10 +7,11 @@ import { copyFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest'
-import { convertToOld, isOldWal } from '../../src/engine/wal/wal-folder.js'
+import { isOldWal } from '../../src/engine/wal/wal-folder.js'
 import { copyRunning } from '../support/copy-running.js'
 import { needs } from '../support/needs.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
+import { makeOldWal } from './wal/make-old-wal.js'
 
 const ROWS_PER_WRITE = 50
 const TEXT_BYTES = 3000
@@ -147,7 +148,7 @@ needs('mount').describe('on a full disk', () => {
         await running.write(`m v=1,text="${randomBytes(2 ** 19).toString('hex')}" ${time}`, 'old')
       copyRunning(running.dataDir, dataDir, (name) => !name.includes('reserve'))
       await running.remove()
-      await convertToOld(path.join(dataDir, 'wal'))
+      await makeOldWal(path.join(dataDir, 'wal'))
       fillUp()
       await truncate(ballast, (await stat(ballast)).size - FREE_BYTES)
       let db = await openAt(dataDir, {})

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { MetaState } from '../../src/engine/index.js'
+import { readLevelDb } from '../../src/engine/leveldb/read-leveldb.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { requireBuild } from '../support/built-bin.js'
@@ -62,8 +63,9 @@ test('after a kill, the metadata has each acknowledged change, and the running o
     }
     await stopServed(served, 'SIGKILL')
     await model.ask(acknowledged.join(';'))
+    const parts = await readLevelDb(path.join(dataDir, 'meta'), (key) => String(Buffer.from(key)).startsWith('meta\0'))
+    expect(parts.entries).not.toEqual([])
     const registry = await Registry.open(path.join(dataDir, 'meta'))
-    expect(await registry.features()).toContain('metadata-parts')
     const found = summaryOf((await registry.metaState().finally(() => registry.close())) as MetaState)
     if (found === summaryOf(model.engine.catalog.meta)) continue
     await model.ask(text)

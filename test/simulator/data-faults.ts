@@ -3,10 +3,10 @@
  * what they are when one is skipped. Fewer than half of the first members lose data from their disks.
  */
 
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import type { Random } from '../support/random.js'
 import type { DataCluster } from './data-cluster.js'
 import type { DataNode } from './data-node.js'
+import { NEW_VERSION, OLD_VERSION } from './versions.js'
 
 const CLOCK_MS_MAX = 2000
 /** Nodes that are more than an hour apart do not talk. */
@@ -51,10 +51,8 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Rand
       Array<FaultKind>(weights[kind] ?? dice.pick<number>(WEIGHTS[kind])).fill(kind),
     )
     if (!this.#kinds.includes('upgrade')) return
-    // The old version does not keep late writes, whatever the clocks say.
-    cluster.judge.answers.areClocksRight = false
     for (const node of cluster.nodes) {
-      node.install(OLDEST_VERSION)
+      node.install(OLD_VERSION)
       cluster.judge.neverUpgraded.add(node.id)
     }
   }
@@ -147,7 +145,7 @@ export class DataFaults implements Record<FaultKind, (node: DataNode, dice: Rand
       this.#later(node, dice.between(10, 2000), () => {
         const isBack = node.id !== 0 && judge.neverUpgraded.size > 0 && dice.chance(0.2)
         node.crash()
-        node.install(isBack ? OLDEST_VERSION : PROTOCOL_VERSION)
+        node.install(isBack ? OLD_VERSION : NEW_VERSION)
         this.#cluster.tell(`${node.address} starts with version ${node.version}`)
         node.start()
       }),

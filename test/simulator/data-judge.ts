@@ -5,7 +5,6 @@
 
 import { GAVE_UP_FILES } from '../../src/cluster/adopt-buckets.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
-import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
 import { isForOtherNodes, readRecordHead } from '../../src/engine/wal/wal-record.js'
@@ -14,6 +13,7 @@ import { AnswerJudge, type History } from './answer-judge.js'
 import { DISK_FULL } from './model-disk.js'
 import { FILE_DAMAGED } from './model-storage.js'
 import { BrokenRule } from './raft-judge.js'
+import { NEW_VERSION } from './versions.js'
 
 interface StoredRecord {
   readonly origin: NodeId
@@ -66,7 +66,7 @@ export class DataJudge implements History {
   }
 
   get hasNewLevel(): boolean {
-    return [...this.changes.values()].some((each) => each.kind === 'raise-level' && each.level === PROTOCOL_VERSION)
+    return [...this.changes.values()].some((each) => each.kind === 'raise-level' && each.level === NEW_VERSION)
   }
 
   sawStored(origin: NodeId, bytes: Uint8Array, storedMs: number): void {
@@ -93,7 +93,7 @@ export class DataJudge implements History {
   }
 
   sawChange(command: MetaCommand, index: number): void {
-    if (command.kind === 'raise-level' && command.level === PROTOCOL_VERSION && this.neverUpgraded.size > 0) {
+    if (command.kind === 'raise-level' && command.level === NEW_VERSION && this.neverUpgraded.size > 0) {
       this.sawFault(`the level rises before the upgrade of node ${[...this.neverUpgraded]}`)
     }
     if (!this.#refused.has(index)) this.changes.set(index, command)

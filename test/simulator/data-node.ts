@@ -9,7 +9,7 @@ import { findCluster } from '../../src/cluster/find-cluster.js'
 import { Member } from '../../src/cluster/member.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import type { NodeIdentity, StoredNode } from '../../src/cluster/raft/raft-store.js'
-import { newcomerAt, PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
+import { newcomerAt } from '../../src/cluster/transport/requests.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import type { RecordMark } from '../../src/engine/domain/record-mark.js'
 import { EventLoopTurns } from '../../src/engine/domain/work/event-loop-turns.js'
@@ -61,6 +61,7 @@ import { startRepairs } from './node-repairs.js'
 import { SimulatedProcess } from './processes.js'
 import { RaftDisk } from './raft-disk.js'
 import { runStatement, type ShownValue } from './run-statement.js'
+import { NEW_VERSION } from './versions.js'
 import type { VirtualTime } from './virtual-time.js'
 import { WatchedReplica } from './watched-replica.js'
 
@@ -141,7 +142,7 @@ export class DataNode {
   /** How far its wall clock is ahead. */
   clockAheadMs = 0
   /** Of the protocol. */
-  version = PROTOCOL_VERSION
+  version = NEW_VERSION
   isStopping = false
   /** Its disk is an old image. */
   isSetBack = false
@@ -184,7 +185,7 @@ export class DataNode {
   /** For the next start. */
   install(version: number): void {
     this.version = version
-    if (version === PROTOCOL_VERSION) this.#options.judge.neverUpgraded.delete(this.id)
+    if (version === NEW_VERSION) this.#options.judge.neverUpgraded.delete(this.id)
   }
 
   takeImage(): DiskImage {
@@ -297,7 +298,7 @@ export class DataNode {
       address,
       connect: (sender) => new SimulatedClient(network, process, sender, plants),
       version: '',
-      protocolVersion: plants.has('level-raised-too-early') ? PROTOCOL_VERSION : this.version,
+      protocolVersion: plants.has('level-raised-too-early') ? NEW_VERSION : this.version,
       dataDir: '',
       readRoom: async () => Number.POSITIVE_INFINITY,
       writeConsistency: 'quorum',
@@ -382,7 +383,12 @@ export class DataNode {
 
   async #join(process: SimulatedProcess): Promise<NodeIdentity> {
     const { address, network, others, log } = this.#options
-    const client = new SimulatedClient(network, process, () => newcomerAt(address), this.#options.plants)
+    const client = new SimulatedClient(
+      network,
+      process,
+      () => ({ ...newcomerAt(address), version: this.version }),
+      this.#options.plants,
+    )
     const found = await findCluster({ client, address, join: others, isClosed: () => false, log })
     if (found === null || found === 'founder') throw new Error('a new node founds no cluster')
     const identity = { cluster: found.cluster, node: found.node }

@@ -158,8 +158,7 @@ class DataWorld {
 
   /** Clients disagree on the types of some fields. These are new every few seconds, and belong to one shard group each. */
   #drawFields(value: string, timeNs: bigint): string {
-    // Nodes of the old version do not agree on types.
-    const isDisputed = this.#cluster.judge.hasNewLevel && this.#dice.chance(0.2)
+    const isDisputed = this.#dice.chance(0.2)
     if (!isDisputed) return this.#dice.pick([`a=${value}`, `b=${value}`, `a=${value},b=${value}`])
     const field = `f${Math.floor(this.#time.nowMs / DISPUTE_MS)}_${timeNs / HOUR_NS}`
     return `${field}=${this.#dice.pick([value, `${value}i`, `"${value}"`])}`

@@ -4,7 +4,6 @@
  */
 
 import type { NodeId } from '../../src/cluster/raft/messages.js'
-import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import type { FieldType } from '../../src/engine/domain/field-type.js'
 import type { WrittenValue } from '../engine/written-values.js'
 import type { DataCluster } from './data-cluster.js'
@@ -12,6 +11,7 @@ import type { DataNode } from './data-node.js'
 import { placeOf } from './newest-values.js'
 import { play } from './processes.js'
 import { BrokenRule } from './raft-judge.js'
+import { NEW_VERSION } from './versions.js'
 
 /** Nodes whose logs are cut copy files from each other, one after the other. */
 const QUIET_MS_MAX = 120_000
@@ -60,8 +60,8 @@ export function calmCluster(cluster: DataCluster): void {
   for (const node of cluster.alive) {
     node.disk.makeRoom()
     node.clockAheadMs = 0
-    if (node.version < PROTOCOL_VERSION || node.isStopping) node.crash()
-    node.install(PROTOCOL_VERSION)
+    if (node.version < NEW_VERSION || node.isStopping) node.crash()
+    node.install(NEW_VERSION)
     node.resume()
     cluster.time.after(0, () => node.start())
   }
@@ -117,7 +117,7 @@ function lackOf(cluster: DataCluster, node: DataNode): string | null {
   if (replica.countRemovals(lastChange) > 0) return 'still lists removals'
   if (replica.fulfilledClaims().length > 0) return 'still lists claims of types'
   if (strangersOf(cluster, node).length > 0) return 'counts with a lost node'
-  if (replica.level < PROTOCOL_VERSION) return 'is at the level of the old version'
+  if (replica.level < NEW_VERSION) return 'is at the level of the old version'
   if (state.isReadOnly) return 'takes its disk for full'
   const refusal = node.refusalOf('all')
   return refusal && `refuses writes (${refusal})`

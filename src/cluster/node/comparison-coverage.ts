@@ -23,9 +23,7 @@ export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readon
   for (const { table, counts, unsure } of byTable([...known].filter(([node]) => nodes.includes(node)))) {
     for (const [dayNs, points] of counts) {
       const causes = unsure.filter((range) => overlapsDay(range, dayNs))
-      // An older node gives no cause. Its digest has failed, unless the day changes on a newer node too.
-      const isChanging = causes.some(({ hasFailed }) => hasFailed === false)
-      const failed = new Set(causes.filter(({ hasFailed = !isChanging }) => hasFailed).map(({ node }) => node))
+      const failed = new Set(causes.filter(({ hasFailed }) => hasFailed).map(({ node }) => node))
       if (causes.length === 0) {
         totals.days++
         totals.points += Math.max(...points)

@@ -221,8 +221,12 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
   }
   const level = Number(text('protocol'))
   const version = Number(headers['hyperbyte-version'] ?? level)
-  if (!(level <= PROTOCOL_VERSION && version >= OLDEST_VERSION)) {
-    const text = `the receiving node supports versions ${OLDEST_VERSION} to ${PROTOCOL_VERSION} of the cluster's protocol, the sending one uses ${level}`
+  if (version < OLDEST_VERSION) {
+    const text = 'only a cluster of hyperbyte 0.8.0 can be upgraded node by node, and the sending node is older'
+    throw new HyperbyteError('unsupported', `${text}: stop all nodes, and start them with the new version`)
+  }
+  if (!(level <= PROTOCOL_VERSION && version >= level)) {
+    const text = `the receiving node supports the cluster's protocol up to version ${PROTOCOL_VERSION}, the sending one uses ${level}`
     throw new HyperbyteError('unsupported', `${text}: run the same version of hyperbyte on both`)
   }
   const clock = BigInt(text('clock'))
@@ -233,9 +237,8 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
     appliedIndex: Number(text('applied')),
     settledIndex: Number(text('settled')),
     clock,
-    // Protocol version 4 sends neither of these two headers.
-    wallClockMs: Number(headers['hyperbyte-wall-clock'] ?? clock / 1_000_000n),
-    leader: Number(headers['hyperbyte-leader'] ?? 0),
+    wallClockMs: Number(text('wall-clock')),
+    leader: Number(text('leader')),
     version,
     level,
   }

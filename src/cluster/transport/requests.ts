@@ -17,8 +17,8 @@ import type { Message, NodeId } from '../raft/messages.js'
 export const PATH_PREFIX = '/cluster/v1'
 /** Versions the meaning of requests and Raft entries; see cluster-level.ts. */
 export const PROTOCOL_VERSION = 10
-/** The protocol of the first release with clusters. Every later release supports it too. */
-export const OLDEST_VERSION = 4
+/** The protocol of the oldest release from which a cluster upgrades node by node. */
+export const OLDEST_VERSION = 10
 
 /** A member and its last known address. Another node may listen there by now, so each request names its recipient. */
 export interface Peer {
@@ -92,8 +92,8 @@ export interface BucketRequest {
   readonly least: Positions
   /** Null requests all buckets. */
   readonly wanted: readonly Bucket[] | null
-  /** The requester reads the packed form of bucket-lines.ts. Nodes before 0.6.0 neither send nor heed this. */
-  readonly readsPacked?: boolean
+  /** Without it, a node of 0.8.0 would send its list in a form that this version does not read. */
+  readonly readsPacked: true
 }
 
 /** The files that the responder has pinned for the requester. The first download lists them as `BucketFiles`. */
@@ -112,8 +112,7 @@ export interface DigestRequest {
   /** The responder first applies the Raft log up to this index. */
   readonly appliedIndex: number
   readonly isNow: boolean
-  /** Absent below `DIGEST_TREE_LEVEL`: the tables of all days. */
-  readonly part?: DigestPart | undefined
+  readonly part: DigestPart
   /** The hash of the asking node's sums. A responder with the same sums leaves them out. */
   readonly sumsHash?: string | undefined
 }
@@ -129,8 +128,8 @@ export interface DigestAnswer {
   readonly appliedIndex: number
   /** The version of the digest algorithm. */
   readonly version: string
-  /** Whether the responder has replaced damaged files first. Absent before 0.6.0. */
-  readonly isHealed?: boolean
+  /** Whether the responder has replaced damaged files first. */
+  readonly isHealed: boolean
   /** For a request of groups or days. */
   readonly sums?: readonly ScopeDigest[]
   /** For a request of tables. */
@@ -162,8 +161,7 @@ export type JoinAnswer =
       readonly addresses: [NodeId, string][]
       /** Absent: `parquet`. */
       readonly storage?: StorageEngine
-      /** See `Replica.layout`. An older leader sends none. */
-      readonly layout?: Layout | null
+      readonly layout: Layout
     }
   /** Redirects to the leader. */
   | { readonly kind: 'elsewhere'; readonly address: string }

@@ -43,10 +43,6 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
     create: async (order) => {
       const fault = checkOrder(order)
       if (fault !== null) throw new HyperbyteError('invalid', fault)
-      if (!catalog.areTokensStored) {
-        const text = 'tokens need a newer version on all nodes of the cluster; finish the upgrade first'
-        throw new HyperbyteError('unsupported', text)
-      }
       const { names, expires_in_s: lifeS, value, hashes } = order
       const scopes = [...new Set(order.scopes)] as Scope[]
       const createdMs = Date.now()

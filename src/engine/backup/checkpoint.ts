@@ -23,7 +23,7 @@ import { dataFolderOf } from '../storage/files/data-folder.js'
 import type { FileHold } from '../storage/files/stored-files.js'
 import type { Wal, WalSnapshot } from '../wal/wal.js'
 import { isNote } from '../wal/wal-note.js'
-import { asOldRecord, readRecordHead } from '../wal/wal-record.js'
+import { readRecordHead } from '../wal/wal-record.js'
 
 export interface CheckpointInfo {
   /** Which database this is, through restarts and restores, and on all nodes of a cluster: 32 hex digits. */
@@ -127,8 +127,8 @@ class LocalCheckpoint implements Checkpoint {
     try {
       for await (const record of wal.records(this.info.flushedSequence)) {
         const head = readRecordHead(record)
-        // A backup of some databases must not get the notes on the others and on users. Earlier versions restore only old records.
-        yield isNote(head) && !this.info.position ? sealedNote({ kind: 'blank' }, head) : asOldRecord(record)
+        // A backup of some databases must not get the notes on the others and on users.
+        yield isNote(head) && !this.info.position ? sealedNote({ kind: 'blank' }, head) : record
       }
     } finally {
       await wal.close()

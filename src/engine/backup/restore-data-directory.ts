@@ -42,7 +42,7 @@ export async function restoreDataDirectory(
   if (found.length > 0) throw new HyperbyteError('conflict', `${wal} is not empty`)
   await Registry.restore(path.join(dataDir, 'meta'), entries)
   const registry = await Registry.open(path.join(dataDir, 'meta'))
-  await registry.setFeature('segments', true).finally(() => registry.close())
+  await registry.updateFormat().finally(() => registry.close())
   await createWal(wal, withSequences(records))
   return openRestored(dataDir)
 }

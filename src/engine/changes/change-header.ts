@@ -10,8 +10,7 @@
  *   # position=P db=D [rp=R] drop [measurement=M]
  *   # position=P value=H                                           a delete of rows that only a copy can still have
  *
- * H is the rest of a `delete` header, encoded once more. To a reader that was written before 0.6.0, that line is only a position. Such a
- * reader may not expect `where` from a single node, and would take an ordinary header for a delete of all series.
+ * H is the rest of a `delete` header, encoded once more. To a reader that does not know this form, the line is only a position.
  */
 
 import { HyperbyteError } from '../domain/errors.js'

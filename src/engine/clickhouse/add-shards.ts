@@ -4,7 +4,6 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { PARTITION_CLAIMS_LEVEL } from '../metadata/meta-state.js'
 import { gapsIn, type PartitionRun, withClaims } from '../metadata/partition-claims.js'
 import { listPartitions } from './delete-values.js'
 import { notGranted } from './examine-servers.js'
@@ -35,8 +34,6 @@ const PRIVILEGES = ['ALTER MODIFY COMMENT', 'DROP TABLE', 'DROP VIEW']
 export async function addShards(parts: PlacementParts, isDryRun: boolean): Promise<AddedShards> {
   const { state, servers, changes, meta } = parts
   await state.options.agreement?.catchUp('metadata', 'adding shards')
-  if (!state.hasLevel(PARTITION_CLAIMS_LEVEL))
-    refuse('adding shards needs a newer version on all nodes of the cluster; finish the upgrade first')
   await servers.probeAnew()
   const weights = checkServers(servers)
   if (meta.fault !== null) refuse(meta.fault)

@@ -311,7 +311,7 @@ export class NameMirror {
   #joinRuns(scopes: readonly NameScope[]): void {
     for (const [id, own] of groupBy(scopes, ({ policy }) => policy)) {
       const policy = this.#policyOf(id)
-      policy?.runtime.fieldTypes.takeChanges(policy.name, new Set(own.map(({ measurement }) => measurement)), true)
+      policy?.runtime.fieldTypes.takeChanges(policy.name, new Set(own.map(({ measurement }) => measurement)))
     }
   }
 

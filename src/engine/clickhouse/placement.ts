@@ -7,7 +7,6 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { selectRows } from '../domain/points/select-rows.js'
 import { policyIdsOf } from '../metadata/clickhouse-state.js'
-import { PARTITION_CLAIMS_LEVEL } from '../metadata/meta-state.js'
 import { claimOf, type PartitionClaim, type PartitionRun, withClaims } from '../metadata/partition-claims.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import type { Metadata } from '../state/engine-metadata.js'
@@ -50,13 +49,10 @@ export class Placement {
     return slotEnds.map((_, i) => pieces.map((each) => each[i]).filter(({ batch }) => batch.rowCount > 0))
   }
 
-  /** In the result, only dropped policies lack a claim, and clusters that cannot add shards yet. */
+  /** In the result, only dropped policies lack a claim. */
   async #claim(partitions: readonly PartitionRun[]): Promise<readonly PartitionClaim[]> {
     const { state, changes, meta } = this.#parts
     if (partitions.every(({ policy, first }) => claimOf(this.#storedClaims, policy, first))) return this.#storedClaims
-    if (!state.hasLevel(PARTITION_CLAIMS_LEVEL)) await state.options.agreement!.catchUp('metadata', 'a write')
-    // A cluster that has adopted grown tables reaches the level only after its start.
-    if (!state.hasLevel(PARTITION_CLAIMS_LEVEL) && state.meta.clickhouse!.shardCount === undefined) return []
     for (;;) {
       const { claims = [] } = state.meta.clickhouse!
       const policies = new Set(policyIdsOf(state.meta))

@@ -16,11 +16,3 @@ export function groupByInterval(statement: SelectStatement): Interval | { readon
   }
   return 0n
 }
-
-/** Whether the statement or one of its subqueries groups by months or years. */
-export function groupsByMonths({ dimensions, sources }: SelectStatement): boolean {
-  return (
-    dimensions.some((each) => each.kind === 'call' && each.args.some(({ kind }) => kind === 'months')) ||
-    sources.some((source) => source.kind === 'subquery' && groupsByMonths(source.statement))
-  )
-}

@@ -10,11 +10,6 @@ export function isPriorFill(fill: FillMode | null): boolean {
   return fill?.kind === 'previous' && fill.isPrior === true
 }
 
-/** Also looks into subqueries. */
-export function hasPriorFill({ fill, sources }: SelectStatement): boolean {
-  return isPriorFill(fill) || sources.some((source) => source.kind === 'subquery' && hasPriorFill(source.statement))
-}
-
 /** Returns the reason against fill(prior) in this SELECT, or null. */
 export function checkPriorFill(
   { fields, sources }: SelectStatement,

@@ -3,8 +3,7 @@
  *
  *   NOT (host = 'a' OR v > 1)   →   (host != 'a' AND v <= 1)
  *
- * So a row without the field passes neither a comparison nor its negation, as in SQL. And the printed statement is plain InfluxQL,
- * which older nodes can read in a continuous query.
+ * So a row without the field passes neither a comparison nor its negation, as in SQL. And the printed statement is plain InfluxQL.
  */
 
 import type { BinaryOperator, Expr } from './ast.js'

@@ -53,7 +53,7 @@ export function applyAgreedCommand(before: MetaState, command: MetaCommand, inde
 }
 
 function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairCommand>): MetaState {
-  // All nodes must get the same state, so older ones among them rule out the check.
+  // A replay of an old Raft log must give the state that the other nodes have got from it.
   if ((state.level ?? AGREED_TYPES_LEVEL) >= AGREED_TYPES_LEVEL) checkNotOvertaken(state, command)
   let { databases, users, shardNumbers } = state
   const removed = rowsForgottenBy(command)

@@ -173,8 +173,8 @@ export class FieldTypes {
   }
 
   /**
-   * Adds types. Of two types of a field, the first by precedence stays, so that the nodes of a cluster agree: below
-   * `AGREED_TYPES_LEVEL` they may give it two types at once. Otherwise the second one is refused before. Returns whether anything is new.
+   * Adds types. Of two types of a field, the first by precedence stays, so that the nodes of a cluster agree: records from
+   * before `AGREED_TYPES_LEVEL` may have two types. Returns whether anything is new.
    */
   record(entries: readonly FieldTypeEntry[]): boolean {
     let isChanged = false
@@ -209,25 +209,15 @@ export class FieldTypes {
   }
 
   /** Returns what has changed since the last call for these measurements (null = all), in one policy or in all (''). */
-  takeChanges(retentionPolicy: string, measurements: ReadonlySet<string> | null, isJoining: boolean): TypeChanges[] {
+  takeChanges(retentionPolicy: string, measurements: ReadonlySet<string> | null): TypeChanges[] {
     const taken: TypeChanges[] = []
     for (const policy of this.#pick(retentionPolicy)) {
       this.#change(policy, measurements ?? policy.tables.keys(), (table, measurement) => {
-        const changes = table.takeChanges(isJoining)
+        const changes = table.takeChanges()
         if (changes !== null) taken.push({ retentionPolicy: policy.name, measurement, ...changes })
       })
     }
     return taken
-  }
-
-  /** Splits all runs into single shard groups, and yields each table when it is done. */
-  *splitRuns(): Generator<Omit<TypeScope, keyof TimeRange>> {
-    for (const { name: retentionPolicy, tables } of this.#policies.values()) {
-      for (const [measurement, table] of tables) {
-        table.split()
-        yield { retentionPolicy, measurement }
-      }
-    }
   }
 
   /** Removes the measurement from one policy, or from all (''), for DROP MEASUREMENT. */

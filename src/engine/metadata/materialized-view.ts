@@ -31,7 +31,7 @@ export interface ViewDefinition {
   readonly select: string
   readonly keepsNames: boolean
   readonly rollup?: RollupDefinition
-  /** What FROZEN BEFORE and KEEP ROWS have said at CREATE. Absent without them, for a rollup, and below `REWIND_LEVEL`. */
+  /** What FROZEN BEFORE and KEEP ROWS have said at CREATE. Absent without them, for a rollup, and in a view of a release before 0.6.0. */
   readonly history?: {
     /** The times of missing raw data. */
     readonly gaps: readonly TimeRange[]
@@ -43,7 +43,7 @@ export interface RollupDefinition {
   readonly intervalNs: bigint
   /** At CREATE, its policy had points up to this time whose raw data was gone. */
   readonly adoptedNs: bigint
-  /** Its new buckets have their area and times. Absent below `TIMED_BUCKETS_LEVEL`. */
+  /** Its new buckets have their area and times. Absent in a rollup of 0.4.0, until a step adopts it. */
   readonly isTimed?: true
   /** How raw points before `adoptedNs` are merged into the buckets. */
   readonly late?: LateRules
@@ -70,9 +70,9 @@ export interface ViewProgress {
   /** The end of the source's expired data. Buckets that begin before it are frozen: they are never computed or deleted. */
   readonly floorNs: bigint
   readonly waiting: BucketList
-  /** The waiting buckets in which a statement has deleted raw points. Absent below `KEPT_ROWS_LEVEL`: all of them. */
+  /** The waiting buckets in which a statement has deleted raw points. Absent in a view of 0.3.0: all of them. */
   readonly deleted?: BucketList
-  /** See kept-list.ts. Absent below `KEPT_ROWS_LEVEL`. */
+  /** See kept-list.ts. Absent in a view of 0.3.0. */
   readonly kept?: BucketList
   /** The waiting buckets that a node computes, without those that have changed since it began. */
   readonly running: { readonly runId: string; readonly buckets: BucketList } | null
@@ -101,7 +101,7 @@ export interface MissingRows {
 
 export const NOTHING_MISSING: MissingRows = { deleted: NO_BUCKETS, kept: NO_BUCKETS, released: NO_BUCKETS }
 
-/** `missing` is absent below `KEPT_ROWS_LEVEL`. */
+/** `missing` is absent in a Raft log of 0.3.0. */
 export type ViewStep = { readonly missing?: MissingRows } & (
   | { readonly kind: 'wake'; readonly buckets: BucketList; readonly floorNs: bigint }
   /** Redefines a rollup, and wakes the buckets that this concerns. */
@@ -136,7 +136,7 @@ export interface CreateView {
     readonly frozenNs: bigint | null
     readonly keptRanges: readonly TimeRange[]
   }
-  /** `lost`: buckets that may lack raw data. Absent below `KEPT_ROWS_LEVEL`. */
+  /** `lost`: buckets that may lack raw data. Absent in a Raft log of 0.3.0. */
   readonly start?: {
     readonly floorNs: bigint
     readonly lost: BucketList
@@ -176,10 +176,6 @@ export function hasRollups({ databases }: MetaState): boolean {
     withRollups.set(databases, isAny)
   }
   return isAny
-}
-
-export function hasTimedBuckets({ databases }: MetaState): boolean {
-  return hasView(databases, ({ definition }) => definition.rollup?.isTimed === true)
 }
 
 function hasView(databases: MetaState['databases'], isMeant: (view: MaterializedView) => boolean): boolean {

@@ -156,60 +156,10 @@ export interface MetaState extends VersionState {
   readonly telegrafs?: readonly TelegrafConfig[]
 }
 
-/** Nodes that speak only this version do not know the command `raise-level`. */
+/** The level of a cluster before its first `raise-level`. */
 export const FIRST_LEVEL = 3
-/** From this level on, nodes claim field types, removals have bounds, and the second of two equal changes is refused. */
+/** From this level on, the second of two equal changes is refused. A Raft log may still have changes from before. */
 export const AGREED_TYPES_LEVEL = 5
-/** From this level on, nodes know `User.scram`. */
-export const SCRAM_LEVEL = 5
-/** From this level on, nodes can check a password against a bcrypt hash. */
-export const BCRYPT_LEVEL = 5
-/** From this level on, nodes know materialized views. */
-export const VIEWS_LEVEL = 5
-/** From this level on, nodes can read a continuous query with months or years. */
-export const CALENDAR_LEVEL = 5
-/** From this level on, nodes know the lists `deleted` and `kept` of a view. */
-export const KEPT_ROWS_LEVEL = 6
-/** From this level on, nodes can drop the types of one measurement in some shard groups. */
-export const FREED_TYPES_LEVEL = 6
-/** From this level on, nodes know repairs. */
-export const REPAIRS_LEVEL = 6
-/** From this level on, nodes know rollups, and can read a continuous query with fill(prior). */
-export const ROLLUPS_LEVEL = 6
-/** From this level on, the bounds of a removal lose the positions of removed nodes. */
-export const GONE_NODES_LEVEL = 6
-/** From this level on, no node can go back to a version whose WAL is in LevelDB, and has its points as columns. */
-export const SEGMENTS_LEVEL = 6
-/** From this level on, the buckets of a rollup have their area and times, and late history is merged into them. */
-export const TIMED_BUCKETS_LEVEL = 7
-/** From this level on, a repair has journals, which WITH ROLLUPS, SET time and UNDO REPAIR need. */
-export const JOURNALS_LEVEL = 7
-/** From this level on, a repair treats overlapping buckets as conflicts, and records later deletes for its undo. */
-export const OVERLAPS_LEVEL = 8
-/** From this level on, a claim of types may cover several measurements and shard groups. */
-export const JOINED_CLAIMS_LEVEL = 8
-/** From this level on, nodes claim a partition in ClickHouse before they write to it, so shards can be added. */
-export const PARTITION_CLAIMS_LEVEL = 8
-/** From this level on, nodes can copy and read shared files. */
-export const SHARED_FILES_LEVEL = 7
-/** From this level on, nodes can take the progress of a view back, and know `ViewDefinition.history`. */
-export const REWIND_LEVEL = 8
-/** From this level on, a node's registry may have dictionaries of field names. */
-export const FIELD_NAMES_LEVEL = 8
-/** From this level on, nodes compare the digests of shard groups first. */
-export const DIGEST_TREE_LEVEL = 8
-/** From this level on, nodes know tokens, `droppedUsers` and `User.jwtsAfterMs`. */
-export const TOKENS_LEVEL = 8
-/** From this level on, a node's registry may store the changed parts of the metadata under their own keys. */
-export const METADATA_PARTS_LEVEL = 9
-/** From this level on, nodes know aliases, the setup, short tokens, and the scopes `read-all`, `write-all` and `admin`. */
-export const ALIASES_LEVEL = 9
-/** From this level on, nodes know version 2, mappings, descriptions, the scopes for buckets, inactive logins, and Telegraf's configurations. */
-export const VERSION_2_LEVEL = 10
-/** From this level on, nodes can pause the writes to a database. */
-export const WRITE_PAUSES_LEVEL = 10
-/** From this level on, a new leader validates its plan of a repair's slice. An older one could lose the slice, so no repair starts before. */
-export const SAFE_TAKEOVER_LEVEL = 10
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000

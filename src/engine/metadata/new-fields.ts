@@ -13,7 +13,7 @@ import type { ScopeTypes } from './field-types.js'
 
 export type FieldList = readonly (readonly [string, FieldType])[]
 
-/** Below `JOINED_CLAIMS_LEVEL`, it has one scope. */
+/** In the Raft log of a release before 0.6.0, it has one scope. */
 export interface NewFields extends TimeRange {
   readonly database: string
   readonly retentionPolicy: string

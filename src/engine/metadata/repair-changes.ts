@@ -30,10 +30,6 @@ export function findRepair(state: MetaState, id: number): Repair | undefined {
   return repairsOf(state).find((repair) => repair.id === id)
 }
 
-export function hasJournals(state: MetaState): boolean {
-  return repairsOf(state).some(({ stages }) => stages !== undefined)
-}
-
 /** A rollup rests while a repair changes both its raw points and its buckets, which do not fit together until the end. */
 export function isBeingRepaired(state: MetaState, database: string, rollup: string): boolean {
   const hasBuckets = ({ stages = [] }: Repair) =>

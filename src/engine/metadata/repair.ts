@@ -25,7 +25,7 @@ export interface RepairDefinition {
   readonly nowNs: bigint
   /** What the statement's names meant when it began. The repair itself may change that. Unknown names are absent. */
   readonly names: readonly (readonly [string, FieldType | 'tag'])[]
-  /** The policies that it works through, in this order. Absent below `JOURNALS_LEVEL`, where a repair has no journals. */
+  /** The policies that it works through, in this order. Absent in a repair of 0.4.0, which has no journals. */
   readonly stages?: readonly Stage[]
   /** Times that stay as they are, because the condition covers only a part of a rollup's bucket there. */
   readonly skipped?: RangeSet

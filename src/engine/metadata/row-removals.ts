@@ -16,7 +16,7 @@ export interface RemovalBounds {
   readonly positions: readonly (readonly [number, bigint])[]
   /** Further records came before when their stamp is not above this time. */
   readonly timeNs: bigint
-  /** Only in a command, from `GONE_NODES_LEVEL` on: removed nodes. A node needs only its own position, so theirs are not kept. */
+  /** Only in a command: removed nodes. A node needs only its own position, so theirs are not kept. */
   readonly gone?: readonly number[]
 }
 

@@ -3,7 +3,7 @@
  * joins equal neighbours again. The registry has one key for each run.
  */
 
-import { groupStartAt, groupsOfRun, type Schema, type TypeRun } from '../domain/type-run.js'
+import { groupStartAt, type Schema, type TypeRun } from '../domain/type-run.js'
 import type { EncodedSchema } from './encoded-schema.js'
 import type { PooledRun, SchemaPool } from './schema-pool.js'
 import { firstAfter } from './shard-groups.js'
@@ -90,22 +90,14 @@ export class TableTypes {
     for (const run of this.#runs.splice(0)) this.#retire(run)
   }
 
-  split(): void {
-    const singles = this.#runs.flatMap((run) =>
-      groupsOfRun(run).map((group) => ({ ...run, ...group, isStored: false })),
-    )
-    this.clear()
-    for (const run of singles) this.#insert(this.#runs.length, run)
-  }
-
   /** Returns what has changed since the last call, or null. */
-  takeChanges(isJoining: boolean): RunChanges | null {
+  takeChanges(): RunChanges | null {
     const removedStartsNs = this.#outdated
     if (removedStartsNs === null) return null
     const runs: Run[] = []
     const added: Run[] = []
     for (let from = 0, to = 1; from < this.#runs.length; from = to++) {
-      while (isJoining && to < this.#runs.length && continues(this.#runs[to - 1], this.#runs[to])) to++
+      while (to < this.#runs.length && continues(this.#runs[to - 1], this.#runs[to])) to++
       let run = this.#runs[from]
       if (!run.isStored || to > from + 1) {
         run = makeRun({ ...run, endNs: this.#runs[to - 1].endNs }, run.fields, run.isDormant, true)

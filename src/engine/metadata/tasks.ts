@@ -3,9 +3,6 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { earlier } from '../domain/time-range.js'
 
-/** From this level on, nodes know tasks. */
-export const TASKS_LEVEL = 9
-
 /** Each node applies these limits to an agreed change, so other values need a new level. */
 const TASK_COUNT_MAX = 1000
 const TASKS_CHARACTERS_MAX = 4 * 2 ** 20
@@ -115,11 +112,6 @@ export function withTaskCommand(tasks: readonly Task[], command: TaskCommand): r
   if (after.reduce((sum, { progress }) => sum + (progress.requested?.length ?? 0), 0) > REQUESTED_COUNT_MAX)
     throw new HyperbyteError('invalid', `at most ${REQUESTED_COUNT_MAX} runs can wait: try again when some have ended`)
   return after
-}
-
-/** Whether the definition has a part that 0.7.0 would misread. */
-export function isBeyondTasksLevel({ editors, followsVersion2, schedule }: Partial<TaskDefinition>): boolean {
-  return Boolean(editors?.length || followsVersion2 || (schedule && schedule.offsetNs < 0n))
 }
 
 /** The latest scheduled time that can have run by `nowNs`. A negative offset runs a task before its time. */

@@ -10,16 +10,12 @@
 
 import pLimit from 'p-limit'
 import { pushAll } from '../domain/collections/push-all.js'
-import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
-import { hasRollups, hasTimedBuckets, hasViews } from '../metadata/materialized-view.js'
-import { ALIASES_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
+import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
-import { COPIES_DATABASE, isRunning } from '../metadata/repair.js'
-import { hasJournals, repairsOf } from '../metadata/repair-changes.js'
-import { levelOf, needsVersion2Feature, servesVersion2, subjectOf } from '../metadata/setup.js'
+import { COPIES_DATABASE } from '../metadata/repair.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -57,22 +53,14 @@ export class MetadataChanges {
   /** Completes a client's command and carries it out. In a cluster, the nodes agree on it in between. */
   async propose(command: MetaCommand): Promise<void> {
     const { agreement } = this.#state.options
-    const level = levelOf(command)
-    if (level > 0 && !this.#state.hasLevel(level)) {
-      const subject = subjectOf(command)
-      throw new HyperbyteError(
-        'unsupported',
-        `${subject} need a newer version on all nodes of the cluster; finish the upgrade first`,
-      )
-    }
     if (agreement !== undefined) {
       // A new shard duration begins after the last shard group, which another node may have made. A node that cannot get the rows
       // goes on without them: a shorter policy makes room on its full disk.
       const isAlter = command.kind === 'alter-retention-policy'
       if (isAlter) await agreement.catchUp('confirmed-rows', 'this change').catch(() => {})
       const completed = this.#complete(command)
-      const time = this.#state.hasLevel(ALIASES_LEVEL) && { proposedNs: this.#state.options.nowNs() }
-      return await this.#room.admit(this.#state.meta, completed, () => agreement.change({ ...completed, ...time }))
+      const proposedNs = this.#state.options.nowNs()
+      return await this.#room.admit(this.#state.meta, completed, () => agreement.change({ ...completed, proposedNs }))
     }
     return await this.#queue(async () => {
       await this.#logDrops()
@@ -81,13 +69,9 @@ export class MetadataChanges {
     })
   }
 
-  /** At a start: takes the first metadata of a row store that has some of its own. `feature` locks out programs without that store. */
+  /** At a start: takes the first metadata of a row store that has some of its own. `feature` names that store. */
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
-    if (meta.tasks) await registry.setFeature('tasks', true)
-    if (meta.tokens) await registry.setFeature('tokens', true)
-    if (servesVersion2(meta)) await registry.setFeature('influxdb-2', true)
-    if (needsVersion2Feature(meta)) await registry.setFeature('version-2', true)
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
@@ -139,7 +123,6 @@ export class MetadataChanges {
       this.#state.meta = { ...this.#state.meta, removals }
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
-      await this.#addFeatures(meta)
       const note = { kind: 'snapshot', meta, index } as const
       await this.#state.registry.apply(this.#batchOf(meta, note))
       this.#state.meta = meta
@@ -182,13 +165,6 @@ export class MetadataChanges {
     this.#state.idleness.wake()
     const before = this.#state.meta
     const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
-    const isAdoption = command.kind === 'advance-view' && command.step.kind === 'adopt'
-    if (
-      isAdoption ||
-      levelOf(command) > 0 ||
-      ['create-view', 'create-repair', 'create-task', 'create-tokens'].includes(command.kind)
-    )
-      await this.#addFeatures(state)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists = this.#state.changedBuckets.noteCommand(command)
@@ -206,37 +182,6 @@ export class MetadataChanges {
     } finally {
       await noting
     }
-  }
-
-  /** In a turn, because tiering changes the features too. */
-  async #addFeatures(meta: MetaState): Promise<void> {
-    const { commits, registry } = this.#state
-    const needed: Feature[] = []
-    if (hasViews(meta)) needed.push('views')
-    if (hasRollups(meta)) needed.push('rollups')
-    if (hasTimedBuckets(meta)) needed.push('timed-buckets')
-    if (repairsOf(meta).some(isRunning)) needed.push('repairs')
-    if (meta.tasks) needed.push('tasks')
-    if (hasJournals(meta)) needed.push('journals')
-    if (meta.tokens) needed.push('tokens')
-    if (servesVersion2(meta)) needed.push('influxdb-2')
-    if (needsVersion2Feature(meta)) needed.push('version-2')
-    if (needed.length === 0) return
-    await commits.takeTurn(async () => {
-      const stored = await registry.features()
-      const features = [...new Set([...stored, ...needed])]
-      if (features.length > stored.length) await commits.record([{ kind: 'set-features', features }])
-    })
-  }
-
-  /** At a clean stop: removes the features that would lock out earlier versions without need. */
-  async dropFeature(): Promise<void> {
-    const { meta, registry, isReadOnly } = this.#state
-    if (meta.tasks === undefined) await registry.setFeature('tasks', false)
-    if (meta.tokens === undefined) await registry.setFeature('tokens', false)
-    if (!servesVersion2(meta)) await registry.setFeature('influxdb-2', false)
-    if (!needsVersion2Feature(meta)) await registry.setFeature('version-2', false)
-    if (!isReadOnly) await registry.joinDocuments()
   }
 
   /** Removes the rows that are here. Their database and policy may have been made anew. */

@@ -1,25 +1,16 @@
 /** Completes the command that creates a view with what this node knows about missing raw data. */
 
-import { HyperbyteError } from '../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import { ALL_TIME, intersection, later, type TimeRange } from '../domain/time-range.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import type { CreateView } from '../metadata/materialized-view.js'
-import { REWIND_LEVEL } from '../metadata/meta-state.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { cutBefore, wholeBuckets } from '../state/views/bucket-cuts.js'
 import { expiredBefore, keptSince } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 
-/** Throws `unsupported` when the statement names missing raw data, and older nodes would ignore that. */
 export function startView(state: ViewState, { asked, ...command }: CreateView): CreateView {
   const { database, definition } = command
-  if (!state.changedBuckets.areRowsKept) {
-    if (asked === undefined) return command
-    const text =
-      'FROZEN BEFORE and KEEP ROWS need a newer version on all nodes of the cluster; finish the upgrade first'
-    throw new HyperbyteError('unsupported', text)
-  }
   const view = viewQueryOf(definition)
   const { fieldTypes } = state.runtime(database)
   const frozenNs = asked?.frozenNs ?? null
@@ -30,7 +21,7 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
     const ranges = [
       ...named,
       // CREATE ROLLUP has compared each bucket with its raw points.
-      ...(view.rollup?.isTimed ? [] : state.changedBuckets.droppedViews.lostIn(database, view, measurement)),
+      ...(view.rollup ? [] : state.changedBuckets.droppedViews.lostIn(database, view, measurement)),
     ]
     const groups = fieldTypes.groupsIn(view.targetPolicy, target, ALL_TIME)
     const stored = rangeSetOf(groups.map((group) => intersection(group, ALL_TIME)))
@@ -43,7 +34,7 @@ export function startView(state: ViewState, { asked, ...command }: CreateView): 
   const floorNs = later(frozenNs ?? ALL_TIME.startNs, firstNs)
   const isFloorKnown = frozenNs !== null
   const start = { floorNs, lost: bucketListOf(lost), isFloorKnown }
-  if (asked === undefined || view.rollup !== undefined || !state.hasLevel(REWIND_LEVEL)) return { start, ...command }
+  if (asked === undefined || view.rollup !== undefined) return { start, ...command }
   const frozen = { ...ALL_TIME, endNs: frozenNs ?? ALL_TIME.startNs }
   const gaps = rangeSetOf([frozen, ...named.map((range) => wholeBuckets(view.window, range))])
   return { start, ...command, definition: { history: { gaps, isFloorKnown }, ...definition } }

@@ -23,24 +23,14 @@ export interface Catalog {
   readonly meta: MetaState
   /** Random. It identifies the stored data, and is the same on all nodes of a cluster. */
   readonly instanceId: string
-  /** Whether passwords get a SCRAM verifier. A cluster waits until all its nodes know verifiers. */
+  /** Whether passwords get a SCRAM verifier. */
   readonly isScramStored: boolean
-  /** Whether a user may have a bcrypt hash. A cluster waits until all its nodes can check one. */
-  readonly isBcryptStored: boolean
-  /** Whether there may be tokens, and times of users. A cluster waits until all its nodes know them. */
-  readonly areTokensStored: boolean
-  /** Whether a continuous query may have months or years. A cluster waits until all its nodes can read them. */
-  readonly isCalendarStored: boolean
   /** Why there can be no materialized views; null when there can. */
   readonly viewRefusal: string | null
   /** Why there can be no rollups; null when there can. */
   readonly rollupRefusal: string | null
   /** Returns why the memory has no room for the metadata of a new rollup; null when it has. */
   checkRollupRoom(database: string, policies: Record<'source' | 'target', RetentionPolicy>): string | null
-  /** Whether a continuous query may have fill(prior). A cluster waits until all its nodes can read it. */
-  readonly isPriorStored: boolean
-  /** Whether a rollup may store areas and times. A cluster waits until all its nodes know them. */
-  readonly areBucketsTimed: boolean
   /** The time by which a policy of this duration expires its rows. See `TrustedClock`. */
   trustedNowNs(durationNs: bigint): bigint
   /** The times in which statements have deleted raw points since a view with these policies was dropped. */

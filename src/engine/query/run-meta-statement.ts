@@ -9,11 +9,7 @@ import type { Statement } from '../influxql/ast.js'
 import { JWT_TOLERANCE_MS, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
-import {
-  checkTextStored,
-  planCreateContinuousQuery,
-  planDropContinuousQuery,
-} from './ddl/plan-continuous-query-change.js'
+import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
@@ -115,7 +111,6 @@ export async function* runMetaStatement(
     case 'kill-query':
       return context.queries.kill(statement.queryId)
     case 'create-continuous-query':
-      checkTextStored(statement, context.catalog)
       return await applyPlan((meta) => planCreateContinuousQuery(statement, meta, context), context)
     case 'drop-continuous-query':
       return await applyPlan((meta) => planDropContinuousQuery(statement, meta), context)
@@ -215,13 +210,12 @@ async function planUser(
   context: MetaStatementContext,
 ): Promise<MetaCommand | null> {
   const command = await planUserChange(statement, meta, passwordsOf(context))
-  const isDated = context.catalog.areTokensStored
   const atMs = Number(context.nowNs / 1_000_000n)
-  if (command?.kind === 'drop-user' && isDated) return { ...command, atMs }
+  if (command?.kind === 'drop-user') return { ...command, atMs }
   if (command?.kind !== 'create-user') return command
   return {
     ...command,
-    ...(isDated && { jwtsAfterMs: atMs - JWT_TOLERANCE_MS }),
+    jwtsAfterMs: atMs - JWT_TOLERANCE_MS,
     ...(context.isFirstAdmin && { isFirstAdmin: true }),
   }
 }
@@ -237,6 +231,5 @@ function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords 
       ...(catalog.isScramStored && { scram: await makeScramVerifier(password, randomBytes(SALT_BYTES)) }),
     }),
     verify: verifyPassword,
-    isBcryptStored: catalog.isBcryptStored,
   }
 }

@@ -30,6 +30,6 @@ export function adviseSharing(files: readonly SizedFile[]): { readonly text: str
   if (smallCount - groups.size < Math.max(SAVED_FILES_MIN, files.length / 2)) return null
   return {
     text: `${smallCount} of ${files.length} data files are small, which slows down starts and backups`,
-    hint: 'set data.layout = "shared" to pack them; this changes their paths, and earlier versions cannot open the directory then',
+    hint: 'set data.layout = "shared" to pack them; this changes their paths',
   }
 }

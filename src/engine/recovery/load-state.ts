@@ -2,7 +2,7 @@
 
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { FIELD_NAMES_LEVEL, METADATA_PARTS_LEVEL, type MetaState } from '../metadata/meta-state.js'
+import type { MetaState } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { type FileEntry, isCold } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -21,9 +21,6 @@ export async function loadState(state: EngineState): Promise<readonly FileEntry[
   state.hasStamps = (await registry.features()).includes('stamps')
   state.clock.hear(await registry.highestStamp())
   state.meta = ((await registry.metaState()) as MetaState | null) ?? state.meta
-  // A command may open the directory of a member without its cluster.
-  registry.mayEncodeNames = () => !state.hasStamps || (state.meta.level ?? 0) >= FIELD_NAMES_LEVEL
-  registry.maySplitDocuments = () => state.hasLevel(METADATA_PARTS_LEVEL)
   for (const name of state.meta.databases.keys()) state.addRuntime(name)
   await state.changedBuckets.load(state.wal.isKept)
   // LevelDB reads the entries of both in its own threads.

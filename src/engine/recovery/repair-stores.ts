@@ -186,14 +186,14 @@ async function* eachOf(entries: readonly StoredEntry[]): AsyncGenerator<StoredEn
 }
 
 /**
- * Notes that the WAL has segments. When it has lost its beginning, it now begins with the remaining records. Returns the sequence before
+ * Updates the format, because the WAL will have segments. When the WAL has lost its beginning, it now begins with the remaining records. Returns the sequence before
  * the first of them.
  */
 async function prepareRegistry(registry: string, { flushedSequence, records }: DirectoryFacts): Promise<bigint> {
   const first = records.losses.find(({ firstSequence }) => firstSequence === flushedSequence + 1n)
   const store = await Registry.open(registry)
   try {
-    await store.setFeature('segments', true)
+    await store.updateFormat()
     if (first !== undefined) await store.apply([{ kind: 'set-flushed', sequence: first.lastSequence }])
   } finally {
     await store.close()

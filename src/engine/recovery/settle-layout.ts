@@ -2,7 +2,7 @@
  * Gives a directory the layout that its operator has chosen, at a start. Each policy's folder gets the layout's name with one rename, so a
  * pattern for one measurement finds all of its files or none. Merges convert the files later.
  *
- * The steps are: lock out older programs, rename the folders, and record the new paths in one batch. Each start compares the disk and
+ * The steps are: store the layout's feature, rename the folders, and record the new paths in one batch. Each start compares the disk and
  * the registry with the wanted layout. So it finishes or reverts a switch that a crash has interrupted.
  */
 
@@ -12,12 +12,10 @@ import path from 'node:path'
 import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Layout } from '../domain/layout.js'
-import { SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
 import { inLayout, policyFolder } from '../parquet/file-path.js'
 import { type FileEntry, isCold, isShared } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { FileState } from '../state/file-state.js'
-import { splitTypeRuns } from '../state/stored-facts.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { adviseSharing } from './advise-sharing.js'
 
@@ -47,23 +45,14 @@ export async function settleLayout(state: FileState, files: readonly FileEntry[]
     options.log.warn(`the switch to the layout "per-measurement" is not finished: ${hint}`, {
       sharedFiles: files.filter(isShared).length,
     })
-  } else if (isLeaving) {
-    for (const runtime of state.runtimes.values())
-      for (const changes of splitTypeRuns(runtime)) await state.commits.record(changes)
-    await layout.store(null)
-  }
+  } else if (isLeaving) await layout.store(null)
   return settled
 }
 
-async function chooseLayout(state: FileState): Promise<Layout> {
-  const { options, registry, layout, meta } = state
+async function chooseLayout({ options, registry, layout }: FileState): Promise<Layout> {
   if (options.clickhouse !== undefined) return 'per-measurement'
   const isNew = (await registry.startCount()) === 0 && (await registry.metaState()) === null
-  const wanted = options.layout ?? (isNew ? options.newLayout : undefined) ?? layout.chosen
-  if (wanted !== 'shared' || layout.chosen === 'shared' || state.hasLevel(SHARED_FILES_LEVEL)) return wanted
-  if (meta.databases.size > 0)
-    options.log.warn('data.layout = "shared" does not apply yet: upgrade all nodes, then restart this one')
-  return 'per-measurement'
+  return options.layout ?? (isNew ? options.newLayout : undefined) ?? layout.chosen
 }
 
 async function renameFolders({ meta, layout, options }: FileState, files: readonly FileEntry[]): Promise<void> {

@@ -37,7 +37,7 @@
  *   | 'series' 00 database 00 key      | empty |     database percent-encoded, key canonical
  */
 
-import { FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
+import { FORMAT, printFeatures } from './directory-format.js'
 import { parseJson, printJson } from './json-with-bigint.js'
 import type { MetaChange } from './meta-change.js'
 import type { Operation } from './registry-store.js'
@@ -102,7 +102,7 @@ function operationOf(
       return { type: 'put', key: keyBytes('starts'), value: textBytes(String(change.count)) }
     case 'set-meta':
     case 'set-changed-buckets':
-      // documents/document-batches.ts encodes these.
+      // documents/stored-document.ts encodes these.
       return []
     case 'set-positions':
       return { type: 'put', key: keyBytes('positions'), value: textBytes(printJson(change.positions)) }
@@ -114,16 +114,11 @@ function operationOf(
       return { type: 'put', key: keyBytes('feed'), value: textBytes(printJson(change.note)) }
     case 'set-late-writes':
       return { type: 'put', key: keyBytes('late-writes'), value: textBytes(printJson(change.done)) }
-    case 'set-features': {
-      const format = formatOf(change.features)
-      const key = keyBytes('features')
+    case 'set-features':
       return [
-        { type: 'put', key: keyBytes('format'), value: textBytes(format) },
-        format === FORMAT_WITH_FEATURES
-          ? { type: 'put', key, value: textBytes(change.features.join(',')) }
-          : { type: 'del', key },
+        { type: 'put', key: keyBytes('format'), value: textBytes(FORMAT) },
+        { type: 'put', key: keyBytes('features'), value: textBytes(printFeatures(change.features)) },
       ]
-    }
     case 'set-stamp':
       return { type: 'put', key: keyBytes('stamp'), value: textBytes(String(change.stamp)) }
     case 'forget-cluster':

@@ -44,10 +44,10 @@ export class EntryReader {
     const entry = this.#types.parse(key.slice('types\0'.length), split?.rest ?? text)
     if (split === null) return entry
     const fields = new Map(this.#decode(entry.table, split.reference).map(({ name, type }) => [name, type]))
-    return { table: entry.table, form: split.reference.form as TypesEntry['form'], run: { ...entry.run, fields } }
+    return { table: entry.table, run: { ...entry.run, fields } }
   }
 
-  /** Returns any entry in the form that all releases read. */
+  /** Returns any entry with its own names. */
   withOwnNames(entry: RegistryEntry): RegistryEntry {
     const { key, value } = entry
     if (this.#hasOwnNames(entry)) return entry

@@ -1,7 +1,6 @@
 /** The registry's entries as bytes. Backups, restores and repairs of a directory read them without an open registry. */
 
 import { bytesText } from '../domain/collections/bytes-text.js'
-import { type Feature, FORMAT_WITH_FEATURES, formatOf } from './directory-format.js'
 import { type FileEntry, internColumns } from './file-entry.js'
 import { parseJson } from './json-with-bigint.js'
 
@@ -34,19 +33,6 @@ export interface RemovedFile {
 export function removedFileOf({ key, value }: RegistryEntry): RemovedFile | null {
   const [kind, id] = bytesText(key).split('\0')
   return kind === 'removed' ? { id: Number.parseInt(id, 16), sha256: bytesText(value) } : null
-}
-
-/** Returns a function to call with all entries, sorted by key, so that `features` comes before `format`. Null leaves an entry out. */
-export function featureRemover(removed: readonly Feature[]): (entry: RegistryEntry) => RegistryEntry | null {
-  let format: string | null = null
-  return (entry) => {
-    const kind = kindOf(entry)
-    if (kind === 'format' && format !== null) return withText(entry, format)
-    if (kind !== 'features') return entry
-    const features = (bytesText(entry.value).split(',') as Feature[]).filter((name) => !removed.includes(name))
-    format = formatOf(features)
-    return format === FORMAT_WITH_FEATURES ? withText(entry, features.join(',')) : null
-  }
 }
 
 export function kindOf({ key }: RegistryEntry): string {

@@ -19,7 +19,6 @@ import {
   translateLevelError,
 } from '../leveldb/open-leveldb.js'
 import { checkLevelDb } from '../leveldb/read-leveldb.js'
-import { formatOf } from './directory-format.js'
 import { KEYS_OF_WAL, type RegistryEntry } from './registry-entry.js'
 
 /** Keys that one read from LevelDB fetches. */
@@ -32,7 +31,8 @@ export type Snapshot = ReturnType<LevelStore['snapshot']>
 export type Operation = { type: 'put'; key: Uint8Array; value: Uint8Array } | { type: 'del'; key: Uint8Array }
 
 const REVISION_KEY = Buffer.from('revision')
-export const FORMAT_ENTRY: Operation = { type: 'put', key: Buffer.from('format'), value: Buffer.from(formatOf([])) }
+/** The format of a store without changes. */
+export const FORMAT_ENTRY: Operation = { type: 'put', key: Buffer.from('format'), value: Buffer.from('1') }
 
 export class RegistryStore {
   /** Called after each failed attempt. Its batch may be in the store or not. */

@@ -11,9 +11,9 @@ import { Reserve } from '../disk/reserve.js'
 import type { Witness } from '../disk/witness.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { type Feature, parseFeatures } from './directory-format.js'
-import { DocumentBatches } from './documents/document-batches.js'
-import { isDocumentName } from './documents/document-shapes.js'
+import { type DirectoryFormat, type Feature, parseFormat } from './directory-format.js'
+import { DOCUMENT_NAMES, type DocumentName, isDocumentName } from './documents/document-shapes.js'
+import { StoredDocument } from './documents/stored-document.js'
 import { parseTombstone } from './encode-changes.js'
 import { EntryReader } from './entry-reader.js'
 import type { FileEntry } from './file-entry.js'
@@ -27,15 +27,8 @@ import type {
   RedoEntry,
   TierNote,
 } from './meta-change.js'
-import {
-  featureRemover,
-  kindOf,
-  type RegistryEntry,
-  type RemovedFile,
-  removedFileOf,
-  withText,
-} from './registry-entry.js'
-import { FORMAT_ENTRY, RegistryStore, restoreStore, type Snapshot } from './registry-store.js'
+import { kindOf, type RegistryEntry, type RemovedFile, removedFileOf, withText } from './registry-entry.js'
+import { FORMAT_ENTRY, type Operation, RegistryStore, restoreStore, type Snapshot } from './registry-store.js'
 import type { TombstoneEntry } from './tombstone-entry.js'
 import type { TypesEntry } from './types-entry.js'
 import { operationsWithNames, sweepOperations } from './write-names.js'
@@ -47,7 +40,7 @@ const YIELDED_FIELDS_MAX = 2 ** 15
 export interface RegistrySnapshot {
   flushedSequence(): Promise<bigint>
   files(): AsyncIterable<FileEntry>
-  /** All entries, sorted by key. Each has its own names, and each document is whole, as all releases read them. */
+  /** All entries, sorted by key. Each has its own names, and each document is whole, so that a reader needs no other entry. */
   entries(): AsyncIterable<RegistryEntry>
   close(): Promise<void>
 }
@@ -60,16 +53,13 @@ export interface RegistryParts {
 }
 
 export class Registry {
-  /** Whether long lists of names may refer to dictionaries, which locks out earlier releases. */
-  mayEncodeNames = (): boolean => false
-  /** Whether the changed parts of a large document may get their own keys. That locks out earlier releases until `joinDocuments`. */
-  maySplitDocuments = (): boolean => false
-  readonly #documents: DocumentBatches
+  readonly #documents: Readonly<Record<DocumentName, StoredDocument>>
   readonly #directory: string
   readonly #witness: Witness | null
   readonly #store: RegistryStore
   #lastChange: Promise<void> = Promise.resolve()
   #isClosed = false
+  #isFormatCurrent = false
   /** Known also while a full disk keeps the store closed; null = not read yet. */
   #flushedSequence: bigint | null = null
 
@@ -77,7 +67,10 @@ export class Registry {
     this.#directory = directory
     this.#store = store
     this.#witness = witness
-    this.#documents = new DocumentBatches(store, () => this.features())
+    this.#documents = { meta: new StoredDocument('meta', store), views: new StoredDocument('views', store) }
+    store.onFailedWrite = () => {
+      for (const name of DOCUMENT_NAMES) this.#documents[name].forget()
+    }
   }
 
   /** Throws `locked`, `no-space` and `corrupt`, and `unsupported` when the format is newer than this program. */
@@ -118,7 +111,7 @@ export class Registry {
     const range = () => this.#store.range('file', snapshot)
     const all = () => this.#store.all(snapshot)
     const openReader = () => this.#openReader(snapshot)
-    const documents = this.#documents.byName
+    const documents = this.#documents
     return {
       flushedSequence: async () => BigInt((await text('flushed')) ?? '0'),
       async *files() {
@@ -127,10 +120,8 @@ export class Registry {
       },
       async *entries() {
         const reader = await openReader()
-        const rewrite = featureRemover(['field-names', 'metadata-parts'])
         for await (const [key, value] of all()) {
-          const entry = rewrite({ key, value })
-          if (entry === null) continue
+          const entry = { key, value }
           const kind = kindOf(entry)
           if (isDocumentName(kind)) {
             if (!key.includes(0)) yield withText(entry, (await documents[kind].textIn(snapshot))!)
@@ -179,7 +170,7 @@ export class Registry {
   }
 
   async metaState(): Promise<unknown> {
-    return await this.#documents.byName.meta.read()
+    return await this.#documents.meta.read()
   }
 
   /** null = nothing was received from another node. */
@@ -206,7 +197,7 @@ export class Registry {
 
   /** Throws `unsupported`. */
   async features(): Promise<readonly Feature[]> {
-    return parseFeatures(this.#directory, await this.#store.text('format'), await this.#store.text('features'))
+    return (await this.#readFormat()).features
   }
 
   /** Returns the change that adds the feature. */
@@ -214,12 +205,9 @@ export class Registry {
     return { kind: 'set-features', features: [...new Set([...(await this.features()), feature])] }
   }
 
-  /** Writes nothing when the feature is so already. */
-  async setFeature(feature: Feature, isOn: boolean): Promise<void> {
-    const features = await this.features()
-    if (features.includes(feature) === isOn) return
-    const changed = isOn ? [...features, feature] : features.filter((each) => each !== feature)
-    await this.apply([{ kind: 'set-features', features: changed }])
+  /** Locks out the programs that would misread what this one stores. Each `apply` does that too. */
+  async updateFormat(): Promise<void> {
+    if (!this.#isFormatCurrent) await this.apply([])
   }
 
   /** 0 = none was ever given. */
@@ -299,7 +287,7 @@ export class Registry {
   }
 
   async changedBuckets(): Promise<unknown> {
-    return (await this.#documents.byName.views.read()) ?? []
+    return (await this.#documents.views.read()) ?? []
   }
 
   /** null = retention has not looked at the clocks yet. */
@@ -351,31 +339,32 @@ export class Registry {
   apply(changes: readonly MetaChange[]): Promise<void> {
     return this.#inTurn(async () => {
       await this.#store.write(async () => {
-        const batch = await this.#documents.encode(changes, this.maySplitDocuments())
-        return chain(batch.operations, await operationsWithNames(this.#nameStore, batch.changes, this.mayEncodeNames()))
+        const format = this.#isFormatCurrent ? [] : [{ kind: 'set-features', features: await this.features() } as const]
+        return chain(
+          await this.#encodeDocuments(changes),
+          await operationsWithNames(this.#store, [...format, ...changes]),
+        )
       })
+      this.#isFormatCurrent = true
       for (const change of changes) if (change.kind === 'set-flushed') this.#flushedSequence = change.sequence
     })
   }
 
-  /** At a clean stop: stores each document whole from now on, so that earlier releases can open the directory. */
-  joinDocuments(): Promise<void> {
-    this.maySplitDocuments = () => false
-    return this.#inTurn(async () => {
-      if ((await this.features()).includes('metadata-parts')) await this.#store.write(() => this.#documents.join())
-    })
+  async #encodeDocuments(changes: readonly MetaChange[]): Promise<Operation[]> {
+    const meta = changes.findLast((change) => change.kind === 'set-meta')?.state
+    const views = changes.findLast((change) => change.kind === 'set-changed-buckets')?.read()
+    return [
+      ...(meta === undefined ? [] : await this.#documents.meta.write(meta)),
+      ...(views === undefined ? [] : await this.#documents.views.write(views)),
+    ]
   }
 
-  /** Frees the names of fields that no entry has any more. It reads all entries of files, so call it only at a start. */
+  /** Frees the names of fields that no entry has any more. With dictionaries it reads all entries of files, so call it only at a start. */
   sweepNames(): Promise<void> {
     return this.#inTurn(async () => {
-      if ((await this.features()).includes('field-names'))
-        await this.#store.write(() => sweepOperations(this.#nameStore))
+      for await (const _ of this.#store.range('names'))
+        return await this.#store.write(() => sweepOperations(this.#store))
     })
-  }
-
-  get #nameStore() {
-    return { store: this.#store, features: () => this.features() }
   }
 
   async #openReader(snapshot?: Snapshot): Promise<EntryReader> {
@@ -395,7 +384,11 @@ export class Registry {
   /** An empty store gets its format now: the disk was full, or the process ended, while the store was being made. */
   async #checkFormat(): Promise<void> {
     if (await this.#store.isEmpty()) await this.#store.write(() => [FORMAT_ENTRY])
-    else await this.features()
+    else this.#isFormatCurrent = (await this.#readFormat()).isCurrent
+  }
+
+  async #readFormat(): Promise<DirectoryFormat> {
+    return parseFormat(this.#directory, await this.#store.text('format'), await this.#store.text('features'))
   }
 
   async close(): Promise<void> {

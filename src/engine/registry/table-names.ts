@@ -1,7 +1,7 @@
 /**
  * The registry's dictionary of one table's fields and columns. An entry with a long list refers to it: the list is empty, and the entry
- * begins with `{"encoded":"RUNS SUM FORM",`. RUNS is number-runs.ts in Base64. SUM adds up the CRC-32 of the items, so that an older
- * dictionary in a damaged store cannot give a file wrong columns. FORM is the form that the entry has in a backup.
+ * begins with `{"encoded":"RUNS SUM",`. RUNS is number-runs.ts in Base64. SUM adds up the CRC-32 of the items, so that an older
+ * dictionary in a damaged store cannot give a file wrong columns. A third word, which earlier releases wrote, is ignored.
  */
 
 import { crc32 } from 'node:zlib'
@@ -10,12 +10,10 @@ import { FieldDictionary } from '../domain/field-dictionary.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { FileColumn } from './column-list.js'
-import type { TypesEntry } from './types-entry.js'
 
 export interface NameReference {
   readonly runs: NumberRuns
   readonly sum: number
-  readonly form: 'file' | TypesEntry['form']
 }
 
 /** A field whose column has its name lacks the last two. */
@@ -27,16 +25,16 @@ export function namesKey({ database, retentionPolicy, measurement }: TableName):
   return `names\0${JSON.stringify([database, retentionPolicy, measurement])}`
 }
 
-export function withReference({ runs, sum, form }: NameReference, text: string): string {
-  return `${REFERENCE_START}${Buffer.from(runs, 'utf16le').toString('base64')} ${sum} ${form}",${text.slice(1)}`
+export function withReference({ runs, sum }: NameReference, text: string): string {
+  return `${REFERENCE_START}${Buffer.from(runs, 'utf16le').toString('base64')} ${sum}",${text.slice(1)}`
 }
 
 /** The opposite of `withReference`; null for an entry that has its own names. */
 export function splitReference(text: string): { readonly reference: NameReference; readonly rest: string } | null {
   if (!text.startsWith(REFERENCE_START)) return null
   const end = text.indexOf('",')
-  const [runs, sum, form] = text.slice(REFERENCE_START.length, end).split(' ')
-  const reference = { runs: Buffer.from(runs, 'base64').toString('utf16le'), sum: Number(sum), form } as NameReference
+  const [runs, sum] = text.slice(REFERENCE_START.length, end).split(' ')
+  const reference = { runs: Buffer.from(runs, 'base64').toString('utf16le'), sum: Number(sum) }
   return { reference, rest: `{${text.slice(end + 2)}` }
 }
 
@@ -62,9 +60,9 @@ export class TableNames {
   }
 
   /** Adds the new names. */
-  encode(columns: readonly FileColumn[], form: NameReference['form']): NameReference {
+  encode(columns: readonly FileColumn[]): NameReference {
     const runs = encodeRuns(columns.map((item) => (this.#numbers[this.#index.numberOf(item)] ??= this.#add(item))))
-    return { runs, sum: this.#sumOf(runs), form }
+    return { runs, sum: this.#sumOf(runs) }
   }
 
   /** Returns null when the dictionary lacks these names. */

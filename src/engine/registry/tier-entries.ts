@@ -3,7 +3,7 @@
 import { bytesText } from '../domain/collections/bytes-text.js'
 import type { FileEntry } from './file-entry.js'
 import { printJson } from './json-with-bigint.js'
-import { featureRemover, fileEntryOf, kindOf, type RegistryEntry, withText } from './registry-entry.js'
+import { fileEntryOf, kindOf, type RegistryEntry, withText } from './registry-entry.js'
 
 type Entries = AsyncIterable<RegistryEntry>
 
@@ -14,12 +14,9 @@ export function asLocal({ cold: _, ...file }: FileEntry): FileEntry {
   return file
 }
 
-/** Also drops the feature `segments`, because a backup has records and no WAL. */
 export async function* withoutTier(entries: Entries): AsyncGenerator<RegistryEntry> {
-  const rewrite = featureRemover(['cold', 'segments'])
-  for await (const stored of entries) {
-    const entry = rewrite(stored)
-    if (entry === null || OF_TIERING.includes(kindOf(entry))) continue
+  for await (const entry of entries) {
+    if (OF_TIERING.includes(kindOf(entry))) continue
     const file = kindOf(entry) === 'file' && bytesText(entry.value).includes('"cold":') ? fileEntryOf(entry) : null
     yield file?.cold === undefined ? entry : withText(entry, printJson(asLocal(file)))
   }

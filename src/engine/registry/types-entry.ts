@@ -1,19 +1,18 @@
 /**
  * The registry's entry for a run of field types. The key has the table and the start of the run. The value has one of two forms:
  *
- *   list   one shard group, with an object for each field; all releases read it
- *   run    any number of shard groups; it needs the feature `shared-layout` or `shared-files`
+ *   run    any number of shard groups
+ *   list   one shard group, with an object for each field; only earlier releases wrote it
  */
 
 import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { Schema, TypeRun } from '../domain/type-run.js'
-import { parseJson, printJson } from './json-with-bigint.js'
+import { parseJson } from './json-with-bigint.js'
 
 export interface TypesEntry {
   readonly table: TableName
   readonly run: TypeRun
-  readonly form: 'list' | 'run'
 }
 
 interface ListedField {
@@ -34,15 +33,9 @@ export function typesKey({ database, retentionPolicy, measurement }: TableName, 
   return JSON.stringify([database, retentionPolicy, measurement, String(startNs)])
 }
 
-export function printTypes({ table: { retentionPolicy, measurement }, run, form }: TypesEntry): string {
-  const { startNs, endNs, groupNs, fields } = run
-  const isDormant = run.isDormant || undefined
-  if (form === 'run' || endNs - startNs > groupNs) {
-    return JSON.stringify({ endNs: String(endNs), groupNs: String(groupNs), isDormant, fields: [...fields] })
-  }
-  return printJson(
-    Array.from(fields, ([field, type]) => ({ retentionPolicy, startNs, endNs, measurement, field, type, isDormant })),
-  )
+export function printTypes({ run: { endNs, groupNs, isDormant, fields } }: TypesEntry): string {
+  const span = { endNs: String(endNs), groupNs: String(groupNs) }
+  return JSON.stringify({ ...span, isDormant: isDormant || undefined, fields: [...fields] })
 }
 
 /** Entries that differ only in their times are parsed once, and share their schema. */
@@ -57,12 +50,12 @@ export class TypesParser {
     const head = RUN_HEAD.exec(text)
     if (head !== null) {
       const content = this.#contentOf(text.replace(head[0], '{'), parseRun)
-      return { table, form: 'run', run: { startNs, endNs: BigInt(head[1]), groupNs: BigInt(head[2]), ...content } }
+      return { table, run: { startNs, endNs: BigInt(head[1]), groupNs: BigInt(head[2]), ...content } }
     }
     const range = LIST_RANGE.exec(text)
     const endNs = range === null ? (parseJson(text) as ListedField[])[0].endNs : BigInt(range[1])
     const content = this.#contentOf(range === null ? text : text.replaceAll(range[0], ''), parseList)
-    return { table, form: 'list', run: { startNs, endNs, groupNs: endNs - startNs, ...content } }
+    return { table, run: { startNs, endNs, groupNs: endNs - startNs, ...content } }
   }
 
   #contentOf(text: string, parse: typeof parseList) {

@@ -1,6 +1,6 @@
 /**
  * Writes the dictionaries of table-names.ts. Each batch reads those that it needs from the store, and writes them together with the
- * entries and the feature `field-names`. So they take no memory in between, and a failed batch leaves nothing to undo.
+ * entries. So they take no memory in between, and a failed batch leaves nothing to undo.
  */
 
 import { setImmediate } from 'node:timers/promises'
@@ -8,14 +8,13 @@ import { bytesText } from '../domain/collections/bytes-text.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { forEachRun, type NumberRuns } from '../domain/collections/number-runs.js'
 import type { TableName } from '../domain/table-name.js'
-import type { Feature } from './directory-format.js'
 import { operationsOf } from './encode-changes.js'
 import type { MetaChange } from './meta-change.js'
 import type { Operation, RegistryStore } from './registry-store.js'
 import { columnOf, namesKey, splitReference, TableNames, withReference } from './table-names.js'
 import { TypesParser } from './types-entry.js'
 
-/** An entry keeps a shorter list, so that earlier releases can open most directories. */
+/** An entry keeps a shorter list, which costs less than reading the dictionary. */
 const OWN_NAMES_MAX = 128
 /** A larger dictionary would slow down each batch. Further entries of its table keep their names. */
 const NAME_COUNT_MAX = 2 ** 17
@@ -24,20 +23,12 @@ const ENTRIES_PER_TURN = 16
 type ListChange = Extract<MetaChange, { kind: 'put-file' | 'put-types' }>
 type Put = Extract<Operation, { type: 'put' }>
 
-interface NameStore {
-  readonly store: RegistryStore
-  readonly features: () => Promise<readonly Feature[]>
-}
-
-/** As `operationsOf`. With `isEncoding`, long lists refer to dictionaries. */
+/** As `operationsOf`, but long lists refer to dictionaries. */
 export async function operationsWithNames(
-  { store, features }: NameStore,
+  store: RegistryStore,
   changes: readonly MetaChange[],
-  isEncoding: boolean,
 ): Promise<Iterable<Operation>> {
-  const byTable = groupBy(isEncoding ? changes.filter(hasLongList) : [], (change) => namesKey(tableOf(change)))
-  const chosen = changes.findLast((change) => change.kind === 'set-features')?.features
-  if (byTable.size === 0 && chosen === undefined) return operationsOf(changes)
+  const byTable = groupBy(changes.filter(hasLongList), (change) => namesKey(tableOf(change)))
   const encoded = new Map<MetaChange, Operation[]>()
   const last: Operation[] = []
   for (const [key, own] of byTable) {
@@ -49,17 +40,11 @@ export async function operationsWithNames(
     }
     if (names.hasGrown) last.push(put(key, names.print()))
   }
-  // The caller may have read its features before the first dictionary was written.
-  const stored = await features()
-  if (encoded.size > 0 || stored.includes('field-names'))
-    last.push(
-      ...operationsOf([{ kind: 'set-features', features: [...new Set<Feature>(chosen ?? stored).add('field-names')] }]),
-    )
   return inOrder(changes, encoded, last)
 }
 
-/** Frees the names that no entry refers to. The feature goes with the last dictionary. */
-export async function sweepOperations({ store, features }: NameStore): Promise<Operation[]> {
+/** Frees the names that no entry refers to. */
+export async function sweepOperations(store: RegistryStore): Promise<Operation[]> {
   const references = await readReferences(store)
   const operations: Operation[] = []
   for await (const entries of store.texts('names')) {
@@ -69,9 +54,7 @@ export async function sweepOperations({ store, features }: NameStore): Promise<O
         operations.push(references.has(key) ? put(key, swept) : { type: 'del', key: Buffer.from(key) })
     }
   }
-  if (references.size > 0) return operations
-  const others = (await features()).filter((feature) => feature !== 'field-names')
-  return [...operations, ...operationsOf([{ kind: 'set-features', features: others }])]
+  return operations
 }
 
 function hasLongList(change: MetaChange): change is ListChange {
@@ -85,13 +68,11 @@ function tableOf(change: ListChange): TableName {
 
 function encodeChange(change: ListChange, names: TableNames): Operation[] {
   const isFile = change.kind === 'put-file'
-  const reference = isFile
-    ? names.encode([...change.file.columns], 'file')
-    : names.encode(Array.from(change.run.fields, columnOf), change.form)
+  const reference = names.encode(isFile ? [...change.file.columns] : Array.from(change.run.fields, columnOf))
   const [entry, ...others] = operationsOf([
     isFile
       ? { ...change, file: { ...change.file, columns: [] } }
-      : { ...change, form: 'run', run: { ...change.run, fields: new Map() } },
+      : { ...change, run: { ...change.run, fields: new Map() } },
   ])
   const value = Buffer.from(withReference(reference, bytesText((entry as Put).value)))
   return [{ type: 'put', key: entry.key, value }, ...others]

@@ -14,7 +14,6 @@ import { finish } from '../domain/work/steps.js'
 import { parseExpr } from '../influxql/parse-query.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
-import { OVERLAPS_LEVEL } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE, coversDelete, isUndoable, type LaterDelete, type Repair } from '../metadata/repair.js'
 import { findRepair, repairsOf } from '../metadata/repair-changes.js'
@@ -28,7 +27,6 @@ import { allRows, except, rowsWhere } from './row-masks.js'
 /** Call it after a client's delete or drop. */
 export async function recordDelete(parts: RepairParts, deleted: RemovedRows): Promise<void> {
   const { state } = parts
-  if (!state.hasLevel(OVERLAPS_LEVEL)) return
   const repairs = repairsOf(state.meta).filter((each) => each.database === deleted.database && isUndoable(each))
   for (const repair of repairs) {
     const plan = new RepairPlan(repair)

@@ -11,7 +11,7 @@ import { existsSync } from 'node:fs'
 import { HyperbyteError } from '../domain/errors.js'
 import { Ending, type EndSignal } from '../domain/work/ending.js'
 import { COPIES_DATABASE, copyPolicyOf, isRunning, type Repair, repairIdOf } from '../metadata/repair.js'
-import { findRepair, hasCopies, hasJournals, repairsOf, runningUndoOf } from '../metadata/repair-changes.js'
+import { findRepair, hasCopies, repairsOf, runningUndoOf } from '../metadata/repair-changes.js'
 import { raftDirectoryOf } from '../ports/agreement.js'
 import { Pace, throwIfEnded } from '../query/pace.js'
 import { errorText } from '../views/compute-runs.js'
@@ -94,13 +94,6 @@ export class RepairJobs {
     this.#stopping.abort(shuttingDown())
     this.#turn?.ending.abort(shuttingDown())
     await this.#turn?.done
-  }
-
-  /** Lets programs without repairs open the directory again, once none is running. */
-  async dropFeature(): Promise<void> {
-    const { meta, registry, isReadOnly } = this.#parts.state
-    if (!isReadOnly && !repairsOf(meta).some(isRunning)) await registry.setFeature('repairs', false)
-    if (!isReadOnly && !hasJournals(meta)) await registry.setFeature('journals', false)
   }
 
   /** See `JobRunner`. A call during a turn joins it. */

@@ -13,7 +13,6 @@ import { parseStatement } from '../influxql/parse-query.js'
 import { quoteName } from '../influxql/print-expr.js'
 import { printStatement } from '../influxql/print-statement.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
-import { JOURNALS_LEVEL, REPAIRS_LEVEL, SAFE_TAKEOVER_LEVEL } from '../metadata/meta-state.js'
 import { isRunning, isUndoable, type Repair, type RepairDefinition } from '../metadata/repair.js'
 import { checkNewRepair, findRepair, repairsOf } from '../metadata/repair-changes.js'
 import type { QueryRequest } from '../query/catalog.js'
@@ -30,7 +29,7 @@ import { type Preview, previewRepair } from './preview.js'
 import { outcomeFrame, previewFrames, showRepairs } from './repair-frames.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
-import { plansOf, RepairPlan, shiftOf } from './repair-plan.js'
+import { plansOf, RepairPlan } from './repair-plan.js'
 import { printReach } from './repair-status.js'
 import { repairWarnings } from './repair-warnings.js'
 
@@ -66,7 +65,7 @@ export class RepairStatements {
     field: string,
     group: TimeRange,
   ): Promise<void> {
-    this.#requireLevel(SAFE_TAKEOVER_LEVEL, `converting the rollup's field ${quoteName(field)} to floats`)
+    this.#requireFiles()
     const text = `REPAIR ${[database, retentionPolicy, measurement].map(quoteName).join('.')} CAST ${quoteName(field)} AS float`
     const stages = [{ policy: retentionPolicy, kind: 'buckets', range: group } as const]
     const definition = { text, nowNs: this.#parts.state.options.nowNs(), names: [], stages, isAutomatic: true } as const
@@ -79,17 +78,15 @@ export class RepairStatements {
   async #repair(statement: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
     const { state, catalog } = this.#parts
     const { isPreview, hasRollups } = statement
-    this.#requireLevel(isPreview ? REPAIRS_LEVEL : SAFE_TAKEOVER_LEVEL, 'REPAIR')
-    if (hasRollups || statement.timeZone !== null || shiftOf(statement.action))
-      this.#requireLevel(JOURNALS_LEVEL, 'this form of REPAIR')
+    this.#requireFiles()
     const defined = defineRepair(statement, withRollups(catalog, { isStoredOnly: !hasRollups }), request)
     const plan = new RepairPlan(defined.definition)
     const { lastId = 0 } = state.meta.repairs ?? {}
     if (!isPreview) await this.#awaitTurn(plan.database, hasRollups, request)
     this.#checkNotTwice(plan, 0)
     const reader = readerOf(this.#parts, pace)
-    const stages = state.hasLevel(JOURNALS_LEVEL) ? planStages(state, plan) : undefined
-    const staged = { ...defined.definition, ...(stages && { stages }) }
+    const stages = planStages(state, plan)
+    const staged = { ...defined.definition, stages }
     const { skipped, warnings: ofSkipped } = await findSkipped(reader, staged)
     const definition = skipped.length === 0 ? staged : { skipped, ...staged }
     pushAll(warnings, [...defined.warnings, ...repairWarnings(plan, catalog, isPreview), ...ofSkipped])
@@ -119,7 +116,7 @@ export class RepairStatements {
 
   async #undo(undoneId: number, { request, pace }: RepairRequest): Promise<SeriesFrame> {
     const { state } = this.#parts
-    this.#requireLevel(SAFE_TAKEOVER_LEVEL, 'UNDO REPAIR')
+    this.#requireFiles()
     const { database, tables } = this.#find(undoneId, request)
     const hasRollups = tables.some(({ retentionPolicy }) => rollupsOf(state, database, retentionPolicy).length > 0)
     await this.#awaitTurn(database, hasRollups, request)
@@ -156,14 +153,9 @@ export class RepairStatements {
     }
   }
 
-  #requireLevel(level: number, what: string): void {
-    const { state, rows } = this.#parts
-    if (rows.refusals !== null) throw new HyperbyteError('unsupported', rows.refusals.repairs)
-    if (state.hasLevel(level)) return
-    throw new HyperbyteError(
-      'unsupported',
-      `${what} needs a newer version on all nodes of the cluster; finish the upgrade first`,
-    )
+  #requireFiles(): void {
+    const { refusals } = this.#parts.rows
+    if (refusals !== null) throw new HyperbyteError('unsupported', refusals.repairs)
   }
 
   /** Throws `conflict` while another client's repair runs. `needsSeams`: no other node may be ahead of this one with expiry. */
@@ -264,7 +256,7 @@ export class RepairStatements {
   }
 
   async #stop(id: number, { request, warnings }: RepairRequest): Promise<void> {
-    this.#requireLevel(JOURNALS_LEVEL, 'STOP REPAIR')
+    this.#requireFiles()
     if (!isRunning(this.#find(id, request))) return void warnings.push(`repair ${id} has ended already`)
     await this.#parts.rows.writer.applyMeta({ kind: 'advance-repair', id, step: { kind: 'stop' } })
     await this.#jobs.waitFor(id, (repair) => !isRunning(repair), request.signal)

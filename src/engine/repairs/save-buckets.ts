@@ -8,7 +8,6 @@ import { HyperbyteError } from '../domain/errors.js'
 import { isNumeric } from '../domain/field-type.js'
 import { subtractRanges } from '../domain/range-set.js'
 import { ALL_TIME, earlier, later, type TimeRange } from '../domain/time-range.js'
-import { JOURNALS_LEVEL } from '../metadata/meta-state.js'
 import { COPIES_DATABASE, changesPolicy, isRunning, isUndoable, type Repair } from '../metadata/repair.js'
 import { laterRepairs, repairsOf } from '../metadata/repair-changes.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -118,7 +117,7 @@ export async function saveBuckets(parts: RepairParts, pace: Pace): Promise<void>
 
 function listDebts(state: ViewState): Debt[] {
   const debts: Debt[] = []
-  for (const repair of state.hasLevel(JOURNALS_LEVEL) ? repairsOf(state.meta).filter(isUndoable) : []) {
+  for (const repair of repairsOf(state.meta).filter(isUndoable)) {
     for (const policy of new Set(repair.tables.map(({ retentionPolicy }) => retentionPolicy))) {
       for (const rollup of state.policy(repair.database, policy) ? rollupsOf(state, repair.database, policy) : []) {
         const passedNs = later(rollup.seamNs, repair.saved?.get(rollup.name)?.passedNs ?? ALL_TIME.startNs)

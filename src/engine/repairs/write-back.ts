@@ -18,14 +18,7 @@ import type { SeriesFrame } from '../query/result.js'
 import { decodeBuckets, encodeBuckets, overwriting } from '../query/rollups/bucket-rows.js'
 import { type CellPlace, Cells } from '../query/rollups/cells.js'
 import { sliceBuckets } from '../query/rollups/compare-adopted.js'
-import {
-  AGGREGATES,
-  bucketsAround,
-  printSeam,
-  ROLLUP_VALUES,
-  type Rollup,
-  rollupField,
-} from '../query/rollups/rollup.js'
+import { bucketsAround, printSeam, ROLLUP_VALUES, type Rollup, rollupField } from '../query/rollups/rollup.js'
 import { groupsWith } from '../query/rollups/rollup-points.js'
 import { addPoints } from '../query/rollups/summarise-points.js'
 import { asFloats, haveSameAggregates, type Summary } from '../query/rollups/summary.js'
@@ -148,7 +141,7 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
           if (verdict !== 'unchanged') counts[verdict]++
           if (verdict === 'written') written.set(place, overwriting(there, await fitType(job, own, place, summary)))
         }
-        const rows = [...encodeBuckets(written, own.measurement, catalog.areBucketsTimed ? ROLLUP_VALUES : AGGREGATES)]
+        const rows = [...encodeBuckets(written, own.measurement, ROLLUP_VALUES)]
         const { message } = await job.into.writer.writeRows({ isUndo: true, ...own }, rows, request.nowNs)
         if (message !== null) throw new HyperbyteError('invalid', message)
       }

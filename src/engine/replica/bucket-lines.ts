@@ -1,20 +1,15 @@
 /**
- * A list of buckets on its way to another node, as one line of JSON for each bucket. A line has one of two forms:
- *
- *   plain    every name is spelled out, and `types` has an entry for each field of each measurement; all releases read it
- *   packed   names, columns, fields and sets of fields are numbers in a dictionary, which each line extends by what is new
+ * A list of buckets on its way to another node, as one line of JSON for each bucket. Names, columns, fields and sets of fields
+ * are numbers in a dictionary, which each line extends by what is new.
  *
  * A list of numbers has the difference of each to the one before. These are mostly 0 or 1, so the transport compresses them well.
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
-import type { FieldTypeEntry } from '../metadata/field-types.js'
 import { type FileEntry, internLists } from '../registry/file-entry.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import { BucketTypesPool, typeEntriesOf } from './bucket-types.js'
 import type { BucketFiles, BucketTypes } from './replica.js'
 
 const NEWLINE = 0x0a
@@ -22,10 +17,6 @@ const NEWLINE = 0x0a
 const TURN_CHARACTERS = 2 ** 16
 
 type Numbers = readonly number[]
-
-interface PlainLine extends Omit<BucketFiles, 'types'> {
-  readonly types: readonly FieldTypeEntry[]
-}
 
 interface PackedLine extends Omit<BucketFiles, 'measurements' | 'files' | 'types'> {
   readonly newValues: readonly unknown[]
@@ -40,42 +31,25 @@ interface PackedFile extends Omit<FileEntry, 'columns' | 'members'> {
   readonly members: { readonly names: Numbers; readonly rows: string } | undefined
 }
 
-export async function* encodeBuckets(buckets: readonly BucketFiles[], isPacked: boolean): AsyncGenerator<string> {
-  const encode = isPacked ? makePacker() : toPlain
-  const pause = makePause()
+export async function* encodeBuckets(buckets: readonly BucketFiles[]): AsyncGenerator<string> {
+  const [pack, pause] = [makePacker(), makePause()]
   for (const bucket of buckets) {
-    const line = printJson(encode(bucket))
+    const line = printJson(pack(bucket))
     yield line
     await pause(line)
   }
 }
 
-/** Reads both forms. It holds the text of only one line at a time. */
+/** It holds the text of only one line at a time. */
 export async function decodeBuckets(pieces: AsyncIterable<Uint8Array>): Promise<BucketFiles[]> {
-  const [unpack, pool, pause] = [makeUnpacker(), new BucketTypesPool(), makePause()]
+  const [unpack, pause] = [makeUnpacker(), makePause()]
   const buckets: BucketFiles[] = []
   for await (const text of splitLines(pieces)) {
-    const line = parseJson(text) as PlainLine | PackedLine
-    const bucket = 'newValues' in line ? unpack(line) : fromPlain(line, pool)
+    const bucket = unpack(parseJson(text) as PackedLine)
     buckets.push({ ...bucket, files: bucket.files.map(internLists) })
     await pause(text)
   }
   return buckets
-}
-
-function toPlain(bucket: BucketFiles): PlainLine {
-  return { ...bucket, types: [...typeEntriesOf(bucket)].flat() }
-}
-
-function fromPlain(line: PlainLine, pool: BucketTypesPool): BucketFiles {
-  const byMeasurement = groupBy(line.types, ({ measurement }) => measurement)
-  const types = (line.measurements ?? [line.table.measurement]).map((measurement) => {
-    const entries = byMeasurement.get(measurement)
-    return entries
-      ? pool.share({ ...entries[0], fields: entries.map(({ field, type }) => [field, type] as const) })
-      : null
-  })
-  return { ...line, types }
 }
 
 function makePacker(): (bucket: BucketFiles) => PackedLine {
@@ -160,7 +134,7 @@ function makePause(): (line: string) => Promise<void> {
   }
 }
 
-/** `readline` would read a thousand lines ahead, and a plain line may have megabytes. */
+/** `readline` would read a thousand lines ahead, and a line may have megabytes. */
 async function* splitLines(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const begun: Uint8Array[] = []
   for await (let piece of pieces) {

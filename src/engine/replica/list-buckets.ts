@@ -9,7 +9,6 @@ import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf, type TableName } from '../domain/table-name.js'
-import { FIRST_LEVEL, SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
 import { isShared, measurementsIn } from '../registry/file-entry.js'
 import { findMember, packMembers } from '../registry/file-members.js'
 import type { EngineState } from '../state/engine-state.js'
@@ -31,7 +30,7 @@ export async function listBuckets(state: EngineState, wanted: readonly Bucket[] 
   const all: BucketFiles[] = []
   for (const buckets of byGroup.values()) {
     const listed = await listGroup(state, buckets[0], wanted && buckets.map(({ table }) => table.measurement), pool)
-    for (const bucket of joinGroup(listed, (state.meta.level ?? FIRST_LEVEL) >= SHARED_FILES_LEVEL)) {
+    for (const bucket of joinGroup(listed)) {
       all.push(bucket)
       await storage.pause()
     }
@@ -89,14 +88,12 @@ async function listGroup(
   return listed
 }
 
-/** Joins the buckets that are connected through shared files. `areEmptyJoined` needs nodes that know joined buckets. */
-function* joinGroup(listed: readonly BucketFiles[], areEmptyJoined: boolean): Generator<BucketFiles> {
-  const empty = listed.filter(({ files }) => areEmptyJoined && files.length === 0)
+/** Joins the buckets that are connected through shared files. Those without files are joined too. */
+function* joinGroup(listed: readonly BucketFiles[]): Generator<BucketFiles> {
+  const empty = listed.filter(({ files }) => files.length === 0)
   while (empty.length > 0) yield joinBuckets(empty.splice(0, EMPTY_BUCKETS_AT_A_TIME))
   const waiting = new Map(
-    listed
-      .filter(({ files }) => !areEmptyJoined || files.length > 0)
-      .map((bucket) => [bucket.table.measurement, bucket]),
+    listed.filter(({ files }) => files.length > 0).map((bucket) => [bucket.table.measurement, bucket]),
   )
   for (const first of waiting.values()) {
     waiting.delete(first.table.measurement)

@@ -3,7 +3,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { Layout } from '../domain/layout.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import { FIRST_LEVEL, type MetaCommand, type MetaState, SHARED_FILES_LEVEL } from '../metadata/meta-state.js'
+import { FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import { fulfilledIds } from '../metadata/type-claims.js'
 import { storeRecord } from '../mutations/apply-record.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
@@ -84,15 +84,14 @@ export class LocalReplica implements Replica {
     return this.#parts.state.meta.level ?? FIRST_LEVEL
   }
 
-  get layout(): Layout | null {
-    return this.level >= SHARED_FILES_LEVEL ? this.#parts.state.layout.chosen : null
+  get layout(): Layout {
+    return this.#parts.state.layout.chosen
   }
 
-  async beginLayout(inherited?: Layout | null): Promise<void> {
+  async beginLayout(inherited?: Layout): Promise<void> {
     const { options, layout, commits } = this.#parts.state
-    const isTooOld = inherited === undefined ? this.layout === null : inherited === null
-    const wanted = isTooOld ? null : (options.layout ?? inherited ?? options.newLayout)
-    if (this.isEmpty) await commits.takeTurn(() => layout.begin(wanted ?? 'per-measurement'))
+    const wanted = options.layout ?? inherited ?? options.newLayout ?? 'per-measurement'
+    if (this.isEmpty) await commits.takeTurn(() => layout.begin(wanted))
   }
 
   get logEnd(): bigint {

@@ -125,10 +125,10 @@ export interface Replica {
   fulfilledClaims(): readonly string[]
   /** True while the database has neither databases nor users, and nothing was ever written to it. */
   readonly isEmpty: boolean
-  /** The layout that a new member inherits. Null while the cluster may have nodes that cannot read shared files. */
-  readonly layout: Layout | null
+  /** The layout that a new member inherits. */
+  readonly layout: Layout
   /** Gives an empty node its layout when it enters a cluster. `inherited` is the leader's `layout`; the first node has no leader. */
-  beginLayout(inherited?: Layout | null): Promise<void>
+  beginLayout(inherited?: Layout): Promise<void>
   /** No record that is here has a higher stamp. */
   readonly clock: bigint
   /** In milliseconds since 1970. */

@@ -1,14 +1,5 @@
 /** What queries may read of the engine's state. */
 
-import {
-  BCRYPT_LEVEL,
-  CALENDAR_LEVEL,
-  ROLLUPS_LEVEL,
-  SCRAM_LEVEL,
-  TIMED_BUCKETS_LEVEL,
-  TOKENS_LEVEL,
-  VIEWS_LEVEL,
-} from '../metadata/meta-state.js'
 import { withNumbers } from '../metadata/shard-numbers.js'
 import type { Catalog } from '../query/catalog.js'
 import type { RowStore } from '../state/row-store.js'
@@ -24,34 +15,9 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     get instanceId() {
       return state.instanceId
     },
-    get isScramStored() {
-      return state.options.isScramWanted === true && state.hasLevel(SCRAM_LEVEL)
-    },
-    get isBcryptStored() {
-      return state.hasLevel(BCRYPT_LEVEL)
-    },
-    get areTokensStored() {
-      return state.hasLevel(TOKENS_LEVEL)
-    },
-    get isCalendarStored() {
-      return state.hasLevel(CALENDAR_LEVEL)
-    },
-    get viewRefusal() {
-      if (rows.refusals !== null) return rows.refusals.views
-      if (state.hasLevel(VIEWS_LEVEL)) return null
-      return 'materialized views need a newer version on all nodes of the cluster; finish the upgrade first'
-    },
-    get rollupRefusal() {
-      if (rows.refusals !== null) return rows.refusals.rollups
-      if (state.hasLevel(ROLLUPS_LEVEL)) return null
-      return 'rollups need a newer version on all nodes of the cluster; finish the upgrade first'
-    },
-    get isPriorStored() {
-      return state.hasLevel(ROLLUPS_LEVEL)
-    },
-    get areBucketsTimed() {
-      return state.hasLevel(TIMED_BUCKETS_LEVEL)
-    },
+    isScramStored: state.options.isScramWanted === true,
+    viewRefusal: rows.refusals?.views ?? null,
+    rollupRefusal: rows.refusals?.rollups ?? null,
     checkRollupRoom: (database, policies) => state.metadataMemory.checkJob(rollupGrowth(state, database, policies)),
     trustedNowNs: (durationNs) => state.trustedClock.nowNs(durationNs),
     deletedWhileDropped: (database, policies, measurement) =>

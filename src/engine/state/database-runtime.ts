@@ -13,7 +13,6 @@ import type { MetadataMemory } from './metadata-memory.js'
 export interface RuntimeParts {
   readonly holds: SeriesHolds
   readonly metadataMemory: MetadataMemory
-  readonly format: { readonly hasTypeRuns: boolean }
 }
 
 export class DatabaseRuntime {
@@ -21,7 +20,6 @@ export class DatabaseRuntime {
   readonly seriesTable: MemorySeriesTable
   readonly seriesIndex: TagSeriesIndex
   readonly holds: SeriesHolds
-  readonly format: RuntimeParts['format']
   readonly metadataMemory: MetadataMemory
   readonly limits: SeriesLimits
   readonly warnings: LimitWarnings
@@ -32,17 +30,11 @@ export class DatabaseRuntime {
   /** One bit per ordinal: the registry has the series' key. */
   #stored = new Uint32Array(32)
 
-  constructor(
-    name: string,
-    seriesTable: MemorySeriesTable,
-    { holds, format, metadataMemory }: RuntimeParts,
-    limits: Limits,
-  ) {
+  constructor(name: string, seriesTable: MemorySeriesTable, { holds, metadataMemory }: RuntimeParts, limits: Limits) {
     this.name = name
     this.seriesTable = seriesTable
     this.seriesIndex = new TagSeriesIndex(seriesTable)
     this.holds = holds
-    this.format = format
     this.metadataMemory = metadataMemory
     this.limits = new SeriesLimits(seriesTable, this.seriesIndex, limits)
     this.warnings = new LimitWarnings(this, limits)

@@ -21,7 +21,7 @@ export class DirectoryLayout {
     return this.#feature === 'shared-layout' ? 'shared' : 'per-measurement'
   }
 
-  /** Null when programs without shared files can open the directory. */
+  /** Null when no shared file and no folder of that layout is left. */
   get feature(): LayoutFeature | null {
     return this.#feature
   }
@@ -33,21 +33,15 @@ export class DirectoryLayout {
   }
 
   async load(): Promise<void> {
-    this.#use((await this.#state.registry.features()).find(isLayoutFeature) ?? null)
+    this.#feature = (await this.#state.registry.features()).find(isLayoutFeature) ?? null
   }
 
-  /** In a running engine, call it in a turn of the commits, because other parts change the features too. */
   async store(feature: LayoutFeature | null): Promise<void> {
     if (feature === this.#feature) return
     const { registry } = this.#state
     const others = (await registry.features()).filter((each) => !isLayoutFeature(each))
     await registry.apply([{ kind: 'set-features', features: feature === null ? others : [...others, feature] }])
-    this.#use(feature)
-  }
-
-  #use(feature: LayoutFeature | null): void {
     this.#feature = feature
-    this.#state.format.hasTypeRuns = feature === 'shared-layout'
   }
 
   /** Gives a directory without files its layout. */

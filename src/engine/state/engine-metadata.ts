@@ -34,8 +34,6 @@ export class EngineMetadata {
   /** As `runtimes`, and with dropped databases until no work holds their series. */
   readonly latestRuntimes = new Map<string, DatabaseRuntime>()
   readonly holds = new SeriesHolds()
-  /** Whether an entry of field types may cover several shard groups. The layout decides that. */
-  readonly format = { hasTypeRuns: false }
   readonly metadataMemory: MetadataMemory = new MetadataMemory(this)
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()

@@ -57,25 +57,17 @@ export function rememberMeasurements(runtime: DatabaseRuntime, measurements: Rea
  * pass them to the commits without a pause.
  */
 export function takeTypeChanges(
-  { name: database, fieldTypes, format: { hasTypeRuns } }: DatabaseRuntime,
+  { name: database, fieldTypes }: DatabaseRuntime,
   policy: string,
   measurements: ReadonlySet<string> | null,
 ): MetaChange[] {
   const changes: MetaChange[] = []
-  const form = hasTypeRuns ? 'run' : 'list'
-  for (const { removedStartsNs, added, ...names } of fieldTypes.takeChanges(policy, measurements, hasTypeRuns)) {
+  for (const { removedStartsNs, added, ...names } of fieldTypes.takeChanges(policy, measurements)) {
     const table = { database, ...names }
     for (const startNs of removedStartsNs) changes.push({ kind: 'remove-types', key: typesKey(table, startNs) })
-    for (const run of added) changes.push({ kind: 'put-types', table, run, form })
+    for (const run of added) changes.push({ kind: 'put-types', table, run })
   }
   return changes
-}
-
-/** Gives each shard group its own entries again, as earlier releases need them. Yields the changes of one table at a time. */
-export function* splitTypeRuns(runtime: DatabaseRuntime): Generator<MetaChange[]> {
-  for (const { retentionPolicy, measurement } of runtime.fieldTypes.splitRuns()) {
-    yield takeTypeChanges(runtime, retentionPolicy, new Set([measurement]))
-  }
 }
 
 /** Takes the measurement's series out of the index. */

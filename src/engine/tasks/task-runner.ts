@@ -1,7 +1,6 @@
 /** The engine's door to tasks. It loads Flux and the scheduler only when there is a task. */
 
-import { HyperbyteError } from '../domain/errors.js'
-import { TASKS_LEVEL, type Task, type TaskRun } from '../metadata/tasks.js'
+import type { Task, TaskRun } from '../metadata/tasks.js'
 import type { OptionChange } from './change-option.js'
 import type { OpenRun } from './open-runs.js'
 import type { ScriptDefinition } from './read-definition.js'
@@ -28,13 +27,8 @@ export class TaskRunner {
     return Buffer.from(this.#parts.state.options.randomBytes(8)).toString('hex')
   }
 
-  /** Throws `invalid` and `unsupported`. */
+  /** Throws `invalid`. */
   async define(flux: string, followsVersion2: boolean): Promise<ScriptDefinition> {
-    if (!this.#parts.state.hasLevel(TASKS_LEVEL))
-      throw new HyperbyteError(
-        'unsupported',
-        'tasks need a newer version on all nodes of the cluster; finish the upgrade first',
-      )
     return (await loadTaskReader()).readDefinition(flux, this.nowNs, followsVersion2)
   }
 

@@ -16,8 +16,7 @@ import type { EndSignal } from '../domain/work/ending.js'
 import { formatTime } from '../influxql/print-expr.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
-import { hasRollups, hasTimedBuckets, hasViews, NOTHING_MISSING } from '../metadata/materialized-view.js'
-import { TIMED_BUCKETS_LEVEL, VIEWS_LEVEL } from '../metadata/meta-state.js'
+import { NOTHING_MISSING } from '../metadata/materialized-view.js'
 import { changesPolicy, isRunning } from '../metadata/repair.js'
 import { isBeingRepaired, repairsOf } from '../metadata/repair-changes.js'
 import { bucketCount } from '../query/operators/window.js'
@@ -152,7 +151,6 @@ export class MaterializedViews {
 
   async #runTurn(signal: AbortSignal): Promise<boolean> {
     const { changedBuckets, options } = this.#parts.state
-    if (!this.#parts.state.hasLevel(VIEWS_LEVEL)) return false
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
     const countBefore = clientCount()
     const startMs = options.monotonicMs()
@@ -193,17 +191,6 @@ export class MaterializedViews {
     return false
   }
 
-  /** Lets programs without views open the directory again, once neither the metadata nor the WAL needs them. */
-  async dropFeature(lastSequence: bigint): Promise<void> {
-    const { meta, registry, isReadOnly } = this.#parts.state
-    if (!hasRollups(meta) && !isReadOnly) await registry.setFeature('rollups', false)
-    if (!hasTimedBuckets(meta) && !isReadOnly) await registry.setFeature('timed-buckets', false)
-    if (hasViews(meta) || isReadOnly) return
-    const features = await registry.features()
-    if (!features.includes('views') || lastSequence > (await registry.flushedSequence())) return
-    await registry.apply([{ kind: 'set-features', features: features.filter((each) => each !== 'views') }])
-  }
-
   /** Returns false when the work has failed, or the view is paused. */
   async #attempt(view: PlacedView, signal: AbortSignal, work: () => Promise<boolean>): Promise<boolean> {
     const { monotonicMs } = this.#parts.state.options
@@ -222,12 +209,7 @@ export class MaterializedViews {
   }
 
   #hasChanges({ changes, progress }: ListedView): boolean {
-    return changes.changed.list.size > 0 || this.#hasLoss(changes) || changes.floorNs > progress.floorNs
-  }
-
-  /** A loss waits on this node until all nodes can keep rows. */
-  #hasLoss({ lost }: ViewChanges): boolean {
-    return lost.list.size > 0 && this.#parts.state.changedBuckets.areRowsKept
+    return changes.changed.list.size > 0 || changes.lost.list.size > 0 || changes.floorNs > progress.floorNs
   }
 
   async #handOver(view: ListedView): Promise<boolean> {
@@ -244,7 +226,7 @@ export class MaterializedViews {
           return advance(this.#parts, view, { kind: 'wake', buckets, floorNs, missing })
         }),
       )
-    await (this.#hasLoss(view.changes) ? lost.handOver(wake) : wake(NO_BUCKETS))
+    await (view.changes.lost.list.size > 0 ? lost.handOver(wake) : wake(NO_BUCKETS))
     return true
   }
 
@@ -294,7 +276,7 @@ export class MaterializedViews {
   /** A rollup of an earlier version computes the buckets after its seam again, with areas and times. Returns whether it was one. */
   async #addTimes(view: PlacedView): Promise<boolean> {
     const { rollup } = view.definition
-    if (rollup === undefined || rollup.isTimed || !this.#parts.state.hasLevel(TIMED_BUCKETS_LEVEL)) return false
+    if (rollup === undefined || rollup.isTimed) return false
     const buckets = bucketListOf([{ measurement: EACH_MEASUREMENT, range: { ...ALL_TIME, startNs: rollup.adoptedNs } }])
     await advance(this.#parts, view, {
       kind: 'adopt',

@@ -11,7 +11,6 @@ import { printMeasurement } from '../influxql/print-statement.js'
 import { bucketListOf } from '../metadata/bucket-list.js'
 import { keptInEachGroup } from '../metadata/kept-list.js'
 import { type MissingRows, NOTHING_MISSING, type ViewStep } from '../metadata/materialized-view.js'
-import { REWIND_LEVEL } from '../metadata/meta-state.js'
 import { findLastTime } from '../query/own-query.js'
 import { measurementRef, viewQueryOf } from '../query/views/view-query.js'
 import { TOLERANCE_NS } from '../state/clock/clock-note.js'
@@ -42,7 +41,7 @@ export async function planRewind(
   // A clock that may be behind thaws only buckets that their age freezes again after its correction.
   const agedNs = keptSince(state.policy(database, definition.sourcePolicy)!, nowNs - jumpedNs)
   const mayThaw = isFloorAhead(state, view) && (!isBehind || progress.floorNs <= agedNs)
-  if (!(isCompleteAhead || mayThaw) || !state.hasLevel(REWIND_LEVEL)) return null
+  if (!isCompleteAhead && !mayThaw) return null
   state.options.agreement?.checkWrite()
   const floorNs = mayThaw ? await findFloor(parts, view, nowNs, signal) : progress.floorNs
   if (floorNs === progress.floorNs && !isCompleteAhead) return null

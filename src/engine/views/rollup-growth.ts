@@ -25,8 +25,8 @@ export function rollupGrowth(
     const groups = fieldTypes.groupsWithRows(source.name, measurement, ALL_TIME)
     const groupCount = new Set(groups.map(({ startNs }) => startNs / target.shardGroupDurationNs)).size
     const table = state.storage.table({ database, retentionPolicy: source.name, measurement })
-    // Only the shared layout has runs of types. Buckets share files there if their raw points do.
-    const mayShare = state.format.hasTypeRuns && 2 * (table?.files.length ?? 0) < groups.length
+    // In the shared layout, buckets share files if their raw points do.
+    const mayShare = state.layout.chosen === 'shared' && 2 * (table?.files.length ?? 0) < groups.length
     objectBytes += OBJECT_BYTES.table + groupCount * (mayShare ? OBJECT_BYTES.member : GROUP_FILE_BYTES)
   }
   for (const field of fields) {

@@ -14,7 +14,7 @@ import {
   NO_BUCKETS,
   subtractBuckets,
 } from '../metadata/bucket-list.js'
-import { keptByMeasurement, keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
+import { keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
 import {
   type MissingRows,
   NOTHING_MISSING,
@@ -102,7 +102,6 @@ export async function runStep(
     const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs, knownGaps }
     const { failures, ...lists } = await computeRuns(runs, signal, context)
     await parts.makeDurable()
-    if (!state.changedBuckets.areRowsKept) changes.lost.addAll(keptByMeasurement(lists.kept))
     const outcome = { failed: bucketListOf(failures), failure: failures[0] ?? null }
     const missing = { deleted: changes.deleted.list, ...lists }
     await advance(parts, placed, { kind: 'finish', runId, buckets, missing, ...outcome })
@@ -117,11 +116,10 @@ export async function runStep(
 export async function advance(
   { state, propose }: ViewParts,
   { database, definition }: PlacedView,
-  { missing, ...plain }: ViewStep & { readonly missing: MissingRows },
+  step: ViewStep & { readonly missing: MissingRows },
 ): Promise<void> {
   // The reserve of a full disk is for drops and deletes.
   if (state.isReadOnly) throw new HyperbyteError('no-space', state.refusalText)
-  const step = state.changedBuckets.areRowsKept ? { missing, ...plain } : plain
   await propose({ kind: 'advance-view', database, name: definition.name, createdNs: definition.createdNs, step })
 }
 

@@ -1,6 +1,6 @@
 /**
- * The folder of the WAL has either segments or the LevelDB store of earlier versions, and this converts one to the other. One rename
- * decides each conversion: while LevelDB's file CURRENT exists, its store counts. Otherwise the file SEGMENTS says that the segments do.
+ * The folder of the WAL has either segments or the LevelDB store of earlier versions, which this converts to segments. One rename
+ * decides the conversion: while LevelDB's file CURRENT exists, its store counts. Otherwise the file SEGMENTS says that the segments do.
  * Files of the other kind are left over from an interrupted conversion, and the next one removes them.
  */
 
@@ -13,8 +13,8 @@ import { syncPath } from '../domain/disk/sync-path.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { checkUnlocked, hasStore, openLevelDb } from '../leveldb/open-leveldb.js'
 import type { LevelFault } from '../leveldb/read-leveldb.js'
+import { readOldWal } from './earlier/old-wal.js'
 import type { SealedRecord } from './frames.js'
-import { readOldWal, writeOldWal } from './old-wal.js'
 import type { StoredItem } from './replay-records.js'
 import { SEGMENT_NAME } from './segment.js'
 import { Segments } from './segments.js'
@@ -23,11 +23,9 @@ export const MARKER = 'SEGMENTS'
 const CURRENT = 'CURRENT'
 /** A LevelDB store without entries. Node has no file locks, so the WAL uses that of LevelDB. */
 const HOLDER = 'holder'
-/** Where `convertToOld` builds its store. */
-const DRAFT = 'draft'
 const PROBE = 'probe'
 const PROBE_BYTES = 4096
-const LEFTOVER_NAME = new RegExp(`^(${DRAFT}|${PROBE}|LOCK|LOG(\\.old)?|MANIFEST-\\d+|\\d+\\.(ldb|sst|log|dbtmp))$`)
+const LEFTOVER_NAME = new RegExp(`^(draft|${PROBE}|LOCK|LOG(\\.old)?|MANIFEST-\\d+|\\d+\\.(ldb|sst|log|dbtmp))$`)
 const GROUP_BYTES = 2 ** 20
 
 type Items = AsyncIterable<StoredItem> | Iterable<StoredItem>
@@ -111,25 +109,6 @@ export async function markSegments(directory: string): Promise<void> {
   await writeFile(path.join(directory, MARKER), '')
   await syncPath(directory)
   await syncPath(path.dirname(directory))
-}
-
-/** Replaces the segments by a store that earlier versions read. The WAL must be closed. */
-export async function convertToOld(directory: string): Promise<void> {
-  if (isOldWal(directory)) return
-  const draft = path.join(directory, DRAFT)
-  try {
-    await writeOldWal(draft, groupsOf((await Segments.open(directory)).items(0n)))
-    for (const name of await readdir(draft)) {
-      if (name !== CURRENT) await rename(path.join(draft, name), path.join(directory, name))
-    }
-    await syncPath(directory)
-  } catch (error) {
-    await removeFiles(directory, LEFTOVER_NAME)
-    throw error
-  }
-  await rename(path.join(draft, CURRENT), path.join(directory, CURRENT))
-  await syncPath(directory)
-  await removeFiles(directory, new RegExp(`${SEGMENT_NAME.source}|^(${MARKER}|${DRAFT}|${HOLDER})$`))
 }
 
 /** Returns whether there were any records. */

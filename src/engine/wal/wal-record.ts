@@ -7,7 +7,7 @@
  *                                                   time: when it was written, ns; version 1 has none
  *
  *   kind 5, points: | database text | policy text | agreed u64 | see row-points.ts |
- *   kind 1, points: | database text | policy text | agreed u64 | see column-points.ts |
+ *   kind 1, points: | database text | policy text | agreed u64 | see earlier/column-points.ts |
  *   kind 2, drop:   | scope u8 (1 database, 2 policy, 3 measurement) | database text | policy text | measurement text |
  *   kind 3, delete: | measurement text | start i64 | end i64 | shard group u32 | is all series u8 | series count u32 |
  *                   | series key bytes… |
@@ -25,9 +25,9 @@ import { assert, HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { ByteReader } from './byte-reader.js'
-import { readColumnPoints, writeColumnPoints } from './column-points.js'
+import { readColumnPoints } from './earlier/column-points.js'
 import { readRowPoints, writeRowPoints } from './row-points.js'
-import { listedKeys, NO_SERIES, readKeys, type SeriesKeys, writeKeys } from './series-keys.js'
+import { NO_SERIES, readKeys, type SeriesKeys, writeKeys } from './series-keys.js'
 
 const VERSION = 2
 /** Records of version 1 have no time. */
@@ -102,28 +102,6 @@ export function encodeRecord(record: WalRecord, series: SeriesKeys): Uint8Array 
   writer.u64(record.agreedIndex)
   writeRowPoints(writer, record.measurements, series)
   return writer.finish().slice()
-}
-
-/** As `encodeRecord`, in the kind that earlier versions read. */
-export function encodeOldPoints(record: PointsRecord, series: SeriesKeys): Uint8Array {
-  const writer = beginRecord(COLUMN_POINTS_BYTE, record)
-  writer.u64(record.agreedIndex)
-  writeColumnPoints(writer, record.measurements, series)
-  return writer.finish().slice()
-}
-
-/** Returns the same sealed record in the kinds that earlier versions read. */
-export function asOldRecord(bytes: Uint8Array): Uint8Array {
-  const { kind, sequence, timeNs } = openRecord(bytes)
-  const received = readReceived(bytes)
-  if (received === null && kind !== KIND_BYTE.points) return bytes
-  const keys = listedKeys([])
-  const old =
-    received === null
-      ? encodeOldPoints(decodeRecord(bytes, () => keys) as PointsRecord, keys)
-      : encodeReceived(received.origin, asOldRecord(received.record))
-  sealRecord(old, sequence, timeNs ?? 0n)
-  return old
 }
 
 /** Encodes a record of another node's WAL as a record of this node. `sealRecord` completes it like any other record. */
@@ -217,7 +195,7 @@ export function isForOtherNodes(bytes: Uint8Array): boolean {
 /** Returns an empty record. It replaces one whose rows are left out, so that the sequences have no gap. */
 export function placeholderRecord(sequence: bigint, timeNs: bigint): Uint8Array {
   const record = { kind: 'points', database: '', retentionPolicy: '', agreedIndex: 0n, measurements: [] } as const
-  const bytes = encodeOldPoints(record, NO_SERIES)
+  const bytes = encodeRecord(record, NO_SERIES)
   sealRecord(bytes, sequence, timeNs)
   return bytes
 }

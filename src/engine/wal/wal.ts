@@ -16,9 +16,9 @@ import { freeIfLarge } from '../domain/collections/free-buffers.js'
 import { makeDirectory } from '../domain/disk/make-directory.js'
 import { assert, HyperbyteError } from '../domain/errors.js'
 import { checkRepaired, isNoSpace } from '../leveldb/open-leveldb.js'
+import { readOldWal, streamOldWal } from './earlier/old-wal.js'
 import type { SealedRecord } from './frames.js'
 import { type CutRequest, type KeepLimits, planCut } from './kept-records.js'
-import { readOldWal, streamOldWal } from './old-wal.js'
 import { RecentRecords } from './recent-records.js'
 import {
   type LostRecords,

@@ -4,7 +4,7 @@
  */
 
 import { ALL_TIME } from '../domain/time-range.js'
-import { FREED_TYPES_LEVEL, type MetaCommand } from '../metadata/meta-state.js'
+import type { MetaCommand } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { allRowsOf, freesTypes } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -67,8 +67,7 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
       remove({ ...allRowsOf(database), retentionPolicy, measurement }),
     deleteRows: (_, everywhere) => {
       const rows = everywhere()
-      const isKnown = state.hasLevel(FREED_TYPES_LEVEL)
-      return remove({ ...rows, isDrop: isKnown && rows.condition === null && freesTypes(rows) })
+      return remove({ ...rows, isDrop: rows.condition === null && freesTypes(rows) })
     },
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))

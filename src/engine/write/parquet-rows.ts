@@ -1,12 +1,11 @@
 /** Keeps rows in the data directory: first in the WAL and a memtable, then in Parquet files. Each node of a cluster has all rows. */
 
 import { setImmediate } from 'node:timers/promises'
-import { SEGMENTS_LEVEL } from '../metadata/meta-state.js'
 import { firstAfter, type ShardGroup } from '../metadata/shard-groups.js'
 import type { EngineState } from '../state/engine-state.js'
 import type { CheckedRows, RowStore } from '../state/row-store.js'
 import type { Flusher } from '../upkeep/flusher.js'
-import { encodeOldPoints, encodeRecord } from '../wal/wal-record.js'
+import { encodeRecord } from '../wal/wal-record.js'
 import { clusterWriter, singleNodeWriter, type WriterParts } from './catalog-writers.js'
 
 export function parquetRows(
@@ -48,8 +47,7 @@ async function logAndStore(state: EngineState, { runtime, policy, batch, order }
     agreedIndex: mark.agreedIndex,
     measurements: batch.measurements,
   } as const
-  const encode = state.hasLevel(SEGMENTS_LEVEL) ? encodeRecord : encodeOldPoints
-  const bytes = wal.isKept ? encode(record, runtime.seriesTable) : null
+  const bytes = wal.isKept ? encodeRecord(record, runtime.seriesTable) : null
   const sequence = await (bytes === null ? wal.skip() : wal.append(bytes, mark.timeNs))
   if (bytes !== null) wal.release(bytes)
   // No pause follows, so rows enter the memtable in the order of the WAL.

@@ -95,8 +95,7 @@ async function checkAndStore(
     const checked = checkWithinMemory(runtime, { claimedTypes, ...rules }, limited.batch, order)
     const storedCount = checked.batch.rowCount
     const hasNewTypes = checked.newTypes.length > 0
-    const isInDoubt =
-      proofCount === 0 ? hasNewTypes || storedCount < points.batch.rowCount : hasNewTypes && proofs?.areTypesClaimed
+    const isInDoubt = hasNewTypes || (proofCount === 0 && storedCount < points.batch.rowCount)
     if (proofs === null || !isInDoubt) {
       await storeChecked(path, runtime, policy, checked, order)
       return {

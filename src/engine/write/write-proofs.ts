@@ -7,7 +7,7 @@ import { groupBy } from '../domain/collections/group-by.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ClaimLookup } from '../metadata/check-batch.js'
 import type { ScopeTypes } from '../metadata/field-types.js'
-import { AGREED_TYPES_LEVEL, JOINED_CLAIMS_LEVEL, type MetaState } from '../metadata/meta-state.js'
+import type { MetaState } from '../metadata/meta-state.js'
 import { joinScopes, type NewFields, toNewFields } from '../metadata/new-fields.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
 import { claimsIn } from '../metadata/type-claims.js'
@@ -35,11 +35,6 @@ export class WriteProofs {
   constructor(state: AgreedState, agreement: Agreement) {
     this.#state = state
     this.#agreement = agreement
-  }
-
-  /** False while nodes of an older version are members. Then only the stored rows decide a type. */
-  get areTypesClaimed(): boolean {
-    return (this.#state.meta.level ?? 0) >= AGREED_TYPES_LEVEL
   }
 
   /** Call it for a policy's types that are still new after a proof. Another proof has to follow, which shows the claims of others. */
@@ -73,10 +68,7 @@ export class WriteProofs {
   async #claimWaiting(): Promise<void> {
     const { meta } = this.#state
     const byPolicy = groupBy(this.#waiting, ([first]) => JSON.stringify([first.database, first.retentionPolicy]))
-    const all = [...byPolicy.values()].flatMap((writes) => {
-      const scopes = claimsIn(meta).unclaimed(writes.flat())
-      return (meta.level ?? 0) >= JOINED_CLAIMS_LEVEL ? joinScopes(scopes) : scopes
-    })
+    const all = [...byPolicy.values()].flatMap((writes) => joinScopes(claimsIn(meta).unclaimed(writes.flat())))
     this.#waiting = []
     let claims: NewFields[] = []
     let size = 0

@@ -144,7 +144,7 @@ export class RowRestore {
       const { views: defined = [], retentionPolicies } = catalog.database(database)!
       const { sourcePolicy, rollup } = defined.find(({ definition }) => definition.name === name)!.definition
       const canExpire = retentionPolicies.some((policy) => policy.name === sourcePolicy && policy.durationNs > 0n)
-      const lacksTimes = rollup !== undefined && !rollup.isTimed && catalog.areBucketsTimed
+      const lacksTimes = rollup !== undefined && !rollup.isTimed
       return error === null && (hasDeletes || lacksTimes || ((canExpire || rollup !== undefined) && waitingCount > 0))
     }
     while (views.list().some(isBehind)) {

@@ -65,9 +65,9 @@ const PARTLY = nodeWith('7-a', null)
 test.each([
   ['equal nodes', [nodeWith('7-a', '2-b'), nodeWith('7-a', '2-b')], false, 'same\ncompared 9 points in 2 days'],
   ['a failed digest', [nodeWith('7-a'), withCause(PARTLY, true)], true, 'node 2: db.autogen.m on 1970-01-02'],
+  ['what such a day lacks', [nodeWith('7-a', '2-b'), withCause(PARTLY, true)], true, 'without a checksum'],
   ['each node that failed', [withCause(PARTLY, true), withCause(PARTLY, true)], true, '1970-01-02\n  node 2: db'],
-  ['an older node without a digest', [nodeWith('7-a', '2-b'), PARTLY], true, 'without a checksum'],
-  ['a day that changes', [withCause(PARTLY, false), PARTLY], false, 'not compared: 1 day'],
+  ['a day that changes', [withCause(PARTLY, false), withCause(PARTLY, false)], false, 'not compared: 1 day'],
   ['nothing but such a day', [withCause(nodeWith(null), false), nodeWith()], true, 'compared 0 points'],
   ['a silent node', [nodeWith('7-a')], true, 'not compared: node 2'],
 ])('the report names %s', (name, nodes, hasGaps, text) => {

@@ -21,8 +21,8 @@ const SENDER: Sender = {
   clock: 2n ** 60n,
   wallClockMs: 1_700_000_000_000,
   leader: 3,
-  version: 4,
-  level: 3,
+  version: 10,
+  level: 10,
 }
 
 const VIEW: ClusterNodeView = {
@@ -58,7 +58,7 @@ async function connect(changes: Partial<NodeRequests> = {}, secretOfListener = S
   const refused: string[] = []
   const heard: unknown[] = []
   const requests: NodeRequests = {
-    level: 4,
+    level: 10,
     greet: (sender, to) => void heard.push({ sender, to }),
     takeMessages: async (_from, messages) => {
       heard.push(...messages)
@@ -192,7 +192,17 @@ test('a node of another cluster is refused, and both say why', async () => {
 /** What a node is told that asks with these headers alone. */
 async function refusalOf(address: string, path: string, versions: Readonly<Record<string, string>>): Promise<string> {
   const agent = new Agent({ connect: tlsOfClient({ secret: SECRET }) })
-  const own = { cluster: 'c', node: '1', address: 'a', applied: '0', settled: '0', clock: '0', to: '2' }
+  const own = {
+    cluster: 'c',
+    node: '1',
+    address: 'a',
+    applied: '0',
+    settled: '0',
+    clock: '0',
+    'wall-clock': '0',
+    leader: '0',
+    to: '2',
+  }
   const headers = Object.fromEntries(
     Object.entries({ ...own, ...versions }).map(([name, value]) => [`hyperbyte-${name}`, value]),
   )
@@ -209,33 +219,35 @@ async function refusalOf(address: string, path: string, versions: Readonly<Recor
   return statusCode === 200 ? '' : (JSON.parse(text) as { readonly message: string }).message
 }
 
-test('a node speaks all versions since the first release, and refuses others', async () => {
-  const { heard, refused, address } = await connect({ level: 4 })
-  // A node of the first release asks like this until it has the state of its cluster.
-  expect(await refusalOf(address, 'leave', { protocol: '3', version: '4' })).toBe('')
-  expect(await refusalOf(address, 'leave', { protocol: '4', version: '4' })).toBe('')
+test('a node speaks the protocol of the last release, and tells other nodes how to upgrade', async () => {
+  const { heard, refused, address } = await connect()
+  // A node of 0.8.0 asks like this until it has the state of its cluster.
+  expect(await refusalOf(address, 'leave', { protocol: '4', version: '10' })).toBe('')
   expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
   heard.length = 0
-  for (const protocol of ['3', '11']) {
+  for (const [protocol, text] of [
+    ['3', 'the sending node is older: stop all nodes, and start them with the new version'],
+    ['9', 'the sending node is older: stop all nodes, and start them with the new version'],
+    ['11', "supports the cluster's protocol up to version 10, the sending one uses 11"],
+    ['none', 'run the same version of hyperbyte on both'],
+  ]) {
     const reason = await refusalOf(address, 'leave', { protocol })
-    expect(reason).toMatch(
-      `the receiving node supports versions 4 to 10 of the cluster's protocol, the sending one uses ${protocol}`,
-    )
+    expect(reason).toMatch(text)
     expect(refused.pop()).toBe(reason)
   }
   expect(heard).toEqual([])
 })
 
 test('a node that is too old for the level of the cluster is told what to do, also when it wants to join', async () => {
-  const { heard, refused, address } = await connect({ level: 5 })
+  const { heard, refused, address } = await connect({ level: 11 })
   for (const path of ['leave', 'join']) {
-    const reason = await refusalOf(address, path, { protocol: '4' })
+    const reason = await refusalOf(address, path, { protocol: '10' })
     expect(reason).toMatch('newer version of hyperbyte: start this node with the version that they have')
     expect(refused.pop()).toBe(reason)
   }
   expect(heard).toEqual([])
   // It knows the new version, but not yet that all others do.
-  expect(await refusalOf(address, 'leave', { protocol: '4', version: '5' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
 })
 
 test('nodes talk at each step of a change of the secret, and not across two steps', async () => {

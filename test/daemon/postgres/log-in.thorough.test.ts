@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ServerCertificate } from '../../../src/config/read-certificate.js'
 import { logIn } from '../../../src/daemon/postgres/log-in.js'
-import { catalogAt } from '../../engine/catalog-at.js'
 import type { TestEngine } from '../../engine/open-test-engine.js'
+import { openTestEngine } from '../../engine/open-test-engine.js'
 import { makeCertificate, type TestCertificate } from '../../support/make-certificate.js'
 import {
   message,
@@ -125,11 +125,11 @@ test('a password without a verifier gets one at its next login over HTTP, unless
   expect(await stateOf(postgres.connect({ user: 'eve', password: 'one' }))).toBe('no error')
 })
 
-test('verifiers are stored only with the listener on, and in a cluster only when all nodes know them', () => {
-  const isStored = (options: object, level?: number) => catalogAt(options, level).isScramStored
-  const member = { isScramWanted: true, agreement: {} }
-  expect([isStored({}), isStored(member), isStored(member, 4)]).toEqual([false, false, false])
-  expect([isStored({ isScramWanted: true }, 4), isStored(member, 5)]).toEqual([true, true])
+test('a password gets no verifier while the listener is off', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.ask("CREATE USER ann WITH PASSWORD 'secret'")
+  expect(db.engine.catalog.meta.users.get('ann')).not.toHaveProperty('scram')
 })
 
 test('no route and no log shows a verifier', async () => {

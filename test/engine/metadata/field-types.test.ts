@@ -24,7 +24,7 @@ test('a query sees every change of types since the query before it', () => {
 test('runs keep the types of each shard group through any changes, in memory and in the registry', () => {
   // The last two groups overlap others.
   const starts = fc.constantFrom(-20n, -10n, 0n, 10n, 20n, 30n, -5n, 15n)
-  const action = fc.constantFrom('a', 'a', 'a', 'a', 'b', 'hide', 'show', 'expire', 'join', 'join', 'split')
+  const action = fc.constantFrom('a', 'a', 'a', 'a', 'b', 'hide', 'show', 'expire', 'join', 'join')
   const listOf = (types: FieldTypes) =>
     Array.from(
       types.scopes(),
@@ -47,8 +47,7 @@ test('runs keep the types of each shard group through any changes, in memory and
         types.removeIn('rp', range)
         model.delete(startNs)
       } else {
-        if (kind === 'split') Array.from(types.splitRuns())
-        for (const { removedStartsNs, added } of types.takeChanges('', null, kind === 'join')) {
+        for (const { removedStartsNs, added } of types.takeChanges('', null)) {
           for (const each of removedStartsNs) stored.delete(each)
           for (const run of added) stored.set(run.startNs, run)
         }

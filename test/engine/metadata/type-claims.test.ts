@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest'
 import type { FieldType } from '../../../src/engine/domain/field-type.js'
 import { FieldTypes, type ScopeTypes } from '../../../src/engine/metadata/field-types.js'
-import {
-  EMPTY_META_STATE,
-  JOINED_CLAIMS_LEVEL,
-  type MetaCommand,
-  type MetaState,
-} from '../../../src/engine/metadata/meta-state.js'
+import { EMPTY_META_STATE, type MetaCommand, type MetaState } from '../../../src/engine/metadata/meta-state.js'
 import { joinScopes, scopesOf, toNewFields } from '../../../src/engine/metadata/new-fields.js'
 import { allRowsOf } from '../../../src/engine/metadata/row-removals.js'
 import { claimsIn, fulfilledIds, rememberClaims } from '../../../src/engine/metadata/type-claims.js'
@@ -31,20 +26,14 @@ function withFields(places: typeof PLACES, fields: Record<string, FieldType>): S
   return places.map((place) => ({ fields: new Map(Object.entries(fields)), isDormant: false, ...place }))
 }
 
-async function claimsAt(level: number): Promise<unknown[]> {
+test('a backfill names each field and measurement once', async () => {
   const sent: unknown[] = []
   const agreement = { change: async ({ claims }: { claims: unknown[] }) => sent.push(...claims) }
-  const proofs = new WriteProofs({ meta: { level, ...EMPTY }, appliedIndex: 0 }, agreement as never)
+  const proofs = new WriteProofs({ meta: EMPTY, appliedIndex: 0 }, agreement as never)
   await proofs.claim('db', withFields([...PLACES, ...PLACES], { v: 'float' }))
-  return sent
-}
-
-test('a backfill names each field and measurement once, unless older nodes are members', async () => {
-  const fields = [['v', 'float']]
-  expect(await claimsAt(JOINED_CLAIMS_LEVEL)).toEqual([
-    { ...PLACES[0], fields, endNs: 40n, groupNs: 10n, moreMeasurements: ['b', 'c'] },
+  expect(sent).toEqual([
+    { ...PLACES[0], fields: [['v', 'float']], endNs: 40n, groupNs: 10n, moreMeasurements: ['b', 'c'] },
   ])
-  expect(await claimsAt(JOINED_CLAIMS_LEVEL - 1)).toStrictEqual(PLACES.map((place) => ({ fields, ...place })))
 })
 
 test.each([

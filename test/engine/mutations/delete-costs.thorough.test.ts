@@ -24,14 +24,14 @@ async function writeHistory(): Promise<void> {
   await db.engine.flush()
 }
 
-/** Closes the engine. Returns the form and the weeks of each entry of `m0`. */
-async function storedRuns(): Promise<string[]> {
+/** Closes the engine. Returns the weeks of each entry of `m0`. */
+async function storedRuns(): Promise<bigint[]> {
   await db.engine.close()
   const registry = await Registry.open(path.join(db.dataDir, 'meta'))
-  const found: string[] = []
+  const found: bigint[] = []
   for await (const entries of registry.types()) {
-    for (const { table, run, form } of entries)
-      if (table.measurement === 'm0') found.push(`${form} ${(run.endNs - run.startNs) / WEEK_NS}`)
+    for (const { table, run } of entries)
+      if (table.measurement === 'm0') found.push((run.endNs - run.startNs) / WEEK_NS)
   }
   await registry.close()
   return found
@@ -39,17 +39,17 @@ async function storedRuns(): Promise<string[]> {
 
 const countOf = async (name: string) => (await db.ask(`SELECT v FROM ${name}`)).length
 
-test('equal field types of many weeks take one entry, until the directory leaves the shared layout', async () => {
+test('equal field types of many weeks take one entry, in both layouts', async () => {
   await writeHistory()
-  expect(await storedRuns()).toEqual(['run 8'])
+  expect(await storedRuns()).toEqual([8n])
   db = await db.reopen({ layout: 'per-measurement', hasHousekeeping: true })
   await db.engine.requireFiles().compact()
   db = await db.reopen()
   expect(await countOf('m0')).toBe(8)
-  expect(await storedRuns()).toEqual(Array(8).fill('list 1'))
-  db = await db.reopen({ layout: 'shared' })
+  expect(await storedRuns()).toEqual([8n])
+  db = await db.reopen()
   await db.write(`m0 w=1i,v=1 ${8n * WEEK_NS}`)
-  expect(await storedRuns()).toEqual(['run 9'])
+  expect(await storedRuns()).toEqual([9n])
 })
 
 test('a partial restore cuts and renames a run of field types', async () => {
@@ -65,7 +65,7 @@ test('a partial restore cuts and renames a run of field types', async () => {
       hasUsers: false,
     }),
   )
-  expect(await storedRuns()).toEqual(['run 3'])
+  expect(await storedRuns()).toEqual([3n])
   db = await db.reopen()
   expect(await db.ask('SELECT sum(w) FROM rp.m0', 'copy')).toEqual(['m0 | time=0 sum=6'])
 })

@@ -1,7 +1,6 @@
 /** A tenant has a database, a user, a token, a rollup and a trickle of points. */
 
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { METADATA_PARTS_LEVEL } from '../../../src/engine/metadata/meta-state.js'
 import { printJson } from '../../../src/engine/registry/json-with-bigint.js'
 import { RegistryStore } from '../../../src/engine/registry/registry-store.js'
 import { ChangedBuckets } from '../../../src/engine/state/views/changed-buckets.js'
@@ -46,16 +45,10 @@ async function writtenBy(work: () => Promise<unknown>): Promise<string> {
   return text
 }
 
-async function openCluster(count: number, level: number, options = {}): Promise<TestEngine> {
-  const members = await TestMembers.open(count, () => options)
-  await members.agreement(1).change({ kind: 'raise-level', level, instance: 'i' })
-  return members.at(1)
-}
-
 test.each([1, 3])('on %i nodes, a tenant writes as many bytes among many as among few', async (nodeCount) => {
   let nowNs = TEST_NOW_NS
   const options = { hasHousekeeping: false, nowNs: () => nowNs }
-  const db = await (nodeCount === 1 ? openTestEngine(options) : openCluster(nodeCount, METADATA_PARTS_LEVEL, options))
+  const db = nodeCount === 1 ? await openTestEngine(options) : (await TestMembers.open(nodeCount, () => options)).at(1)
   if (nodeCount === 1) onTestFinished(() => db.remove())
   const bytesAmong = async (from: number, count: number) => {
     const writeLate = async () => {
@@ -95,11 +88,4 @@ test('idle views are neither planned nor stored, and a crash keeps their progres
   expect(JSON.parse(printJson(db.engine.catalog.meta))).toEqual(meta)
   await runTurns(db)
   for (const database of late) expect(await db.ask('SELECT * FROM autogen_1h.sales', database)).toHaveLength(1)
-})
-
-test('a member stores its metadata whole until all nodes are upgraded', async () => {
-  const db = await openCluster(1, METADATA_PARTS_LEVEL - 1)
-  expect(await writtenBy(() => addTenants(db, 0, 10))).not.toContain('metadata-parts')
-  await db.engine.applyMeta({ kind: 'raise-level', level: METADATA_PARTS_LEVEL, instance: 'i' })
-  expect(await writtenBy(() => addTenants(db, 10, 11))).toContain('metadata-parts')
 })

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { inspectWal, repairStores } from '../../../src/engine/index.js'
-import { convertToOld } from '../../../src/engine/wal/wal-folder.js'
 import { copyRunning } from '../../support/copy-running.js'
 import { openAt, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { makeOldWal } from '../wal/make-old-wal.js'
 
 const POINT_COUNT = 40
 
@@ -107,7 +107,7 @@ test.each([
 test('a table of an old WAL that was cut off: the start is refused and names the command, which saves its beginning', async () => {
   const dataDir = await mkdtemp(path.join(folder, 'damaged-'))
   await cp(path.join(folder, 'whole'), dataDir, { recursive: true })
-  await convertToOld(path.join(dataDir, 'wal'))
+  await makeOldWal(path.join(dataDir, 'wal'))
   const table = await largestTable(path.join(dataDir, 'wal'))
   await truncate(table, (await stat(table)).size - 100)
   await expect(openAt(dataDir, {})).rejects.toMatchObject({

@@ -44,7 +44,7 @@ async function expectIntact(): Promise<void> {
 async function stopAndReadFeatures(): Promise<string[]> {
   await db.engine.close()
   const registry = await Registry.open(path.join(db.dataDir, 'meta'))
-  return (await registry.features().finally(() => registry.close())).filter((name) => name !== 'segments')
+  return await registry.features().finally(() => registry.close())
 }
 
 test('an existing directory keeps its layout, and a new one gets the default', async () => {
@@ -153,25 +153,21 @@ test.each(['before', 'after'])(
   },
 )
 
-test('a member switches only at a start after all nodes can read shared files', async () => {
-  const members = await TestMembers.open(1, () => SHARED)
-  const pathsAfter = async (level: number): Promise<string[]> => {
-    await members.agreement(1).change({ kind: 'raise-level', level, instance: 'test' })
-    await members.restart(1)
-    return members
-      .at(1)
-      .engine.observe.inspection.files()
-      .map(({ file }) => file.path.split('/')[1])
-  }
+test('a member switches at a start, and a new member inherits its layout', async () => {
+  const members = await TestMembers.open(1, () => PER_MEASUREMENT)
   await members.at(1).write('a v=1 1\nb v=2 1')
-  expect(await pathsAfter(6)).toEqual(['autogen', 'autogen'])
-  expect(members.at(1).engine.replica.layout).toBeNull()
-  expect(await pathsAfter(7)).toEqual(['autogen.shared', 'autogen.shared'])
+  await members.restart(1, SHARED)
+  const { observe, replica } = members.at(1).engine
+  expect(observe.inspection.files().map(({ file }) => file.path.split('/')[1])).toEqual([
+    'autogen.shared',
+    'autogen.shared',
+  ])
+  expect(replica.layout).toBe('shared')
 })
 
-test('an empty node that joins an older cluster can go back to its version', async () => {
+test('an empty node takes the layout of the cluster that it joins', async () => {
   await db.remove()
-  db = await openAt(db.dataDir, SHARED)
-  await db.engine.replica.beginLayout(null)
+  db = await openAt(db.dataDir, { newLayout: 'shared' })
+  await db.engine.replica.beginLayout('per-measurement')
   expect(await stopAndReadFeatures()).toEqual([])
 })

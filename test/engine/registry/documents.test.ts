@@ -23,7 +23,7 @@ const textsOf = (entries: readonly RegistryEntry[]) =>
 
 async function openRegistry() {
   const directory = path.join(await mkdtemp(path.join(tmpdir(), 'hyperbyte-documents-')), 'meta')
-  const open = async () => Object.assign(await Registry.open(directory), { maySplitDocuments: () => true })
+  const open = () => Registry.open(directory)
   const store = {
     registry: await open(),
     set: (state: object) => store.registry.apply([{ kind: 'set-meta', state }]),
@@ -84,19 +84,14 @@ test('random changes come back with their order, also after failed writes and re
   }
 })
 
-test('parts lock out earlier releases until they are joined, and a backup has none', async () => {
+test('a backup has the whole document, and none of its parts', async () => {
   const store = await openRegistry()
-  const earlierFeatures = await store.registry.withFeature('stamps')
   const state = { users: withoutEntry(USERS, 'u1'), tokens: [] }
   await store.set(state)
-  expect(await store.registry.features()).toEqual(['metadata-parts'])
-  await store.registry.apply([earlierFeatures])
   await store.reopen()
-  expect(await store.registry.features()).toEqual(['stamps', 'metadata-parts'])
-  const released = { format: '2', meta: printJson(state), revision: expect.any(String) }
-  expect(await store.backup()).toEqual(released)
-  await store.registry.joinDocuments()
-  expect(textsOf(await store.entries())).toEqual(released)
+  expect(Object.keys(textsOf(await store.entries()))).toContain('meta\0["users","u1"]')
+  const { format, features, revision, ...documents } = await store.backup()
+  expect(documents).toEqual({ meta: printJson(state) })
 })
 
 test('an item that comes and goes leaves no key', async () => {

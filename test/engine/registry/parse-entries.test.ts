@@ -42,8 +42,9 @@ test('field types come back as they were, whatever their names', () => {
       }))
       const key = typesKey({ database: 'db', retentionPolicy: field, measurement }, startNs)
       const stored = parser.parse(key, printJson(entries))
-      expect(printTypes(stored)).toBe(printJson(entries))
-      const joined = { ...stored, form: 'run', run: { ...stored.run, endNs: 20n, isDormant: true } } as const
+      const fields = new Map(entries.map((entry) => [entry.field, entry.type]))
+      expect(stored.run).toEqual({ ...range, groupNs: 1n, fields, isDormant: false })
+      const joined = { ...stored, run: { ...stored.run, endNs: 20n, isDormant: true } } as const
       expect(parser.parse(key, printTypes(joined))).toEqual(joined)
     }),
     { seed: 1, numRuns: 300 },

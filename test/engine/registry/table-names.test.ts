@@ -2,7 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { readLevelDb } from '../../../src/engine/leveldb/read-leveldb.js'
 import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
+import { operationsOf } from '../../../src/engine/registry/encode-changes.js'
 import type { FileEntry } from '../../../src/engine/registry/file-entry.js'
 import type { MetaChange } from '../../../src/engine/registry/meta-change.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
@@ -11,12 +13,11 @@ import { typesKey } from '../../../src/engine/registry/types-entry.js'
 
 const table = { database: 'db', retentionPolicy: 'r', measurement: 'm",é' }
 
-async function openRegistry(isEncoding: boolean): Promise<Registry> {
+async function openRegistry(): Promise<{ registry: Registry; directory: string }> {
   const folder = await mkdtemp(path.join(tmpdir(), 'names-'))
   const registry = await Registry.open(path.join(folder, 'meta'))
   onTestFinished(() => registry.close().then(() => rm(folder, { recursive: true })))
-  registry.mayEncodeNames = () => isEncoding
-  return registry
+  return { registry, directory: path.join(folder, 'meta') }
 }
 
 function put(id: number): MetaChange[] {
@@ -27,7 +28,7 @@ function put(id: number): MetaChange[] {
   const run = { ...span, isDormant: id === 2, fields: new Map(fields.map(({ name, type }) => [name, type])) }
   return [
     { kind: 'put-file', file: { id, table, path: 'p', columns, rowCount: 1 } as FileEntry },
-    { kind: 'put-types', table, run, form: id % 2 === 0 ? 'list' : 'run' },
+    { kind: 'put-types', table, run },
   ]
 }
 
@@ -43,26 +44,35 @@ async function dump(registry: Registry): Promise<string[]> {
   const lines: string[] = []
   for await (const { key, value } of snapshot.entries()) lines.push(`${Buffer.from(key)} ${Buffer.from(value)}`)
   await snapshot.close()
-  return lines.filter((line) => !line.startsWith('revision'))
+  return lines.filter((line) => /^(file|types|names)/.test(line))
 }
 
-test('a snapshot is the same with and without dictionaries, and the feature lasts as long as they do', async () => {
-  const [plain, encoded] = [await openRegistry(false), await openRegistry(true)]
-  const stale: MetaChange = { kind: 'set-features', features: ['stamps'] }
-  for (const changes of [[1, 2].flatMap(put), [stale], remove(1), put(3), put(4)]) {
-    await plain.apply(changes)
-    await encoded.apply(changes)
-    await encoded.sweepNames()
-    expect(await encoded.features()).toContain('field-names')
-    expect(await dump(encoded)).toEqual(await dump(plain))
+test('a snapshot has the names in each entry, and a dictionary lasts as long as its entries', async () => {
+  const { registry, directory } = await openRegistry()
+  const dictionaries = async () =>
+    (await readLevelDb(directory, (key) => String(Buffer.from(key)).startsWith('names'))).entries
+  const steps = [
+    [[1, 2].flatMap(put), [1, 2]],
+    [remove(1), [2]],
+    [put(3), [2, 3]],
+    [put(4), [2, 3, 4]],
+  ] as const
+  for (const [changes, ids] of steps) {
+    await registry.apply(changes)
+    await registry.sweepNames()
+    expect(await dictionaries()).toHaveLength(1)
+    const plain = [...operationsOf(ids.flatMap(put))].filter(({ type }) => type === 'put')
+    expect(await dump(registry)).toEqual(
+      plain.map(({ key, value }) => `${Buffer.from(key)} ${Buffer.from(value)}`).sort(),
+    )
   }
-  await encoded.apply([2, 3, 4].flatMap(remove))
-  await encoded.sweepNames()
-  expect(await encoded.features()).toEqual(['stamps'])
+  await registry.apply([2, 3, 4].flatMap(remove))
+  await registry.sweepNames()
+  expect(await dictionaries()).toEqual([])
 })
 
 test('an outdated or lost dictionary gives no names', () => {
-  const reference = new TableNames(null).encode([columnOf(['new', 'float'])], 'file')
+  const reference = new TableNames(null).encode([columnOf(['new', 'float'])])
   expect(new TableNames('[["new","float"]]').decode(reference)).toHaveLength(1)
   expect(new TableNames('[["old","float"]]').decode(reference)).toBeNull()
   expect(new TableNames(null).decode(reference)).toBeNull()

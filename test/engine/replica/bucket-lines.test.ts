@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
-import { decodeBuckets, encodeBuckets, parseJson } from '../../../src/engine/index.js'
+import { decodeBuckets, encodeBuckets } from '../../../src/engine/index.js'
 import { openTestEngine } from '../open-test-engine.js'
 
 const WEEK_NS = 604_800_000_000_000n
@@ -21,24 +21,13 @@ async function holdHistory() {
   return { node, held }
 }
 
-test.each([true, false])('a list arrives whole, however it is cut; packed: %s', async (isPacked) => {
+test('a list arrives whole, however it is cut', async () => {
   const { buckets } = (await holdHistory()).held
-  const lines: string[] = await Readable.from(encodeBuckets(buckets, isPacked)).toArray()
+  const lines: string[] = await Readable.from(encodeBuckets(buckets)).toArray()
   const bytes = Array.from(Buffer.from(`${lines.join('\n')}\n`), (byte) => Uint8Array.of(byte))
   expect(await decodeBuckets(Readable.from(bytes))).toEqual(buckets)
   await expect(decodeBuckets(Readable.from(bytes.slice(0, 9)))).rejects.toThrow('inside a line')
-  expect(lines.filter((line) => line.includes('wärme'))).toHaveLength(isPacked ? 2 : 6)
-  if (isPacked) return
-  const startNs = buckets[0].bucketStartNs
-  const entry = {
-    retentionPolicy: 'autogen',
-    startNs,
-    endNs: startNs + WEEK_NS,
-    measurement: 'b',
-    field: 'x',
-    type: 'integer',
-  }
-  expect(parseJson(lines[0])).toMatchObject({ types: expect.arrayContaining([expect.objectContaining(entry)]) })
+  expect(lines.filter((line) => line.includes('wärme'))).toHaveLength(2)
 })
 
 test('a resumed copy keeps the shared files that it has, and takes the members that it lacks', async () => {

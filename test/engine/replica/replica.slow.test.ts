@@ -42,17 +42,20 @@ test('a node that comes late gets the log from its start, in pieces, and no reco
   expect(second.engine.replica.logEnd).toBe(5n)
 })
 
-test('two nodes that give a new field two types at once agree on one', async () => {
-  const pair = await TestMembers.open(2)
-  await pair.at(1).write('m v=1i 1')
-  await pair.at(2).write('m v="x" 2')
-  await pair.bring(1, 2)
-  await pair.bring(2, 1)
-  for (const node of [1, 2]) {
-    expect(await pair.at(node).ask('SHOW FIELD KEYS')).toEqual(['m | fieldKey=v fieldType=integer'])
-    await pair.at(node).engine.flush()
-    await pair.restart(node)
-    expect(await pair.at(node).ask(ALL)).toEqual(['m | time=1 v=1'])
+test('two nodes agree on one type, although their old records give a field two', async () => {
+  // Neither hears of the other's claim, as in a cluster of 0.2.0.
+  const pairs = [await TestMembers.open(2), await TestMembers.open(2)]
+  const nodes = [pairs[0].at(1), pairs[1].at(2)]
+  await nodes[0].write('m v=1i 1')
+  await nodes[1].write('m v="x" 2')
+  for (const [i, pair] of pairs.entries()) {
+    const { records } = (await nodes[1 - i].engine.replica.readLog(0n, 2 ** 20))!
+    await nodes[i].engine.replica.applyLog(2 - i, records)
+    expect(await nodes[i].ask('SHOW FIELD KEYS')).toEqual(['m | fieldKey=v fieldType=integer'])
+    await nodes[i].engine.flush()
+    await pair.restart(i + 1)
+    nodes[i] = pair.at(i + 1)
+    expect(await nodes[i].ask(ALL)).toEqual(['m | time=1 v=1'])
   }
 })
 
@@ -297,7 +300,7 @@ test('what was removed does not come back after the nodes have forgotten the rem
   await pair.at(1).ask('DELETE FROM m WHERE time > 1')
   const { replica } = pair.at(2).engine
   replica.settledIndex()
-  expect([replica.settledIndex(), replica.countRemovals(1), replica.countRemovals(2)]).toEqual([2, 0, 1])
+  expect([replica.settledIndex(), replica.countRemovals(2), replica.countRemovals(3)]).toEqual([3, 0, 1])
   await pair.forgetRemovals()
   await pair.at(2).write('m v=4 4')
   await pair.bring(1, 2)

@@ -2,7 +2,6 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { decodeRegistry, fileEntryOf } from '../../../src/engine/index.js'
-import { Registry } from '../../../src/engine/registry/registry.js'
 import { purgeOwner } from '../../../src/object-store/tier-owners.js'
 import { BY_SQL, openAt, TEST_NOW_NS } from '../open-test-engine.js'
 import { isDataKey } from './memory-bucket.js'
@@ -12,12 +11,6 @@ const NEVER = { afterMs: Number.POSITIVE_INFINITY }
 const SUM = 'SELECT sum(v) FROM m'
 const sumOf = (sum: number): string[] => [`m | time=0 sum=${sum}`]
 const signal = new AbortController().signal
-
-async function featuresOf({ db }: Tiered): Promise<readonly string[]> {
-  await db.engine.close()
-  const registry = await Registry.open(path.join(db.dataDir, 'meta'))
-  return await registry.features().finally(() => registry.close())
-}
 
 /** Holds the first request that `isMeant` accepts until `resume` is called. */
 function holdRequest({ bucket }: Tiered, isMeant: (method: string, key: string) => boolean) {
@@ -73,10 +66,9 @@ describe('moving files', () => {
     await expect.poll(() => t.filesIn('data')).toEqual([])
   })
 
-  test('a start needs the tier until all files are recalled, and then the feature is gone', async () => {
+  test('a start needs the tier until all files are recalled', async () => {
     const t = await Tiered.open()
     await t.writeCold(`m v=1 1\nm v=2 ${WEEK_NS}`)
-    expect(await featuresOf(t)).toEqual(['segments', 'cold'])
     await expect(t.restart(null)).rejects.toThrow('has 2 files in a bucket, and tier.url is not set')
     await t.restart()
     expect(await t.tier.recall(null, signal)).toMatchObject({ fileCount: 0 })
@@ -84,7 +76,7 @@ describe('moving files', () => {
     await expect(t.tier.recall('other', signal)).rejects.toThrow('database not found')
     expect(await t.tier.recall('db', signal)).toMatchObject({ fileCount: 2 })
     await t.settleNextDay()
-    expect([t.bucket.dataKeys, t.filesIn('cold'), await featuresOf(t)]).toEqual([[], [], ['segments']])
+    expect([t.bucket.dataKeys, t.filesIn('cold')]).toEqual([[], []])
     await t.restart(null)
     expect(await t.db.ask(SUM)).toEqual(sumOf(3))
   })

@@ -202,9 +202,8 @@ test('an accepted loss of some points of a bucket leaves its row, also for the n
 })
 
 describe('in a cluster', () => {
-  async function openCluster(level: number) {
+  async function openCluster() {
     const members = await TestMembers.open(2, () => ({ hasHousekeeping: false }))
-    const raise = (to: number) => members.agreement(1).change({ kind: 'raise-level', level: to, instance: 'test' })
     const settle = async (): Promise<string[]> => {
       for (const node of [2, 1, 2, 1]) {
         await members.bring(node, 3 - node)
@@ -213,15 +212,14 @@ describe('in a cluster', () => {
       await members.bring(2, 1)
       return await Promise.all(members.nodes.map(rowsOf))
     }
-    await raise(level)
     await members.at(1).ask(`${YEARS}; ${SUMS}`)
     await members.at(2).write(pointsOn([4, 3, 2]))
     await settle()
-    return { members, raise, settle }
+    return { members, settle }
   }
 
   test('the leader replaces, keeps and deletes rows for what another node has seen', async () => {
-    const { members, settle } = await openCluster(6)
+    const { members, settle } = await openCluster()
     await members
       .at(2)
       .write(`cpu,host=a v=7 ${day(2)}\ncpu,host=a v=9 ${day(40)}\ncpu,host=a v=3 ${day(4)}`, 'db', 'years')
@@ -232,20 +230,13 @@ describe('in a cluster', () => {
     expect(await settle()).toEqual(['9 3', '9 3'])
   })
 
-  test('the metadata gets no new state before all nodes know it, and a loss waits for that', async () => {
-    const { members, raise, settle } = await openCluster(5)
+  test('a loss on the leader keeps its bucket through a restart and a later delete', async () => {
+    const { members, settle } = await openCluster()
     const view = new ViewUnderTest(members.at(1))
     await loseOnePoint(view, settle)
     await members.restart(1)
     await acceptAll(new ViewUnderTest(members.at(1)))
     await members.at(2).ask(`DELETE FROM cpu WHERE time < ${day(3)}`)
-    expect(await settle()).toEqual(['13 3', '13 3'])
-    const progress = () => members.at(2).engine.catalog.database('db')!.views![0].progress
-    expect(Object.keys(progress())).toEqual(['completeNs', 'floorNs', 'waiting', 'running', 'failure'])
-    const other =
-      "CREATE MATERIALIZED VIEW x ON db AS SELECT max(v) FROM m GROUP BY time(1d) FROZEN BEFORE '2020-01-01'"
-    await expect(members.at(2).ask(other)).rejects.toThrow('finish the upgrade first')
-    await raise(6)
     expect(await settle()).toEqual(['13 3', '13 3'])
     expect(members.at(2).engine.views.list()[0].keptRanges).toEqual([{ startNs: day(3), endNs: day(2) }])
   })

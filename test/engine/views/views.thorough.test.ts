@@ -1,11 +1,9 @@
-import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { judgeServer } from '../../../src/client/verdict/judge-server.js'
 import { verdictFactsOf } from '../../../src/daemon/status/verdict-facts.js'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
 import { requiredPrivileges } from '../../../src/engine/influxql/required-privileges.js'
-import { Registry } from '../../../src/engine/registry/registry.js'
 import { openTestEngine, queryRequestOf, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 import { MemoryBucket } from '../tier/memory-bucket.js'
@@ -242,25 +240,6 @@ test('a monthly view follows the calendar of its time zone', async () => {
   ])
 })
 
-test('a directory has the feature `views` until the last view is dropped', async () => {
-  const featuresAfterStop = async (): Promise<readonly string[]> => {
-    await db.engine.close()
-    const registry = await Registry.open(path.join(db.dataDir, 'meta'))
-    return await registry.features().finally(() => registry.close())
-  }
-  await open(`m v=1 ${ago(9)}`)
-  expect(await featuresAfterStop()).toEqual(['segments', 'views'])
-  db = await db.reopen()
-  await db.ask('DROP MATERIALIZED VIEW hourly ON db')
-  expect(await sums()).toBe('1')
-  expect(await featuresAfterStop()).toEqual(['segments'])
-})
-
-test('a cluster refuses views until all its nodes know them', async () => {
-  const members = await TestMembers.open(1)
-  await expect(members.at(1).ask(SUMS)).rejects.toThrow('finish the upgrade first')
-})
-
 test('a view follows a late point when source and target are in cold files', async () => {
   await open(`m v=1 ${ago(900)}`, SUMS, { tier: tierOptionsOf(new MemoryBucket()) })
   await moveAll(db.engine)
@@ -271,7 +250,6 @@ test('a view follows a late point when source and target are in cold files', asy
 
 test('files that a node copies wake their buckets, also through a crash', async () => {
   const members = await TestMembers.open(2, () => ({ hasHousekeeping: false }))
-  await members.agreement(1).change({ kind: 'raise-level', level: 6, instance: 'test' })
   await members.at(1).ask(`${YEARS}; ${SUMS}`)
   await runTurns(members.at(1))
   await members.at(2).write(`m v=1 ${ago(900)}`)

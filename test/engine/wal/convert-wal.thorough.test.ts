@@ -1,17 +1,15 @@
-/** The WAL of a released version becomes segments, and goes back while a cluster has older nodes. */
+/** The WAL of a released version becomes segments. */
 
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { inspectWal, repairStores } from '../../../src/engine/index.js'
-import { Registry } from '../../../src/engine/registry/registry.js'
-import { readOldWal } from '../../../src/engine/wal/old-wal.js'
+import { readLevelDb } from '../../../src/engine/leveldb/read-leveldb.js'
 import { Wal } from '../../../src/engine/wal/wal.js'
-import { convertToOld, isOldWal, readWal } from '../../../src/engine/wal/wal-folder.js'
+import { isOldWal, readWal } from '../../../src/engine/wal/wal-folder.js'
 import { openAt } from '../open-test-engine.js'
-import { TestMembers } from '../test-members.js'
 import { segmentsIn } from './stored-frames.js'
 
 const KEEP_ALL = { ageMsMax: Infinity, byteCountMax: Infinity }
@@ -42,25 +40,21 @@ async function recordsIn(directory: string): Promise<string[]> {
   return items.map((item) => (item.kind === 'record' ? Buffer.from(item.bytes).toString('hex') : 'damage'))
 }
 
-async function featuresOf(dataDir: string): Promise<readonly string[]> {
-  const registry = await Registry.open(path.join(dataDir, 'meta'))
-  return await registry.features().finally(() => registry.close())
+async function featuresOf(dataDir: string): Promise<string> {
+  const { entries } = await readLevelDb(path.join(dataDir, 'meta'), (key) => String(Buffer.from(key)) === 'features')
+  return String(Buffer.from(entries[0].value))
 }
 
-test('all records arrive unchanged, in both directions, and no file of the other kind stays', async () => {
+test('all records arrive unchanged, and no file of the old store stays', async () => {
   unpack('views-cold-feed')
   const wal = at('data', 'wal')
   const records = await recordsIn(wal)
   expect(records.length).toBeGreaterThan(5)
   expect(await convert(wal)).toEqual(records)
   expect(readdirSync(wal).filter((name) => !name.endsWith('.seg'))).toEqual(['SEGMENTS', 'holder', 'witness'])
-  await convertToOld(wal)
-  expect([isOldWal(wal), segmentsIn(wal), existsSync(at('data', 'wal', 'SEGMENTS'))]).toEqual([true, [], false])
-  expect(await recordsIn(wal)).toEqual(records)
-  expect(await convert(wal)).toEqual(records)
 })
 
-test('a conversion in either direction can be interrupted after each file', async () => {
+test('a conversion can be interrupted after each file', async () => {
   unpack('views-cold-feed')
   const [old, converted] = [at('data', 'wal'), at('converted')]
   cpSync(old, converted, { recursive: true })
@@ -96,7 +90,7 @@ test('the old store counts until earlier versions are locked out', async () => {
   await expect(convert(wal, () => Promise.reject(new Error('killed')))).rejects.toThrow('killed')
   expect([isOldWal(wal), segmentsIn(wal), await recordsIn(wal)]).toEqual([true, [], records])
   await (await openAt(at('data'), {})).engine.close()
-  expect([isOldWal(wal), await featuresOf(at('data'))]).toEqual([false, ['segments']])
+  expect([isOldWal(wal), await featuresOf(at('data'))]).toEqual([false, expect.stringContaining('segments')])
 })
 
 test.each([/^CURRENT$/, /^MANIFEST/])('an old WAL without %s is refused, and a repair keeps its rows', async (name) => {
@@ -105,23 +99,8 @@ test.each([/^CURRENT$/, /^MANIFEST/])('an old WAL without %s is refused, and a r
   await expect(openAt(at('data'), {})).rejects.toThrow(`hyperbyte debug wal --data-dir ${at('data')} --repair`)
   expect(await repairStores(at('data'), new Date(0))).toMatchObject({ losses: [] })
   expect(await inspectWal(at('data'), () => {})).toMatchObject({ damage: null })
-  expect(await featuresOf(at('data'))).toEqual(['segments'])
+  expect(await featuresOf(at('data'))).toContain('segments')
   const { engine, ask } = await openAt(at('data'), { hasHousekeeping: false })
   const rows = await ask("SELECT sum(temp) FROM boiler WHERE unit = 'd'", 'plant').finally(() => engine.close())
   expect(rows).toEqual(['boiler | time=0 sum=7'])
-})
-
-test('a node stops with the old kind of WAL until all nodes are upgraded', async () => {
-  const members = await TestMembers.open(1)
-  const { dataDir } = members.at(1)
-  const wal = path.join(dataDir, 'wal')
-  await members.at(1).write('cpu v=1 1')
-  await members.at(1).engine.close()
-  expect((await readOldWal(wal, 0n)).items).toMatchObject([{ kind: 'record' }])
-  expect(await featuresOf(dataDir)).toEqual(['stamps'])
-  await members.restart(1)
-  const { replica } = members.at(1).engine
-  await replica.applyChange({ kind: 'raise-level', level: 6, instance: replica.instanceId }, replica.appliedIndex + 1)
-  await members.at(1).engine.close()
-  expect([isOldWal(wal), await featuresOf(dataDir)]).toEqual([false, ['stamps', 'segments']])
 })

@@ -1,16 +1,15 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { isValid } from '../../../src/engine/domain/columns/column.js'
 import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
 import { allColumnSlices } from '../../../src/engine/domain/points/column-slices.js'
 import { packColumns } from '../../../src/engine/domain/points/pack-columns.js'
 import type { ColumnBatch, FieldColumn } from '../../../src/engine/domain/points/point-columns.js'
+import { parseLineProtocol } from '../../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../../src/engine/metadata/series/memory-series-table.js'
 import {
-  asOldRecord,
   checkRecord,
   decodeRecord,
-  encodeOldPoints,
-  encodeReceived,
   encodeRecord,
   readRecordHead,
   sealRecord,
@@ -69,10 +68,7 @@ function rowsOf(batches: Iterable<ColumnBatch>, table: MemorySeriesTable) {
   )
 }
 
-test.each([
-  [5, encodeRecord],
-  [1, encodeOldPoints],
-])('a record of kind %i decodes to what was encoded, into a table that never saw its series', (kind, encode) => {
+test('a record decodes to what was encoded, into a table that never saw its series', () => {
   fc.assert(
     fc.property(batchArbitrary, ({ batch, hosts }) => {
       const source = new MemorySeriesTable()
@@ -84,15 +80,10 @@ test.each([
         agreedIndex: 7n,
         measurements: [packColumns({ ...batch, series }) ?? []].flat(),
       } as const
-      const bytes = encode(written, source)
-      expect(bytes[9]).toBe(kind)
+      const bytes = encodeRecord(written, source)
+      expect(bytes[9]).toBe(5)
       sealRecord(bytes, 42n, 7n)
       expect(checkRecord(bytes)).toBe(42n)
-      const old = encodeOldPoints(written, source)
-      sealRecord(old, 42n, 7n)
-      const [received, oldReceived] = [bytes, old].map((record) => encodeReceived(3n, record))
-      for (const record of [received, oldReceived]) sealRecord(record, 50n, 8n)
-      expect([asOldRecord(bytes), asOldRecord(received)]).toEqual([old, oldReceived])
 
       const target = new MemorySeriesTable()
       target.intern('other', [])
@@ -104,10 +95,26 @@ test.each([
   )
 })
 
+/** Release 0.8.0 has encoded these lines for a backup. They have each type, each width of integers, and missing values. */
+const COLUMN_RECORDS: { lines: string; record: string }[] = JSON.parse(
+  readFileSync(new URL('../../fixtures/released/column-records.json', import.meta.url), 'utf8'),
+)
+
+test.each(COLUMN_RECORDS)('the released record %# of kind 1 decodes to its points', ({ lines, record }) => {
+  const bytes = Buffer.from(record, 'base64')
+  expect([bytes[9], checkRecord(bytes)]).toEqual([1, 42n])
+  const table = new MemorySeriesTable()
+  const read = decodeRecord(bytes, () => table) as Extract<WalRecord, { kind: 'points' }>
+  expect(read).toMatchObject({ kind: 'points', database: 'd', retentionPolicy: 'p', agreedIndex: 7n })
+  const { batch } = parseLineProtocol(Buffer.from(lines), { table, precision: 'ns', nowNs: 0n })
+  expect(batch.rowCount).toBeGreaterThan(1)
+  expect(rowsOf(allColumnSlices(read.measurements), table)).toEqual(rowsOf(allColumnSlices(batch.measurements), table))
+})
+
 test.each<[string, (row: number) => number[]]>([
   ['each row has another field', (row) => [row % 2500]],
   ['a few rows are wide', (row) => Array.from({ length: row % 1000 === 999 ? 1000 : 1 }, (_, field) => field)],
-])('a record with columns grows with its values, and not with rows times fields, when %s', (_, fieldsOf) => {
+])('a record grows with its values, and not with rows times fields, when %s', (_, fieldsOf) => {
   const table = new MemorySeriesTable()
   const series = table.intern('m', [])
   const writer = new BatchWriter()
@@ -116,7 +123,7 @@ test.each<[string, (row: number) => number[]]>([
     writer.addRow('m', series, BigInt(row), fields)
   }
   const { measurements } = writer.finish()
-  const bytes = encodeOldPoints(
+  const bytes = encodeRecord(
     { kind: 'points', database: 'd', retentionPolicy: 'p', agreedIndex: 0n, measurements },
     table,
   )

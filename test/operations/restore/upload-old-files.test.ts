@@ -2,7 +2,6 @@ import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { decodeRegistry } from '../../../src/engine/index.js'
-import { withoutTier } from '../../../src/engine/registry/tier-entries.js'
 import { openAt } from '../../engine/open-test-engine.js'
 import { MemoryBucket } from '../../engine/tier/memory-bucket.js'
 import { DAY_MS, Tiered, tierOptionsOf, WEEK_NS } from '../../engine/tier/open-tiered.js'
@@ -58,20 +57,13 @@ test('old files pass through the disk a batch at a time, and keep their deletes'
   ])
 })
 
-test("a checkpoint's registry has no cold place, note or owner, and the format of older programs", async () => {
+test("a checkpoint's registry has no cold place, note or owner", async () => {
   const tiered = await Tiered.open()
   await tiered.writeCold('m v=1 1\nother v=1 1')
   await tiered.db.ask('DROP MEASUREMENT other')
   const checkpoint = await tiered.db.engine.requireFiles().checkpoint()
-  const texts = await textsOf(decodeRegistry(checkpoint.registry())).finally(() => checkpoint.release())
-  expect(texts['format']).toBe('1')
-  expect(JSON.stringify(texts)).not.toMatch(new RegExp(`cold|garbage|features|${tiered.tier.status().owner}`))
-})
-
-test("the backup of a cluster's node keeps the format for stamps", async () => {
-  async function* entries() {
-    yield { key: Buffer.from('features'), value: Buffer.from('stamps,cold') }
-    yield { key: Buffer.from('format'), value: Buffer.from('3') }
-  }
-  expect(await textsOf(withoutTier(entries()))).toEqual({ format: '2' })
+  const { features, ...texts } = await textsOf(decodeRegistry(checkpoint.registry())).finally(() =>
+    checkpoint.release(),
+  )
+  expect(JSON.stringify(texts)).not.toMatch(new RegExp(`cold|garbage|${tiered.tier.status().owner}`))
 })

@@ -11,11 +11,12 @@ import { createSystemClock } from '../../../src/daemon/system-clock.js'
 import { SHARING_LIMITS, type SharingLimits } from '../../../src/engine/compaction/pack-tables.js'
 import { type Engine, type EngineOptions, openEngine } from '../../../src/engine/index.js'
 import type { LocalEngine } from '../../../src/engine/local-engine.js'
-import { convertToOld, hasWal } from '../../../src/engine/wal/wal-folder.js'
+import { hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_PAGES, BY_SQL, IN_SPANS, testEngineOptions } from '../../engine/open-test-engine.js'
+import { makeOldWal } from '../../engine/wal/make-old-wal.js'
 import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, SiteClock, World } from './site.js'
 
@@ -102,7 +103,7 @@ class InProcessSite implements Site {
   async start(_node: number, { tuning, layout }: Place): Promise<void> {
     // As after an upgrade.
     const wal = path.join(this.dataDir, 'wal')
-    if (tuning % 3 === 0 && hasWal(wal)) await convertToOld(wal)
+    if (tuning % 3 === 0 && hasWal(wal)) await makeOldWal(wal)
     const engine = await openEngine({
       ...testEngineOptions(this.dataDir),
       nowNs: createSystemClock(() => Date.now() + this.#clockErrorMs),

@@ -72,8 +72,7 @@ async function createPolicy(call: Call, request: BucketRequest): Promise<string>
       : `CREATE RETENTION POLICY ${quoteName(policy)} ON ${quoteName(database)} ${durations}`
   await runChange(call, { text, database })
   const created = requireBucket(call, `${database}/${policy}`)
-  // A cluster that is being upgraded cannot store it yet, and the bucket matters more.
-  if (description) await setDescription(call, placeOf(created), description).catch(unlessUnsupported)
+  if (description) await setDescription(call, placeOf(created), description)
   return name === database && findBucket(metaOf(call), name)?.policy.name === policy ? name : created.name
 }
 
@@ -82,8 +81,4 @@ function refuseFormerNames(call: Call, names: readonly string[]): void {
   const [renamed]: NamedBucket[] = names.flatMap((name) => findRenamed(metaOf(call), name) ?? [])
   if (renamed === undefined || !isVisible(call, renamed)) return
   throw new HyperbyteError('conflict', `the bucket ${renamed.name} is still stored as ${names[0]}; choose another name`)
-}
-
-function unlessUnsupported(error: HyperbyteError): void {
-  if (error.code !== 'unsupported') throw error
 }

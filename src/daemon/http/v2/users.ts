@@ -58,13 +58,12 @@ export async function createUser(
   if (!/^\P{Cc}{1,255}$/u.test(name)) throw new HyperbyteError('invalid', 'a user needs a name of 1 to 255 characters')
   if (metaOf(call).users.has(name)) throw new Refused(409, `user with name ${name} already exists`)
   logChangeByRoute(context, exchange, `CREATE USER ${quoteName(name)}`)
-  const dated = context.engine.catalog.areTokensStored && { jwtsAfterMs: Date.now() - JWT_TOLERANCE_MS }
   await context.engine.applyMeta({
     kind: 'create-user',
     name,
     passwordHash: DECOY_HASH,
     isAdmin: false,
-    ...dated,
+    jwtsAfterMs: Date.now() - JWT_TOLERANCE_MS,
     ...more,
   })
   return currentUser(call, name)

@@ -34,7 +34,3 @@ export function withScopesMoved(meta: MetaState, from: string, to: string | null
   )
   return { ...meta, tokens }
 }
-
-export function hasBucketScopes({ tokens = [] }: Pick<MetaState, 'tokens'>): boolean {
-  return tokens.some(({ scopes }) => scopes.some((scope) => bucketOfScope(scope) !== null))
-}

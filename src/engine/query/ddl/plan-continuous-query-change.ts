@@ -5,11 +5,8 @@
 
 import { HyperbyteError } from '../../domain/errors.js'
 import type { MeasurementRef, SelectStatement, Statement } from '../../influxql/ast.js'
-import { groupsByMonths } from '../../influxql/group-by-interval.js'
 import { printStatement } from '../../influxql/print-statement.js'
-import { hasPriorFill } from '../../influxql/prior-fill.js'
 import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
-import type { Catalog } from '../catalog.js'
 import { type QualifyDefaults, qualifyContinuous } from '../plan/qualify-select.js'
 
 type CreateContinuousQuery = Extract<Statement, { kind: 'create-continuous-query' }>
@@ -36,14 +33,6 @@ export function planCreateContinuousQuery(
     throw new HyperbyteError('conflict', 'continuous query already exists')
   }
   return null
-}
-
-/** Every node must be able to read the stored text, because each can become the leader. */
-export function checkTextStored({ source }: CreateContinuousQuery, { isCalendarStored, isPriorStored }: Catalog): void {
-  const hasMonths = !isCalendarStored && groupsByMonths(source)
-  if (!hasMonths && (isPriorStored || !hasPriorFill(source))) return
-  const text = `a continuous query with ${hasMonths ? 'months or years' : 'fill(prior)'} needs this version on all nodes: finish the upgrade first`
-  throw new HyperbyteError('unsupported', text)
 }
 
 export function planDropContinuousQuery(statement: DropContinuousQuery, state: MetaState): MetaCommand | null {

@@ -18,7 +18,6 @@ export interface Passwords {
   /** What is stored in place of the password. */
   hash(password: string): Promise<Pick<User, 'passwordHash' | 'scram'>>
   verify(password: string, hash: string): Promise<boolean>
-  readonly isBcryptStored: boolean
 }
 
 export async function planUserChange(
@@ -64,7 +63,7 @@ async function planCreateUser(
 ): Promise<UserCommand | null> {
   const { name, password, isHashed, isAdmin } = statement
   if (name === '') throw new HyperbyteError('invalid', 'username required')
-  if (isHashed) requireUsableHash(password, passwords)
+  if (isHashed) requireUsableHash(password)
   const existing = state.users.get(name)
   if (existing === undefined) {
     const stored = isHashed ? { passwordHash: password } : await passwords.hash(password)
@@ -77,15 +76,10 @@ async function planCreateUser(
   return null
 }
 
-function requireUsableHash(hash: string, { isBcryptStored }: Passwords): void {
+function requireUsableHash(hash: string): void {
   if (isOwnHash(hash)) return
   const fault = checkBcryptHash(hash)
   if (fault !== null) throw new HyperbyteError('invalid', fault)
-  if (isBcryptStored) return
-  throw new HyperbyteError(
-    'unsupported',
-    'WITH PASSWORD HASH needs a newer version on all nodes of the cluster; finish the upgrade first',
-  )
 }
 
 function findUser(state: MetaState, name: string): User {

@@ -39,8 +39,6 @@ export interface Adopted {
   goneNs: bigint
   /** The raw data has nothing before this time that the rollup lacks. */
   wholeUpToNs: bigint
-  /** Raw values have to be merged into some bucket. */
-  needsMerge: boolean
   dispute?: Dispute
 }
 
@@ -48,7 +46,7 @@ export interface Adopted {
 export async function compareAdopted(adoption: Adoption, context: SelectContext): Promise<Adopted> {
   const { catalog, pace } = context
   const { source } = adoption
-  const found: Adopted = { lacking: [], goneNs: ALL_TIME.startNs, wholeUpToNs: ALL_TIME.endNs, needsMerge: false }
+  const found: Adopted = { lacking: [], goneNs: ALL_TIME.startNs, wholeUpToNs: ALL_TIME.endNs }
   for (const measurement of measurementsOf(adoption, catalog)) {
     const table = { measurement, ...source }
     for (const slice of slicesOf(table, adoption, catalog)) {
@@ -128,7 +126,6 @@ async function compareSlice(
     const { timeNs } = place
     const verdict = judgeLateValues(stored.get(place), values, timeNs, rules)
     if (verdict.kind !== 'unchanged') found.wholeUpToNs = earlier(found.wholeUpToNs, timeNs)
-    if (verdict.kind === 'merged') found.needsMerge = true
     if (verdict.kind === 'disputed') {
       found.dispute = widenDispute(found.dispute, verdict.valueCount, bucketAt(timeNs))
       disputed.add(timeNs)

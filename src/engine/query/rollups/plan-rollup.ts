@@ -44,9 +44,6 @@ import { selectAllOf } from './summarise-points.js'
 const SECOND_NS = 1_000_000_000n
 const DAY_NS = 86_400n * SECOND_NS
 
-const NEEDS_UPGRADE =
-  'merging raw points into its buckets needs a newer version on all nodes of the cluster; finish the upgrade first'
-
 export interface NewRollup {
   readonly database: Database
   readonly source: RetentionPolicy
@@ -74,7 +71,7 @@ export function defineRollup(statement: CreateRollup, catalog: Catalog, createdN
     durationNs,
   }
   const select = printRollupSelect(intervalNs)
-  const rollup = { intervalNs, adoptedNs: ALL_TIME.startNs, ...(catalog.areBucketsTimed && { isTimed: true as const }) }
+  const rollup = { intervalNs, adoptedNs: ALL_TIME.startNs, isTimed: true } as const
   const definition = { name, createdNs, sourcePolicy, targetPolicy: name, select, keepsNames: true, rollup }
   const defined = { database, source, target, definition }
   // A restore names the frozen buckets, and must not lose its rollup.
@@ -167,7 +164,7 @@ async function planView(statement: CreateRollup, defined: NewRollup, context: Se
     others: (database.views ?? []).map((view) => view.definition.name),
     asked: {
       frozenNs: later(frozenNs ?? ALL_TIME.startNs, earlier(found.goneNs, found.wholeUpToNs)),
-      keptRanges: rollup.isTimed ? keptRanges : [...keptRanges, ...found.lacking],
+      keptRanges,
     },
   }
 }
@@ -212,7 +209,10 @@ async function planNewAdoption(
     repairsOf(context.catalog.meta).some((each) => each.database === database.name && isRunning(each))
   ) {
     if (statement.onConflict === null) return []
-    throw refusal(name, old?.isTimed ? 'a repair is running; wait for it' : NEEDS_UPGRADE)
+    throw refusal(
+      name,
+      old?.isTimed ? 'a repair is running; wait for it' : 'it is being upgraded; try again in a moment',
+    )
   }
   const startNs = frozenNs ?? ALL_TIME.startNs
   const seamNs = later(startNs, old.adoptedNs)
@@ -275,12 +275,10 @@ async function adopt(
   const place = { database: database.name, retentionPolicy: source.name }
   const adoption = { source: place, name, intervalNs, rules: late }
   const found = await compareAdopted({ ...adoption, ranges }, context)
-  const { lacking, dispute, needsMerge } = found
+  const { lacking, dispute } = found
   const adoptedNs = lacking.at(-1)?.endNs ?? ALL_TIME.startNs
   if (adoptedNs > nowNs)
     throw refusal(name, 'its retention policy has points of buckets that have not ended; delete them first')
-  const { isTimed } = definition.rollup!
-  if (!isTimed && (needsMerge || dispute !== undefined)) throw refusal(name, NEEDS_UPGRADE)
   if (lacking.length > 0)
     context.warnings?.push(`the rollup adopts existing points; ${printSeam({ name, seamNs: adoptedNs })}`)
   if (dispute !== undefined) {
@@ -289,7 +287,8 @@ async function adopt(
   const rollup: RollupDefinition = {
     intervalNs,
     adoptedNs,
-    ...(isTimed && { isTimed, late }),
+    isTimed: true,
+    late,
     ...(dispute && { dispute }),
   }
   return { rollup, adoption, found }

@@ -43,7 +43,7 @@ export function parseRollupField(name: string): { readonly value: RollupValue; r
   return match && { value: match[1] as RollupValue, field: match[2] }
 }
 
-/** The view's SELECT gives it its sources and buckets. Only nodes of earlier versions run it. */
+/** The view's SELECT gives it its sources and buckets. It never runs. */
 export function printRollupSelect(intervalNs: bigint): string {
   const calls = ['count', 'min', 'max', 'first', 'last'].map((name) => `${name}(*) AS ${name}`)
   return `SELECT ${calls.join(', ')} FROM /.*/ GROUP BY time(${formatDuration(intervalNs)}), *`

@@ -4,7 +4,7 @@
  *   | name                         | JSON, the whole document |
  *   | name 00 path as a JSON array | JSON, StoredPart |
  *
- * Earlier releases, backups and restores know only the first form.
+ * Backups and restores know only the first form.
  */
 
 import { bytesText } from '../../domain/collections/bytes-text.js'

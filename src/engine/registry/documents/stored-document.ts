@@ -33,11 +33,6 @@ export class StoredDocument {
     this.#store = store
   }
 
-  /** Whether it has written parts since it last read or wrote the whole document. */
-  get isSplit(): boolean {
-    return this.#known?.root.children !== undefined
-  }
-
   /** Returns null when there is no document. Do not call it during a write. */
   async read(): Promise<unknown> {
     if (this.#known !== null) return this.#known.version
@@ -54,9 +49,9 @@ export class StoredDocument {
   }
 
   /** Returns the operations that store this version. Call `forget` if they fail. */
-  async write(version: unknown, maySplit: boolean): Promise<Operation[]> {
+  async write(version: unknown): Promise<Operation[]> {
     const known = this.#known
-    if (known !== null && !known.isSmall && maySplit) {
+    if (known !== null && !known.isSmall) {
       const changes = diffDocument(DOCUMENTS[this.#name].shape, { path: [], before: known.version, after: version })
       known.version = version
       return changes.flatMap((change) => this.#writePart(known.root, change))

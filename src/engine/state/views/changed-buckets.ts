@@ -10,7 +10,7 @@ import { ALL_TIME, earlier, intersection, later, type TimeRange } from '../../do
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../../metadata/bucket-list.js'
 import { keptByMeasurement } from '../../metadata/kept-list.js'
 import { hasViews, type MaterializedView, type ViewDefinition } from '../../metadata/materialized-view.js'
-import { KEPT_ROWS_LEVEL, type MetaCommand, type MetaState } from '../../metadata/meta-state.js'
+import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
 import type { ShardGroup } from '../../metadata/shard-groups.js'
 import { viewQueryOf } from '../../query/views/view-query.js'
 import type { MetaChange } from '../../registry/meta-change.js'
@@ -58,11 +58,6 @@ export class ChangedBuckets {
 
   constructor(state: BucketState) {
     this.#state = state
-  }
-
-  /** False in a cluster with older nodes. They take each waiting bucket for a deleted one, and know no kept rows. */
-  get areRowsKept(): boolean {
-    return this.#state.hasLevel(KEPT_ROWS_LEVEL)
   }
 
   /** Call it before the replay of the WAL. */
@@ -129,7 +124,7 @@ export class ChangedBuckets {
     cause: 'lost' | null = null,
   ): void {
     for (const { definition } of this.#viewsOf(database)) {
-      if (definition.targetPolicy !== retentionPolicy || !this.areRowsKept) continue
+      if (definition.targetPolicy !== retentionPolicy) continue
       const { sourceOf, window } = viewQueryOf(definition)
       const changes = this.of(database, definition)
       for (const part of parts) {
@@ -151,11 +146,9 @@ export class ChangedBuckets {
       const isSource = ['', sourcePolicy].includes(retentionPolicy) && reads(measurement)
       const source = isSource ? measurement : ['', targetPolicy].includes(retentionPolicy) && sourceOf(measurement)
       if (!source) continue
-      // Older nodes would delete the rows of a waiting bucket without raw data.
-      const isByTarget = !isSource && this.areRowsKept
-      const place = isByTarget
-        ? { retentionPolicy: targetPolicy }
-        : { retentionPolicy: sourcePolicy, measurement: source }
+      const place = isSource
+        ? { retentionPolicy: sourcePolicy, measurement: source }
+        : { retentionPolicy: targetPolicy }
       const stored = this.#storedIn({ ...table, ...place }, range)
       const buckets = stored.map((each) => wholeBuckets(window, each))
       this.of(database, definition).add(source, buckets, isSource && cause !== 'replaced' ? cause : null)

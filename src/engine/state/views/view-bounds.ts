@@ -40,7 +40,7 @@ export function boundsOf(state: ViewState, { database, definition, progress }: P
     // A new view has seen no expiry. Older rows in its target show that there was one, whatever the policy's duration is today.
     const wholeNs = earlier(storedNs, openNs)
     if (hasRowsBefore(state, database, view, cutBefore(window, wholeNs))) floorNs = later(floorNs, wholeNs)
-    // Below `KEPT_ROWS_LEVEL`, CREATE sets no floor.
+    // The CREATE of 0.3.0 has set no floor.
     if (progress.kept === undefined) floorNs = later(floorNs, expiredNs)
   }
   // Shard groups may have expired on a node that has not reported it yet.

@@ -1,5 +1,6 @@
 /** What views read of the engine. They change it only through statements, writes and metadata commands. */
 
+import type { Layout } from '../../domain/layout.js'
 import type { Storage } from '../../storage/storage.js'
 import type { Metadata } from '../engine-metadata.js'
 import type { ChangedBuckets } from './changed-buckets.js'
@@ -7,6 +8,7 @@ import type { ChangedBuckets } from './changed-buckets.js'
 export interface ViewState extends Metadata {
   readonly changedBuckets: ChangedBuckets
   readonly storage: Pick<Storage, 'tables' | 'tablesWithin' | 'table' | 'inMemory' | 'pause'>
+  readonly layout: { readonly chosen: Layout }
   readonly isReadOnly: boolean
   readonly refusalText: string
 }

@@ -45,8 +45,8 @@ export interface DayDigests {
 /** Points there are being written, have not been digested, or are about to expire. */
 export interface UnsureRange extends TimeRange {
   readonly table: TableName
-  /** The digest could not be computed. Nodes before 0.6.0 do not say. */
-  readonly hasFailed?: boolean
+  /** The digest could not be computed. */
+  readonly hasFailed: boolean
 }
 
 /** A table's digest covers its series and times, so the sum needs neither names nor an order. */

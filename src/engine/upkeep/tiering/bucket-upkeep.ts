@@ -151,16 +151,3 @@ export class BucketUpkeep {
 export function coldFilesOf({ storage }: FileState): FileEntry[] {
   return [...storage.tables()].flatMap(({ files }) => files.filter(isCold))
 }
-
-/** Lets older programs open the directory again when no file is cold. */
-export async function dropColdFeature(state: FileState): Promise<void> {
-  const { registry } = state
-  if (!(await registry.features()).includes('cold') || coldFilesOf(state).length > 0) return
-  await state.commits.takeTurn(async () => {
-    // A drop hides its files before it records that. Their entries are still in the registry then.
-    await state.commits.record([])
-    if ((await registry.allFiles()).some(isCold)) return
-    const features = (await registry.features()).filter((feature) => feature !== 'cold')
-    await state.commits.record([{ kind: 'set-features', features }])
-  })
-}

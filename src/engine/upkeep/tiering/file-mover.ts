@@ -121,7 +121,7 @@ export class FileMover {
     prepare: ((files: readonly FileEntry[]) => Promise<void>) | null,
     copy: (file: FileEntry) => Promise<FileMove>,
   ): Promise<readonly FileEntry[]> {
-    const { storage, commits, registry, safety } = this.#state
+    const { storage, commits, safety } = this.#state
     const files = wanted.filter((file) => storage.has(file) && this.mayMove(file))
     const moves: FileMove[] = []
     const errors: unknown[] = []
@@ -134,10 +134,7 @@ export class FileMover {
         moves.push(move)
       }).catch((error) => errors.push(error))
       const change = storage.move(moves, (file) => !this.#isHeld(file))
-      await commits.takeTurn(async () => {
-        const feature = await registry.withFeature('cold')
-        await commits.applyInTurn(change, () => [feature, ...change.notes()])
-      })
+      await commits.takeTurn(() => commits.applyInTurn(change, () => change.notes()))
       if (errors.length > 0) throw errors[0]
       return change.added
     } finally {

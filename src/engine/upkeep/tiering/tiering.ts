@@ -25,7 +25,7 @@ import type {
   TierTiming,
 } from '../../tier/tier-options.js'
 import { timingOf } from '../../tier/tier-timing.js'
-import { BucketUpkeep, coldFilesOf, dropColdFeature } from './bucket-upkeep.js'
+import { BucketUpkeep, coldFilesOf } from './bucket-upkeep.js'
 import { batchesOf, FileMover } from './file-mover.js'
 
 /** Smaller files wait for a merge before they move. */
@@ -142,7 +142,6 @@ export class Tiering implements Tier {
     const recalled: FileEntry[] = []
     for (const batch of batchesOf(files))
       recalled.push(...(await this.#inTurn(() => this.#mover.recall(batch, signal))))
-    await this.#inTurn(() => dropColdFeature(this.#state))
     const { length } = wanted()
     if (length === 0) return totalOf(recalled)
     throw new HyperbyteError(
@@ -223,7 +222,6 @@ export class Tiering implements Tier {
 
   #collect(): Promise<void> {
     return this.#inTurn(async () => {
-      await dropColdFeature(this.#state)
       const keys = await this.#upkeep.dueGarbage(this.#state.nowMs())
       if (keys.length > 0) await this.#upkeep.deleteGarbage(keys, await this.#ownership.confirm())
     })

@@ -1,6 +1,5 @@
 /** Generated histories of a repository. `npm run test:release -- upgrade` also lets the last release write them. */
 
-import path from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { countOf } from '../../../faults/harness/counts.js'
 import { seedsFrom } from '../../../support/seed.js'
@@ -8,7 +7,7 @@ import { openLab } from './open-lab.js'
 import { RepositoryHistory } from './repository-history.js'
 import { startCluster, startInProcess, startProcess } from './sites.js'
 
-const RELEASE = process.env['HYPERBYTE_RELEASED_BINS']?.split(path.delimiter).at(-1)
+const RELEASE = process.env['HYPERBYTE_RELEASED_BIN']
 /** Each of these has once found a fault, in the program or in the model. */
 const KEPT_SEEDS = RELEASE === undefined ? [7006, 270_147] : [8102, 8160, 8477]
 

@@ -1,17 +1,19 @@
 /**
  * The WAL of version 0.3.0 and earlier: a LevelDB store. Each value is a group of records. Its key is the sequence of the last one, as
  * eight big-endian bytes. Keys of other lengths are probes.
+ *
+ * This folder reads the formats that only earlier releases wrote. Their fixtures are in test/fixtures/released:
+ *
+ *   old-wal.ts         the WAL in LevelDB        data-directory.tar.gz, views-cold-feed.tar.gz
+ *   column-points.ts   records of kind 1         the same, and every backup repository up to 0.8.0, such as repository.tar.gz
  */
 
-import type { LevelStore } from '../leveldb/open-leveldb.js'
-import { openLevelDb, translateLevelError } from '../leveldb/open-leveldb.js'
-import { type LevelFault, readLevelDb } from '../leveldb/read-leveldb.js'
-import type { SealedRecord } from './frames.js'
-import type { StoredItem } from './replay-records.js'
-import { checkRecord, splitRecords } from './wal-record.js'
+import { openLevelDb, translateLevelError } from '../../leveldb/open-leveldb.js'
+import { type LevelFault, readLevelDb } from '../../leveldb/read-leveldb.js'
+import type { StoredItem } from '../replay-records.js'
+import { checkRecord, splitRecords } from '../wal-record.js'
 
 const KEY_BYTES = 8
-const PROBE_KEY = new Uint8Array([0])
 const OPTIONS = { compression: false, maxFileSize: 32 * 2 ** 20 }
 
 /**
@@ -40,22 +42,6 @@ export async function readOldWal(
 ): Promise<{ items: StoredItem[]; faults: readonly LevelFault[] }> {
   const { entries, faults } = await readLevelDb(directory, (key) => sequenceOf(key) > after)
   return { items: entries.flatMap(({ key, value }) => [...itemsOf(key, value, after)]), faults }
-}
-
-/** Makes a new store. It is on disk when this resolves. */
-export async function writeOldWal(directory: string, groups: AsyncIterable<readonly SealedRecord[]>): Promise<void> {
-  const open = (): Promise<LevelStore> => openLevelDb(directory, OPTIONS, async () => false)
-  const store = await open()
-  try {
-    await store.put(PROBE_KEY, new Uint8Array(1))
-    for await (const group of groups) {
-      await store.put(keyOf(group[group.length - 1].sequence), Buffer.concat(group.map(({ bytes }) => bytes)))
-    }
-  } finally {
-    await store.close()
-  }
-  // When it opens, LevelDB rewrites its logs as synced tables.
-  await (await open()).close()
 }
 
 function* itemsOf(key: Uint8Array, group: Uint8Array, after: bigint): Generator<StoredItem> {
