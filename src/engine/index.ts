@@ -132,6 +132,7 @@ export {
   resolvePlace,
 } from './metadata/buckets/mappings.js'
 export { freeDatabaseName, placeOfBucket } from './metadata/buckets/place-bucket.js'
+export type { RemovalBounds } from './metadata/cluster-state.js'
 export type {
   Database,
   MetaCommand,
@@ -150,7 +151,7 @@ export {
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { COPIES_DATABASE } from './metadata/repair.js'
 export { hasCopies } from './metadata/repair-changes.js'
-export { isOfRepair, type RemovalBounds, rowsRemovedBy } from './metadata/row-removals.js'
+export { isOfRepair, rowsRemovedBy } from './metadata/row-removals.js'
 export {
   makeScramVerifier,
   parseScramVerifier,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { onTestFinished } from 'vitest'
 import { type Agreement, type EngineOptions, type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
-import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
+import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
 
 export class TestMembers {

@@ -4,7 +4,7 @@ import { FIELD_TYPE_PRECEDENCE, type FieldType, isNumeric } from '../../src/engi
 import { allColumnSlices } from '../../src/engine/domain/points/column-slices.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
 import { isValid } from '../../src/engine/index.js'
-import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
+import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'
 import { decodeRecord, readRecordHead, splitRecords } from '../../src/engine/wal/wal-record.js'
 import type { TestMembers } from './test-members.js'
 

@@ -10,7 +10,7 @@
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import type { FieldType } from '../../src/engine/domain/field-type.js'
 import type { MetaCommand } from '../../src/engine/index.js'
-import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
+import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'
 import { isRemoved, type WrittenValue } from '../engine/written-values.js'
 import { placeOf, type StampedValue } from './newest-values.js'
 import { BrokenRule } from './raft-judge.js'

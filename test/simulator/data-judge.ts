@@ -6,7 +6,7 @@
 import { GAVE_UP_FILES } from '../../src/cluster/adopt-buckets.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
-import type { RowRemoval } from '../../src/engine/metadata/row-removals.js'
+import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'
 import { isForOtherNodes, readRecordHead } from '../../src/engine/wal/wal-record.js'
 import { valuesByRule, valuesOf, type WrittenValue } from '../engine/written-values.js'
 import { AnswerJudge, type History } from './answer-judge.js'

@@ -5,7 +5,7 @@
  * Shards that are added in that window make it void too.
  */
 
-import { epochOf } from '../metadata/clickhouse-state.js'
+import { epochOf } from '../metadata/clickhouse-changes.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
 import { syncReplica } from './replicas.js'

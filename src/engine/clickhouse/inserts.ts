@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import { epochOf } from '../metadata/clickhouse-state.js'
+import { epochOf } from '../metadata/clickhouse-changes.js'
 import type { ClickHouseOptions } from '../ports/clickhouse-options.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { CheckedRows } from '../state/row-store.js'

@@ -5,7 +5,7 @@
 
 import { intersects, type TimeRange } from '../domain/time-range.js'
 import type { Schema } from '../domain/type-run.js'
-import { epochOf } from '../metadata/clickhouse-state.js'
+import { epochOf } from '../metadata/clickhouse-changes.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { CheckedRows } from '../state/row-store.js'

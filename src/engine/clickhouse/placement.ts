@@ -6,7 +6,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import { selectRows } from '../domain/points/select-rows.js'
-import { policyIdsOf } from '../metadata/clickhouse-state.js'
+import { policyIdsOf } from '../metadata/clickhouse-changes.js'
 import { claimOf, type PartitionClaim, type PartitionRun, withClaims } from '../metadata/partition-claims.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import type { Metadata } from '../state/engine-metadata.js'

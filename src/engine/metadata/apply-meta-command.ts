@@ -5,8 +5,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { Privilege } from '../influxql/ast.js'
 import { withNote } from './backup-note.js'
 import { refuseTakenNames, withBucketCommand } from './buckets/bucket-changes.js'
-import { nextClickHouseState } from './clickhouse-state.js'
-import { withPolicyChange, withViewChange } from './materialized-view.js'
+import { nextClickHouseState } from './clickhouse-changes.js'
 import {
   AGREED_TYPES_LEVEL,
   type ContinuousQuery,
@@ -30,6 +29,7 @@ import { withTaskCommand } from './tasks.js'
 import { withTelegrafCommand } from './telegraf-configs.js'
 import { hasToken, withActivity, withoutOwner, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
+import { withPolicyChange, withViewChange } from './view-changes.js'
 
 /**
  * Returns the state after `command`. The caller has checked the statement by InfluxDB's rules (durations, existing names)

@@ -10,16 +10,21 @@ import type { BackupNote } from './backup-note.js'
 import type { BucketAlias, BucketCommand, VersionState } from './buckets/bucket-state.js'
 import type { TypeClaim } from './claim-index.js'
 import type { ClickHouseCommand, ClickHouseState } from './clickhouse-state.js'
+import type {
+  ClaimCommand,
+  ForgetRemovals,
+  NumberShardGroups,
+  RemovalBounds,
+  RowRemoval,
+  ShardNumbers,
+} from './cluster-state.js'
 import type { ContinuousRun } from './continuous-run.js'
 import type { MaterializedView, ViewCommand } from './materialized-view.js'
 import type { RemovedRows } from './removed-rows.js'
 import type { RepairCommand, RepairList } from './repair.js'
-import type { ForgetRemovals, RemovalBounds, RowRemoval } from './row-removals.js'
 import type { ShardDurations } from './shard-durations.js'
-import type { NumberShardGroups, ShardNumbers } from './shard-numbers.js'
 import type { Task, TaskCommand } from './tasks.js'
 import type { TelegrafCommand, TelegrafConfig } from './telegraf-configs.js'
-import type { ClaimCommand } from './type-claims.js'
 
 export interface RetentionPolicy extends ShardDurations {
   readonly name: string

@@ -7,27 +7,9 @@
  */
 
 import { ALL_TIME } from '../domain/time-range.js'
+import type { RemovalBounds, RowRemoval } from './cluster-state.js'
 import type { MetaCommand, MetaState } from './meta-state.js'
 import { covers, type RemovedRows } from './removed-rows.js'
-
-/** Tells the records that were written before a removal from those that came later. */
-export interface RemovalBounds {
-  /** By node: its records up to this sequence came before. */
-  readonly positions: readonly (readonly [number, bigint])[]
-  /** Further records came before when their stamp is not above this time. */
-  readonly timeNs: bigint
-  /** Only in a command: removed nodes. A node needs only its own position, so theirs are not kept. */
-  readonly gone?: readonly number[]
-}
-
-export interface RowRemoval extends RemovedRows {
-  /** Place of the change among all that the cluster agreed on. */
-  readonly index: number
-  /** Absent below `AGREED_TYPES_LEVEL`: all records whose writers did not know of the removal came before. */
-  readonly bounds?: RemovalBounds
-  /** A repair has copied these rows under its lock. It has no bounds, and no writer has to write again. */
-  readonly isOfRepair?: true
-}
 
 /** What a DROP of the whole database removes. Name a policy or a measurement in it for less. */
 export function allRowsOf(database: string): RemovedRows {
@@ -88,12 +70,6 @@ function laterOf({ gone = [], ...bounds }: RemovalBounds, earlier: RemovalBounds
   }
   for (const node of gone) positions.delete(node)
   return { positions: [...positions], timeNs: earlier.timeNs > bounds.timeNs ? earlier.timeNs : bounds.timeNs }
-}
-
-/** Each node has flushed all records whose writers had not applied the changes up to `index`. */
-export interface ForgetRemovals {
-  readonly kind: 'forget-removals'
-  readonly index: number
 }
 
 export function forgetRemovals({ removals = [], forgottenIndex = 0 }: MetaState, index: number) {

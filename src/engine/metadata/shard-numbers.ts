@@ -4,22 +4,10 @@
  */
 
 import { ALL_TIME } from '../domain/time-range.js'
+import type { NumberShardGroups, ShardNumbers } from './cluster-state.js'
 import type { MetaState } from './meta-state.js'
 import type { RemovedRows } from './removed-rows.js'
 import type { ShardGroup } from './shard-groups.js'
-
-export interface ShardNumbers {
-  /** No number is used twice. */
-  readonly lastId: number
-  readonly groups: readonly ShardGroup[]
-}
-
-export interface NumberShardGroups {
-  readonly kind: 'number-shard-groups'
-  readonly groups: readonly Omit<ShardGroup, 'id'>[]
-  /** Numbers of groups that their policies no longer keep. */
-  readonly expired: readonly number[]
-}
 
 const NO_NUMBERS: ShardNumbers = { lastId: 0, groups: [] }
 /** They take about 150 KB, and the nodes agree on 1 MiB at once. */

@@ -11,11 +11,6 @@ import { joinScopes, type NewFields, scopesOf } from './new-fields.js'
 import type { RemovedRows } from './removed-rows.js'
 import { rowsForgottenBy } from './row-removals.js'
 
-export type ClaimCommand =
-  | { readonly kind: 'claim-types'; readonly claims: readonly NewFields[] }
-  /** `ID` releases a claim, and `ID#N` its scope number N. */
-  | { readonly kind: 'release-types'; readonly ids: readonly string[] }
-
 const NO_CLAIMS: readonly TypeClaim[] = []
 
 const indexes = new WeakMap<readonly TypeClaim[], ClaimIndex>()

@@ -2,9 +2,9 @@
 
 import type { PointBatch } from '../domain/points/point-batch.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { RowRemoval } from '../metadata/cluster-state.js'
 import { entriesOf, type FieldTypeEntry } from '../metadata/field-types.js'
 import { leaveOutRemoved } from '../metadata/leave-out-removed.js'
-import type { RowRemoval } from '../metadata/row-removals.js'
 import { typesInBatch } from '../metadata/types-in-batch.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from './database-runtime.js'

@@ -2,8 +2,8 @@
 
 import { earlier, later, type TimeRange } from '../domain/time-range.js'
 import { runsOf } from '../metadata/bucket-list.js'
-import { waitingUpTo } from '../metadata/materialized-view.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
+import { waitingUpTo } from '../metadata/view-changes.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import { boundsOf, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'

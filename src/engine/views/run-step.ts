@@ -15,14 +15,9 @@ import {
   subtractBuckets,
 } from '../metadata/bucket-list.js'
 import { keptInEachGroup, measurementOfKey } from '../metadata/kept-list.js'
-import {
-  type MissingRows,
-  NOTHING_MISSING,
-  type ViewFailure,
-  type ViewStep,
-  waitingUpTo,
-} from '../metadata/materialized-view.js'
+import { type MissingRows, NOTHING_MISSING, type ViewFailure, type ViewStep } from '../metadata/materialized-view.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
+import { waitingUpTo } from '../metadata/view-changes.js'
 import type { CatalogWriter } from '../query/catalog.js'
 import { type RunQuery, runOwnQuery } from '../query/own-query.js'
 import type { SeriesFrame } from '../query/result.js'

@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../../domain/field-type.js'
 import { ALL_TIME } from '../../domain/time-range.js'
-import { hasRollups } from '../../metadata/materialized-view.js'
+import { hasRollups } from '../../metadata/view-changes.js'
 import type { Catalog, QueryRequest } from '../catalog.js'
 import { bucketsBeforeSeam, parseRollupField, type Rollup, tableIn } from './rollup.js'
 
