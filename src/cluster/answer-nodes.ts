@@ -12,7 +12,7 @@ import type { Gate } from './gate.js'
 import { areClocksClose, isClockOfMajority, meetingTimeOf, OFFSET_MS_MAX } from './node/are-clocks-close.js'
 import { sourcesOf } from './node/pull-plan.js'
 import type { WriteAcks } from './node/write-acks.js'
-import { BucketOffers } from './offer-buckets.js'
+import { ShardOffers } from './offer-shards.js'
 import type { Outbox } from './outbox.js'
 import type { PeerBook } from './peer-book.js'
 import { positionsOf } from './positions.js'
@@ -21,8 +21,6 @@ import type { Message, NodeId } from './raft/messages.js'
 import type { NodeIdentity } from './raft/raft-store.js'
 import type { RaftRunner } from './run-raft.js'
 import type {
-  BucketOffer,
-  BucketRequest,
   DigestAnswer,
   DigestRequest,
   Holdings,
@@ -34,6 +32,8 @@ import type {
   ProposalAnswer,
   RepairRequest,
   Sender,
+  ShardOffer,
+  ShardRequest,
   StorageEngine,
 } from './transport/requests.js'
 
@@ -67,11 +67,11 @@ export interface AnswerParts {
 
 export class NodeAnswers implements NodeRequests {
   readonly #parts: AnswerParts
-  readonly #offers: BucketOffers
+  readonly #offers: ShardOffers
 
   constructor(parts: AnswerParts) {
     this.#parts = parts
-    this.#offers = new BucketOffers({ ...parts, id: parts.identity.node })
+    this.#offers = new ShardOffers({ ...parts, id: parts.identity.node })
   }
 
   close(): void {
@@ -168,10 +168,10 @@ export class NodeAnswers implements NodeRequests {
     const { identity, replica, raft, gate } = this.#parts
     if (gate.fault !== null) throw new HyperbyteError('conflict', `node ${identity.node} takes no part any more`)
     const positions = await positionsOf(replica, identity.node, raft.core.members)
-    return { positions, lastIndex: raft.core.lastIndex, ...(replica.buckets.hasLostRecords && { isIncomplete: true }) }
+    return { positions, lastIndex: raft.core.lastIndex, ...(replica.shards.hasLostRecords && { isIncomplete: true }) }
   }
 
-  async offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer> {
+  async offerShards(reader: NodeId, request: ShardRequest): Promise<ShardOffer> {
     return { ...(await this.#offers.offer(reader, request)), cut: [...this.#parts.puller.cut] }
   }
 

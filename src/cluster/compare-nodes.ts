@@ -6,7 +6,6 @@
 import pLimit from 'p-limit'
 import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/documents/cluster-documents.js'
 import {
-  bucketKey,
   DIGEST_VERSION,
   type EngineLog,
   groupBy,
@@ -15,8 +14,9 @@ import {
   type Replica,
   type ScopeDigest,
   sharedTableOf,
+  tableShardKey,
 } from '../engine/index.js'
-import type { BucketAdoption } from './adopt-buckets.js'
+import type { ShardAdoption } from './adopt-shards.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
 import { confirmDifferences, type Difference, nodesInTheRight } from './node/compare-digests.js'
@@ -44,7 +44,7 @@ export interface ComparisonParts {
   readonly replica: Replica
   readonly client: NodeClient
   readonly condition: Condition
-  readonly adoption: BucketAdoption
+  readonly adoption: ShardAdoption
   readonly appliedIndex: () => number
   readonly voters: () => readonly NodeId[]
   /** The result includes removed nodes. */
@@ -83,7 +83,7 @@ export class NodeComparison {
   async answer({ least, appliedIndex, isNow, part, sumsHash }: DigestRequest): Promise<DigestAnswer> {
     const { id, replica, condition, members } = this.#parts
     // Two nodes with lost records would outvote the one that has the rows.
-    if (replica.buckets.hasLostRecords) throw lostRecordsError(id)
+    if (replica.shards.hasLostRecords) throw lostRecordsError(id)
     const hasAll = (): boolean =>
       this.#parts.appliedIndex() >= appliedIndex &&
       least.every(([node, position]) => (node === id ? replica.logEnd : replica.positionOf(node)) >= position)
@@ -99,22 +99,22 @@ export class NodeComparison {
     // Only the first request of a round brings the digests up to date.
     switch (part.kind) {
       case 'groups':
-        return withSums(await replica.buckets.digestSums(isNow))
+        return withSums(await replica.shards.digestSums(isNow))
       case 'days':
-        return withSums(await replica.buckets.digestSums(false, part.group))
+        return withSums(await replica.shards.digestSums(false, part.group))
       case 'tables':
-        return { ...head, digests: await replica.buckets.digests(false, part.day) }
+        return { ...head, digests: await replica.shards.digests(false, part.day) }
     }
   }
 
-  /** Gives `BucketAdoption` time to replace damaged files, once for each file. Returns whether it has replaced any. */
+  /** Gives `ShardAdoption` time to replace damaged files, once for each file. Returns whether it has replaced any. */
   async #waitForHealing(): Promise<boolean> {
     const { replica, condition } = this.#parts
-    const faulty = await replica.buckets.checkFiles()
+    const faulty = await replica.shards.checkFiles()
     if (faulty.every((file) => this.#unhealed.has(file))) return false
-    for (let ms = 0; ms < HEAL_MS_MAX && replica.buckets.damaged().length > 0; ms += HEAL_LOOK_MS)
+    for (let ms = 0; ms < HEAL_MS_MAX && replica.shards.damaged().length > 0; ms += HEAL_LOOK_MS)
       await condition.wait(() => false, HEAL_LOOK_MS)
-    this.#unhealed = new Set(await replica.buckets.checkFiles())
+    this.#unhealed = new Set(await replica.shards.checkFiles())
     return faulty.some((file) => !this.#unhealed.has(file))
   }
 
@@ -160,7 +160,7 @@ export class NodeComparison {
       }
     }
     const groups = groupBy(sources.keys(), ({ table, bucketStartNs }) =>
-      bucketKey({ table: sharedTableOf(table), bucketStartNs }),
+      tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
     )
     const isMany = groups.size + coverage.remaining_shard_groups > SHARD_GROUPS_MAX
     // A repair that did not help last time is not repeated.
@@ -222,10 +222,13 @@ export class NodeComparison {
       for (const difference of differences.slice(0, LOGGED_MAX)) {
         log.warn('this node differs from other nodes; copying their points', { from: source, ...describe(difference) })
       }
-      const buckets = new Map(
-        differences.map(({ table, bucketStartNs }) => [bucketKey({ table, bucketStartNs }), { table, bucketStartNs }]),
+      const shards = new Map(
+        differences.map(({ table, bucketStartNs }) => [
+          tableShardKey({ table, bucketStartNs }),
+          { table, bucketStartNs },
+        ]),
       )
-      await adoption.correct([...buckets.values()], peer)
+      await adoption.correct([...shards.values()], peer)
     }
   }
 
@@ -257,7 +260,7 @@ export class NodeComparison {
 }
 
 function keyOf(difference: Difference, node: NodeId): string {
-  return `${bucketKey(difference)} ${difference.startNs} ${difference.digests.get(node)}`
+  return `${tableShardKey(difference)} ${difference.startNs} ${difference.digests.get(node)}`
 }
 
 function describe({ table, startNs, digests }: Difference): ClusterDifference {

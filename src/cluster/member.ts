@@ -17,7 +17,7 @@ import {
   type Replica,
   rowsRemovedBy,
 } from '../engine/index.js'
-import { BucketAdoption } from './adopt-buckets.js'
+import { ShardAdoption } from './adopt-shards.js'
 import { agreedTimeNs } from './agreed-time.js'
 import { NodeAnswers } from './answer-nodes.js'
 import { CatchUp } from './catch-up.js'
@@ -102,7 +102,7 @@ export class Member implements Agreement {
   readonly #acks: WriteAcks
   readonly #raft: RaftRunner
   readonly #puller: LogPuller
-  readonly #adoption: BucketAdoption
+  readonly #adoption: ShardAdoption
   readonly #comparison: NodeComparison
   readonly #outbox: Outbox
   readonly #changes: ClusterChanges
@@ -167,7 +167,7 @@ export class Member implements Agreement {
         core.members.voters.filter((node) => node !== this.#id && this.#acks.isHeard(node, nowMs())).map(peerOf),
       members: () => core.members,
     }
-    this.#adoption = new BucketAdoption({ ...parts, ...shared, ...sources, puller: this.#puller })
+    this.#adoption = new ShardAdoption({ ...parts, ...shared, ...sources, puller: this.#puller })
     this.#comparison = new NodeComparison({
       ...parts,
       ...shared,

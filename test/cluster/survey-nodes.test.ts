@@ -9,10 +9,10 @@ import { openTestEngine, type TestEngine } from '../engine/open-test-engine.js'
 const DAY_NS = 86_400_000_000_000n
 
 async function answerOf({ engine }: TestEngine, part: DigestPart): Promise<DigestAnswer> {
-  const { buckets } = engine.replica
+  const { shards } = engine.replica
   const head = { positions: [], appliedIndex: 0, version: '1' }
-  if (part.kind === 'tables') return { ...head, digests: await buckets.digests(true, part.day) }
-  return { ...head, sums: await buckets.digestSums(true, part.kind === 'days' ? part.group : undefined) }
+  if (part.kind === 'tables') return { ...head, digests: await shards.digests(true, part.day) }
+  return { ...head, sums: await shards.digestSums(true, part.kind === 'days' ? part.group : undefined) }
 }
 
 test('a round descends only where nodes differ, and finds what the whole lists show', async () => {
@@ -38,7 +38,7 @@ test('a round descends only where nodes differ, and finds what the whole lists s
   expect(asked).toEqual(['groups', 'days', 'tables', 'days', 'tables'])
   expect(result.found.map(({ table, startNs }) => `${table.measurement} ${startNs / DAY_NS}`)).toEqual(['b 1', 'c 70'])
   const whole = new Map<number, DayDigests>()
-  for (const [i, { engine }] of nodes.entries()) whole.set(i + 1, await engine.replica.buckets.digests(true))
+  for (const [i, { engine }] of nodes.entries()) whole.set(i + 1, await engine.replica.shards.digests(true))
   expect(result).toMatchObject({ found: findDifferences(whole), coverage: coverageOf(whole, [1, 2, 3]) })
 })
 

@@ -3,7 +3,7 @@
  * rest with the one rule of the cluster, see test/engine/written-values.ts. answer-judge.ts checks what clients were told.
  */
 
-import { GAVE_UP_FILES } from '../../src/cluster/adopt-buckets.js'
+import { GAVE_UP_FILES } from '../../src/cluster/adopt-shards.js'
 import type { NodeId } from '../../src/cluster/raft/messages.js'
 import { type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'

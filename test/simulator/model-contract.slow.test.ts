@@ -75,14 +75,14 @@ async function bring(to: Subject, writer: Replica, origin: number): Promise<void
 }
 
 async function copy(to: Subject, from: Subject): Promise<void> {
-  const { buckets, positions, appliedIndex, clock, file, release } = await from.use((replica) =>
-    replica.buckets.hold(0, null),
+  const { shards, positions, appliedIndex, clock, file, release } = await from.use((replica) =>
+    replica.shards.hold(0, null),
   )
   await to.use(async (replica) => {
     const isCovered = WRITERS.every((origin) => (positions.get(BigInt(origin)) ?? 0n) >= replica.positionOf(origin))
     const source = { appliedIndex, clock, coveredSequence: isCovered ? replica.logEnd : null }
-    for (const bucket of buckets) await replica.buckets.adopt(bucket, { ...source, read: ({ id }) => file(id) })
-    await replica.buckets.pass(positions)
+    for (const shard of shards) await replica.shards.adopt(shard, { ...source, read: ({ id }) => file(id) })
+    await replica.shards.pass(positions)
   })
   release()
 }

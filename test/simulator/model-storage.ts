@@ -5,13 +5,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SHARING_LIMITS } from '../../src/engine/compaction/pack-tables.js'
-import type { Bucket } from '../../src/engine/domain/bucket.js'
 import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { columnSlices } from '../../src/engine/domain/points/column-slices.js'
 import type { ColumnBatch } from '../../src/engine/domain/points/point-columns.js'
 import type { TableName } from '../../src/engine/domain/table-name.js'
 import { sharedTableOf, tableKey } from '../../src/engine/domain/table-name.js'
+import type { TableShard } from '../../src/engine/domain/table-shard.js'
 import { ALL_TIME, isInside } from '../../src/engine/domain/time-range.js'
 import { hidesSeries, type Tombstone } from '../../src/engine/domain/tombstone.js'
 import { finish } from '../../src/engine/domain/work/steps.js'
@@ -94,7 +94,7 @@ type StoragePart = Pick<
   | 'spansInMemory'
   | 'filesOf'
   | 'holdFiles'
-  | 'copyBucket'
+  | 'copyShard'
   | 'discardCopies'
   | 'unknownSeriesIn'
   | 'seriesIn'
@@ -357,8 +357,8 @@ export class ModelStorage implements StoragePart {
     return this.#tables.groups()
   }
 
-  groupOf(bucket: Bucket): FileGroup | undefined {
-    return this.#tables.groupOf(bucket)
+  groupOf(shard: TableShard): FileGroup | undefined {
+    return this.#tables.groupOf(shard)
   }
 
   has(file: FileEntry): boolean {
@@ -401,7 +401,7 @@ export class ModelStorage implements StoragePart {
     return { keepOnly: () => {}, read: () => null, release: () => {} }
   }
 
-  async copyBucket({ files, announce }: Parameters<Storage['copyBucket']>[0]): Promise<readonly FileEntry[]> {
+  async copyShard({ files, announce }: Parameters<Storage['copyShard']>[0]): Promise<readonly FileEntry[]> {
     const copies = files.map((file) => ({ ...file, id: this.#nextFileId++ }))
     await announce(copies)
     await this.#writeFile()

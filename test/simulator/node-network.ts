@@ -3,8 +3,6 @@
 import type { Message, NodeId } from '../../src/cluster/raft/messages.js'
 import { NodeClient } from '../../src/cluster/transport/node-client.js'
 import type {
-  BucketOffer,
-  BucketRequest,
   DigestAnswer,
   DigestRequest,
   Holdings,
@@ -16,9 +14,11 @@ import type {
   Peer,
   ProposalAnswer,
   Sender,
+  ShardOffer,
+  ShardRequest,
 } from '../../src/cluster/transport/requests.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
-import { type BucketFiles, decodeBuckets } from '../../src/engine/index.js'
+import { decodeShards, type ShardFiles } from '../../src/engine/index.js'
 import { parseJson, printJson } from '../../src/engine/registry/json-with-bigint.js'
 import type { Random } from '../support/random.js'
 import type { DataPlant } from './data-plants.js'
@@ -191,15 +191,15 @@ export class SimulatedClient extends NodeClient {
     return this.#ask(peer, (requests) => requests.readHoldings())
   }
 
-  override askBuckets(peer: Peer, request: BucketRequest): Promise<BucketOffer> {
-    return this.#ask(peer, (requests, node) => requests.offerBuckets(node, request), 120_000)
+  override askShards(peer: Peer, request: ShardRequest): Promise<ShardOffer> {
+    return this.#ask(peer, (requests, node) => requests.offerShards(node, request), 120_000)
   }
 
-  override readBuckets(peer: Peer): Promise<readonly BucketFiles[]> {
-    return this.#ask(peer, (requests, node) => decodeBuckets(requests.readOffered(node, 0)))
+  override readShards(peer: Peer): Promise<readonly ShardFiles[]> {
+    return this.#ask(peer, (requests, node) => decodeShards(requests.readOffered(node, 0)))
   }
 
-  override endBuckets(peer: Peer): Promise<void> {
+  override endShards(peer: Peer): Promise<void> {
     return this.#ask(peer, async (requests, node) => requests.endOffer(node))
   }
 

@@ -23,13 +23,13 @@ export class WatchedReplica extends LocalReplica {
     this.#judge = judge
     this.#plants = plants
     this.#state = parts.state
-    const { buckets } = this
-    const adopt = buckets.adopt.bind(buckets)
-    buckets.adopt = (bucket, source) => {
+    const { shards } = this
+    const adopt = shards.adopt.bind(shards)
+    shards.adopt = (shard, source) => {
       if (source.isLastResort) judge.sawLastResort()
       const coveredSequence = plants.has('own-files-given-up') ? this.logEnd : source.coveredSequence
       // The model has no folder for replaced files.
-      return adopt(bucket, { ...source, coveredSequence, isCorrection: false })
+      return adopt(shard, { ...source, coveredSequence, isCorrection: false })
     }
   }
 

@@ -1,8 +1,6 @@
 /** Compares digests to find where nodes differ. The majority's digest counts as correct. */
 
 import {
-  type Bucket,
-  bucketKey,
   type DayDigest,
   type DayDigests,
   type DigestScope,
@@ -10,13 +8,15 @@ import {
   firstNotBelow,
   groupBy,
   type ScopeDigest,
+  type TableShard,
   tableKey,
+  tableShardKey,
 } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import { nodesNeeded } from './write-acks.js'
 
 /** A day on which nodes have different points of a table. */
-export interface Difference extends Bucket {
+export interface Difference extends TableShard {
   readonly startNs: bigint
   /** Each node's digest; '' = no points. Nodes that are writing to this day are omitted. */
   readonly digests: ReadonlyMap<NodeId, string>
@@ -83,8 +83,8 @@ export function nodesInTheRight({ digests }: Difference, voters: readonly NodeId
   return []
 }
 
-function keyOf(day: Bucket & { readonly startNs: bigint }): string {
-  return `${bucketKey(day)} ${day.startNs}`
+function keyOf(day: TableShard & { readonly startNs: bigint }): string {
+  return `${tableShardKey(day)} ${day.startNs}`
 }
 
 export const DAY_NS = 86_400_000_000_000n
@@ -94,7 +94,7 @@ export function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], da
 }
 
 /** Returns whether a range of the table overlaps a day. It searches for the last range that begins before the day ends. */
-function indexUnsure(unsure: DayDigests['unsure']): (table: Bucket['table'], dayNs: bigint) => boolean {
+function indexUnsure(unsure: DayDigests['unsure']): (table: TableShard['table'], dayNs: bigint) => boolean {
   const ascending = unsure.map((range) => ({ ...range })).sort((a, b) => Number(a.startNs - b.startNs))
   const byTable = groupBy(ascending, ({ table }) => tableKey(table))
   for (const ranges of byTable.values()) {

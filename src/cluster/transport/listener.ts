@@ -12,7 +12,6 @@ import { HyperbyteError, type PauseStep, parseJson, printJson } from '../../engi
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfListener } from './node-tls.js'
 import {
-  type BucketRequest,
   type DigestRequest,
   type JoinAnswer,
   type JoinRequest,
@@ -22,11 +21,12 @@ import {
   PROTOCOL_VERSION,
   type RepairRequest,
   type Sender,
+  type ShardRequest,
 } from './requests.js'
 
 const BODY_BYTES_MAX = 4 * 2 ** 20
 const SNAPSHOT_BYTES_MAX = 64 * 2 ** 20
-/** A few damaged shared files have tens of thousands of buckets. */
+/** A few damaged shared files have tens of thousands of shards. */
 const LIST_BYTES_MAX = 64 * 2 ** 20
 const IDLE_MS_MAX = 5000
 
@@ -152,8 +152,8 @@ async function answer(
     case 'GET /holdings':
       return sendText(res, 200, printJson(await requests.readHoldings()))
     case 'POST /buckets': {
-      const request = parseJson((await readBody(req, LIST_BYTES_MAX)).toString()) as BucketRequest
-      return sendText(res, 200, printJson(await requests.offerBuckets(sender.node, request)))
+      const request = parseJson((await readBody(req, LIST_BYTES_MAX)).toString()) as ShardRequest
+      return sendText(res, 200, printJson(await requests.offerShards(sender.node, request)))
     }
     case 'GET /buckets': {
       const pieces = requests.readOffered(sender.node, Number(url.searchParams.get('file')))

@@ -5,19 +5,17 @@ import { createGunzip } from 'node:zlib'
 import { Agent, type Dispatcher } from 'undici'
 import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import {
-  type BucketFiles,
-  decodeBuckets,
+  decodeShards,
   type ErrorCode,
   HyperbyteError,
   type PauseStep,
   parseJson,
   printJson,
+  type ShardFiles,
 } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 import { reasonOfTls, type Secrets, tlsOfClient } from './node-tls.js'
 import {
-  type BucketOffer,
-  type BucketRequest,
   type DigestAnswer,
   type DigestRequest,
   type Holdings,
@@ -30,6 +28,8 @@ import {
   type ProposalAnswer,
   type RepairRequest,
   type Sender,
+  type ShardOffer,
+  type ShardRequest,
 } from './requests.js'
 
 /** The default timeout of a request. */
@@ -94,14 +94,14 @@ export class NodeClient {
     return parseJson(body.toString()) as Holdings
   }
 
-  async askBuckets(peer: Peer, request: BucketRequest): Promise<BucketOffer> {
+  async askShards(peer: Peer, request: ShardRequest): Promise<ShardOffer> {
     const { body } = await this.#ask(peer, 'POST', '/buckets', { body: printJson(request), silenceMs: OFFER_MS_MAX })
-    return parseJson(body.toString()) as BucketOffer
+    return parseJson(body.toString()) as ShardOffer
   }
 
-  /** Lists the buckets of the peer's offer. */
-  async readBuckets(peer: Peer): Promise<readonly BucketFiles[]> {
-    return await decodeBuckets(await this.#download(peer, 0, 'gzip'))
+  /** Lists the shards of the peer's offer. */
+  async readShards(peer: Peer): Promise<readonly ShardFiles[]> {
+    return await decodeShards(await this.#download(peer, 0, 'gzip'))
   }
 
   /** Downloads a file of the peer's offer. */
@@ -117,7 +117,7 @@ export class NodeClient {
     return answer.headers['content-encoding'] === 'gzip' ? pipeline(answer.body, createGunzip(), () => {}) : answer.body
   }
 
-  async endBuckets(peer: Peer): Promise<void> {
+  async endShards(peer: Peer): Promise<void> {
     await this.#ask(peer, 'DELETE', '/buckets', { silenceMs: SILENCE_MS_MAX })
   }
 

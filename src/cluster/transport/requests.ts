@@ -2,15 +2,15 @@
 
 import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
 import type {
-  Bucket,
   DayDigests,
   DigestScope,
   ErrorCode,
-  HeldBuckets,
+  HeldShards,
   Layout,
   LogPiece,
   PauseStep,
   ScopeDigest,
+  TableShard,
 } from '../../engine/index.js'
 import type { Message, NodeId } from '../raft/messages.js'
 
@@ -87,17 +87,17 @@ export interface Holdings {
   readonly isIncomplete?: true
 }
 
-export interface BucketRequest {
+export interface ShardRequest {
   /** The requester's positions. The responder waits briefly to reach them. */
   readonly least: Positions
-  /** Null requests all buckets. */
-  readonly wanted: readonly Bucket[] | null
+  /** Null requests all shards. */
+  readonly wanted: readonly TableShard[] | null
   /** Without it, a node of 0.8.0 would send its list in a form that this version does not read. */
   readonly readsPacked: true
 }
 
-/** The files that the responder has pinned for the requester. The first download lists them as `BucketFiles`. */
-export interface BucketOffer extends Pick<HeldBuckets, 'appliedIndex' | 'clock'> {
+/** The files that the responder has pinned for the requester. The first download lists them as `ShardFiles`. */
+export interface ShardOffer extends Pick<HeldShards, 'appliedIndex' | 'clock'> {
   /** The files include all records up to these positions. */
   readonly positions: Positions
   /** The responder has lost WAL records, and reports no positions. */
@@ -187,8 +187,8 @@ export interface NodeRequests {
   readLog(reader: NodeId, request: LogRequest): Promise<LogAnswer | null>
   readHoldings(): Promise<Holdings>
   /** Replaces an earlier offer to `reader`. */
-  offerBuckets(reader: NodeId, request: BucketRequest): Promise<BucketOffer>
-  /** Streams a file of the last offer. File 0 lists the buckets as JSON lines. */
+  offerShards(reader: NodeId, request: ShardRequest): Promise<ShardOffer>
+  /** Streams a file of the last offer. File 0 lists the shards as JSON lines. */
   readOffered(reader: NodeId, file: number): AsyncIterable<Uint8Array>
   endOffer(reader: NodeId): void
   /** Throws `unavailable` if this node cannot catch up to the request in time. */

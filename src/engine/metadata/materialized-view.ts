@@ -4,9 +4,9 @@
  * these two stays on the list.
  */
 
-import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import type { TimeRange } from '../domain/time-range.js'
 import type { ConflictRule } from '../influxql/ast.js'
-import { type BucketList, type BucketRun, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from './bucket-list.js'
+import { type BucketList, type BucketRun, NO_BUCKETS } from './bucket-list.js'
 
 /** It does not name the database, so a restore can rename that. */
 export interface ViewDefinition {
@@ -139,5 +139,3 @@ export type ViewCommand =
       | { readonly kind: 'drop-view' }
       | { readonly kind: 'advance-view'; readonly createdNs: bigint; readonly step: ViewStep }
     ))
-
-const ALL_BUCKETS = bucketListOf([{ measurement: EACH_MEASUREMENT, range: ALL_TIME }])

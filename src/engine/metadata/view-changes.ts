@@ -23,6 +23,8 @@ import {
 } from './materialized-view.js'
 import type { Database, MetaState } from './meta-state.js'
 
+const ALL_BUCKETS = bucketListOf([{ measurement: EACH_MEASUREMENT, range: ALL_TIME }])
+
 const NO_PROGRESS: ViewProgress = {
   completeNs: ALL_TIME.startNs,
   floorNs: ALL_TIME.startNs,

@@ -4,8 +4,8 @@
  * reads stored rows.
  */
 
-import { bucketKey } from '../domain/bucket.js'
 import type { FieldType } from '../domain/field-type.js'
+import { tableShardKey } from '../domain/table-shard.js'
 import type { MeasurementOrigins } from '../metadata/series/series-origins.js'
 import type { Catalog } from '../query/catalog.js'
 import type { FileEntry } from '../registry/file-entry.js'
@@ -97,7 +97,8 @@ export class EngineInspection implements Inspection {
 
   plannedMerges(oldFiles?: readonly FileEntry[]): readonly PlannedMerge[] {
     const running = this.runningMerges()
-    const isRunning = (merge: PlannedMerge): boolean => running.some((each) => bucketKey(each) === bucketKey(merge))
+    const isRunning = (merge: PlannedMerge): boolean =>
+      running.some((each) => tableShardKey(each) === tableShardKey(merge))
     return [...this.#state.storage.plannedMerges(() => true, oldFiles)]
       .map(toPlannedMerge)
       .filter((each) => !isRunning(each))

@@ -26,8 +26,8 @@ import {
   splitRecords,
 } from '../wal/wal-record.js'
 import type { LateWrites } from './late-writes.js'
-import { LocalBuckets } from './local-buckets.js'
-import type { LogPiece, Replica, ReplicaBuckets } from './replica.js'
+import { LocalShards } from './local-shards.js'
+import type { LogPiece, Replica, ReplicaShards } from './replica.js'
 
 export interface LocalReplicaParts {
   readonly state: EngineState
@@ -45,7 +45,7 @@ export interface LocalReplicaParts {
 const TURN_BYTES = 2 ** 17
 
 export class LocalReplica implements Replica {
-  readonly buckets: ReplicaBuckets
+  readonly shards: ReplicaShards
   readonly #parts: LocalReplicaParts
   /**
    * Where to go on in this node's log for the records of another one: those behind `position` of its log come behind
@@ -65,7 +65,7 @@ export class LocalReplica implements Replica {
   constructor(parts: LocalReplicaParts) {
     this.#parts = parts
     this.#keysOf = keysInTurn(parts.state)
-    this.buckets = new LocalBuckets(parts)
+    this.shards = new LocalShards(parts)
   }
 
   get lateWrites(): LateWrites {

@@ -1,8 +1,8 @@
 /** What the cluster reads from an engine and brings to it: records of logs, and changes that the nodes agreed on. */
 
-import type { Bucket } from '../domain/bucket.js'
 import type { Layout } from '../domain/layout.js'
 import type { Field } from '../domain/points/shape.js'
+import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
@@ -18,19 +18,19 @@ export interface LogPiece {
   readonly through: bigint
 }
 
-/** What a node has of a bucket. */
-export interface BucketFiles extends Bucket {
+/** What a node has of a shard. */
+export interface ShardFiles extends TableShard {
   /** Measurements that share files travel together. `table` is then the shared table of their policy. */
   readonly measurements?: readonly string[]
   /** Oldest first. */
   readonly files: readonly FileEntry[]
   readonly hidden: readonly HiddenInFiles[]
   /** Of each measurement, in their order; null = it has none. */
-  readonly types: readonly (BucketTypes | null)[]
+  readonly types: readonly (ShardTypes | null)[]
 }
 
-/** The field types of a measurement in a shard group. All equal ones in a list of buckets are one object. */
-export interface BucketTypes {
+/** The field types of a measurement in a shard group. All equal ones in a list of shards are one object. */
+export interface ShardTypes {
   /** The duration of the shard group. */
   readonly groupNs: bigint
   readonly isDormant: boolean
@@ -39,7 +39,7 @@ export interface BucketTypes {
 
 /** Rows that deletes have hidden in files. */
 export interface HiddenInFiles {
-  /** Only if the bucket has several. */
+  /** Only if the shard has several. */
   readonly measurement?: string
   readonly range: TimeRange
   /** Null = all. */
@@ -48,22 +48,22 @@ export interface HiddenInFiles {
 }
 
 /** Files that stay on disk until `release`. */
-export interface HeldBuckets {
+export interface HeldShards {
   /** By node: records up to there are in the files. */
   readonly positions: ReadonlyMap<bigint, bigint>
   /** The files have what the agreed changes up to this one have removed, and not more. */
   readonly appliedIndex: number
   /** No row in the files has a higher stamp. */
   readonly clock: bigint
-  readonly buckets: readonly BucketFiles[]
-  /** Throws `invalid` for a file that is not in the buckets. */
+  readonly shards: readonly ShardFiles[]
+  /** Throws `invalid` for a file that is not in the shards. */
   file(id: number): AsyncIterable<Uint8Array>
   release(): void
 }
 
-/** Where the files of a bucket come from. */
-export interface BucketSource {
-  /** As in `HeldBuckets`. */
+/** Where the files of a shard come from. */
+export interface ShardSource {
+  /** As in `HeldShards`. */
   readonly appliedIndex: number
   readonly clock: bigint
   /** The other node has all rows that come from this node's log up to here; null = nobody knows. */
@@ -76,22 +76,22 @@ export interface BucketSource {
 }
 
 /** The files of a node, by table and shard group. */
-export interface ReplicaBuckets {
+export interface ReplicaShards {
   /** Those with missing or damaged files. */
-  damaged(): readonly Bucket[]
+  damaged(): readonly TableShard[]
   /** Verifies the local files, and returns the ids of the missing and damaged ones. */
   checkFiles(): Promise<readonly number[]>
-  /** Whether the WAL has lost records. Then any bucket may lack rows, whatever the positions say. */
+  /** Whether the WAL has lost records. Then any shard may lack rows, whatever the positions say. */
   readonly hasLostRecords: boolean
   /** The rows of these records are back, as far as other nodes had them. */
   endLoss(): Promise<void>
-  /** Flushes, and holds the files of these buckets, or of all. Throws `corrupt` when one is damaged. `self`: the number of this node. */
-  hold(self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets>
+  /** Flushes, and holds the files of these shards, or of all. Throws `corrupt` when one is damaged. `self`: the number of this node. */
+  hold(self: number, wanted: readonly TableShard[] | null): Promise<HeldShards>
   /**
    * Takes files of another node in place of those whose rows they have. This node must have applied what that one had. Throws `unavailable` when the other node knows of other
    * deletes, and `corrupt` when it sends other bytes than it wrote. Nothing has changed then.
    */
-  adopt(bucket: BucketFiles, source: BucketSource): Promise<void>
+  adopt(shard: ShardFiles, source: ShardSource): Promise<void>
   /** The digests of the tables on one day, or on all days. `isNow` first checks all files, and digests all rows, which may take long. */
   digests(isNow: boolean, day?: DigestScope): Promise<DayDigests>
   /** The same for the days of one shard group, or for all shard groups. */
@@ -101,7 +101,7 @@ export interface ReplicaBuckets {
 }
 
 export interface Replica {
-  readonly buckets: ReplicaBuckets
+  readonly shards: ReplicaShards
   readonly lateWrites: Pick<LateWrites, 'isDue' | 'rewrite'>
   readonly pauses: Pick<WritePauses, 'take'>
   /** Which database this is. */

@@ -3,12 +3,12 @@
  * wherever the rows are. engine-state.ts adds the rows of this directory.
  */
 
-import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import type { Field } from '../domain/points/shape.js'
 import { SafetyChecks } from '../domain/safety-checks.js'
 import type { TableName } from '../domain/table-name.js'
+import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import { type Database, EMPTY_META_STATE, type MetaState, type RetentionPolicy } from '../metadata/meta-state.js'
 import { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
@@ -94,7 +94,7 @@ export class EngineMetadata {
   }
 
   /** Of a measurement in one shard group. */
-  fieldsOf({ table, bucketStartNs }: Bucket): Field[] {
+  fieldsOf({ table, bucketStartNs }: TableShard): Field[] {
     const group = this.runtimes.get(table.database)?.fieldTypes.shardGroup(table.retentionPolicy, bucketStartNs)
     return Array.from(group?.measurements.get(table.measurement) ?? [], ([name, type]) => ({ name, type }))
   }

@@ -9,11 +9,11 @@ import { FileDamages } from '../damage/file-damages.js'
 import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
 import type { Reserve } from '../disk/reserve.js'
 import { StorePlace } from '../disk/store-place.js'
-import type { Bucket } from '../domain/bucket.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import type { RecordMark, RecordPlace } from '../domain/record-mark.js'
 import { StampClock } from '../domain/stamp-clock.js'
 import { withStamp } from '../domain/stamp-field.js'
+import type { TableShard } from '../domain/table-shard.js'
 import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdbs } from '../duckdb/open-duckdbs.js'
@@ -197,7 +197,7 @@ export class EngineState extends EngineMetadata implements FileState {
   }
 
   /** Makes the shard group of these rows, if there is none. */
-  openShardGroup({ table: { database, retentionPolicy }, bucketStartNs }: Bucket): void {
+  openShardGroup({ table: { database, retentionPolicy }, bucketStartNs }: TableShard): void {
     const policy = this.policy(database, retentionPolicy)
     if (policy === undefined) return
     const timeNs = bucketStartNs > ALL_TIME.startNs ? bucketStartNs : ALL_TIME.startNs
@@ -231,7 +231,7 @@ export class EngineState extends EngineMetadata implements FileState {
         sharingLimits: () => this.layout.sharingLimits,
         folderLayout: () => this.layout.folders,
         tagKeysOf: ({ database, measurement }) => this.runtimes.get(database)?.seriesIndex.tagKeys(measurement) ?? [],
-        fieldsOf: (bucket) => this.fieldsOf(bucket),
+        fieldsOf: (shard) => this.fieldsOf(shard),
         shardGroupsOf: (database, retentionPolicy) => this.shardGroups.ofPolicy(database, retentionPolicy),
       },
       files,

@@ -3,11 +3,11 @@
  */
 
 import type { SharingLimits } from '../compaction/pack-tables.js'
-import type { Bucket } from '../domain/bucket.js'
 import type { Layout } from '../domain/layout.js'
 import type { Field } from '../domain/points/shape.js'
 import type { SafetyChecks } from '../domain/safety-checks.js'
 import type { TableName } from '../domain/table-name.js'
+import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
@@ -53,7 +53,7 @@ export interface StorageOptions {
   /** The layout that names the folders of new files. Absent: `per-measurement`. */
   readonly folderLayout?: () => Layout
   readonly tagKeysOf: (table: TableName) => readonly string[]
-  readonly fieldsOf: (bucket: Bucket) => readonly Field[]
+  readonly fieldsOf: (shard: TableShard) => readonly Field[]
   readonly fileFaults: FileFaults
   /** A member of a cluster replaces faulty files by itself. */
   readonly isMember: boolean

@@ -6,10 +6,10 @@
 
 import type { CompactionVerdict } from '../compaction/explain-compaction.js'
 import { weighStored } from '../compaction/pack-tables.js'
-import type { Bucket } from '../domain/bucket.js'
 import { assert } from '../domain/errors.js'
 import type { MeasurementBatch } from '../domain/points/point-batch.js'
 import type { TableName, TableScope } from '../domain/table-name.js'
+import type { TableShard } from '../domain/table-shard.js'
 import { ALL_TIME, type TimeSpan } from '../domain/time-range.js'
 import type { Tombstone } from '../domain/tombstone.js'
 import type { Memtable } from '../memtable/memtable.js'
@@ -33,7 +33,7 @@ import { TableReader } from './table-reader.js'
 import type { TableState } from './table-state.js'
 import { type FileGroup, joinRemoved, type RemovedFiles, Tables } from './tables.js'
 import { type Adoption, adoptFiles } from './write/adopt-files.js'
-import { type BucketCopy, copyBucket } from './write/copy-bucket.js'
+import { copyShard, type ShardCopy } from './write/copy-shard.js'
 import type { DropInTurn, FileChange, FileRemoval } from './write/file-change.js'
 import { FilesWriter, type Preparation } from './write/files-writer.js'
 import { type FlushResult, flushMemtable, type RowsOfTable } from './write/flush-memtable.js'
@@ -127,8 +127,8 @@ export class Storage {
     return this.#parts.tables.groups()
   }
 
-  groupOf(bucket: Bucket): FileGroup | undefined {
-    return this.#parts.tables.groupOf(bucket)
+  groupOf(shard: TableShard): FileGroup | undefined {
+    return this.#parts.tables.groupOf(shard)
   }
 
   tablesWithFiles(): Iterable<TableState> {
@@ -175,7 +175,7 @@ export class Storage {
   }
 
   /** Its own and the shared ones, oldest first. */
-  filesOf({ table, bucketStartNs }: Bucket): readonly FileEntry[] {
+  filesOf({ table, bucketStartNs }: TableShard): readonly FileEntry[] {
     return this.table(table)?.filesOfGroup(bucketStartNs) ?? []
   }
 
@@ -312,9 +312,9 @@ export class Storage {
     )
   }
 
-  /** See `copyBucket`. */
-  copyBucket(copy: BucketCopy): Promise<readonly FileEntry[]> {
-    return copyBucket(this.#parts, copy)
+  /** See `copyShard`. */
+  copyShard(copy: ShardCopy): Promise<readonly FileEntry[]> {
+    return copyShard(this.#parts, copy)
   }
 
   /** Removes copies that did not become part of the table. */

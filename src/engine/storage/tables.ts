@@ -13,10 +13,10 @@
  */
 
 import { bySequence } from '../compaction/plan-compaction.js'
-import type { Bucket } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { sharedTableOf, type TableName, type TableScope, tableKey } from '../domain/table-name.js'
+import type { TableShard } from '../domain/table-shard.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { coversSpan, type Tombstone } from '../domain/tombstone.js'
 import { type FileEntry, isShared, measurementsIn } from '../registry/file-entry.js'
@@ -25,7 +25,7 @@ import { ColumnPool } from './column-pool.js'
 import { TableState } from './table-state.js'
 
 /** The files of all tables of a policy in one shard group. `table` is the shared table. */
-export interface FileGroup extends Bucket {
+export interface FileGroup extends TableShard {
   readonly files: Set<FileEntry>
   /** No file of the group has had a later position. */
   latest: FileEntry
@@ -106,7 +106,7 @@ export class Tables {
     for (const policies of this.#databases.values()) for (const { groups } of policies.values()) yield* groups.values()
   }
 
-  groupOf({ table, bucketStartNs }: Bucket): FileGroup | undefined {
+  groupOf({ table, bucketStartNs }: TableShard): FileGroup | undefined {
     return this.#policyOf(table)?.groups.get(bucketStartNs)
   }
 

@@ -6,10 +6,10 @@
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
-import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf } from '../domain/table-name.js'
+import { type TableShard, tableShardKey } from '../domain/table-shard.js'
 import { type FileEntry, measurementsIn } from '../registry/file-entry.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
@@ -42,7 +42,7 @@ const FLUSH_NOTE_MS = 7 * 86_400_000
 export class Flusher {
   readonly #state: EngineState
   readonly #queue = pLimit(1)
-  /** Time of the last flush, by `bucketKey`. */
+  /** Time of the last flush, by `tableShardKey`. */
   readonly #flushedAtMs = new Map<string, number>()
   #flushing: Promise<void> | null = null
   #retryAtMs = 0
@@ -65,9 +65,9 @@ export class Flusher {
   }
 
   /** undefined = there was no flush since the start. A flush of small tables counts for all tables of its shard group. */
-  flushedAtMs({ table, bucketStartNs }: Bucket): number | undefined {
+  flushedAtMs({ table, bucketStartNs }: TableShard): number | undefined {
     const times = [table, sharedTableOf(table)].flatMap(
-      (each) => this.#flushedAtMs.get(bucketKey({ table: each, bucketStartNs })) ?? [],
+      (each) => this.#flushedAtMs.get(tableShardKey({ table: each, bucketStartNs })) ?? [],
     )
     return times.length === 0 ? undefined : Math.max(...times)
   }
@@ -262,7 +262,7 @@ export class Flusher {
     for (const [key, atMs] of this.#flushedAtMs) if (atMs < oldestMs) this.#flushedAtMs.delete(key)
     for (const file of files) {
       const table = storage.isPackable(file) ? sharedTableOf(file.table) : file.table
-      this.#flushedAtMs.set(bucketKey({ table, bucketStartNs: file.bucketStartNs }), nowMs)
+      this.#flushedAtMs.set(tableShardKey({ table, bucketStartNs: file.bucketStartNs }), nowMs)
     }
   }
 

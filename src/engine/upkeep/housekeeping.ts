@@ -5,9 +5,9 @@
 
 import type { CompactionVerdict } from '../compaction/explain-compaction.js'
 import { STALL_TEXT } from '../disk/stall-watch.js'
-import type { Bucket } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
+import type { TableShard } from '../domain/table-shard.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { EngineState } from '../state/engine-state.js'
@@ -156,7 +156,7 @@ export class Housekeeping {
 
   /** Walks over all files. */
   planMerges(): MergeGroup[] {
-    const plans = this.#state.storage.plannedMerges((bucket) => this.#isAtRest(bucket))
+    const plans = this.#state.storage.plannedMerges((shard) => this.#isAtRest(shard))
     return [...plans].map(({ table, bucketStartNs, plan }) => ({
       table,
       bucketStartNs,
@@ -263,16 +263,16 @@ export class Housekeeping {
     let done: DoneMerge | null
     do {
       done = await this.#merges.mergeNext(
-        (bucket) => this.#isAtRest(bucket),
+        (shard) => this.#isAtRest(shard),
         (merge) => this.#merges.waitMsOf(merge) === 0,
       )
       if (done !== null) this.#state.idleness.wake()
     } while (done !== null && monotonicMs() < endMs && !this.#flusher.isBusy)
   }
 
-  #isAtRest(bucket: Bucket): boolean {
+  #isAtRest(shard: TableShard): boolean {
     const { monotonicMs } = this.#state.options
-    const flushedAtMs = this.#flusher.flushedAtMs(bucket)
+    const flushedAtMs = this.#flusher.flushedAtMs(shard)
     if (flushedAtMs === undefined) return monotonicMs() - this.#openedAtMs > REST_MS_MIN
     return monotonicMs() - flushedAtMs > this.#restMs
   }

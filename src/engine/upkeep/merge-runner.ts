@@ -4,8 +4,8 @@
  */
 
 import { REFUSAL_TEXTS, refusalOf } from '../disk/disk-refusal.js'
-import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { type TableShard, tableShardKey } from '../domain/table-shard.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileState } from '../state/file-state.js'
 import type { IsShardGroupAtRest, ShardGroupMerge } from '../storage/write/plan-merges.js'
@@ -23,7 +23,7 @@ export interface RunningMerge extends PlannedMerge {
 
 export class MergeRunner {
   readonly #state: FileState
-  /** By `bucketKey`. */
+  /** By `tableShardKey`. */
   readonly #running = new Map<
     string,
     { readonly merge: PlannedMerge; readonly inputs: ReadonlySet<FileEntry>; readonly startedMs: number }
@@ -50,13 +50,13 @@ export class MergeRunner {
     return [...this.#running.values()].map(({ merge, startedMs }) => ({ ...merge, elapsedMs: nowMs - startedMs }))
   }
 
-  isRunning(bucket: Bucket): boolean {
-    return this.#running.has(bucketKey(bucket))
+  isRunning(shard: TableShard): boolean {
+    return this.#running.has(tableShardKey(shard))
   }
 
   /** Milliseconds until the background repeats a failed merge; 0 = now. */
-  waitMsOf(bucket: Bucket): number {
-    return Math.max(0, (this.#retryAtMs.get(bucketKey(bucket)) ?? 0) - this.#state.options.monotonicMs())
+  waitMsOf(shard: TableShard): number {
+    return Math.max(0, (this.#retryAtMs.get(tableShardKey(shard)) ?? 0) - this.#state.options.monotonicMs())
   }
 
   /** Does one merge that `isWanted` accepts, as soon as there is a place for it. Returns null when there is none. */
@@ -106,7 +106,7 @@ export class MergeRunner {
         const planned = toPlannedMerge(merge)
         if (!isFree(planned)) return false
         chosen = planned
-        this.#running.set(bucketKey(planned), { merge: planned, inputs: new Set(planned.files), startedMs })
+        this.#running.set(tableShardKey(planned), { merge: planned, inputs: new Set(planned.files), startedMs })
         return true
       }
       // `compactOnce` chooses before its first `await`, so that two calls cannot choose the same merge.
@@ -120,12 +120,12 @@ export class MergeRunner {
     } catch (error) {
       // Wait before the next attempt, so that a shard group with a damaged file, for example, does not block all others.
       if (chosen === null) throw error
-      this.#retryAtMs.set(bucketKey(chosen), monotonicMs() + RETRY_MS)
+      this.#retryAtMs.set(tableShardKey(chosen), monotonicMs() + RETRY_MS)
       throw withNeededSpace(error, chosen)
     } finally {
       // A call that has found no merge must not wake others: two calls that wait for one merge would wake each other forever.
       if (chosen !== null) {
-        this.#running.delete(bucketKey(chosen))
+        this.#running.delete(tableShardKey(chosen))
         for (const wake of this.#endWaiters.splice(0)) wake()
       }
     }

@@ -76,7 +76,7 @@ async function connect(changes: Partial<NodeRequests> = {}, secretOfListener = S
       }
     },
     readHoldings: async () => ({ positions: [[2, 2n ** 60n]], lastIndex: 4 }),
-    offerBuckets: async (reader, request) => {
+    offerShards: async (reader, request) => {
       heard.push({ reader, ...request })
       return { positions: [[2, 2n ** 60n]], clock: 7n, appliedIndex: 4 }
     },
@@ -112,7 +112,7 @@ test('files arrive as they were sent, and one that breaks off is no file', async
   const { heard, address, client } = await connect()
   const peer = { node: 2, address }
   const request = { least: [[1, 5n]] as const, wanted: null }
-  expect(await client.askBuckets(peer, request)).toEqual({ positions: [[2, 2n ** 60n]], clock: 7n, appliedIndex: 4 })
+  expect(await client.askShards(peer, request)).toEqual({ positions: [[2, 2n ** 60n]], clock: 7n, appliedIndex: 4 })
   const read = async (file: number): Promise<Buffer> => {
     const pieces: Uint8Array[] = []
     for await (const piece of client.readFile(peer, file)) pieces.push(piece)
@@ -121,7 +121,7 @@ test('files arrive as they were sent, and one that breaks off is no file', async
   expect((await read(3)).equals(Buffer.concat([0, 1, 2].map((i) => Buffer.alloc(100_000, i))))).toBe(true)
   expect(await read(0)).toHaveLength(0)
   await expect(read(10)).rejects.toThrow()
-  await client.endBuckets(peer)
+  await client.endShards(peer)
   expect(heard.filter((each) => !('sender' in (each as object)))).toEqual([{ reader: 1, ...request }, { ended: 1 }])
 })
 

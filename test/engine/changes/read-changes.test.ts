@@ -214,8 +214,8 @@ test('files that a member copies end its positions, also after a restart', async
   const members = await TestMembers.open(2, () => FEED)
   const { next } = await readFeed(members.at(1).engine, 'now')
   await members.at(2).write('cpu v=1 1')
-  const held = await members.at(2).engine.replica.buckets.hold(2, null)
-  await members.at(1).engine.replica.buckets.adopt(held.buckets[0], {
+  const held = await members.at(2).engine.replica.shards.hold(2, null)
+  await members.at(1).engine.replica.shards.adopt(held.shards[0], {
     ...held,
     coveredSequence: null,
     read: ({ id }) => held.file(id),

@@ -43,7 +43,7 @@ test('expired rows stay when the others have made their policy longer', async ()
 test('an expired day is not compared with other nodes, which may have dropped it', async () => {
   const node = await openExpired(async () => null)
   await node.write(`m v=2 ${EXPIRY_NS}`)
-  expect(await node.engine.replica.buckets.digests(true)).toMatchObject({
+  expect(await node.engine.replica.shards.digests(true)).toMatchObject({
     days: [{ startNs: EXPIRY_NS }],
     unsure: [{ startNs: START_NS }],
   })

@@ -20,7 +20,7 @@ async function open(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
 }
 
 function digestsOf({ engine }: TestEngine): Promise<DayDigests> {
-  return engine.replica.buckets.digests(true)
+  return engine.replica.shards.digests(true)
 }
 
 test('a digest tells what queries see, however the points are spread over files', async () => {
@@ -52,7 +52,7 @@ test('nothing is said of points that are being written', async () => {
   await engine.write('m v=1 1')
   await digestsOf(engine)
   await engine.write('m v=2 9')
-  const { days, unsure } = await engine.engine.replica.buckets.digests(false)
+  const { days, unsure } = await engine.engine.replica.shards.digests(false)
   expect(days).toHaveLength(1)
   expect(unsure).toMatchObject([{ startNs: 9n, endNs: 10n }])
 })
@@ -117,7 +117,7 @@ test('tables in shared files have the digests that they have in their own', asyn
   const [shared, own] = await Promise.all(both.map(digestsOf))
   expect(own.days).toHaveLength(6)
   expect(new Set(shared.days)).toEqual(new Set(own.days))
-  const sums = await Promise.all(both.map(({ engine }) => engine.replica.buckets.digestSums(false)))
+  const sums = await Promise.all(both.map(({ engine }) => engine.replica.shards.digestSums(false)))
   expect(sums[0]).toMatchObject([{ sum: { dayCount: 6, pointCount: 7 } }])
   expect(sums[0]).toEqual(sums[1])
 })
@@ -130,7 +130,7 @@ test('a restart reads no rows, a write only those of its table and day, and chan
   const before = await digestsOf(node)
   expect(takeQueries()).toEqual(['a,b 0', 'a 1'])
   node = await node.reopen()
-  expect(await node.engine.replica.buckets.digestSums(false)).toMatchObject([{ sum: { pointCount: 3 } }])
+  expect(await node.engine.replica.shards.digestSums(false)).toMatchObject([{ sum: { pointCount: 3 } }])
   expect(await digestsOf(node)).toEqual(before)
   await node.write('b w=4 2')
   await digestsOf(node)
@@ -140,9 +140,9 @@ test('a restart reads no rows, a write only those of its table and day, and chan
     const path = join(node.dataDir, 'data', file.path)
     await writeFile(path, (await readFile(path)).fill(0xff, 8, 16))
   }
-  expect(await node.engine.replica.buckets.digestSums(true)).toMatchObject([{ sum: 'partial' }])
+  expect(await node.engine.replica.shards.digestSums(true)).toMatchObject([{ sum: 'partial' }])
   expect((await digestsOf(node)).days).toEqual([])
-  expect(node.engine.replica.buckets.damaged()).toHaveLength(2)
+  expect(node.engine.replica.shards.damaged()).toHaveLength(2)
 })
 
 test('cold files that have a digest are not read again', async () => {

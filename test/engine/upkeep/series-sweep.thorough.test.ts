@@ -171,7 +171,7 @@ test('files of another node keep their ordinals until they are in place', async 
   const members = await TestMembers.open(2, () => ({ hasHousekeeping: false }))
   const [source, target] = members.nodes
   await source.write(linesOf('m', range(0, 5)))
-  const held = await source.engine.replica.buckets.hold(1, null)
+  const held = await source.engine.replica.shards.hold(1, null)
   onTestFinished(() => held.release())
   // A sweep begins in each pause between the search for the series and their entry into the index.
   const sweeps: Promise<void>[] = []
@@ -185,7 +185,7 @@ test('files of another node keep their ordinals until they are in place', async 
   onTestFinished(() => spy.mockRestore())
   const { appliedIndex, clock } = held
   const read = ({ id }: { id: number }) => held.file(id)
-  await target.engine.replica.buckets.adopt(held.buckets[0], { appliedIndex, clock, coveredSequence: null, read })
+  await target.engine.replica.shards.adopt(held.shards[0], { appliedIndex, clock, coveredSequence: null, read })
   await Promise.all(sweeps)
   await target.write(linesOf('m', range(5, 5)))
   expect(await numbersIn(target, 'm')).toEqual(range(0, 10))

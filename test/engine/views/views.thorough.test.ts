@@ -253,10 +253,10 @@ test('files that a node copies wake their buckets, also through a crash', async 
   await members.at(1).ask(`${YEARS}; ${SUMS}`)
   await runTurns(members.at(1))
   await members.at(2).write(`m v=1 ${ago(900)}`)
-  const held = await members.at(2).engine.replica.buckets.hold(2, null)
-  const { buckets } = members.at(1).engine.replica
-  await buckets.adopt(held.buckets[0], { ...held, coveredSequence: null, read: ({ id }) => held.file(id) })
-  await buckets.pass(held.positions).finally(held.release)
+  const held = await members.at(2).engine.replica.shards.hold(2, null)
+  const { shards } = members.at(1).engine.replica
+  await shards.adopt(held.shards[0], { ...held, coveredSequence: null, read: ({ id }) => held.file(id) })
+  await shards.pass(held.positions).finally(held.release)
   await members.crash(1)
   db = members.at(1)
   expect(await sums()).toBe('1')

@@ -34,10 +34,10 @@ test('a point that a repair has copied from another node counts once', async () 
   await members.bring(2, 1)
   await members.at(1).write('m v=3 3')
   for (const engine of [first, second]) await engine.flush()
-  const held = await first.replica.buckets.hold(1, null)
+  const held = await first.replica.shards.hold(1, null)
   const { appliedIndex, clock } = held
   const source = { appliedIndex, clock, coveredSequence: null, read: ({ id }: { id: number }) => held.file(id) }
-  await second.replica.buckets.adopt(held.buckets[0], source)
+  await second.replica.shards.adopt(held.shards[0], source)
   held.release()
   const { manifest } = await repo.create({ openCheckpoint: () => second.requireFiles().checkpoint() })
   expect(manifest.files.map(({ rows }) => rows).sort()).toEqual([2, 3])

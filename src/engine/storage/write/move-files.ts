@@ -1,7 +1,7 @@
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { MetaChange } from '../../registry/meta-change.js'
 import type { StorageParts } from '../storage-parts.js'
-import { placeCopy } from './copy-bucket.js'
+import { placeCopy } from './copy-shard.js'
 import type { FileChange } from './file-change.js'
 
 export interface FileMove {

@@ -9,20 +9,20 @@ import {
   weighHidden,
 } from '../../compaction/plan-compaction.js'
 import { planSharing } from '../../compaction/plan-sharing.js'
-import type { Bucket } from '../../domain/bucket.js'
+import type { TableShard } from '../../domain/table-shard.js'
 import { type FileEntry, isCold, isShared } from '../../registry/file-entry.js'
 import type { StorageParts } from '../storage-parts.js'
 import { filesByShardGroup } from '../table-state.js'
 import type { FileGroup, Tables } from '../tables.js'
 
-export type IsShardGroupAtRest = (bucket: Bucket) => boolean
+export type IsShardGroupAtRest = (shard: TableShard) => boolean
 
 /** `table` is the shared table of a policy for its shared files. */
-export interface ShardGroupFiles extends Bucket {
+export interface ShardGroupFiles extends TableShard {
   readonly files: readonly FileEntry[]
 }
 
-export interface ShardGroupMerge extends Bucket {
+export interface ShardGroupMerge extends TableShard {
   readonly plan: CompactionPlan
   readonly isAtRest: boolean
   /** The plan is one file that is rewritten only for its old format. */
@@ -79,7 +79,7 @@ export function* shardGroupsOf(tables: Tables): Generator<ShardGroupFiles> {
 }
 
 /** A table's single file without deletes needs no merge. Most of a long history is like that. */
-function* mergeCandidates({ tables, options }: PlanParts): Generator<Bucket> {
+function* mergeCandidates({ tables, options }: PlanParts): Generator<TableShard> {
   const isSharing = options.sharingLimits() !== null
   for (const group of tables.groups()) if (isSharing || tables.find(group.table)?.files.length) yield group
   for (const table of tables.withFiles()) {
@@ -91,18 +91,18 @@ function* mergeCandidates({ tables, options }: PlanParts): Generator<Bucket> {
   }
 }
 
-function planMerge({ tables, options }: PlanParts, bucket: Bucket, isAtRest: boolean): CompactionPlan | null {
-  const { database, measurement } = bucket.table
+function planMerge({ tables, options }: PlanParts, shard: TableShard, isAtRest: boolean): CompactionPlan | null {
+  const { database, measurement } = shard.table
   // While the bucket is away, merges of cold files would keep those of local files waiting.
   const isAway = options.cold?.requests.isAway ?? false
   const isFaulty = (file: FileEntry): boolean => options.fileFaults.isFaulty(file) || (isAway && isCold(file))
   const hiddenCount = (file: FileEntry): number => weighHidden(file, tables.hiddenIn(file))
   const limits = compactionLimitsFor(options.seriesCountOf(database, measurement), options.nowMs())
   if (measurement !== '') {
-    const files = tables.find(bucket.table)!.filesOfGroup(bucket.bucketStartNs)
+    const files = tables.find(shard.table)!.filesOfGroup(shard.bucketStartNs)
     return planCompaction(files, isAtRest, limits, hiddenCount, (file) => isShared(file) || isFaulty(file))
   }
-  const group = tables.groupOf(bucket)!
+  const group = tables.groupOf(shard)!
   const sharing = options.sharingLimits() ?? NO_SHARING
   let key = `${group.revision} ${sharing.tableRowsMax}`
   for (const file of group.files) {

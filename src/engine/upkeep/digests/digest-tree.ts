@@ -7,12 +7,12 @@
  */
 
 import { hash } from 'node:crypto'
-import { type Bucket, bucketKey } from '../../domain/bucket.js'
 import type { TableName } from '../../domain/table-name.js'
+import { type TableShard, tableShardKey } from '../../domain/table-shard.js'
 import type { TimeRange } from '../../domain/time-range.js'
 
 /** A shard group or one of its days, with all tables of the policy. `table` is the shared table. */
-export interface DigestScope extends Bucket, TimeRange {}
+export interface DigestScope extends TableShard, TimeRange {}
 
 export interface DigestSum {
   /** '' = no points. */
@@ -30,7 +30,7 @@ export interface ScopeDigest {
 }
 
 /** Points of one table in a range of time, in one shard group. */
-export interface DayDigest extends Bucket {
+export interface DayDigest extends TableShard {
   readonly startNs: bigint
   /** See digest-rows.ts. */
   readonly digest: string
@@ -62,7 +62,7 @@ export function sumOfDays(sums: readonly ScopeDigest['sum'][]): ScopeDigest['sum
 /** The order of the list does not count. */
 export function hashSums(sums: readonly ScopeDigest[]): string {
   const lines = sums.map(
-    ({ scope, sum }) => `${bucketKey(scope)} ${scope.startNs} ${scope.endNs} ${JSON.stringify(sum)}`,
+    ({ scope, sum }) => `${tableShardKey(scope)} ${scope.startNs} ${scope.endNs} ${JSON.stringify(sum)}`,
   )
   return shortHash(lines.sort().join('\n'))
 }

@@ -4,8 +4,8 @@
  */
 
 import { bySequence } from '../../compaction/plan-compaction.js'
-import { bucketKey } from '../../domain/bucket.js'
 import { addToGroup } from '../../domain/collections/group-by.js'
+import { tableShardKey } from '../../domain/table-shard.js'
 import { floorToInterval, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 import type { Tombstone } from '../../domain/tombstone.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
@@ -57,7 +57,12 @@ export function daysOf({ storage, shardGroups }: FileState, group: FileGroup): G
   const days = daysWith(all, bounds).map((range) => {
     const files = all.filter((file) => clipSpan(file, range) !== null)
     const content = shortHash(contentOf(files.map((file) => names.get(file)!)))
-    return { key: `${bucketKey(group)} ${range.startNs}`, scope: { table, bucketStartNs, ...range }, files, content }
+    return {
+      key: `${tableShardKey(group)} ${range.startNs}`,
+      scope: { table, bucketStartNs, ...range },
+      files,
+      content,
+    }
   })
   known.set(group, { revision, days, scope: { table, bucketStartNs, startNs: bucketStartNs, endNs: bounds.endNs } })
   return known.get(group)!

@@ -1,7 +1,7 @@
 /** Lists the stored digests for a comparison, one level of digest-tree.ts at a time. It reads no rows. */
 
-import type { Bucket } from '../../domain/bucket.js'
 import type { TableName } from '../../domain/table-name.js'
+import type { TableShard } from '../../domain/table-shard.js'
 import { ALL_TIME, type TimeSpan } from '../../domain/time-range.js'
 import type { FileState } from '../../state/file-state.js'
 import { clipSpan } from '../../storage/time-span.js'
@@ -20,7 +20,11 @@ import { batchesOf, type Day, daysOf, type GroupDays } from './group-days.js'
 const SKEW_NS_MAX = 3_600_000_000_000n
 
 /** Returns the days of a shard group, or all shard groups for null. The sums do not cover rows in memory. */
-export async function listSums(state: FileState, store: DigestStore, within: Bucket | null): Promise<ScopeDigest[]> {
+export async function listSums(
+  state: FileState,
+  store: DigestStore,
+  within: TableShard | null,
+): Promise<ScopeDigest[]> {
   const listed: ScopeDigest[] = []
   for (const group of groupsOf(state, within)) {
     const sums = isExpiring(state, group)
@@ -63,9 +67,9 @@ export async function listTables(
 }
 
 /** Each shard group is as it is when the caller reaches it. */
-export function* groupsOf(state: FileState, within: Bucket | null): Generator<GroupDays> {
-  for (const bucket of within === null ? [...state.storage.groups()] : [within]) {
-    const group = state.storage.groupOf(bucket)
+export function* groupsOf(state: FileState, within: TableShard | null): Generator<GroupDays> {
+  for (const shard of within === null ? [...state.storage.groups()] : [within]) {
+    const group = state.storage.groupOf(shard)
     const days = group && daysOf(state, group)
     if (days) yield days
   }

@@ -6,9 +6,9 @@
  */
 
 import pLimit from 'p-limit'
-import { type Bucket, bucketKey } from '../../domain/bucket.js'
 import { groupBy } from '../../domain/collections/group-by.js'
 import { sharedTableOf } from '../../domain/table-name.js'
+import { type TableShard, tableShardKey } from '../../domain/table-shard.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
 import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import type { FileState } from '../../state/file-state.js'
@@ -65,7 +65,7 @@ export class RowDigests {
   }
 
   /** See `listSums`. */
-  sums(group: Bucket | null): Promise<ScopeDigest[]> {
+  sums(group: TableShard | null): Promise<ScopeDigest[]> {
     return listSums(this.#state, this.#store, group)
   }
 
@@ -102,7 +102,7 @@ export class RowDigests {
     if (this.#restMs === 0) return
     const moving = new Set(files)
     const byGroup = groupBy(files, ({ table, bucketStartNs }) =>
-      bucketKey({ table: sharedTableOf(table), bucketStartNs }),
+      tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
     )
     for (const { days } of [...byGroup.values()].flatMap(([file]) => [...groupsOf(this.#state, file)])) {
       const touched = days.filter((day) => day.files.some((file) => moving.has(file)))

@@ -1,37 +1,37 @@
 /**
- * Lists what this node has of some buckets, for another node. Buckets that share files become one, so that each file is sent once. The
+ * Lists what this node has of some shards, for another node. Shards that share files become one, so that each file is sent once. The
  * list takes about 16 bytes for a measurement in a shard group.
  */
 
 import { bySequence } from '../compaction/plan-compaction.js'
 import { filesByMeasurement } from '../compaction/plan-sharing.js'
-import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf, type TableName } from '../domain/table-name.js'
+import { type TableShard, tableShardKey } from '../domain/table-shard.js'
 import { isShared, measurementsIn } from '../registry/file-entry.js'
 import { findMember, packMembers } from '../registry/file-members.js'
 import type { EngineState } from '../state/engine-state.js'
-import { BucketTypesPool } from './bucket-types.js'
-import type { BucketFiles } from './replica.js'
+import type { ShardFiles } from './replica.js'
+import { ShardTypesPool } from './shard-types.js'
 
-/** Buckets that have only types travel together too, because the other node commits each line of the list by itself. */
-const EMPTY_BUCKETS_AT_A_TIME = 2048
+/** Shards that have only types travel together too, because the other node commits each line of the list by itself. */
+const EMPTY_SHARDS_AT_A_TIME = 2048
 
 /** `wanted`: null = all. Call it in a turn of the commits. Throws `corrupt` when one of the files is damaged. */
-export async function listBuckets(state: EngineState, wanted: readonly Bucket[] | null): Promise<BucketFiles[]> {
+export async function listShards(state: EngineState, wanted: readonly TableShard[] | null): Promise<ShardFiles[]> {
   const { storage } = state
   const byGroup = groupBy(wanted ?? allGroups(state), ({ table, bucketStartNs }) =>
-    bucketKey({ table: sharedTableOf(table), bucketStartNs }),
+    tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
   )
   const revisions = (): string => Array.from(byGroup.values(), ([group]) => storage.groupOf(group)?.revision).join()
   const before = revisions()
-  const pool = new BucketTypesPool()
-  const all: BucketFiles[] = []
-  for (const buckets of byGroup.values()) {
-    const listed = await listGroup(state, buckets[0], wanted && buckets.map(({ table }) => table.measurement), pool)
-    for (const bucket of joinGroup(listed)) {
-      all.push(bucket)
+  const pool = new ShardTypesPool()
+  const all: ShardFiles[] = []
+  for (const shards of byGroup.values()) {
+    const listed = await listGroup(state, shards[0], wanted && shards.map(({ table }) => table.measurement), pool)
+    for (const shard of joinGroup(listed)) {
+      all.push(shard)
       await storage.pause()
     }
   }
@@ -41,12 +41,12 @@ export async function listBuckets(state: EngineState, wanted: readonly Bucket[] 
   return all
 }
 
-export function tablesOfBucket({ table, measurements }: BucketFiles): TableName[] {
+export function tablesOfShard({ table, measurements }: ShardFiles): TableName[] {
   return measurements?.map((measurement) => ({ ...table, measurement })) ?? [table]
 }
 
 /** The shard groups with field types or files. Most come twice. */
-function* allGroups({ runtimes, storage }: EngineState): Generator<Bucket> {
+function* allGroups({ runtimes, storage }: EngineState): Generator<TableShard> {
   for (const { name: database, fieldTypes } of runtimes.values()) {
     for (const retentionPolicy of fieldTypes.policies()) {
       const table = sharedTableOf({ database, retentionPolicy })
@@ -60,16 +60,16 @@ function* allGroups({ runtimes, storage }: EngineState): Generator<Bucket> {
 
 async function listGroup(
   { storage, runtimes, fileDamages }: EngineState,
-  group: Bucket,
+  group: TableShard,
   wanted: readonly string[] | null,
-  pool: BucketTypesPool,
-): Promise<BucketFiles[]> {
+  pool: ShardTypesPool,
+): Promise<ShardFiles[]> {
   const { database, retentionPolicy } = group.table
   const { bucketStartNs } = group
   const fieldTypes = runtimes.get(database)?.fieldTypes
   const stored = filesByMeasurement([...(storage.groupOf(group)?.files ?? [])].sort(bySequence))
   const typed = fieldTypes?.shardGroup(retentionPolicy, bucketStartNs)?.measurements.keys() ?? []
-  const listed: BucketFiles[] = []
+  const listed: ShardFiles[] = []
   for (const measurement of new Set(wanted ?? [...stored.keys(), ...typed])) {
     await storage.pause()
     const table = { database, retentionPolicy, measurement }
@@ -88,34 +88,32 @@ async function listGroup(
   return listed
 }
 
-/** Joins the buckets that are connected through shared files. Those without files are joined too. */
-function* joinGroup(listed: readonly BucketFiles[]): Generator<BucketFiles> {
+/** Joins the shards that are connected through shared files. Those without files are joined too. */
+function* joinGroup(listed: readonly ShardFiles[]): Generator<ShardFiles> {
   const empty = listed.filter(({ files }) => files.length === 0)
-  while (empty.length > 0) yield joinBuckets(empty.splice(0, EMPTY_BUCKETS_AT_A_TIME))
+  while (empty.length > 0) yield joinShards(empty.splice(0, EMPTY_SHARDS_AT_A_TIME))
   const waiting = new Map(
-    listed.filter(({ files }) => files.length > 0).map((bucket) => [bucket.table.measurement, bucket]),
+    listed.filter(({ files }) => files.length > 0).map((shard) => [shard.table.measurement, shard]),
   )
   for (const first of waiting.values()) {
     waiting.delete(first.table.measurement)
     const connected = [first]
     const reached = new Set(first.files)
     for (const file of reached) {
-      for (const bucket of measurementsIn(file).flatMap((name) => waiting.get(name) ?? [])) {
-        waiting.delete(bucket.table.measurement)
-        connected.push(bucket)
-        for (const next of bucket.files) reached.add(next)
+      for (const shard of measurementsIn(file).flatMap((name) => waiting.get(name) ?? [])) {
+        waiting.delete(shard.table.measurement)
+        connected.push(shard)
+        for (const next of shard.files) reached.add(next)
       }
     }
-    yield first.files.some(isShared) ? joinBuckets(connected) : first
+    yield first.files.some(isShared) ? joinShards(connected) : first
   }
 }
 
-/** The entry of a shared file keeps only the members that these buckets have. */
-function joinBuckets(buckets: readonly BucketFiles[]): BucketFiles {
-  const [{ table, bucketStartNs }] = buckets
-  const uses = buckets.flatMap((bucket) =>
-    bucket.files.map((file) => ({ file, measurement: bucket.table.measurement })),
-  )
+/** The entry of a shared file keeps only the members that these shards have. */
+function joinShards(shards: readonly ShardFiles[]): ShardFiles {
+  const [{ table, bucketStartNs }] = shards
+  const uses = shards.flatMap((shard) => shard.files.map((file) => ({ file, measurement: shard.table.measurement })))
   const files = Array.from(
     groupBy(uses, ({ file }) => file),
     ([file, used]) => {
@@ -128,11 +126,9 @@ function joinBuckets(buckets: readonly BucketFiles[]): BucketFiles {
   return {
     table: sharedTableOf(table),
     bucketStartNs,
-    measurements: buckets.map((bucket) => bucket.table.measurement),
+    measurements: shards.map((shard) => shard.table.measurement),
     files: files.sort(bySequence),
-    hidden: buckets.flatMap((bucket) =>
-      bucket.hidden.map((each) => ({ measurement: bucket.table.measurement, ...each })),
-    ),
-    types: buckets.flatMap(({ types }) => types),
+    hidden: shards.flatMap((shard) => shard.hidden.map((each) => ({ measurement: shard.table.measurement, ...each }))),
+    types: shards.flatMap(({ types }) => types),
   }
 }

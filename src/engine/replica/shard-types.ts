@@ -1,23 +1,23 @@
-/** The field types in a list of buckets. A long history repeats a few sets of fields millions of times, so the list has each once. */
+/** The field types in a list of shards. A long history repeats a few sets of fields millions of times, so the list has each once. */
 
 import type { FieldType } from '../domain/field-type.js'
 import type { Field } from '../domain/points/shape.js'
 import type { FieldTypeEntry } from '../metadata/field-types.js'
-import type { BucketFiles, BucketTypes } from './replica.js'
+import type { ShardFiles, ShardTypes } from './replica.js'
 
 interface TypesOfScope extends Pick<FieldTypeEntry, 'startNs' | 'endNs' | 'isDormant'> {
   readonly fields: Iterable<readonly [string, FieldType]>
 }
 
-export class BucketTypesPool {
+export class ShardTypesPool {
   readonly #fields: Field[] = []
   readonly #numbers = new Map<string, Partial<Record<FieldType, number>>>()
-  readonly #sets = new Map<string, BucketTypes>()
+  readonly #sets = new Map<string, ShardTypes>()
   /** Most scopes share their schema, which then need not be read again. */
-  readonly #bySchema = new WeakMap<object, BucketTypes>()
+  readonly #bySchema = new WeakMap<object, ShardTypes>()
 
   /** Returns a copy that never changes, and the same one for equal types. */
-  share({ startNs, endNs, isDormant = false, fields }: TypesOfScope): BucketTypes {
+  share({ startNs, endNs, isDormant = false, fields }: TypesOfScope): ShardTypes {
     const groupNs = endNs - startNs
     const known = this.#bySchema.get(fields)
     if (known?.groupNs === groupNs && known.isDormant === isDormant) return known
@@ -40,7 +40,7 @@ export function* typeEntriesOf({
   bucketStartNs: startNs,
   measurements,
   types,
-}: BucketFiles): Generator<FieldTypeEntry[]> {
+}: ShardFiles): Generator<FieldTypeEntry[]> {
   const { retentionPolicy } = table
   for (const [i, own] of types.entries()) {
     if (own === null || own.fields.length === 0) continue

@@ -3,10 +3,10 @@
  * queries and merges continue meanwhile. Merged or dropped files stay on disk until the copy ends.
  */
 
-import { encodeBuckets, type HeldBuckets, HyperbyteError, type Replica } from '../engine/index.js'
+import { encodeShards, type HeldShards, HyperbyteError, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import type { NodeId } from './raft/messages.js'
-import type { BucketOffer, BucketRequest } from './transport/requests.js'
+import type { ShardOffer, ShardRequest } from './transport/requests.js'
 
 /** How long this node waits to replicate records that only the reader has. */
 const WAIT_MS_MAX = 5000
@@ -14,7 +14,7 @@ const WAIT_MS_MAX = 5000
 const SILENCE_MS_MAX = 10 * 60_000
 const SWEEP_MS = 60_000
 
-export interface BucketOfferParts {
+export interface ShardOfferParts {
   readonly id: NodeId
   readonly replica: Replica
   readonly condition: Condition
@@ -22,27 +22,27 @@ export interface BucketOfferParts {
 }
 
 interface Held {
-  readonly files: HeldBuckets
+  readonly files: HeldShards
   heardMs: number
   readingCount: number
 }
 
-export class BucketOffers {
-  readonly #parts: BucketOfferParts
+export class ShardOffers {
+  readonly #parts: ShardOfferParts
   readonly #held = new Map<NodeId, Held>()
   readonly #sweeping: NodeJS.Timeout
 
-  constructor(parts: BucketOfferParts) {
+  constructor(parts: ShardOfferParts) {
     this.#parts = parts
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS).unref()
   }
 
-  async offer(reader: NodeId, { least, wanted }: BucketRequest): Promise<BucketOffer> {
+  async offer(reader: NodeId, { least, wanted }: ShardRequest): Promise<ShardOffer> {
     const { id, replica, condition, nowMs } = this.#parts
     const hasAll = (): boolean => least.every(([node, position]) => node === id || replica.positionOf(node) >= position)
     await condition.wait(hasAll, WAIT_MS_MAX)
-    const { hasLostRecords } = replica.buckets
-    const files = await replica.buckets.hold(id, wanted)
+    const { hasLostRecords } = replica.shards
+    const files = await replica.shards.hold(id, wanted)
     this.end(reader)
     this.#held.set(reader, { files, heardMs: nowMs(), readingCount: 0 })
     const { appliedIndex, clock } = files
@@ -57,7 +57,7 @@ export class BucketOffers {
     held.readingCount++
     try {
       if (file !== 0) yield* held.files.file(file)
-      else for await (const line of encodeBuckets(held.files.buckets)) yield Buffer.from(`${line}\n`)
+      else for await (const line of encodeShards(held.files.shards)) yield Buffer.from(`${line}\n`)
     } finally {
       held.readingCount--
       held.heardMs = this.#parts.nowMs()

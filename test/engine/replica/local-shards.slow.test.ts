@@ -2,12 +2,12 @@ import { truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { filesBelow } from '../../../src/engine/domain/disk/files-below.js'
-import type { Bucket, BucketSource } from '../../../src/engine/index.js'
+import type { ShardSource, TableShard } from '../../../src/engine/index.js'
 import { TestMembers } from '../test-members.js'
 
 const ALL = 'SELECT * FROM m GROUP BY host'
 
-/** Node `to` takes the bucket from node `from`. */
+/** Node `to` takes the shard from node `from`. */
 async function copy(
   members: TestMembers,
   to: number,
@@ -15,16 +15,16 @@ async function copy(
   {
     beforeAdoption,
     ...more
-  }: Partial<Pick<BucketSource, 'coveredSequence' | 'read'>> & { beforeAdoption?: () => Promise<void> } = {},
+  }: Partial<Pick<ShardSource, 'coveredSequence' | 'read'>> & { beforeAdoption?: () => Promise<void> } = {},
 ): Promise<void> {
   const { replica } = members.at(to).engine
   const coveredSequence = replica.logEnd
-  const held = await members.at(from).engine.replica.buckets.hold(from, [bucketOf(members, to)])
+  const held = await members.at(from).engine.replica.shards.hold(from, [shardOf(members, to)])
   try {
     await beforeAdoption?.()
     const read = (file: { readonly id: number }) => held.file(file.id)
-    const { appliedIndex, clock, buckets } = held
-    await replica.buckets.adopt(buckets[0], { appliedIndex, clock, coveredSequence, read, ...more })
+    const { appliedIndex, clock, shards } = held
+    await replica.shards.adopt(shards[0], { appliedIndex, clock, coveredSequence, read, ...more })
   } finally {
     held.release()
   }
@@ -40,7 +40,7 @@ function filesIn(members: TestMembers, node: number): string[] {
   return [...filesBelow(directory)].map((name) => path.join(directory, name))
 }
 
-function bucketOf(members: TestMembers, node: number): Bucket {
+function shardOf(members: TestMembers, node: number): TableShard {
   const [{ file }] = members.at(node).engine.observe.inspection.files()
   return { table: file.table, bucketStartNs: file.bucketStartNs }
 }
@@ -58,10 +58,10 @@ test('a damaged file is replaced by the rows of another node, and newer rows sta
   await members.restart(1)
   const first = members.at(1)
   await expect(first.ask(ALL)).rejects.toThrow('damaged')
-  expect(first.engine.replica.buckets.damaged()).toEqual([bucketOf(members, 1)])
+  expect(first.engine.replica.shards.damaged()).toEqual([shardOf(members, 1)])
 
   await copy(members, 1, 2, { beforeAdoption: () => first.write('m,host=a v=9 1\nm,host=d v=4 4') })
-  expect(first.engine.replica.buckets.damaged()).toEqual([])
+  expect(first.engine.replica.shards.damaged()).toEqual([])
   const healed = await first.ask(ALL)
   expect(healed).toHaveLength(expected.length + 1)
   expect(healed).toContain('m host=a | time=1 v=9')
@@ -146,13 +146,13 @@ test('rows that are flushed while the same ones are copied count once', async ()
   const coveredSequence = engine.replica.logEnd
   await write('m v=2 2')
   await members.bring(2, 1)
-  const held = await members.at(2).engine.replica.buckets.hold(2, null)
+  const held = await members.at(2).engine.replica.shards.hold(2, null)
   async function* read({ id }: { readonly id: number }) {
     await engine.flush()
     yield* held.file(id)
   }
-  await engine.replica.buckets.adopt(held.buckets[0], { ...held, coveredSequence, read }).finally(held.release)
-  const { days } = await engine.replica.buckets.digests(true)
+  await engine.replica.shards.adopt(held.shards[0], { ...held, coveredSequence, read }).finally(held.release)
+  const { days } = await engine.replica.shards.digests(true)
   expect(days.map(({ digest }) => Number.parseInt(digest, 10))).toEqual([2])
   await engine.requireFiles().compact()
   expect(await ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=2'])

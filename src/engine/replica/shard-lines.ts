@@ -1,5 +1,5 @@
 /**
- * A list of buckets on its way to another node, as one line of JSON for each bucket. Names, columns, fields and sets of fields
+ * A list of shards on its way to another node, as one line of JSON for each shard. Names, columns, fields and sets of fields
  * are numbers in a dictionary, which each line extends by what is new.
  *
  * A list of numbers has the difference of each to the one before. These are mostly 0 or 1, so the transport compresses them well.
@@ -10,7 +10,7 @@ import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type FileEntry, internLists } from '../registry/file-entry.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
-import type { BucketFiles, BucketTypes } from './replica.js'
+import type { ShardFiles, ShardTypes } from './replica.js'
 
 const NEWLINE = 0x0a
 /** Some milliseconds of work. */
@@ -18,9 +18,9 @@ const TURN_CHARACTERS = 2 ** 16
 
 type Numbers = readonly number[]
 
-interface PackedLine extends Omit<BucketFiles, 'measurements' | 'files' | 'types'> {
+interface PackedLine extends Omit<ShardFiles, 'measurements' | 'files' | 'types'> {
   readonly newValues: readonly unknown[]
-  readonly newTypes: readonly ((Omit<BucketTypes, 'fields'> & { readonly fields: Numbers }) | null)[]
+  readonly newTypes: readonly ((Omit<ShardTypes, 'fields'> & { readonly fields: Numbers }) | null)[]
   readonly measurements: Numbers | undefined
   readonly files: readonly PackedFile[]
   readonly types: Numbers
@@ -31,30 +31,30 @@ interface PackedFile extends Omit<FileEntry, 'columns' | 'members'> {
   readonly members: { readonly names: Numbers; readonly rows: string } | undefined
 }
 
-export async function* encodeBuckets(buckets: readonly BucketFiles[]): AsyncGenerator<string> {
+export async function* encodeShards(shards: readonly ShardFiles[]): AsyncGenerator<string> {
   const [pack, pause] = [makePacker(), makePause()]
-  for (const bucket of buckets) {
-    const line = printJson(pack(bucket))
+  for (const shard of shards) {
+    const line = printJson(pack(shard))
     yield line
     await pause(line)
   }
 }
 
 /** It holds the text of only one line at a time. */
-export async function decodeBuckets(pieces: AsyncIterable<Uint8Array>): Promise<BucketFiles[]> {
+export async function decodeShards(pieces: AsyncIterable<Uint8Array>): Promise<ShardFiles[]> {
   const [unpack, pause] = [makeUnpacker(), makePause()]
-  const buckets: BucketFiles[] = []
+  const shards: ShardFiles[] = []
   for await (const text of splitLines(pieces)) {
-    const bucket = unpack(parseJson(text) as PackedLine)
-    buckets.push({ ...bucket, files: bucket.files.map(internLists) })
+    const shard = unpack(parseJson(text) as PackedLine)
+    shards.push({ ...shard, files: shard.files.map(internLists) })
     await pause(text)
   }
-  return buckets
+  return shards
 }
 
-function makePacker(): (bucket: BucketFiles) => PackedLine {
+function makePacker(): (shard: ShardFiles) => PackedLine {
   const values = new Dictionary<unknown>((value) => JSON.stringify(value))
-  const sets = new Dictionary<BucketTypes | null>((types) => types)
+  const sets = new Dictionary<ShardTypes | null>((types) => types)
   return ({ measurements, files, types, ...rest }) => ({
     ...rest,
     measurements: measurements && values.pack(measurements),
@@ -69,9 +69,9 @@ function makePacker(): (bucket: BucketFiles) => PackedLine {
   })
 }
 
-function makeUnpacker(): (line: PackedLine) => BucketFiles {
+function makeUnpacker(): (line: PackedLine) => ShardFiles {
   const values: unknown[] = []
-  const sets: (BucketTypes | null)[] = []
+  const sets: (ShardTypes | null)[] = []
   const valuesAt = <T>(numbers: Numbers): T[] => lookUp(values as T[], numbers)
   return ({ newValues, newTypes, measurements, files, types, ...rest }) => {
     pushAll(values, newValues)

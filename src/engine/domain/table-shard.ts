@@ -2,12 +2,12 @@
 
 import { type TableName, tableKey } from './table-name.js'
 
-export interface Bucket {
+export interface TableShard {
   readonly table: TableName
-  /** Start of the shard group. */
+  /** The start of the shard group. Registries and other nodes know it by this name. */
   readonly bucketStartNs: bigint
 }
 
-export function bucketKey({ table, bucketStartNs }: Bucket): string {
+export function tableShardKey({ table, bucketStartNs }: TableShard): string {
   return `${tableKey(table)} ${bucketStartNs}`
 }

@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { Condition } from '../../src/cluster/condition.js'
-import { BucketOffers } from '../../src/cluster/offer-buckets.js'
-import type { Bucket, HeldBuckets, Replica } from '../../src/engine/index.js'
+import { ShardOffers } from '../../src/cluster/offer-shards.js'
+import type { HeldShards, Replica, TableShard } from '../../src/engine/index.js'
 
-const BUCKET: Bucket = { table: { database: 'db', retentionPolicy: 'autogen', measurement: 'm' }, bucketStartNs: 0n }
+const SHARD: TableShard = { table: { database: 'db', retentionPolicy: 'autogen', measurement: 'm' }, bucketStartNs: 0n }
 
 /** Node 1 offers its files. */
 function offering(positions: Map<number, bigint>) {
   const released: number[] = []
   let heldCount = 0
-  const hold = async (_self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets> => {
+  const hold = async (_self: number, wanted: readonly TableShard[] | null): Promise<HeldShards> => {
     const number = ++heldCount
     async function* file(id: number) {
       yield Buffer.from(`file ${id} of ${number}`)
@@ -18,14 +18,14 @@ function offering(positions: Map<number, bigint>) {
       positions: new Map([[1n, 9n], ...[...positions].map(([node, position]) => [BigInt(node), position] as const)]),
       appliedIndex: 4,
       clock: 7n,
-      buckets: (wanted ?? [BUCKET, BUCKET]).map((bucket) => ({ ...bucket, files: [], hidden: [], types: [] })),
+      shards: (wanted ?? [SHARD, SHARD]).map((shard) => ({ ...shard, files: [], hidden: [], types: [] })),
       file,
       release: () => void released.push(number),
     }
   }
   const condition = new Condition()
-  const replica = { buckets: { hold }, positionOf: (node: number) => positions.get(node) ?? 0n } as unknown as Replica
-  const offers = new BucketOffers({ id: 1, replica, condition, nowMs: () => 0 })
+  const replica = { shards: { hold }, positionOf: (node: number) => positions.get(node) ?? 0n } as unknown as Replica
+  const offers = new ShardOffers({ id: 1, replica, condition, nowMs: () => 0 })
   onTestFinished(() => offers.close())
   return { offers, condition, released }
 }
@@ -55,7 +55,7 @@ test('a node waits until it has what the reader has, and says what it has in any
     clock: 7n,
   })
 
-  const behind = offers.offer(3, { least: [[2, 7n]], wanted: [BUCKET] })
+  const behind = offers.offer(3, { least: [[2, 7n]], wanted: [SHARD] })
   condition.close()
   expect((await behind).positions).toContainEqual([2, 6n])
   expect((await textOf(offers.read(3, 0))).split('\n')).toHaveLength(2)

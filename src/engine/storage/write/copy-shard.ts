@@ -5,8 +5,8 @@
 
 import { createHash } from 'node:crypto'
 import { link, open } from 'node:fs/promises'
-import type { Bucket } from '../../domain/bucket.js'
 import { HyperbyteError } from '../../domain/errors.js'
+import type { TableShard } from '../../domain/table-shard.js'
 import type { NewFiles } from '../../parquet/new-files.js'
 import { type FileEntry, internLists, isCold } from '../../registry/file-entry.js'
 import type { StorageParts } from '../storage-parts.js'
@@ -16,8 +16,8 @@ const COPIES_AT_A_TIME = 4
 /** The network brings pieces of 16 KiB, and each write is a trip to another thread. */
 const WRITE_BYTES_MIN = 2 ** 20
 
-export interface BucketCopy {
-  readonly bucket: Bucket
+export interface ShardCopy {
+  readonly shard: TableShard
   /** As the other node lists them, oldest first. */
   readonly files: readonly FileEntry[]
   /** The bytes of one of these files. */
@@ -27,19 +27,19 @@ export interface BucketCopy {
 }
 
 /** Returns the entries of the copies. Throws `corrupt` for a file with other bytes than the other node wrote, and leaves none behind then. */
-export async function copyBucket(
+export async function copyShard(
   { files: stored, filesWriter, tables, options }: StorageParts,
-  { bucket, files, read, announce }: BucketCopy,
+  { shard, files, read, announce }: ShardCopy,
 ): Promise<readonly FileEntry[]> {
   const ofTable = [...new Set(files.map(({ table }) => tables.find(table)))].flatMap((table) => table?.files ?? [])
   const own = ofTable.filter(
-    (file) => file.bucketStartNs === bucket.bucketStartNs && !isCold(file) && !options.fileFaults.isFaulty(file),
+    (file) => file.bucketStartNs === shard.bucketStartNs && !isCold(file) && !options.fileFaults.isFaulty(file),
   )
   const hold = stored.hold()
   hold.keepOnly(own)
   try {
     return await filesWriter.write({ merged: [] }, async ({ newFiles, nextFile, pause }) => {
-      const places = files.map(({ table }) => nextFile(table, bucket.bucketStartNs))
+      const places = files.map(({ table }) => nextFile(table, shard.bucketStartNs))
       // The objects of the other node are its own.
       const copies = files.map(({ cold: _, ...file }, i) =>
         internLists({ ...file, id: places[i].id, path: places[i].path }),

@@ -5,10 +5,10 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { filesByMeasurement } from '../compaction/plan-sharing.js'
-import { type Bucket, bucketKey } from '../domain/bucket.js'
 import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
+import { type TableShard, tableShardKey } from '../domain/table-shard.js'
 import { ALL_TIME, later } from '../domain/time-range.js'
 import { finish } from '../domain/work/steps.js'
 import type { RowRemoval } from '../metadata/cluster-state.js'
@@ -27,32 +27,32 @@ import { keepReplaced } from '../storage/files/keep-replaced.js'
 import type { DayDigests, DigestScope, ScopeDigest } from '../upkeep/digests/digest-tree.js'
 import type { RowDigests } from '../upkeep/digests/row-digests.js'
 import type { Flusher } from '../upkeep/flusher.js'
-import { typeEntriesOf } from './bucket-types.js'
-import { listBuckets, tablesOfBucket } from './list-buckets.js'
-import type { BucketFiles, BucketSource, HeldBuckets, ReplicaBuckets } from './replica.js'
+import { listShards, tablesOfShard } from './list-shards.js'
+import type { HeldShards, ReplicaShards, ShardFiles, ShardSource } from './replica.js'
+import { typeEntriesOf } from './shard-types.js'
 
-export interface LocalBucketsParts {
+export interface LocalShardsParts {
   readonly state: EngineState
   readonly flusher: Flusher
   /** Null when the rows are not in files. */
   readonly digests: RowDigests | null
 }
 
-export class LocalBuckets implements ReplicaBuckets {
-  readonly #parts: LocalBucketsParts
+export class LocalShards implements ReplicaShards {
+  readonly #parts: LocalShardsParts
 
-  constructor(parts: LocalBucketsParts) {
+  constructor(parts: LocalShardsParts) {
     this.#parts = parts
   }
 
-  damaged(): readonly Bucket[] {
+  damaged(): readonly TableShard[] {
     const { damages, fileDamages, storage } = this.#parts.state
     if (damages.list().length === 0) return []
     const files = [...storage.tables()].flatMap((table) => table.files.filter(fileDamages.isFaulty))
-    const buckets = files.flatMap((file) =>
+    const shards = files.flatMap((file) =>
       tablesIn(file).map((table) => ({ table, bucketStartNs: file.bucketStartNs })),
     )
-    return [...groupBy(buckets, bucketKey).values()].map(([first]) => first)
+    return [...groupBy(shards, tableShardKey).values()].map(([first]) => first)
   }
 
   async checkFiles(): Promise<readonly number[]> {
@@ -71,7 +71,7 @@ export class LocalBuckets implements ReplicaBuckets {
     return this.#parts.state.damages.list().flatMap(({ kind, id }) => (kind === 'lost-records' ? id : []))
   }
 
-  async hold(self: number, wanted: readonly Bucket[] | null): Promise<HeldBuckets> {
+  async hold(self: number, wanted: readonly TableShard[] | null): Promise<HeldShards> {
     const { state, flusher } = this.#parts
     const positions = new Map([...state.received.all(), [BigInt(self), state.wal.acknowledgedSequence]])
     // Until then the rows of these records are in the memtable.
@@ -80,17 +80,17 @@ export class LocalBuckets implements ReplicaBuckets {
     return await state.commits.takeTurn(async () => {
       const { appliedIndex } = state
       const hold = state.storage.holdFiles()
-      const buckets = await listBuckets(state, wanted).catch((error) => {
+      const shards = await listShards(state, wanted).catch((error) => {
         hold.release()
         throw error
       })
-      hold.keepOnly(buckets.flatMap(({ files }) => files))
+      hold.keepOnly(shards.flatMap(({ files }) => files))
       return {
         positions,
         appliedIndex,
         clock: state.clock.read(0n),
         // Each node has objects of its own.
-        buckets: buckets.map((bucket) => ({ ...bucket, files: bucket.files.map(asLocal) })),
+        shards: shards.map((shard) => ({ ...shard, files: shard.files.map(asLocal) })),
         file: (id) => {
           const bytes = hold.read(id)
           if (bytes === null) throw new HyperbyteError('invalid', `file ${id} is not held`)
@@ -129,7 +129,7 @@ export class LocalBuckets implements ReplicaBuckets {
     })
   }
 
-  async adopt(bucket: BucketFiles, source: BucketSource): Promise<void> {
+  async adopt(shard: ShardFiles, source: ShardSource): Promise<void> {
     const { appliedIndex, clock, coveredSequence, read, isCorrection = false, isLastResort = false } = source
     const { state, flusher } = this.#parts
     const { registry } = state
@@ -137,7 +137,7 @@ export class LocalBuckets implements ReplicaBuckets {
     const isReplaced = (file: FileEntry): boolean =>
       (coveredSequence !== null && file.maxSequence <= coveredSequence) ||
       (isLastResort && state.fileDamages.isFaulty(file))
-    if (!isCorrection && this.#hasSame(bucket, isReplaced)) return
+    if (!isCorrection && this.#hasSame(shard, isReplaced)) return
     let copies: readonly FileEntry[] = []
     const announce = async (announced: readonly FileEntry[]): Promise<void> => {
       copies = announced
@@ -147,13 +147,13 @@ export class LocalBuckets implements ReplicaBuckets {
       if (notes.length > 0) await registry.apply(notes)
     }
     try {
-      await state.storage.copyBucket({ bucket, files: bucket.files, read, announce })
-      const runtime = state.runtimes.get(bucket.table.database)
+      await state.storage.copyShard({ shard, files: shard.files, read, announce })
+      const runtime = state.runtimes.get(shard.table.database)
       // Outside of the turn, because it reads the files. Inside, what it has found is in the cache.
       if (runtime !== undefined) await runtime.holds.changes.during(() => this.#findSeries(runtime, copies, []))
-      if (isCorrection) await this.#keepReplaced(bucket, isReplaced)
+      if (isCorrection) await this.#keepReplaced(shard, isReplaced)
       await flusher.holdBack(() =>
-        state.commits.takeTurn(() => this.#putInPlace({ bucket, copies, isReplaced, appliedIndex })),
+        state.commits.takeTurn(() => this.#putInPlace({ shard, copies, isReplaced, appliedIndex })),
       )
     } catch (error) {
       state.storage.discardCopies(copies)
@@ -162,28 +162,26 @@ export class LocalBuckets implements ReplicaBuckets {
     await state.saveShardGroups()
   }
 
-  #ownFiles(bucket: BucketFiles): FileEntry[] {
-    const { bucketStartNs } = bucket
+  #ownFiles(shard: ShardFiles): FileEntry[] {
+    const { bucketStartNs } = shard
     return [
-      ...new Set(
-        tablesOfBucket(bucket).flatMap((table) => this.#parts.state.storage.filesOf({ table, bucketStartNs })),
-      ),
+      ...new Set(tablesOfShard(shard).flatMap((table) => this.#parts.state.storage.filesOf({ table, bucketStartNs }))),
     ]
   }
 
-  async #keepReplaced(bucket: BucketFiles, isReplaced: (file: FileEntry) => boolean): Promise<void> {
+  async #keepReplaced(shard: ShardFiles, isReplaced: (file: FileEntry) => boolean): Promise<void> {
     const { options } = this.#parts.state
-    const files = this.#ownFiles(bucket).filter(isReplaced)
+    const files = this.#ownFiles(shard).filter(isReplaced)
     // The object of a cold file stays in the bucket for a day.
     const names = files.filter(({ cold }) => cold === undefined).map((file) => file.path)
     await keepReplaced(options.dataDir, names, Number(options.nowNs() / 1_000_000n))
   }
 
   /** No flush, delete or drop of rows runs meanwhile. */
-  async #putInPlace({ bucket, copies, isReplaced, appliedIndex }: CopiedBucket): Promise<void> {
+  async #putInPlace({ shard, copies, isReplaced, appliedIndex }: CopiedShard): Promise<void> {
     const { state } = this.#parts
     const { storage, runtimes } = state
-    const { database, retentionPolicy } = bucket.table
+    const { database, retentionPolicy } = shard.table
     const runtime = runtimes.get(database)
     if (runtime === undefined || state.policy(database, retentionPolicy) === undefined) {
       return storage.discardCopies(copies)
@@ -193,10 +191,10 @@ export class LocalBuckets implements ReplicaBuckets {
     }
     // All rows are from nodes that did not know of these.
     const unknown = removalsAfter(state.meta, BigInt(appliedIndex), database, retentionPolicy)
-    const tables = tablesOfBucket(bucket)
+    const tables = tablesOfShard(shard)
     const removalsOf = (measurement: string): RowRemoval[] =>
       copies.length === 0 ? [] : unknown.filter((each) => ['', measurement].includes(each.measurement))
-    const hidden = tombstonesOf(bucket, copies)
+    const hidden = tombstonesOf(shard, copies)
     const series = await this.#findSeries(runtime, copies, hidden)
     const removed = tables.flatMap((table) =>
       removalsOf(table.measurement).map((removal) =>
@@ -207,15 +205,15 @@ export class LocalBuckets implements ReplicaBuckets {
     const visible = removed.length === 0 ? series : await this.#findSeries(runtime, copies, tombstones)
     const isTyped = (measurement: string): boolean =>
       visible.has(measurement) || !removalsOf(measurement).some(({ isDrop }) => isDrop)
-    const adoption = { tables, bucketStartNs: bucket.bucketStartNs, files: copies, tombstones, isReplaced }
+    const adoption = { tables, bucketStartNs: shard.bucketStartNs, files: copies, tombstones, isReplaced }
     await state.commits.applyInTurn(storage.adopt(adoption), () => {
       state.feed.interrupt('this node has copied files from another one')
       for (const ordinals of visible.values()) for (const ordinal of ordinals) runtime.seriesIndex.add(ordinal)
-      if (copies.length > 0) state.openShardGroup(bucket)
-      for (const entries of typeEntriesOf(bucket)) if (isTyped(entries[0].measurement)) recordTypes(runtime, entries)
+      if (copies.length > 0) state.openShardGroup(shard)
+      for (const entries of typeEntriesOf(shard)) if (isTyped(entries[0].measurement)) recordTypes(runtime, entries)
       const facts = rememberMeasurements(runtime, new Set(tables.map(({ measurement }) => measurement)))
       const policy = state.policy(database, retentionPolicy)!
-      const span = state.shardGroups.spanAt(database, policy, later(bucket.bucketStartNs, ALL_TIME.startNs))
+      const span = state.shardGroups.spanAt(database, policy, later(shard.bucketStartNs, ALL_TIME.startNs))
       const woken = tables.flatMap((table) => state.changedBuckets.noteRange(table, span, 'replaced'))
       return [...facts, ...woken, { kind: 'set-stamp', stamp: state.clock.read(0n) }]
     })
@@ -246,13 +244,13 @@ export class LocalBuckets implements ReplicaBuckets {
   }
 
   /** Whether each table has the same files here, and no other ones that would go. Equal bytes alone may have other members. */
-  #hasSame(bucket: BucketFiles, isReplaced: (file: FileEntry) => boolean): boolean {
-    const { files, hidden, bucketStartNs } = bucket
+  #hasSame(shard: ShardFiles, isReplaced: (file: FileEntry) => boolean): boolean {
+    const { files, hidden, bucketStartNs } = shard
     // The tombstones of shared files are taken again. The files are then linked, not downloaded.
     if (files.length === 0 || (hidden.length > 0 && files.some(isShared))) return false
     const { fileDamages, storage } = this.#parts.state
     const offered = filesByMeasurement(files)
-    return tablesOfBucket(bucket).every((table) => {
+    return tablesOfShard(shard).every((table) => {
       const own = storage.filesOf({ table, bucketStartNs })
       const theirs = new Set(offered.get(table.measurement)?.map(({ sha256 }) => sha256))
       const same = own.filter((file) => theirs.has(file.sha256) && !fileDamages.isFaulty(file))
@@ -264,16 +262,16 @@ export class LocalBuckets implements ReplicaBuckets {
   }
 }
 
-interface CopiedBucket {
-  readonly bucket: BucketFiles
-  /** The files of the bucket, in the same order, with the numbers that they have here. */
+interface CopiedShard {
+  readonly shard: ShardFiles
+  /** The files of the shard, in the same order, with the numbers that they have here. */
   readonly copies: readonly FileEntry[]
   readonly isReplaced: (file: FileEntry) => boolean
   readonly appliedIndex: number
 }
 
 /** What the other node has hidden. */
-function tombstonesOf({ table, files, hidden }: BucketFiles, copies: readonly FileEntry[]): TombstoneEntry[] {
+function tombstonesOf({ table, files, hidden }: ShardFiles, copies: readonly FileEntry[]): TombstoneEntry[] {
   const ids = new Map(files.map(({ id }, i) => [id, copies[i].id]))
   return hidden.map(({ measurement = table.measurement, range, seriesIds, fileIds }) => ({
     id: 0,

@@ -1,17 +1,19 @@
 /**
  * Copies data files from peers when the missing rows are no longer in any WAL: this node is new, was down for too long, or has a
- * damaged file or WAL. The engine stays open, and serves each bucket as soon as it arrives. A failed copy is retried with the next peer.
+ * damaged file or WAL. The engine stays open, and serves each shard as soon as it arrives. A failed copy is retried with the next peer.
+ *
+ * The peer's side is offer-shards.ts. In the engine, list-shards.ts lists the files, shard-lines.ts encodes the list, and local-shards.ts stores them.
  */
 
 import pLimit from 'p-limit'
 import {
-  type Bucket,
-  type BucketFiles,
-  type BucketSource,
-  bucketKey,
   type EngineLog,
   HyperbyteError,
   type Replica,
+  type ShardFiles,
+  type ShardSource,
+  type TableShard,
+  tableShardKey,
 } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { lostRecordsError } from './gate.js'
@@ -20,13 +22,13 @@ import { covers, positionsOf } from './positions.js'
 import type { LogPuller } from './pull-logs.js'
 import type { Members, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
-import type { BucketOffer, Peer, Positions } from './transport/requests.js'
+import type { Peer, Positions, ShardOffer } from './transport/requests.js'
 
 /** How long the node waits for a third node to supply records that their origin has truncated. */
 const LOG_MS_MAX = 3000
 const RETRY_MS = 5000
 const LOOK_MS = 1000
-const BUCKETS_AT_A_TIME = 4
+const SHARDS_AT_A_TIME = 4
 /** How long the copy waits for this node to reach the peer's applied index before it retries. */
 const SCHEMA_MS_MAX = 60_000
 /** A copy leaves this much free space for writes, flushes and merges. */
@@ -52,7 +54,7 @@ export interface AdoptionParts {
   readonly log: EngineLog
 }
 
-export class BucketAdoption {
+export class ShardAdoption {
   readonly #parts: AdoptionParts
   readonly #running: Promise<void>
   /** A peer pins files for only one copy at a time. */
@@ -81,7 +83,7 @@ export class BucketAdoption {
   /** Whether this node has lost WAL records that a peer may have. */
   get isRefilling(): boolean {
     const { id, replica, voters } = this.#parts
-    return replica.buckets.hasLostRecords && voters().some((node) => node !== id)
+    return replica.shards.hasLostRecords && voters().some((node) => node !== id)
   }
 
   /** Resolves after the client and the condition are closed. */
@@ -90,9 +92,9 @@ export class BucketAdoption {
     await this.#running
   }
 
-  /** Replaces these buckets with the peer's, although no local file is damaged. */
-  correct(buckets: readonly Bucket[], peer: Peer): Promise<void> {
-    return this.#copies(() => this.#copy(buckets, peer, true))
+  /** Replaces these shards with the peer's, although no local file is damaged. */
+  correct(shards: readonly TableShard[], peer: Peer): Promise<void> {
+    return this.#copies(() => this.#copy(shards, peer, true))
   }
 
   async #run(): Promise<void> {
@@ -100,16 +102,16 @@ export class BucketAdoption {
     let lastFault = ''
     for (let attempt = 0; !this.#isClosed; attempt++) {
       await condition.wait(() => puller.cut.size > 0, LOOK_MS)
-      const damaged = replica.buckets.damaged()
-      this.#repair.seek(damaged.map(bucketKey).join())
+      const damaged = replica.shards.damaged()
+      this.#repair.seek(damaged.map(tableShardKey).join())
       const needsAll = this.isRefilling || (await this.#isStuck())
       if ((!needsAll && damaged.length === 0) || this.#isClosed) continue
       try {
         const peer = this.#choosePeer(attempt)
         if (needsAll) await this.#copies(() => this.#copy(null, peer, false))
         // This node offers no files while one is damaged, and its source may be waiting for them. So it repairs those too.
-        const left = this.isRefilling ? [] : replica.buckets.damaged()
-        this.#repair.seek(left.map(bucketKey).join())
+        const left = this.isRefilling ? [] : replica.shards.damaged()
+        this.#repair.seek(left.map(tableShardKey).join())
         if (left.length > 0) await this.#copies(() => this.#copy(left, peer, false))
         lastFault = ''
       } catch (error) {
@@ -140,11 +142,11 @@ export class BucketAdoption {
   }
 
   /** `wanted` is null for a full copy. */
-  async #copy(wanted: readonly Bucket[] | null, peer: Peer, isCorrection: boolean): Promise<void> {
+  async #copy(wanted: readonly TableShard[] | null, peer: Peer, isCorrection: boolean): Promise<void> {
     const { id, replica, client, condition, appliedIndex, members, log } = this.#parts
     const { logEnd } = replica
     const least = await positionsOf(replica, id, members())
-    const offer = await client.askBuckets(peer, { least, wanted, readsPacked: true })
+    const offer = await client.askShards(peer, { least, wanted, readsPacked: true })
     const isCovered = !offer.isIncomplete && covers(offer.positions, least)
     const isRefill = wanted === null && this.isRefilling
     const isPartial = wanted !== null && !isCovered
@@ -157,14 +159,14 @@ export class BucketAdoption {
       if (!(await condition.wait(() => appliedIndex() >= offer.appliedIndex, SCHEMA_MS_MAX))) {
         throw new HyperbyteError('unavailable', `this node does not get the changes that node ${peer.node} has made`)
       }
-      const buckets = await client.readBuckets(peer)
-      const byteCount = buckets.reduce((sum, bucket) => sum + bytesOf(bucket), 0)
-      const facts = { node: peer.node, files: buckets.flatMap(({ files }) => files).length, bytes: byteCount }
+      const shards = await client.readShards(peer)
+      const byteCount = shards.reduce((sum, shard) => sum + bytesOf(shard), 0)
+      const facts = { node: peer.node, files: shards.flatMap(({ files }) => files).length, bytes: byteCount }
       log.info('copying files of another node', facts)
       if (wanted === null) this.#progress = { byteCount, copied: 0 }
       const isLastResort = isPartial && this.#repair.isLast(peer.node)
       const coveredSequence = isCovered ? logEnd : null
-      await this.#adopt(peer, buckets, {
+      await this.#adopt(peer, shards, {
         ...offer,
         coveredSequence,
         isLastResort,
@@ -172,11 +174,11 @@ export class BucketAdoption {
       })
       if (isPartial) this.#repair.add(peer.node)
       if (isLastResort) log.error(GAVE_UP_FILES, { measurements: wanted.map(({ table }) => table.measurement) })
-      if (wanted === null) await replica.buckets.pass(new Map(othersIn(offer.positions, id)))
+      if (wanted === null) await replica.shards.pass(new Map(othersIn(offer.positions, id)))
       log.info('copied files of another node', facts)
       if (isRefill) await this.#noteRefill(peer.node, isCovered)
     } finally {
-      await client.endBuckets(peer).catch(() => {})
+      await client.endShards(peer).catch(() => {})
     }
   }
 
@@ -184,22 +186,22 @@ export class BucketAdoption {
   async #noteRefill(source: NodeId, isCovered: boolean): Promise<void> {
     const { replica, log } = this.#parts
     if (!isCovered && !this.#refill.isLast(source)) return this.#refill.add(source)
-    await replica.buckets.endLoss()
+    await replica.shards.endLoss()
     if (isCovered) log.info('the rows of the lost records are back', { from: source })
     else log.error('the rows of the lost records are back, except for those that no other node had')
   }
 
-  async #adopt(peer: Peer, buckets: readonly BucketFiles[], source: Omit<BucketSource, 'read'>): Promise<void> {
-    const waiting = [...buckets]
+  async #adopt(peer: Peer, shards: readonly ShardFiles[], source: Omit<ShardSource, 'read'>): Promise<void> {
+    const waiting = [...shards]
     const adoptNext = async (): Promise<void> => {
-      for (let bucket = waiting.shift(); bucket !== undefined; bucket = waiting.shift()) {
+      for (let shard = waiting.shift(); shard !== undefined; shard = waiting.shift()) {
         if (this.#isClosed) throw new HyperbyteError('unavailable', 'this node is shutting down')
-        await this.#checkRoom(bucket)
+        await this.#checkRoom(shard)
         const read = (file: { readonly id: number }): AsyncIterable<Uint8Array> => this.#read(peer, file.id)
-        await this.#parts.replica.buckets.adopt(bucket, { ...source, read })
+        await this.#parts.replica.shards.adopt(shard, { ...source, read })
       }
     }
-    const adopting = Array.from({ length: BUCKETS_AT_A_TIME }, () =>
+    const adopting = Array.from({ length: SHARDS_AT_A_TIME }, () =>
       adoptNext().catch((error) => {
         waiting.length = 0
         throw error
@@ -216,9 +218,9 @@ export class BucketAdoption {
     }
   }
 
-  async #checkRoom(bucket: BucketFiles): Promise<void> {
+  async #checkRoom(shard: ShardFiles): Promise<void> {
     const free = await this.#parts.readRoom()
-    const needed = bytesOf(bucket) + ROOM_BYTES_MIN
+    const needed = bytesOf(shard) + ROOM_BYTES_MIN
     if (free > needed) return
     const text = `the next files need ${mebibytes(needed)}, and ${mebibytes(free)} are free`
     throw new HyperbyteError('no-space', text)
@@ -226,7 +228,7 @@ export class BucketAdoption {
 }
 
 /** Whether the peer can catch up only by copying files. This node offers none while one is damaged, so waiting would deadlock. */
-function isStuck({ positions, cut = [] }: BucketOffer, least: Positions): boolean {
+function isStuck({ positions, cut = [] }: ShardOffer, least: Positions): boolean {
   return covers(
     positions,
     least.filter(([node]) => !cut.includes(node)),
@@ -237,7 +239,7 @@ function othersIn(positions: Positions, self: NodeId): (readonly [bigint, bigint
   return positions.filter(([node]) => node !== self).map(([node, position]) => [BigInt(node), position])
 }
 
-function bytesOf({ files }: BucketFiles): number {
+function bytesOf({ files }: ShardFiles): number {
   return files.reduce((sum, { byteCount }) => sum + byteCount, 0)
 }
 
