@@ -7,6 +7,17 @@ import { listen } from '../../support/listen.js'
 
 const config = await Config.load(fileURLToPath(new URL('../../..', import.meta.url)))
 
+const NOTHING_COMPARED = {
+  days: 0,
+  points: 0,
+  changing_days: 0,
+  failed_days: 0,
+  failures: [],
+  remaining_shard_groups: 0,
+  absent_nodes: [],
+  healed_nodes: [],
+}
+
 afterEach(() => {
   vi.unstubAllEnvs()
 })
@@ -16,7 +27,7 @@ async function loginSent(inAddress = ''): Promise<string> {
   let login = ''
   const server = createServer(({ headers }, answer) => {
     login = atob(headers.authorization?.split(' ')[1] ?? '')
-    answer.end('{"differences":[]}')
+    answer.end(JSON.stringify({ differences: [], compared: NOTHING_COMPARED }))
   })
   onTestFinished(() => void server.close())
   const address = (await listen(server)).replace('//', `//${inAddress}`)
