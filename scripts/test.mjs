@@ -1,9 +1,11 @@
-// Builds, and runs tests: `node scripts/test.mjs quick|check|all|long [PATH]…`. With paths, only the files whose paths contain one run.
+// Builds, and runs tests: `node scripts/test.mjs quick|check|ci|all|long [PATH]…`. With paths, only the files whose paths contain one run.
+// `ci` is what .ci/run adds to `quick`: the thorough tests, and those that choose-tests.mjs picks.
 // Prints the costliest files, and then one line of numbers, in which a failed static check counts as one failure.
 // HYPERBYTE_TEST_CLICKHOUSE=URL,… and HYPERBYTE_TEST_CLICKHOUSE_CLUSTER=NAME run the tests of ClickHouse that stop no server against
 // another one, whose user `default` has no password.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
+import { CONFORMANCE, CONFORMANCE_ON_CLICKHOUSE, chooseTests, readCheckout } from './choose-tests.mjs'
 import { prepare, ROOT } from './prepare.mjs'
 import { report, runVitest, succeeds } from './run-vitest.mjs'
 
@@ -27,7 +29,8 @@ prepare()
 const failures = []
 if (readManifest() !== manifest) failures.push('oclif.manifest.json was stale; the build has written it: commit it')
 const runs = []
-if (paths.length === 0) {
+if (form === 'ci') await runChosen()
+else if (paths.length === 0) {
   const [first, ...others] = RUNS[form]
   await Promise.all([runProjects(first), runChecks()])
   for (const projects of others) await runProjects(projects)
@@ -45,6 +48,21 @@ function readManifest() {
 
 async function runChecks() {
   for (const check of CHECKS) if (!(await succeeds([process.execPath, ...check]))) failures.push(check.join(' '))
+}
+
+async function runChosen() {
+  const checkout = readCheckout(ROOT)
+  const { related, sampled, share, costlyCount } = chooseTests(checkout)
+  console.log(
+    `chosen: of ${costlyCount} costly files, ${related.length} for the changes since ${checkout.base}, and ${sampled.length} in quarter ${share} of 4`,
+  )
+  const chosen = [...related, ...sampled]
+  const [ofClickHouse, others] = [true, false].map((wanted) =>
+    chosen.filter((each) => CLICKHOUSE.test(each) === wanted),
+  )
+  for (const projects of ALL.slice(1)) await runProjects(projects, ['.thorough.test.', '--passWithNoTests', ...others])
+  if (ofClickHouse.length > 0)
+    await runClickHouse(ofClickHouse.map((each) => (each === CONFORMANCE_ON_CLICKHOUSE ? CONFORMANCE : each)))
 }
 
 function runProjects(projects, filters = []) {

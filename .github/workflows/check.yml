@@ -1,4 +1,4 @@
-# This workflow passes actionlint, but has not run on GitHub yet. The full test suite is .ci/run.
+# This workflow passes actionlint, but has not run on GitHub yet. The tests with servers are in .ci/run.
 name: check
 
 on:
