@@ -1,29 +1,14 @@
-/**
- * The registry's entry for a run of field types. The key has the table and the start of the run. The value has one of two forms:
- *
- *   run    any number of shard groups
- *   list   one shard group, with an object for each field; only earlier releases wrote it
- */
+/** The registry's entry for a run of field types. The key has the table and the start of the run, and the value has the rest. */
 
-import type { FieldType } from '../domain/field-type.js'
 import type { TableName } from '../domain/table-name.js'
 import type { Schema, TypeRun } from '../domain/type-run.js'
-import { parseJson } from './json-with-bigint.js'
+import { parseTypeList, splitTypeList } from './earlier/type-list.js'
 
 export interface TypesEntry {
   readonly table: TableName
   readonly run: TypeRun
 }
 
-interface ListedField {
-  readonly endNs: bigint
-  readonly field: string
-  readonly type: FieldType
-  readonly isDormant?: boolean
-}
-
-/** Neither pattern can match inside a JSON string, because its quotes are escaped. */
-const LIST_RANGE = /"startNs":\{"\$bigint":"-?\d+"\},"endNs":\{"\$bigint":"(-?\d+)"\},/
 const RUN_HEAD = /^\{"endNs":"(-?\d+)","groupNs":"(\d+)",/
 
 /** Entries are sorted by measurement, so equal ones are close together. */
@@ -52,13 +37,12 @@ export class TypesParser {
       const content = this.#contentOf(text.replace(head[0], '{'), parseRun)
       return { table, run: { startNs, endNs: BigInt(head[1]), groupNs: BigInt(head[2]), ...content } }
     }
-    const range = LIST_RANGE.exec(text)
-    const endNs = range === null ? (parseJson(text) as ListedField[])[0].endNs : BigInt(range[1])
-    const content = this.#contentOf(range === null ? text : text.replaceAll(range[0], ''), parseList)
+    const { endNs, rest } = splitTypeList(text)
+    const content = this.#contentOf(rest, parseTypeList)
     return { table, run: { startNs, endNs, groupNs: endNs - startNs, ...content } }
   }
 
-  #contentOf(text: string, parse: typeof parseList) {
+  #contentOf(text: string, parse: typeof parseTypeList) {
     const known = this.#parsed.get(text)
     if (known !== undefined) return known
     if (this.#characterCount > PARSED_CHARACTERS_MAX) {
@@ -75,9 +59,4 @@ export class TypesParser {
 function parseRun(text: string): { fields: Schema; isDormant: boolean } {
   const { fields, isDormant = false } = JSON.parse(text)
   return { fields: new Map(fields), isDormant }
-}
-
-function parseList(text: string): { fields: Schema; isDormant: boolean } {
-  const list = JSON.parse(text) as ListedField[]
-  return { fields: new Map(list.map(({ field, type }) => [field, type])), isDormant: list[0].isDormant ?? false }
 }
