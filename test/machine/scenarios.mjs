@@ -2,7 +2,7 @@
 import { buildRelease } from '../../scripts/build-release.mjs'
 import { make } from './artifacts.mjs'
 
-const LAST_RELEASE = 'a8dc28fc'
+const LAST_RELEASE = 'a592d86e'
 const POWER_CUTS = 5
 
 export const SCENARIOS = {
