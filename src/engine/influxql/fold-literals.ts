@@ -5,6 +5,7 @@
  * time; an integer beside a duration is a time.
  */
 
+import { applyComparison, applyToBooleans, applyToFloats, applyToIntegers } from './apply-operator.js'
 import type { BinaryOperator, Expr } from './ast.js'
 import { foldMath, isLiteral } from './fold-math.js'
 import { isTimeLiteral, parseTimeLiteral } from './time-literal.js'
@@ -58,7 +59,7 @@ function foldBinary({ op, lhs, rhs }: Binary, context: FoldContext | null): Expr
   if (lhs.kind === 'nil' || rhs.kind === 'nil') return foldNil(op, lhs, rhs)
   switch (lhs.kind) {
     case 'boolean':
-      return rhs.kind === 'boolean' ? foldBooleans(op, lhs.value, rhs.value) : null
+      return rhs.kind === 'boolean' ? literalOf(applyToBooleans(op, lhs.value, rhs.value)) : null
     case 'duration':
       return foldDuration(op, lhs, timeOr(rhs, context))
     case 'integer':
@@ -93,40 +94,10 @@ function boolean(value: boolean): Expr {
   return { kind: 'boolean', value }
 }
 
-function foldBooleans(op: BinaryOperator, a: boolean, b: boolean): Expr | null {
-  switch (op) {
-    case '=':
-      return boolean(a === b)
-    case '!=':
-    case '^':
-      return boolean(a !== b)
-    case '&':
-      return boolean(a && b)
-    case '|':
-      return boolean(a || b)
-    default:
-      return null
-  }
-}
-
-/** Mixed comparisons of bigint and number are exact in JavaScript. */
-function compare(op: BinaryOperator, a: bigint | number, b: bigint | number): Expr | null {
-  switch (op) {
-    case '=':
-      return boolean(a >= b && a <= b)
-    case '!=':
-      return boolean(a < b || a > b)
-    case '<':
-      return boolean(a < b)
-    case '<=':
-      return boolean(a <= b)
-    case '>':
-      return boolean(a > b)
-    case '>=':
-      return boolean(a >= b)
-    default:
-      return null
-  }
+function literalOf(value: bigint | number | boolean | null): Expr | null {
+  if (value === null) return null
+  if (typeof value === 'boolean') return boolean(value)
+  return typeof value === 'bigint' ? { kind: 'integer', value } : { kind: 'number', value }
 }
 
 function foldDuration(op: BinaryOperator, { ns }: Literal<'duration'>, rhs: Expr): Expr | null {
@@ -134,7 +105,7 @@ function foldDuration(op: BinaryOperator, { ns }: Literal<'duration'>, rhs: Expr
     case 'duration':
       if (op === '+') return { kind: 'duration', ns: int64(ns + rhs.ns) }
       if (op === '-') return { kind: 'duration', ns: int64(ns - rhs.ns) }
-      return compare(op, ns, rhs.ns)
+      return literalOf(applyComparison(op, ns, rhs.ns))
     case 'number':
       // InfluxDB drops the number's fraction first.
       return foldDuration(op, { kind: 'duration', ns }, { kind: 'integer', value: int64FromNumber(rhs.value) })
@@ -168,27 +139,8 @@ function foldInteger(op: BinaryOperator, lhs: Literal<'integer'>, rhs: Expr): Ex
 }
 
 function foldIntegers(op: BinaryOperator, a: bigint, b: bigint): Expr | null {
-  switch (op) {
-    case '+':
-      return { kind: 'integer', value: int64(a + b) }
-    case '-':
-      return { kind: 'integer', value: int64(a - b) }
-    case '*':
-      return { kind: 'integer', value: int64(a * b) }
-    case '/':
-      // The quotient of two integers is a float in InfluxQL.
-      return { kind: 'number', value: b === 0n ? 0 : Number(a) / Number(b) }
-    case '%':
-      return { kind: 'integer', value: b === 0n ? 0n : a % b }
-    case '&':
-      return { kind: 'integer', value: a & b }
-    case '|':
-      return { kind: 'integer', value: a | b }
-    case '^':
-      return { kind: 'integer', value: a ^ b }
-    default:
-      return compare(op, a, b)
-  }
+  // The quotient of two integer literals is a float in InfluxQL.
+  return op === '/' ? foldNumbers(op, Number(a), Number(b)) : literalOf(applyToIntegers(op, a, b))
 }
 
 function foldUnsigned(op: BinaryOperator, lhs: Literal<'unsigned'>, rhs: Expr): Expr | null {
@@ -205,20 +157,9 @@ function foldUnsigned(op: BinaryOperator, lhs: Literal<'unsigned'>, rhs: Expr): 
 }
 
 function foldUnsigneds(op: BinaryOperator, a: bigint, b: bigint): Expr | null {
-  switch (op) {
-    case '+':
-      return { kind: 'unsigned', value: BigInt.asUintN(64, a + b) }
-    case '-':
-      return { kind: 'unsigned', value: BigInt.asUintN(64, a - b) }
-    case '*':
-      return { kind: 'unsigned', value: BigInt.asUintN(64, a * b) }
-    case '/':
-      return { kind: 'unsigned', value: b === 0n ? 0n : a / b }
-    case '%':
-      return { kind: 'unsigned', value: b === 0n ? 0n : a % b }
-    default:
-      return compare(op, a, b)
-  }
+  if (op === '&' || op === '|' || op === '^') return null
+  const value = applyToIntegers(op, a, b)
+  return typeof value === 'bigint' ? { kind: 'unsigned', value: BigInt.asUintN(64, value) } : literalOf(value)
 }
 
 function foldNumber(op: BinaryOperator, a: number, rhs: Expr): Expr | null {
@@ -234,20 +175,7 @@ function foldNumber(op: BinaryOperator, a: number, rhs: Expr): Expr | null {
 }
 
 function foldNumbers(op: BinaryOperator, a: number, b: number): Expr | null {
-  switch (op) {
-    case '+':
-      return { kind: 'number', value: a + b }
-    case '-':
-      return { kind: 'number', value: a - b }
-    case '*':
-      return { kind: 'number', value: a * b }
-    case '/':
-      return { kind: 'number', value: b === 0 ? 0 : a / b }
-    case '%':
-      return { kind: 'number', value: a % b }
-    default:
-      return compare(op, a, b)
-  }
+  return literalOf(applyToFloats(op, a, b))
 }
 
 function foldString(op: BinaryOperator, lhs: Literal<'string'>, rhs: Expr, context: FoldContext | null): Expr | null {
@@ -290,7 +218,7 @@ function foldTime(op: BinaryOperator, { ns }: Literal<'time'>, rhs: Expr): Expr 
       return op === '-' ? { kind: 'time', ns: ns - amountNs } : null
     }
     case 'time':
-      return op === '-' ? { kind: 'duration', ns: int64(ns - rhs.ns) } : compare(op, ns, rhs.ns)
+      return op === '-' ? { kind: 'duration', ns: int64(ns - rhs.ns) } : literalOf(applyComparison(op, ns, rhs.ns))
     default:
       return null
   }

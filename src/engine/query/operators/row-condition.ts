@@ -11,6 +11,7 @@ import { toInteger } from '../../domain/columns/cast-column.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { compileRegex } from '../../domain/compile-regex.js'
+import { applyToBooleans, applyToFloats, applyToIntegers } from '../../influxql/apply-operator.js'
 import type { BinaryOperator, Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import { isMathFunction, mathOf } from '../../influxql/scalar-math.js'
@@ -172,7 +173,8 @@ function compileMatch(pattern: Expr): (text: string) => boolean {
 }
 
 function applyOperator(op: BinaryOperator, lhs: Value, rhs: Value): Value {
-  if (typeof lhs === 'boolean' && typeof rhs === 'boolean') return applyToBooleans(op, lhs, rhs)
+  if (typeof lhs === 'boolean' && typeof rhs === 'boolean')
+    return applyToBooleans(op, lhs, rhs) ?? (isComparison(op) ? false : null)
   if (typeof lhs === 'bigint' && typeof rhs === 'bigint') return applyToIntegers(op, lhs, rhs)
   if (isNumber(lhs) && isNumber(rhs)) return applyToFloats(op, Number(lhs), Number(rhs))
   if (typeof lhs === 'string' && typeof rhs === 'string' && (op === '=' || op === '!=')) {
@@ -187,86 +189,4 @@ function isNumber(value: Value): value is number | bigint {
 
 function isComparison(op: BinaryOperator): boolean {
   return op === '=' || op === '!=' || op === '<' || op === '<=' || op === '>' || op === '>='
-}
-
-function applyToBooleans(op: BinaryOperator, lhs: boolean, rhs: boolean): Value {
-  switch (op) {
-    case 'AND':
-    case '&':
-      return lhs && rhs
-    case 'OR':
-    case '|':
-      return lhs || rhs
-    case '^':
-    case '!=':
-      return lhs !== rhs
-    case '=':
-      return lhs === rhs
-    default:
-      return isComparison(op) ? false : null
-  }
-}
-
-function applyToIntegers(op: BinaryOperator, lhs: bigint, rhs: bigint): Value {
-  switch (op) {
-    case '=':
-      return lhs === rhs
-    case '!=':
-      return lhs !== rhs
-    case '<':
-      return lhs < rhs
-    case '<=':
-      return lhs <= rhs
-    case '>':
-      return lhs > rhs
-    case '>=':
-      return lhs >= rhs
-    case '+':
-      return BigInt.asIntN(64, lhs + rhs)
-    case '-':
-      return BigInt.asIntN(64, lhs - rhs)
-    case '*':
-      return BigInt.asIntN(64, lhs * rhs)
-    case '/':
-      return rhs === 0n ? 0n : lhs / rhs
-    case '%':
-      return rhs === 0n ? 0n : lhs % rhs
-    case '&':
-      return lhs & rhs
-    case '|':
-      return lhs | rhs
-    case '^':
-      return lhs ^ rhs
-    default:
-      return null
-  }
-}
-
-function applyToFloats(op: BinaryOperator, lhs: number, rhs: number): Value {
-  switch (op) {
-    case '=':
-      return lhs === rhs
-    case '!=':
-      return lhs !== rhs
-    case '<':
-      return lhs < rhs
-    case '<=':
-      return lhs <= rhs
-    case '>':
-      return lhs > rhs
-    case '>=':
-      return lhs >= rhs
-    case '+':
-      return lhs + rhs
-    case '-':
-      return lhs - rhs
-    case '*':
-      return lhs * rhs
-    case '/':
-      return rhs === 0 ? 0 : lhs / rhs
-    case '%':
-      return lhs % rhs
-    default:
-      return null
-  }
 }
