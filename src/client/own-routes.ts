@@ -12,10 +12,6 @@ export function isOwnRoute(path: string): boolean {
   return path.startsWith(OWN_PREFIX) || path.startsWith(TASKS_PATH)
 }
 
-export function hasOwnRoutes(server: { readonly isHyperbyte: boolean; readonly version: string }): boolean {
-  return server.isHyperbyte && !isTooOld(server.version)
-}
-
 /** `version` is that of a HyperbyteDB, and null for another server. */
 export function refuseOldVersion(version: string | null, host: string): void {
   if (version === null || !isTooOld(version)) return

@@ -56,7 +56,7 @@ test('InfluxDB is refused at our own routes with the reason', async () => {
   })
 })
 
-test('an old server is read like InfluxDB, and the plan of a backfill says what stays behind', async () => {
+test('an old server is read like InfluxDB, but a backfill refuses it', async () => {
   const db = await openTestEngine()
   const served = await openServerFor(db.engine)
   onTestFinished(() => served.server.close().then(() => db.remove()))
@@ -67,8 +67,5 @@ test('an old server is read like InfluxDB, and the plan of a backfill says what 
   )
   expect(await runStatement(client, 'SELECT v FROM m', { database: 'db' })).toMatchObject([{ name: 'm' }])
   const scope = { database: 'db', retentionPolicies: [], measurements: [], window: ALL_TIME, isEstimated: false }
-  expect(await planBackfill(client, scope)).toMatchObject({
-    measurements: [{ name: 'm' }],
-    warnings: [expect.stringContaining('older than HyperbyteDB 0.8.0')],
-  })
+  await expect(planBackfill(client, scope)).rejects.toThrow('runs HyperbyteDB 0.7.0, but this needs 0.8.0 or newer')
 })

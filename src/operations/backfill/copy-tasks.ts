@@ -2,7 +2,6 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { hasOwnRoutes } from '../../client/own-routes.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
 import { type CarriedTask, carryTasks } from '../metadata/carry-tasks.js'
@@ -10,7 +9,7 @@ import type { BackfillSource } from './backfill-source.js'
 
 /** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
 export async function listTasks(source: HttpClient): Promise<readonly CarriedTask[]> {
-  if (!hasOwnRoutes(await source.ping())) return []
+  if (!(await source.ping()).isHyperbyte) return []
   return await (await tasksOf(source)).list().catch((error) => {
     // A server without Flux runs none.
     if (error instanceof ClientError && error.status === 403) return []

@@ -1,12 +1,12 @@
 /** Reads the materialized views and rollups of a server. InfluxDB has none. */
 
 import { HttpClient } from '../../client/http-client.js'
-import { hasOwnRoutes } from '../../client/own-routes.js'
 import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
 import { viewSection } from '../../client/sections/view-section.js'
 import type { Target } from '../../client/target.js'
 import { assert } from '../../engine/client.js'
 import { parseQuery, printStatement, type Statement } from '../../engine/index.js'
+import { isRefused } from '../retry.js'
 import { parseTime } from '../rows/list-tables.js'
 import type { BackfillPlan, PlannedView } from './backfill-plan.js'
 
@@ -25,8 +25,13 @@ export async function listViews(target: Target, database: string): Promise<Plann
 
 async function showViews(target: Target, database: string): Promise<AnswerRow[]> {
   // The statement would stand in InfluxDB's log, where a replay reports it.
-  if (target instanceof HttpClient && !hasOwnRoutes(await target.ping())) return []
-  return rowsOf(await runStatement(target, 'SHOW MATERIALIZED VIEWS', { database }), database)
+  if (target instanceof HttpClient && !(await target.ping()).isHyperbyte) return []
+  try {
+    return rowsOf(await runStatement(target, 'SHOW MATERIALIZED VIEWS', { database }), database)
+  } catch (error) {
+    if (isRefused(error) && error.message.includes('found MATERIALIZED')) return []
+    throw error
+  }
 }
 
 /** The views that read a policy of the plan. */

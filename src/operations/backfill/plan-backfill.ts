@@ -4,7 +4,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { hasOwnRoutes } from '../../client/own-routes.js'
+import { refuseOldVersion } from '../../client/own-routes.js'
 import type { TimeRange } from '../../engine/index.js'
 import { countValues } from '../rows/read-rows.js'
 import { type BackfillPlan, type PlannedMeasurement, rangesOf } from './backfill-plan.js'
@@ -15,18 +15,15 @@ export interface PlanOptions extends Omit<DiscoverOptions, 'version' | 'nowMs'> 
   readonly isEstimated: boolean
 }
 
-const OLD_SOURCE =
-  'the source is older than HyperbyteDB 0.8.0, so its views, rollups, tasks, tokens, passwords and bucket names stay behind; to copy them, upgrade it first'
-
 /** Counting costs the source time, and a rough number is enough. */
 const ESTIMATE_MS_MAX = 10_000
 
 export async function planBackfill(source: HttpClient, options: PlanOptions): Promise<BackfillPlan> {
   const nowMs = Date.now()
   const server = await source.ping()
-  const found = await discoverSource(source, { ...options, version: server.version, nowMs })
-  const isOld = server.isHyperbyte && !hasOwnRoutes(server)
-  const plan = isOld ? { ...found, warnings: [...found.warnings, OLD_SOURCE] } : found
+  // The copy would lack its tasks and bucket names.
+  refuseOldVersion(server.isHyperbyte ? server.version : null, source.name)
+  const plan = await discoverSource(source, { ...options, version: server.version, nowMs })
   if (!options.isEstimated) return plan
   return { ...plan, estimatedPointCount: await estimate(source, plan) }
 }
