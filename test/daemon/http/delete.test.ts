@@ -15,10 +15,13 @@ function statementFor(change: Partial<typeof ORDER>): string {
 
 test.each([
   ['', `DELETE FROM /.*/ WHERE ${TIMES}`],
-  ['_measurement="cpu" AND host = "a b"', `DELETE FROM cpu WHERE ${TIMES} AND host = 'a b'`],
-  [`"my tag"='x' and t="it's \\"so\\""`, `DELETE FROM /.*/ WHERE ${TIMES} AND "my tag" = 'x' AND t = 'it\\'s "so"'`],
-  ['host <> "a"', `DELETE FROM /.*/ WHERE ${TIMES} AND host != 'a' AND host != ''`],
-  ['host=""', `DELETE FROM /.*/ WHERE ${TIMES} AND host = '' AND host != ''`],
+  ['_measurement="cpu" AND host = "a b"', `DELETE FROM cpu WHERE ${TIMES} AND host::tag = 'a b'`],
+  [
+    `"my tag"='x' and t="it's \\"so\\""`,
+    `DELETE FROM /.*/ WHERE ${TIMES} AND "my tag"::tag = 'x' AND t::tag = 'it\\'s "so"'`,
+  ],
+  ['host <> "a"', `DELETE FROM /.*/ WHERE ${TIMES} AND host::tag != 'a' AND host::tag != ''`],
+  ['host=""', `DELETE FROM /.*/ WHERE ${TIMES} AND host::tag = '' AND host::tag != ''`],
 ])('the predicate %s becomes conditions', (predicate, text) => {
   expect(statementFor({ predicate })).toBe(text)
 })

@@ -61,7 +61,7 @@ describe('a JSON body at /query', () => {
 
 test.each([
   [{ predicate: '_field="v"' }, 400],
-  [{ predicate: 'v="1"' }, 400],
+  [{ predicate: 'v="1"' }, 200],
   [{ predicate: 'customer=""' }, 200],
   [{ predicate: ' ' }, 400],
   [{ predicate: [] }, 400],

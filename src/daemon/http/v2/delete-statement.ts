@@ -14,11 +14,8 @@ export interface DeleteOrder {
   readonly start: string
   readonly stop: string
   readonly predicate: string
-  /**
-   * As in InfluxDB 2.x, `stop` is deleted too, and no name means a field. Otherwise `stop` is deleted only if it equals `start`, and the
-   * statement refuses a field.
-   */
-  readonly isOfVersion2?: boolean
+  /** As in InfluxDB 2.x. Otherwise `stop` is deleted only if it equals `start`. */
+  readonly includesStop?: boolean
 }
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
@@ -40,15 +37,14 @@ const NO_TAGS = new Set([
 const AND = /and\b/iy
 
 /** Throws `invalid`. */
-export function deleteStatement({ retentionPolicy, start, stop, predicate, isOfVersion2 }: DeleteOrder): string {
+export function deleteStatement({ retentionPolicy, start, stop, predicate, includesStop }: DeleteOrder): string {
   const [first, last] = [timeOf('start', start), timeOf('stop', stop)]
-  const conditions = [`time >= ${first}`, `time ${isOfVersion2 || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
+  const conditions = [`time >= ${first}`, `time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
   let measurement: string | null = null
   for (const [tag, operator, value] of comparisonsOf(predicate)) {
     if (NO_TAGS.has(tag) || tag.toLowerCase() === 'time')
       throw invalid(`cannot delete by ${tag}: the predicate may only compare _measurement and tags`)
-    if (tag !== '_measurement')
-      conditions.push(tagCondition(quoteName(tag) + (isOfVersion2 ? '::tag' : ''), operator, value))
+    if (tag !== '_measurement') conditions.push(tagCondition(tag, operator, value))
     else if (operator !== '=') throw invalid(`${operator} can only compare tags, not _measurement`)
     else if (value === '') throw invalid('_measurement is empty')
     else if (measurement === null) measurement = value
@@ -58,8 +54,9 @@ export function deleteStatement({ retentionPolicy, start, stop, predicate, isOfV
   return `DELETE FROM ${policy}${measurement === null ? '/.*/' : quoteName(measurement)} WHERE ${conditions.join(' AND ')}`
 }
 
-/** Matches only series that have the tag. `name` is quoted. */
-function tagCondition(name: string, operator: string, value: string): string {
+/** Matches only series that have the tag, and never means a field of that name. */
+function tagCondition(tag: string, operator: string, value: string): string {
+  const name = `${quoteName(tag)}::tag`
   const comparison = `${name} ${operator} ${quoteText(value)}`
   return operator === '=' && value !== '' ? comparison : `${comparison} AND ${name} != ''`
 }
@@ -103,7 +100,7 @@ function plainOf(text: string): string {
 }
 
 function badPredicate(predicate: string, at: number): HyperbyteError {
-  const found = JSON.stringify(predicate.slice(at, at + 20).trim())
+  const found = JSON.stringify(predicate.slice(at, at + 20).trim() || predicate.slice(at, at + 20))
   return invalid(`the predicate must be comparisons such as tag="x", joined by AND; found ${found}`)
 }
 

@@ -40,7 +40,7 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   await runChange(
     { context, exchange, identity },
     {
-      text: deleteStatement({ retentionPolicy, isOfVersion2: bucket.isOfVersion2, ...orderOf(body) }),
+      text: deleteStatement({ retentionPolicy, includesStop: bucket.isOfVersion2, ...orderOf(body) }),
       database,
     },
   ).catch((error) => {
