@@ -22,6 +22,7 @@ import {
   type RepairRequest,
   type Sender,
   type ShardRequest,
+  UPGRADE_ADVICE,
 } from './requests.js'
 
 const BODY_BYTES_MAX = 4 * 2 ** 20
@@ -221,10 +222,7 @@ function readHeaders({ headers }: IncomingMessage): { sender: Sender; to: NodeId
   }
   const level = Number(text('protocol'))
   const version = Number(headers['hyperbyte-version'] ?? level)
-  if (version < OLDEST_VERSION) {
-    const text = 'only a cluster of hyperbyte 0.8.0 can be upgraded node by node, and the sending node is older'
-    throw new HyperbyteError('unsupported', `${text}: stop all nodes, and start them with the new version`)
-  }
+  if (version < OLDEST_VERSION) throw new HyperbyteError('unsupported', UPGRADE_ADVICE)
   if (!(level <= PROTOCOL_VERSION && version >= level)) {
     const text = `the receiving node supports the cluster's protocol up to version ${PROTOCOL_VERSION}, the sending one uses ${level}`
     throw new HyperbyteError('unsupported', `${text}: run the same version of hyperbyte on both`)

@@ -30,6 +30,7 @@ import {
   type Sender,
   type ShardOffer,
   type ShardRequest,
+  UPGRADE_ADVICE,
 } from './requests.js'
 
 /** The default timeout of a request. */
@@ -244,7 +245,9 @@ function explainTls(error: NodeJS.ErrnoException): never {
 
 function faultOf(body: Buffer): HyperbyteError {
   const { code, message } = readFault(body)
-  return new HyperbyteError(code, message)
+  // Such a node would advise the same version on both, but this directory cannot go back.
+  const isOlder = /^the receiving node supports versions \d to \d of/.test(message)
+  return new HyperbyteError(code, isOlder ? UPGRADE_ADVICE : message)
 }
 
 function readFault(body: Buffer): { code: ErrorCode; message: string } {

@@ -19,6 +19,8 @@ export const PATH_PREFIX = '/cluster/v1'
 export const PROTOCOL_VERSION = 10
 /** The protocol of the oldest release from which a cluster upgrades node by node. */
 export const OLDEST_VERSION = 10
+export const UPGRADE_ADVICE =
+  'a cluster of a release before 0.8.0 cannot be upgraded node by node: stop all nodes, and start them with the new version'
 
 /** A member and its last known address. Another node may listen there by now, so each request names its recipient. */
 export interface Peer {

@@ -189,6 +189,15 @@ test('a node of another cluster is refused, and both say why', async () => {
   expect(refused).toEqual(['the two nodes belong to different clusters'])
 })
 
+test('a node that an older one refuses says how to upgrade', async () => {
+  const { address, client } = await connect({
+    greet: () => {
+      throw new HyperbyteError('unsupported', "the receiving node supports versions 4 to 9 of the cluster's protocol")
+    },
+  })
+  await expect(client.propose({ node: 2, address }, '', 1000)).rejects.toThrow('stop all nodes, and start them')
+})
+
 /** What a node is told that asks with these headers alone. */
 async function refusalOf(address: string, path: string, versions: Readonly<Record<string, string>>): Promise<string> {
   const agent = new Agent({ connect: tlsOfClient({ secret: SECRET }) })
@@ -226,8 +235,8 @@ test('a node speaks the protocol of the last release, and tells other nodes how 
   expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
   heard.length = 0
   for (const [protocol, text] of [
-    ['3', 'the sending node is older: stop all nodes, and start them with the new version'],
-    ['9', 'the sending node is older: stop all nodes, and start them with the new version'],
+    ['3', 'node by node: stop all nodes, and start them with the new version'],
+    ['9', 'node by node: stop all nodes, and start them with the new version'],
     ['11', "supports the cluster's protocol up to version 10, the sending one uses 11"],
     ['none', 'run the same version of hyperbyte on both'],
   ]) {
