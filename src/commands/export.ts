@@ -64,7 +64,7 @@ EXIT CODES
       summary: 'Write one file for each day.',
     }),
     out: Flags.string({ char: 'o', default: '-', helpValue: 'DIR|-', summary: 'Directory, or stdout.' }),
-    resume: Flags.boolean({ summary: 'Skip files that exist already.' }),
+    resume: Flags.boolean({ summary: 'Keep the files that a stopped export with the same flags has finished.' }),
     ...progressFlags,
   }
 

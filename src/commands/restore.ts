@@ -25,12 +25,12 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 
 --tier URL uploads old files to a bucket during the restore, for a disk that is too small. --from-tier URL needs no backup: it rebuilds a lost directory from its bucket, without the files that were local.
 
-Run the same command again to resume an interrupted restore.
+To continue a stopped restore, repeat its command with --resume. Without that flag, a restore starts anew.
 
 EXIT CODES
   0 done   2 wrong flags, or the timeline or zone is unclear   3 --at was not reached, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
-  6 no such repository, set, database or measurement   7 the target is not empty, replacing it would lose points, or a newer version wrote the set   8 the set is damaged
+  6 no such repository, set, database or measurement   7 the target is not empty, another restore is unfinished, replacing it would lose points, or a newer version wrote the set   8 the set is damaged
   9 a server holds the directory, or another process prunes the repository   11 not enough space`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --into /var/lib/hyperbyte',
@@ -163,7 +163,7 @@ EXIT CODES
     resume: Flags.boolean({
       default: false,
       helpGroup: 'BEHAVIOUR',
-      summary: 'Continue an interrupted restore with its set, even if there is a newer one.',
+      summary: 'Continue the stopped restore that had the same flags. It keeps its set, even if there is a newer one.',
     }),
     ...paceFlags,
     'dry-run': Flags.boolean({

@@ -190,7 +190,7 @@ test.each(['line', 'csv', 'jsonl', 'parquet'])('what is exported as %s by day co
   const exported = await run(['export', ...flags])
   expect(exported.exit, exported.stderr).toBe(0)
   const again = await run(['export', ...flags, '--resume'])
-  expect(again.stderr).toContain('2 files left as before')
+  expect(again.stderr).toContain('2 rows, 2 files')
   const before = await ask('SELECT * FROM round')
   await ask('DROP MEASUREMENT round')
   const ending = { line: 'lp.gz', csv: 'csv.gz', jsonl: 'jsonl.gz', parquet: 'parquet' }[format]

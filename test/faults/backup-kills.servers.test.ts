@@ -103,11 +103,11 @@ describe('backups under load', () => {
       const before = acknowledgedCount
       expect(await backup(repo, host), `backup after kill ${kill}`).toMatchObject({ exit: 0 })
       await killed(
-        ['restore', '--repo', repo, '--into', path.join(folder, `killed-${kill}`)],
+        ['restore', '--repo', repo, '--into', path.join(folder, `killed-${kill}`), '--if-exists', 'replace'],
         150 + random.below(KILL_MS_MAX),
       )
       // The kill may have come when the restore was already over.
-      await auditNewest(`killed-${kill}`, before, ['--if-exists', 'replace'])
+      await auditNewest(`killed-${kill}`, before, ['--if-exists', 'replace', '--resume'])
     }
     isStopping = true
     await Promise.all(load)

@@ -76,7 +76,7 @@ needs('gcc').describe('a disk that fails', () => {
     const from = ['--progress', 'none', '--repo', path.join(place.folder, 'repo')]
     const restored = path.join(place.folder, 'restored')
     const backup = ['backup', ...from, '--type', 'full', '--data-dir', dataDir]
-    const restore = ['restore', ...from, '--into', restored, '--if-exists', 'replace']
+    const restore = ['restore', ...from, '--into', restored, '--if-exists', 'replace', '--resume']
     for (const [command, part] of [[backup, '/repo/'] as const, [restore, '/restored'] as const]) {
       for (const rule of rulesFor(part)) {
         disk.fail(rule)

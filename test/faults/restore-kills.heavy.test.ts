@@ -72,7 +72,7 @@ describe('restores into a running server', () => {
 
   /** Runs the restore to its end, and stops the server to compare the directories. */
   async function finish(server: ServerProcess, dataDir: string): Promise<void> {
-    const last = await runHere(restore(server, '--json'))
+    const last = await runHere(restore(server, '--json', '--resume'))
     expect(last, last.stderr).toMatchObject({ exit: 0 })
     expect(JSON.parse(last.stdout)).toMatchObject({ written_rows: String(12 * BUCKET_ROWS), expired_rows: '0' })
     expect(readdirSync(staging)).toEqual([])
@@ -86,7 +86,7 @@ describe('restores into a running server', () => {
     mkdirSync(place)
     const server = await startHyperbyte({ folder: place })
     for (let kill = 0; kill < KILLS; kill++) {
-      const child = spawnBin(restore(server))
+      const child = spawnBin(restore(server, '--resume'))
       const exited = once(child, 'exit')
       child.stdout?.resume()
       child.stderr?.resume()
@@ -108,7 +108,7 @@ describe('restores into a running server', () => {
     const outcome = outcomeOf(child)
     await pollUntil(() => isStaged('begun'), stagedNames)
     child.kill('SIGINT')
-    expect(await outcome).toMatchObject({ exit: 130, stderr: expect.stringMatching(/run the same command again/) })
+    expect(await outcome).toMatchObject({ exit: 130, stderr: expect.stringMatching(/hyperbyte restore .* --resume/) })
     await finish(server, path.join(place, 'data'))
   })
 

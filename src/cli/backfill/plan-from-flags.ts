@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs'
-import { type BackfillPlan, parsePlan } from '../../operations/backfill/backfill-plan.js'
+import { type BackfillPlan, parsePlan, windowOfPlan } from '../../operations/backfill/backfill-plan.js'
 import type { BackfillSource } from '../../operations/backfill/backfill-source.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -59,5 +59,25 @@ export function refuseOtherScope(
   throw new OperationError(`${state.path} belongs to a backfill of ${saved.source.database}`, {
     exit: 'conflict',
     hint: 'name another directory with --state',
+  })
+}
+
+/** Refuses flags that ask for other points than the saved plan has, because the run follows that plan. */
+export function refuseOtherLimits(flags: ScopeFlagValues, saved: BackfillPlan, state: StateDirectory): void {
+  const { startNs, endNs } = windowOfPlan(saved)
+  const differs = (given: readonly string[] = [], kept: readonly string[] = []): boolean =>
+    given.length > 0 && given.toSorted().join() !== kept.toSorted().join()
+  // A relative --start is later in each run, so a narrower range passes.
+  const isOther = {
+    '--start': (flags.start ?? startNs) < startNs,
+    '--end': (flags.end ?? endNs) > endNs,
+    '--rp': differs(flags.rp, saved.wantedPolicies),
+    '--measurement': differs(flags.measurement, saved.wantedMeasurements),
+  }
+  const flag = Object.entries(isOther).find(([, other]) => other)?.[0]
+  if (flag === undefined) return
+  throw new OperationError(`${state.path} belongs to a backfill with another ${flag}`, {
+    exit: 'conflict',
+    hint: `leave out ${flag} to continue that backfill, or begin a new one in another directory`,
   })
 }

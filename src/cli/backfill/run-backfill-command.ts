@@ -31,7 +31,13 @@ import { DatabaseCopy, type DatabaseCopyOptions, scopeOf } from './database-copy
 import { describeLeftOutView, withLeftOutViews } from './left-out-views.js'
 import { type OpenSourceFlags, refuseWritingSource, type Source, withBackfillSource } from './open-source.js'
 import { parseRedo } from './parse-redo.js'
-import { planFromFlags, readPlanFile, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
+import {
+  planFromFlags,
+  readPlanFile,
+  refuseOtherLimits,
+  refuseOtherScope,
+  type ScopeFlagValues,
+} from './plan-from-flags.js'
 import { type PaceFlagValues, readingOptions } from './reading-options.js'
 import { refuseMixUp } from './refuse-mix-up.js'
 import { describeRememberedScope } from './remembered-scope.js'
@@ -87,6 +93,7 @@ async function openAndRun(
 ): Promise<OperationSummary> {
   const [begun] = state.begun()
   if (state.hasPlan) refuseOtherScope(flags, state.readPlan(), state)
+  if (begun !== undefined) refuseOtherLimits(flags, begun.readPlan(), state)
   for (const text of describeRememberedScope(state, flags)) around.reporter.warn(text)
   // A process that was killed has left its files there.
   rmSync(state.scratchFolder, { recursive: true, force: true })

@@ -9,7 +9,7 @@ import { type SourceFlagValues, withSource } from '../flags/source-flags.js'
 import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
-import { planFromFlags, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
+import { planFromFlags, refuseOtherLimits, refuseOtherScope, type ScopeFlagValues } from './plan-from-flags.js'
 import { type PaceFlagValues, readingOptions } from './reading-options.js'
 import { runLocked } from './run-locked.js'
 import { summariseRun } from './summarise-run.js'
@@ -26,8 +26,10 @@ export async function runDumpCommand(flags: DumpFlags): Promise<OperationSummary
   const state = new StateDirectory(flags.out)
   return await runLocked({ state, flags, resume: () => resumeCommand(process.argv.slice(2)) }, async (around) => {
     const saved = state.hasPlan ? state.readPlan() : null
-    if (saved !== null)
+    if (saved !== null) {
       refuseOtherScope({ databases: flags.database === undefined ? [] : [flags.database] }, saved, state)
+      refuseOtherLimits(flags, saved, state)
+    }
     const url = requireFlag(flags.source ?? saved?.source.url, '--source URL')
     return await withSource(url, flags, async (client) => {
       const source = new ServerSource(client)

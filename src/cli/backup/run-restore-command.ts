@@ -70,9 +70,10 @@ async function restore(flags: RestoreFlags, program: string): Promise<Restored> 
     if (!flags.quiet) talk.note(reading)
   }
   const progress = ProgressReporter.fromFlags(flags)
+  const resume = resumeCommand(process.argv.slice(2), { add: ['--resume'] })
   try {
     const outcome = await runInterruptible(
-      () => 'run the same command again; add --resume to use the same set',
+      () => resume,
       async (signal) => {
         const parts: RestoreParts = {
           store,
@@ -81,6 +82,7 @@ async function restore(flags: RestoreFlags, program: string): Promise<Restored> 
           measurements: flags.measurement,
           renames: { database: flags['to-database'] ?? null, retentionPolicy: flags['to-rp'] ?? null },
           isResumed: flags.resume,
+          resumeCommand: resume,
           isSkippingDamaged: flags['skip-damaged'],
           isDiscarding: flags['discard-unarchived'] === true,
           isVerified: flags.verify,

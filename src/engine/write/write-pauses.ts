@@ -39,10 +39,7 @@ export class WritePauses {
     this.#forgetLapsed()
     const pause = this.#pauses.get(step.id)
     if (pause === undefined) {
-      throw new HyperbyteError(
-        'conflict',
-        'the pause of writes has ended early, so the safety set may lack points; run the restore again',
-      )
+      throw new HyperbyteError('conflict', 'the pause of writes has ended early, so the safety set may lack points')
     }
     pause.endMs = this.#monotonicMs() + LEASE_MS
   }

@@ -4,7 +4,6 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { replaceFile } from '../../engine/client.js'
 import type { NamedBucket } from './bucket-names.js'
-import { earlierStageError } from './earlier-stage.js'
 import type { RollupName } from './lost-rollups.js'
 import type { PlannedGrant } from './plan-grants.js'
 import type { ClosedPolicy } from './reopen-policies.js'
@@ -33,17 +32,13 @@ export interface Begun {
   readonly buckets: readonly NamedBucket[]
   /** The policies whose rollups are dropped while the restore writes. */
   readonly reopened?: readonly ClosedPolicy[]
-  /** All rows are written and checked. Views and expiry may change them from then on, so no later run checks them again. */
-  readonly isWritten?: true
 }
 
-/** Null: the restore has not changed the target. Throws `conflict` for the note of an earlier release. */
-export async function readBegun(stage: string): Promise<Begun | null> {
-  const begun: Begun | null = await readFile(path.join(stage, BEGUN), 'utf8')
+/** Null: the restore has not changed the target. */
+export function readBegun(stage: string): Promise<Begun | null> {
+  return readFile(path.join(stage, BEGUN), 'utf8')
     .then(JSON.parse)
     .catch(() => null)
-  if (begun !== null && begun.buckets === undefined) throw earlierStageError(stage)
-  return begun
 }
 
 export async function saveBegun(stage: string, begun: Begun): Promise<Begun> {

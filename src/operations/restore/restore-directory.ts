@@ -1,7 +1,7 @@
 /**
  * Restores a set into a data directory that no server has open. The restore builds the database in `DIR/restoring` and
  * moves it into place at the end. It moves the registry last, because a directory with a registry counts as a database.
- * A restore that was cut off goes on where it stopped: a file that has its final name is complete.
+ * A file that has its final name is complete, so any restore of the same set can use it. Only `--resume` uses a whole stage.
  *
  *   DIR/restoring/restore.json   which set, which parts     DIR/replaced-TIME   the old database, until the end
  *
@@ -34,7 +34,6 @@ import {
   UploadDirectory,
 } from '../../engine/index.js'
 import { Archive } from '../backup/archive/archive.js'
-import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
 import { writtenRows } from '../backup/log-records.js'
 import type { Manifest, ManifestFile, Selection } from '../backup/repository/manifest.js'
@@ -49,12 +48,12 @@ import { archiveReplaced } from './archive-replaced.js'
 import { checkDirectory } from './check-directory.js'
 import { type ChosenSet, chooseSet } from './choose-set.js'
 import { countRows, type RowCount } from './count-rows.js'
-import { earlierStageError } from './earlier-stage.js'
 import { warnOfLostTasks } from './lost-tasks.js'
 import { planRestore, type RestorePlan } from './plan-restore.js'
 import { readTarget } from './read-target.js'
 import { DIRECTORY_DEFAULTS, type RestoreDirectoryCall, type RestoreDirectoryOptions } from './restore-options.js'
 import type { RestoreOutcome } from './restore-outcome.js'
+import { printFlags, unfinishedError } from './stopped-restores.js'
 import { isOld, uploadOldFiles } from './upload-old-files.js'
 import { writeStores } from './write-stores.js'
 
@@ -78,6 +77,9 @@ export async function restoreDirectory(call: RestoreDirectoryCall): Promise<Rest
 }
 
 interface StageState {
+  /** By `printFlags`. Release 0.8.0 has not recorded them. */
+  readonly flags?: string
+  readonly resumeCommand?: string | undefined
   readonly set: string
   readonly goal: LogGoal | null
   readonly selection: Selection | null
@@ -87,6 +89,7 @@ interface StageState {
   /** True once the stage holds everything, checked; all that remains is to move it into place. */
   readonly isWhole: boolean
   readonly endedRepairs?: readonly string[]
+  readonly missingFiles?: readonly ManifestFile[]
   /** Name of the folder that the old database moves to; null when there is none. */
   readonly replacedAs: string | null
   /** True once the old database has moved away completely: what lies in its place is new. */
@@ -115,25 +118,41 @@ class DirectoryRestore {
   }
 
   async run(): Promise<RestoreOutcome> {
-    const { isDryRun, selection, renames, pace, approve } = this.#options
-    const unfinished = await this.#readState()
+    const { isDryRun, isResumed, resumeCommand, selection, renames, pace, approve } = this.#options
+    const [unfinished, flags] = [await this.#readState(), printFlags(this.#options)]
+    const isMoving = unfinished?.isWhole === true && !this.#isUntouched(unfinished)
+    if (unfinished !== null && (isResumed ? (unfinished.flags ?? flags) !== flags : isMoving)) {
+      const other = isResumed ? ' with other flags' : ''
+      throw unfinishedError(
+        `a restore${other} into ${this.#into} has not finished`,
+        this.#stage,
+        unfinished.resumeCommand,
+      )
+    }
     const { manifest, goal, timeline, newerArchive } = await this.#choose(unfinished)
     const request = { set: manifest.id, selection, renames, tier: this.#options.tier?.options.store.location }
     // The files of a set serve any goal.
     const isUsable = unfinished !== null && isSame(unfinished, request)
-    const wholeStage = isUsable && unfinished.isWhole && isSameGoal(unfinished.goal, goal) ? unfinished : null
+    const wholeStage = isResumed && isUsable && unfinished.isWhole ? unfinished : null
     const plan = await planRestore(this.#repository, { manifest, goal }, this.#options)
     await approve?.(plan)
     if (!this.#options.isStage) await warnOfLostTasks(plan, this.#options)
     const files = await this.#presentFiles(manifest, plan.files)
-    const replacedAs =
-      wholeStage !== null && !this.#isUntouched(wholeStage) ? wholeStage.replacedAs : await this.#checkTarget(plan)
+    const replacedAs = wholeStage !== null && isMoving ? wholeStage.replacedAs : await this.#checkTarget(plan)
     if (wholeStage === null) await this.#checkRoom(files, plan)
-    const isMoving = unfinished?.isWhole === true && !this.#isUntouched(unfinished)
+    else this.#missingFiles = wholeStage.missingFiles ?? this.#missingFiles
     const archivedRecords = replacedAs === null || isMoving ? 0 : await this.#archiveReplaced()
     const isKept = wholeStage !== null || (isUsable && !unfinished.isWhole)
     if (!isKept && !isDryRun) await rm(this.#stage, { recursive: true, force: true })
-    const emptyStage = { ...request, goal, isWhole: false, replacedAs, isOldAside: replacedAs === null }
+    const emptyStage = {
+      ...request,
+      flags,
+      resumeCommand,
+      goal,
+      isWhole: false,
+      replacedAs,
+      isOldAside: replacedAs === null,
+    }
     const stage = isDryRun ? null : (wholeStage ?? (await this.#fillStage(plan, files, emptyStage)))
     const rowCount = this.#rowCount ?? (await this.#storedRows(files, plan))
     if (stage !== null) await this.#moveIn(stage)
@@ -213,7 +232,7 @@ class DirectoryRestore {
     await openRestored(this.#stage).sync()
     // The later records may have removed any file.
     await this.#settle(plan.laterRecords === null ? this.#restored(files).length : 0)
-    const whole = { ...state, isWhole: true, endedRepairs }
+    const whole = { ...state, isWhole: true, endedRepairs, missingFiles: this.#missingFiles }
     await this.#writeState(whole)
     return whole
   }
@@ -304,7 +323,7 @@ class DirectoryRestore {
   }
 
   #restored(files: readonly ManifestFile[]): ManifestFile[] {
-    return files.filter((file) => !this.#missingFiles.includes(file))
+    return files.filter((file) => !this.#missingFiles.some(({ id }) => id === file.id))
   }
 
   /** Leaves out the files that the set lacks, and warns. */
@@ -415,22 +434,12 @@ class DirectoryRestore {
     const state = (await readFile(file, 'utf8')
       .then(parseJson)
       .catch(() => null)) as StageState | null
-    if (state?.set !== undefined && state.goal === undefined) throw earlierStageError(this.#stage)
-    return state
+    return state?.goal === undefined ? null : state
   }
 
   #writeState(state: StageState): Promise<void> {
     return replaceFile(path.join(this.#stage, RESTORE_STATE), `${printJson(state)}\n`)
   }
-}
-
-/** Once a chain has passed the goal, its further growth changes nothing. */
-function isSameGoal(a: LogGoal | null, b: LogGoal | null): boolean {
-  const essence = (goal: LogGoal | null) => {
-    if (!goal?.chain || (goal.through === null && endNsOf(goal.chain) < goal.atNs!)) return goal
-    return { ...goal, chain: goal.chain.id, foreignSets: [] }
-  }
-  return printJson(essence(a)) === printJson(essence(b))
 }
 
 /** An interrupted restore may have flushed rows of the WAL, which the next one replays again. */

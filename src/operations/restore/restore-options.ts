@@ -13,8 +13,10 @@ export interface RestoreDirectoryOptions extends PlanOptions {
   readonly store: BlobStore
   readonly into: string
   readonly ifExists: Exclude<IfExists, 'merge'>
-  /** Go on with the set of the restore that was cut off, even if there is a newer one. */
+  /** Continue the stopped restore that had the same flags, with its set, even if there is a newer one. */
   readonly isResumed: boolean
+  /** The command that does so. */
+  readonly resumeCommand?: string
   /** Go on without files that are damaged in the repository, as without those that the set lacks. */
   readonly isSkippingDamaged: boolean
   readonly isVerified: boolean

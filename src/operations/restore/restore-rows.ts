@@ -2,7 +2,7 @@
  * Restores a set by writing its rows into a server that is running, or into a directory that has other data. The
  * restore first builds the set as a directory of its own, which applies the WAL, deletes and new names. Then it writes
  * the rows slice by slice (row-restore.ts). Writing a slice twice changes nothing, and a note of each finished slice
- * lets a restore that was cut off go on.
+ * lets `--resume` continue a stopped restore (stopped-restores.ts).
  *
  *   STAGE/data     the directory, whole when there is an `outcome`     STAGE/written   a line for each finished slice
  *   STAGE/begun    exists once the restore may have changed the target (begun-note.ts)
@@ -10,7 +10,7 @@
 
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { readFile, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { HttpClient } from '../../client/http-client.js'
 import { replaceFile } from '../../engine/client.js'
@@ -23,14 +23,19 @@ import { warnOfLaterCopies } from './prepare-target.js'
 import { closingStatements } from './reopen-policies.js'
 import { restoreDirectory } from './restore-directory.js'
 import { type RestoreRowsCall, type RestoreRowsOptions, ROWS_DEFAULTS } from './restore-options.js'
-import type { RestoreOutcome, RestoreRowsOutcome } from './restore-outcome.js'
+import type { RestoreRowsOutcome } from './restore-outcome.js'
 import { RowRestore, type Written } from './row-restore.js'
-
-/** The content of `STAGE/outcome`. */
-type Staged = RestoreOutcome & { readonly target: TargetPlan }
+import {
+  checkStoppedRestore,
+  checkStoppedRestores,
+  OUTCOME,
+  printFlags,
+  readStaged,
+  STAGE_PREFIX,
+  type Staged,
+} from './stopped-restores.js'
 
 const DATA = 'data'
-const OUTCOME = 'outcome'
 const NOTHING_WRITTEN = {
   writtenRows: 0,
   expiredRows: 0,
@@ -52,51 +57,55 @@ export async function restoreRows(call: RestoreRowsCall): Promise<RestoreRowsOut
   }
   // Its rollups and bucket names would be overlooked.
   if (options.target instanceof HttpClient) await options.target.refuseOldServer()
-  const stage = path.join(options.stageIn, `hyperbyte-restore-${digestOf(options)}`)
+  const stage = path.join(options.stageIn, STAGE_PREFIX + digestOf(options))
   const dataDir = path.join(stage, DATA)
   if (options.isDryRun) {
-    const { target, ...outcome } = await putTogether(options, path.join(stage, 'plan'))
-    const { databases, existing, replaced } = target
+    const { plan, outcome } = await putTogether(options, path.join(stage, 'plan'))
+    const { databases, existing, replaced } = plan
     return { ...outcome, ...NOTHING_WRITTEN, databases, existing, replaced }
   }
+  if (!options.isResumed) {
+    await checkStoppedRestore(stage, options)
+    await rm(stage, { recursive: true, force: true })
+  }
   // Until the target has changed, the repository may have got more of the WAL, and the target newer points.
-  const whole = (await readBegun(stage)) === null ? null : await readOutcome(stage)
+  const whole = (await readBegun(stage)) === null ? null : await readStaged(stage)
   if (whole === null && existsSync(path.join(dataDir, 'meta'))) await rm(stage, { recursive: true })
   const staged = whole ?? (await putTogether(options, dataDir))
-  const { target: _, ...outcome } = staged
   await replaceFile(path.join(stage, OUTCOME), JSON.stringify(staged))
   const written = await writeRows(options, stage, staged)
   await rm(stage, { recursive: true, force: true })
-  return { ...outcome, ...written, removedDatabases: [], existing: '', elapsedMs: performance.now() - startedMs }
+  return { ...staged.outcome, ...written, removedDatabases: [], existing: '', elapsedMs: performance.now() - startedMs }
 }
 
 async function putTogether(options: RestoreRowsOptions, into: string): Promise<Staged> {
-  let target!: TargetPlan
+  let plan!: TargetPlan
   // Copying may take hours, so look for a conflict before it.
-  const approve = async (plan: RestorePlan): Promise<void> => {
-    target = await checkTarget(plan, options)
+  const approve = async (restorePlan: RestorePlan): Promise<void> => {
+    const databases = restorePlan.databases.map(({ name }) => options.renames.database ?? name)
+    if (!options.isDryRun) await checkStoppedRestores(options, databases)
+    plan = await checkTarget(restorePlan, options)
   }
   try {
     const staging = { into, approve, ifExists: 'replace', missingFiles: 'forgotten', isStage: true } as const
     const outcome = await restoreDirectory({ ...options, ...staging })
-    return { target, ...outcome }
+    return { outcome, plan, target: options.target.name, resumeCommand: options.resumeCommand }
   } catch (error) {
     if (!(error instanceof HyperbyteError && error.code === 'no-space') || options.isStageRemoved) throw error
     throw new HyperbyteError('no-space', `${error.message}; --temp-dir names another directory`, { cause: error })
   }
 }
 
-async function writeRows(options: RestoreRowsOptions, stage: string, staged: Staged): Promise<Written> {
-  const { missingFiles, target: plan } = staged
+async function writeRows(options: RestoreRowsOptions, stage: string, { plan, outcome }: Staged): Promise<Written> {
   try {
     return await options.withEngine(path.join(stage, DATA), (engine) =>
-      new RowRestore(options, engine, stage).run(plan, missingFiles.length === 0),
+      new RowRestore(options, engine, stage).run(plan, outcome.missingFiles.length === 0),
     )
   } catch (error) {
     const begun = await readBegun(stage)
     if (begun === null) await rm(stage, { recursive: true, force: true })
     else if (options.isStageRemoved) options.pace.warn('the restore is unfinished, so its databases may lack points')
-    else options.pace.warn(`the set stays in ${stage}: run the same restore again to resume, or remove that directory`)
+    else options.pace.warn(`the set stays in ${stage}: add --resume to continue this restore, or remove that directory`)
     const { copy = null, replaced = [], reopened = [] } = begun ?? {}
     for (const policy of reopened) {
       options.pace.warn(
@@ -115,20 +124,7 @@ async function writeRows(options: RestoreRowsOptions, stage: string, staged: Sta
   }
 }
 
-/** The outcome of staging; null when the staged directory is not whole yet. */
-async function readOutcome(stage: string): Promise<Staged | null> {
-  try {
-    return JSON.parse(await readFile(path.join(stage, OUTCOME), 'utf8')) as Staged
-  } catch {
-    return null
-  }
-}
-
-/** Names the stage after what is restored and where to, so that the same restore run again finds it and goes on. */
-function digestOf({ store, choice, selection, renames, target, measurements = [] }: RestoreRowsOptions): string {
-  const text = JSON.stringify(
-    [store.location, choice, selection, renames, target.name, ...measurements],
-    (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value),
-  )
-  return createHash('sha256').update(text).digest('hex').slice(0, 16)
+/** Only a restore with the same flags and target finds the stage. */
+function digestOf(options: RestoreRowsOptions): string {
+  return createHash('sha256').update(printFlags(options)).update(options.target.name).digest('hex').slice(0, 16)
 }

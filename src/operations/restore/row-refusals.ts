@@ -7,7 +7,7 @@ import type { RefusalHandler } from '../column-writer.js'
 import type { Slice } from './staged-rows.js'
 
 const TYPE_HINT =
-  'give the field its old type with REPAIR … CAST, or another name with REPAIR … RENAME, and run the restore again. Or use --to-database'
+  'give the field its old type with REPAIR … CAST, or another name with REPAIR … RENAME, and run the restore again with --resume. Or use --to-database'
 
 export class RowRefusals implements RefusalHandler {
   readonly #place: string

@@ -64,7 +64,7 @@ export class RowRestore {
     const skippedSlices = done.size
     const survey = () => surveyTarget(databases, { plan, pause: this.#pause }, this.#options)
     this.#begun = resumed ?? (await saveBegun(this.#stage, await survey()))
-    const { pace, isVerified, readShare } = this.#options
+    const { pace } = this.#options
     const warn = (text: string) => pace.warn(text)
     const prepare: Step = {
       describe: () =>
@@ -76,12 +76,7 @@ export class RowRestore {
     }
     const write: Step = {
       describe: () => this.#copier.describe(slices),
-      run: async () => {
-        if (this.#begun.isWritten) return
-        await this.#copier.write(slices, (database, policy) => this.#keptSince(database, policy))
-        if (isVerified || readShare > 0) await this.#copier.check(slices)
-        this.#begun = await saveBegun(this.#stage, { ...this.#begun, isWritten: true })
-      },
+      run: () => this.#copier.copy(slices, (database, policy) => this.#keptSince(database, policy)),
     }
     await runSteps([prepare, write, ...this.#definitionSteps(databases, slices, isWhole)], warn)
     const { copy, laterCopies = [], replaced, lackedGrants } = this.#begun

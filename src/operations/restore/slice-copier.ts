@@ -74,8 +74,23 @@ export class SliceCopier {
     return this.#mergedRollups.get(database)?.includes(retentionPolicy) === true
   }
 
-  /** Writes the slices that are not done. */
-  async write(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
+  /** Writes and checks the slices that are not done. Throws `damaged`. */
+  async copy(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
+    const isDone = (slice: Slice): boolean => this.#done.has(keyOf(slice))
+    // The target may have lost rows while the restore was stopped.
+    await this.#check(slices.filter(isDone))
+    const open = slices.filter((slice) => !isDone(slice))
+    await this.#write(slices, keptSince)
+    // By now the target has most rows in files, where it reads faster than in memory.
+    const differences = await this.#check(open)
+    if (differences.length === 0) return
+    const more = differences.length > 1 ? `; ${differences.length - 1} more differ` : ''
+    throw new BackupError('damaged', `${differences[0]}${more}`, {
+      hint: 'run the same command with --resume: it writes the slices that differ once more',
+    })
+  }
+
+  async #write(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
     const done = this.#done
     const { pace } = this.#options
     const rowCount = slices.reduce((sum, slice) => sum + slice.rowCount, 0)
@@ -96,13 +111,11 @@ export class SliceCopier {
     for (const each of [buckets, points]) await eachAtOnce(each, this.#jobCount, write)
   }
 
-  /**
-   * Runs after all slices are written: by then the target has most of them in files, where it reads faster than in
-   * memory. Throws `damaged`; the same restore run again then writes the slices that differ once more.
-   */
-  async check(slices: readonly Slice[]): Promise<void> {
+  /** Returns the differences. A slice that differs is no longer done. */
+  async #check(slices: readonly Slice[]): Promise<string[]> {
     const done = this.#done
-    const { pace } = this.#options
+    const { pace, isVerified, readShare } = this.#options
+    if (slices.length === 0 || (!isVerified && readShare === 0)) return []
     const differences: string[] = []
     pace.begin('verify', slices.length, 0, 'slices')
     await eachAtOnce([...slices.entries()], this.#jobCount, async ([index, slice]) => {
@@ -116,12 +129,8 @@ export class SliceCopier {
       }
       pace.count(1)
     })
-    if (differences.length === 0) return
-    await writeFile(this.#journal, printJsonLines([...done.values()]))
-    const more = differences.length > 1 ? `; ${differences.length - 1} more differ` : ''
-    throw new BackupError('damaged', `${differences[0]}${more}`, {
-      hint: 'run the same command again: it writes the slices that differ once more',
-    })
+    if (differences.length > 0) await writeFile(this.#journal, printJsonLines([...done.values()]))
+    return differences
   }
 
   async #checkSlice(slice: Slice, index: number): Promise<string | null> {

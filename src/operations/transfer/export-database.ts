@@ -1,11 +1,10 @@
 /**
  * Exports a database to files: one for each measurement, or for each measurement and day; or everything to stdout. A
- * file that exists is complete, so the same export run again goes on after a stop.
+ * file that exists is complete, and a journal lets `--resume` continue after a stop.
  *
  * A field may have several types. Line protocol tells the type of each value; the other formats get a column for each type.
  */
 
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
 import { type FieldTypes, listPolicies, type Policy } from '../../client/list-schema.js'
@@ -19,6 +18,7 @@ import { readRowsOnce } from '../rows/read-rows-once.js'
 import { selectByType } from '../rows/select-text.js'
 import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
+import { ExportJournal } from './export-journal.js'
 import { fileNamesOf } from './measurement-file.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
@@ -45,7 +45,7 @@ export interface ExportOptions {
   readonly directory: string | null
   /** Gets the rows of a text format in place of stdout. The caller writes the headings, and ends the file. */
   readonly sharedFile?: OutputFile
-  /** Keep files that exist, and go on with the others. */
+  /** Keep the files that a stopped export with the same flags has finished. */
   readonly isResumed: boolean
   readonly tempDir: string
   readonly progress: ProgressSink
@@ -86,6 +86,8 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
       hint: 'name one with --measurement, or a directory with --out',
     })
   }
+  const journal =
+    options.directory === null || tables.length === 0 ? null : new ExportJournal(options.directory, options)
   for (const table of tables) {
     notePolicy(table, options)
     noteTable(table, options)
@@ -93,9 +95,15 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
     const ranges = options.isDaily ? await daysOf(table, options) : [options.window]
     for (const range of ranges) {
       signal.throwIfAborted()
-      await exportRange(table, range, options, totals)
+      const path = pathOf(table, range, options)
+      if (path !== null && journal?.isDone(path)) totals.skippedFileCount++
+      else {
+        await exportRange(table, range, options, totals)
+        if (path !== null) journal?.finish(path)
+      }
     }
   }
+  journal?.remove()
   if (totals.brokenCount > 0) {
     options.progress.warn(
       `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes; \`hyperbyte import\` does not`,
@@ -233,10 +241,6 @@ async function exportRange(
   totals: ExportTotals,
 ): Promise<void> {
   const path = pathOf(table, range, options)
-  if (path !== null && options.isResumed && existsSync(path)) {
-    totals.skippedFileCount++
-    return
-  }
   const output: Output = await openOutput(table, path, options, totals)
   let rowCount = 0
   const write = async (points: PointColumns): Promise<void> => {

@@ -1,4 +1,4 @@
-/** A restore into a server that stops: it says what is left, harms nothing meanwhile, and finishes when it runs again. */
+/** A restore into a server that stops: it says what is left, harms nothing meanwhile, and finishes with `--resume`. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { HttpClient } from '../../../src/client/http-client.js'
@@ -50,7 +50,7 @@ test('after a cut at any statement, no raw policy expires without its rollup, an
   cutEachStatement()
   const safeguard = vi.fn(async () => 'nowhere')
   const restore = () =>
-    restoreIntoServer(db, repo, { ifExists: 'replace', safeguard }).then(
+    restoreIntoServer(db, repo, { ifExists: 'replace', isResumed: true, safeguard }).then(
       () => true,
       (error) => (error.message === 'cut off' ? false : Promise.reject(error)),
     )
@@ -74,7 +74,7 @@ test('after a cut at any statement, no raw policy expires without its rollup, an
 test('a resumed restore of a measurement creates the rollup of the policy that it has created', async () => {
   const { repo, target } = await openBoth()
   await target.db.ask('DROP DATABASE db')
-  const restore = () => restoreIntoServer(target.db, repo, { measurements: ['cpu'] })
+  const restore = () => restoreIntoServer(target.db, repo, { measurements: ['cpu'], isResumed: true })
   const spy = vi.spyOn(HttpClient.prototype, 'writeColumns').mockRejectedValue(new Error('cut off'))
   await expect(restore().finally(() => spy.mockRestore())).rejects.toThrow('cut off')
   await restore()
@@ -105,6 +105,8 @@ test('a restore that is interrupted lists its remaining steps, and its bucket ha
 
   const alias = { ...ALIAS, name: 'renamed meanwhile' }
   await target.db.engine.applyMeta({ kind: 'set-alias', database: 'db', retentionPolicy: 'autogen', alias })
-  expect(await restoreIntoServer(target.db, repo, { ifExists: 'replace' })).toMatchObject({ leftOut: [] })
+  expect(await restoreIntoServer(target.db, repo, { ifExists: 'replace', isResumed: true })).toMatchObject({
+    leftOut: [],
+  })
   expect([await metadataOf(target.db), policyOf(target.db)!.alias]).toEqual([await metadataOf(repo.source), alias])
 })

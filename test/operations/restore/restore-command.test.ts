@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import Restore from '../../../src/commands/restore.js'
@@ -48,6 +49,7 @@ test('a replacement that fails names the dropped database, and the command that 
   expect(exit).not.toBe(0)
   expect(stderr).toContain('the restore has not finished replacing db in')
   Object.assign(target.engine, { writeColumns, write })
+  rmSync(/To get the old data back, remove (\S+) and/.exec(stderr)![1], { recursive: true })
   expect(await run(splitShellWords(/ and run: hyperbyte restore (.*)/.exec(stderr)![1]))).toMatchObject({ exit: 0 })
   expect(await target.ask('SELECT * FROM /./')).toEqual(['old | time=2 v=2'])
   expect(await target.ask('SHOW GRANTS FOR ann')).toEqual([expect.stringContaining('ALL PRIVILEGES')])

@@ -227,7 +227,7 @@ test('a value that did not arrive is missed', async () => {
   const text = /lacks 2 of the set's values of w in db\.autogen\.m from 1970-01-01 on/
   await expect(restore({ ifExists: 'merge', target: losing })).rejects.toThrow(text)
   // Written anew by the same restore.
-  await restore({ ifExists: 'merge' })
+  await restore({ ifExists: 'merge', isResumed: true })
   expect(await target.ask('SELECT v, w FROM m')).toEqual(await repo.source.ask('SELECT v, w FROM m'))
 })
 
@@ -275,7 +275,7 @@ test.each([0, 1])('points of a client do not hide a missing one, with --read-dat
   await expect(restore({ ...to, target: besideClient('DELETE FROM m WHERE time = 10') })).rejects.toThrow(
     "lacks 1 of the set's values of v in copy.autogen.m",
   )
-  await restore({ ...to, target: besideClient('SHOW DATABASES') })
+  await restore({ ...to, isResumed: true, target: besideClient('SHOW DATABASES') })
   expect(await target.ask('SELECT count(*) FROM m', 'copy')).toEqual(['m | time=0 count_v=6 count_w=1'])
 })
 
@@ -319,7 +319,10 @@ test('a restore that was cut off goes on with the slices that are missing', asyn
     },
   }
   await expect(restore({ ifExists: 'merge', target: failing, jobCount: 1 })).rejects.toThrow('the wire broke')
-  expect(await restore({ ifExists: 'merge', jobCount: 1 })).toMatchObject({ skippedSlices: 1, writtenRows: 3 })
+  expect(await restore({ ifExists: 'merge', isResumed: true, jobCount: 1 })).toMatchObject({
+    skippedSlices: 1,
+    writtenRows: 3,
+  })
   expect(await target.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=3'])
 })
 

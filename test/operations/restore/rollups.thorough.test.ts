@@ -150,7 +150,8 @@ test('an interrupted undo creates the rollups of the target again when it is res
   await expect(
     restoreIntoServer(target.db, repo, { selection, ...MERGE }).finally(() => spy.mockRestore()),
   ).rejects.toThrow('cut off')
-  await restoreIntoServer(target.db, repo, { selection, ...MERGE })
+  await expect(restoreIntoServer(target.db, repo, MERGE)).rejects.toThrow('a restore of db has not finished')
+  await restoreIntoServer(target.db, repo, { selection, isResumed: true, ...MERGE })
   await expectUndone()
 })
 

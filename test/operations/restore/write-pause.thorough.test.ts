@@ -73,7 +73,7 @@ test('a pause begins after the writes that are under way', async () => {
 })
 
 test('a restore that stalls until its pause has lapsed drops nothing, and saves the new points in its next run', async () => {
-  const { db, write, clock, proxy, replace, undo } = await openSite()
+  const { db, write, clock, proxy, replace, undo, run } = await openSite()
   proxy.before = async (request) => {
     if (!request.includes('DROP+DATABASE') || clock.skippedMs > 0) return
     clock.skippedMs = 30_000
@@ -81,7 +81,12 @@ test('a restore that stalls until its pause has lapsed drops nothing, and saves 
   }
   expect(await replace()).toMatchObject({ exit: 7, stderr: expect.stringContaining('has ended early') })
   expect(await countsOf(db)).toEqual({ probe: 1, temp: 3 })
-  const replaced = await replace()
+  for (const flags of ['', ' --if-exists merge', ' --if-exists merge --resume', ' --if-exists replace']) {
+    const { exit, stderr } = await run(`restore --host ${proxy.url} --temp-dir .${flags}`)
+    expect([exit, stderr]).toEqual([7, expect.stringContaining('--if-exists replace of db has not finished')])
+    expect(await countsOf(db)).toEqual({ probe: 1, temp: 3 })
+  }
+  const replaced = await replace(' --resume')
   expect(replaced.stderr).toContain('after an undo, restore it too')
   expect(await countsOf(db)).toEqual({ temp: 3 })
   await undo(replaced)

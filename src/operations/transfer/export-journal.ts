@@ -1,0 +1,37 @@
+/**
+ * The files that an unfinished export has completed. Only an export with `--resume` and the same flags keeps them, so a file of any
+ * other export is never taken for its own. The first line of the journal has the flags, and each further one a path.
+ */
+
+import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { openJsonLines, printJsonLines } from '../json-lines.js'
+import type { ExportOptions } from './export-database.js'
+
+export class ExportJournal {
+  readonly #path: string
+  readonly #done: Set<string>
+
+  constructor(directory: string, options: ExportOptions) {
+    const { source, database, retentionPolicy, measurements, window, where, format, isDaily, isResumed } = options
+    const times = [window.startNs, window.endNs].map(String)
+    const flags = JSON.stringify([source.name, database, retentionPolicy, measurements, times, where, format, isDaily])
+    this.#path = join(directory, '.export-state')
+    const [savedFlags, ...done] = isResumed ? openJsonLines<string>(this.#path) : []
+    this.#done = new Set(savedFlags === flags ? done : [])
+    mkdirSync(directory, { recursive: true })
+    writeFileSync(this.#path, printJsonLines([flags, ...this.#done]))
+  }
+
+  isDone(file: string): boolean {
+    return this.#done.has(file) && existsSync(file)
+  }
+
+  finish(file: string): void {
+    appendFileSync(this.#path, printJsonLines([file]))
+  }
+
+  remove(): void {
+    rmSync(this.#path, { force: true })
+  }
+}
