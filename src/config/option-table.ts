@@ -198,7 +198,7 @@ export const OPTIONS = {
     parser: originList,
     default: [],
     scope: 'start',
-    text: 'Origins of the web pages that may use the whole API. Pages of other machines then get status 403. Empty: on loopback without authentication, they may only query and write points.',
+    text: 'Origins of the web pages that may use the API like any client. Other pages need to be on loopback, or to have a login. With an entry, a login is not enough.',
   }),
   'http.console-enabled': option<boolean>({
     parser: boolean,

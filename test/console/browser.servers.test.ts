@@ -338,5 +338,4 @@ test('an empty answer and an error say why, and a link changes nothing', async (
   await see(page, 'It has no points yet')
   const foreign = await visit(url.replace('127.0.0.1', 'console.test'))
   await see(foreign.page, 'http.allowed-origins')
-  await see(foreign.page, /points in 1970/)
 })

@@ -7,7 +7,7 @@ export const CONSOLE_HEADER = 'X-Hyperbyte-Console'
 export interface SessionDocument {
   /**
    * `open`: the server checks no logins. `setup`: it waits for its first admin. `login`: the request has no valid login.
-   * `foreign`: it checks no logins, and `http.allowed-origins` must list the page's origin before the page may change anything.
+   * `foreign`: the page gets nothing until `http.allowed-origins` lists its origin.
    */
   readonly state: 'open' | 'foreign' | 'setup' | 'login' | 'logged-in'
   /** Of the user or token; '' without a login. */

@@ -22,6 +22,15 @@ export function App({ client }: { readonly client: ConsoleClient }) {
   })
   if (session === undefined)
     return <main className="start">{error ? <Failure error={error} onRetry={reload} /> : <Loading />}</main>
+  if (session.state === 'foreign')
+    return (
+      <main className="start">
+        <Notice kind="warning">
+          This server does not know this address. Open the console on localhost, or start the server with{' '}
+          <code>http.allowed-origins = ["{location.origin}"]</code>.
+        </Notice>
+      </main>
+    )
   if (session.state === 'login' || session.state === 'setup')
     return <Start client={client} state={session.state} onDone={reload} />
   return <Pages client={client} session={session} reloadSession={reload} />
@@ -38,12 +47,6 @@ function Pages(props: { readonly client: ConsoleClient; readonly session: Sessio
   return (
     <ServerContext value={{ ...props, sample: sample.value }}>
       <Header sampleError={sample.error} />
-      {session.state === 'foreign' && (
-        <Notice kind="warning">
-          This server checks no logins, and does not know this address, so the console can only run queries. To allow
-          the rest, start it with <code>http.allowed-origins = ["{location.origin}"]</code>.
-        </Notice>
-      )}
       {page === 'connect' ? <Connect /> : <Explore />}
     </ServerContext>
   )

@@ -7,8 +7,6 @@ export type Login = { readonly kind: 'user'; readonly user: User } | { readonly 
 export type Identity =
   /** Authentication is off: everything is allowed. */
   | { readonly kind: 'unrestricted' }
-  /** Authentication is off, and a foreign web page has sent the request. */
-  | { readonly kind: 'page' }
   /** Authentication is on, but there is no admin yet. */
   | { readonly kind: 'anonymous' }
   | Login

@@ -32,9 +32,6 @@ export const SERVER_ACTIONS = {
 
 export type ServerAction = keyof typeof SERVER_ACTIONS
 
-/** A foreign web page may query and write points. */
-const PAGE_ACTIONS: readonly (ServerAction | DatabaseAction)[] = ['ping', 'collect', 'query', 'append', 'read', 'see']
-
 export function may(identity: Identity, action: ServerAction): boolean
 /** Without `policy`, the action concerns the whole database. Only the scopes for buckets tell policies apart. */
 export function may(
@@ -52,7 +49,6 @@ export function may(
   policy = '',
 ) {
   if (identity.kind === 'unrestricted' || (identity.kind === 'user' && identity.user.isAdmin)) return true
-  if (identity.kind === 'page') return PAGE_ACTIONS.includes(action)
   if (identity.kind === 'token' && identity.token.scopes.includes('admin')) return true
   if (isOfServer(action)) {
     const { users, scopes }: Rule = SERVER_ACTIONS[action]

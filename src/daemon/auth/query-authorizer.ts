@@ -16,7 +16,6 @@ import {
   requiredPrivileges,
   type Statement,
 } from '../../engine/index.js'
-import { PAGE_AUTHORIZER } from './foreign-pages.js'
 import { currentIdentity, type Identity, nameOf } from './identity.js'
 import { may } from './may.js'
 
@@ -25,8 +24,6 @@ export function authorizerOf(identity: Identity, users: { readonly meta: MetaSta
   switch (identity.kind) {
     case 'unrestricted':
       return null
-    case 'page':
-      return PAGE_AUTHORIZER
     case 'user':
     case 'token':
       return loginAuthorizer(identity, users)
@@ -43,7 +40,6 @@ export function visibilityOf(identity: Identity, users: { readonly meta: MetaSta
 /** As `authorizerOf`, for SQL and Flux, which learn their databases only while they are planned. */
 export function databaseAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): FluxAuthorizer | null {
   if (identity.kind === 'unrestricted') return null
-  if (identity.kind === 'page') return PAGE_AUTHORIZER
   const current = (): Identity => {
     if (identity.kind === 'anonymous') throw forbidden(NO_ADMIN)
     return requireCurrent(identity, users.meta)

@@ -3,8 +3,8 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { HyperbyteError, isVersion2 } from '../../engine/index.js'
-import { describePageRefusal, pageAccessOf } from '../auth/foreign-pages.js'
+import { HyperbyteError, hasAdminLogin, isVersion2 } from '../../engine/index.js'
+import { PAGE_REFUSAL, type PageAccess, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../auth/identity.js'
 import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
@@ -31,7 +31,8 @@ export function handleRequest(
   const { path, params } = parseTarget(req.url ?? '/')
   const exchange = new Exchange(req, res, path, params)
   exchange.isLastOnConnection = isClosing
-  exchange.pageAccess = pageAccessOf(req.headers, context.settings, isAuthenticating(context))
+  const hasLogins = () => isAuthenticating(context) && hasAdminLogin(context.engine.catalog.meta)
+  exchange.pageAccess = pageAccessOf(req.headers, context.settings.allowedOrigins, hasLogins)
   exchange.isVersion2 = isVersion2(context.engine.catalog.meta)
   const route = findRoute(path)
   const method = req.method ?? ''
@@ -137,16 +138,9 @@ async function isDropped(faults: FaultBoard, use: Use): Promise<boolean> {
 function serveIdentified(context: ServerContext, exchange: Exchange, route: Route): Promise<void> | void {
   const { pageAccess } = exchange
   if (route.access === 'own') return route.serve(context, exchange, ANONYMOUS)
-  if (pageAccess === 'points' && isOpenToPages(exchange, route)) return serveKnown(context, exchange, route, PAGE)
-  if (pageAccess !== 'all') return refuseUnread(exchange, 403, describePageRefusal(pageAccess))
-  if (isIdentityNeeded(context, route)) return serveAuthenticated(context, exchange, route)
+  if (pageAccess === 'none') return refuseUnread(exchange, 403, PAGE_REFUSAL)
+  if (isIdentityNeeded(context, route, pageAccess)) return serveAuthenticated(context, exchange, route)
   return serveKnown(context, exchange, route, UNRESTRICTED)
-}
-
-/** Writes, queries, lists of names and pings. Every other route is closed to a foreign page, whatever it checks itself. */
-function isOpenToPages({ req: { method } }: Exchange, route: Route): boolean {
-  if (route.isOpenToPages) return true
-  return routeUse(route) !== 'other' || (route.action === 'ping' && (method === 'GET' || method === 'HEAD'))
 }
 
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
@@ -180,16 +174,15 @@ function serveKnown(
 
 const UNRESTRICTED: Identity = { kind: 'unrestricted' }
 const ANONYMOUS: Identity = { kind: 'anonymous' }
-const PAGE: Identity = { kind: 'page' }
 
 function countProfile({ clientProfiles }: ServerContext, { req, user }: Exchange, route: Route): void {
   if (!clientProfiles.isAnyOpen || routeUse(route) === 'other') return
   clientProfiles.count({ user, address: req.socket.remoteAddress ?? '' }, route.kind === 'query' ? 'queries' : 'writes')
 }
 
-function isIdentityNeeded(context: ServerContext, { access }: Route): boolean {
+function isIdentityNeeded(context: ServerContext, { access }: Route, pageAccess: PageAccess): boolean {
   const { settings } = context
   if (!isAuthenticating(context) || access === 'public') return false
   if (access === 'ping') return settings.isPingAuthenticated
-  return access === 'credentials' || settings.isMonitoringAuthenticated
+  return access === 'credentials' || pageAccess === 'login' || settings.isMonitoringAuthenticated
 }

@@ -57,8 +57,6 @@ export interface Route {
   readonly action: ServerAction | ((exchange: Exchange, settings: HttpSettings) => ServerAction)
   /** Replaces the usual message for a user who is no admin. */
   readonly refusal?: string
-  /** It shows no more than a query does, so a foreign web page that may query may use it. */
-  readonly isOpenToPages?: true
   /** Decides which counters and limits apply. `statement` has the rate limit of queries, and is `other` for the rest. */
   readonly kind: 'write' | 'throttled-write' | 'query' | 'statement' | 'ping' | 'other'
   readonly serve: (context: ServerContext, exchange: Exchange, identity: Identity) => void | Promise<void>
@@ -100,11 +98,6 @@ function debugCounters(serve: Route['serve']): Route {
 
 function api(action: Route['action'], methods: readonly string[], serve: Route['serve']): Route {
   return { methods, access: 'credentials', action, kind: 'other', serve }
-}
-
-/** It checks the database itself. */
-function schemaList(serve: Route['serve']): Route {
-  return { ...api('statistics', ['GET'], serve), isOpenToPages: true }
 }
 
 /** For admins. Its methods other than GET change something. */
@@ -299,8 +292,8 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],
   ['/api/v1/statements', api('monitor', ['GET'], serveStatements)],
   ['/api/v1/statements/forget', control(['POST'], serveForgetStatements)],
-  ['/api/v1/measurements', schemaList(serveMeasurements)],
-  ['/api/v1/columns', schemaList(serveColumns)],
+  ['/api/v1/measurements', api('statistics', ['GET'], serveMeasurements)],
+  ['/api/v1/columns', api('statistics', ['GET'], serveColumns)],
   ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', control(['POST'], serveCompact)],
   ['/health', { methods: ['GET'], access: 'ping', action: 'ping', kind: 'other', serve: serveHealth }],

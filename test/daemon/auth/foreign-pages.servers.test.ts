@@ -72,8 +72,8 @@ async function visit(allowed: (origin: string) => string[]) {
   }
 }
 
-needs('chromium').test('a foreign page queries and writes points, and drops nothing', async () => {
-  expect(await visit(() => [])).toEqual({ statuses: '403 204 200', left: WAYS, pointCount: 1 })
+needs('chromium').test('a foreign page gets nothing', async () => {
+  expect(await visit(() => [])).toEqual({ statuses: 'hidden hidden hidden', left: WAYS, pointCount: 0 })
 })
 
 needs('chromium').test('a page that is not listed gets nothing', async () => {

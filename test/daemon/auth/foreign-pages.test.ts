@@ -10,54 +10,59 @@ import { openServerFor, type TestServer } from '../http/open-test-server.js'
 
 const LISTED = 'https://app.example'
 const BROWSER = { 'user-agent': 'Mozilla/5.0', 'accept-language': 'en' }
-const OPEN = { allowedOrigins: [], bindHost: '127.0.0.1', isAuthEnabled: false }
 const SERVERS = [
-  OPEN,
-  { ...OPEN, isAuthEnabled: true },
-  { ...OPEN, bindHost: '0.0.0.0' },
-  { ...OPEN, allowedOrigins: [LISTED] },
-  { ...OPEN, allowedOrigins: [LISTED], isAuthEnabled: true },
+  { allowedOrigins: [], hasLogins: false },
+  { allowedOrigins: [], hasLogins: true },
+  { allowedOrigins: [LISTED], hasLogins: false },
+  { allowedOrigins: [LISTED], hasLogins: true },
 ]
+const [CLIENT, FOREIGN, OWN] = ['all all all all', 'none login none none', 'none login none login']
+const ALLOWED = 'none login all all'
+const GRAFANA = { host: 'db.example', 'user-agent': 'Grafana/9.5.0', 'accept-language': 'en' }
+const BY_ADDRESS = { ...BROWSER, host: '192.0.2.1:8086' }
 
 test.each([
-  ['curl through a proxy', { host: 'db.example' }, 'all all all all all'],
+  ['curl through a proxy', { host: 'db.example' }, CLIENT],
   [
     "Node's fetch through a proxy",
-    { host: 'db.example', 'accept-language': '*', 'sec-fetch-mode': 'cors' },
-    'all all all all all',
+    { host: 'db.example', 'accept-language': '*', 'sec-fetch-mode': 'cors', connection: 'keep-alive' },
+    CLIENT,
   ],
-  ['the address bar', { 'sec-fetch-site': 'none', 'user-agent': 'Mozilla/5.0' }, 'all all all all all'],
-  ['a page on localhost', { origin: 'http://localhost:3000', 'sec-fetch-site': 'cross-site' }, 'all all all all all'],
-  ['a page on ::1', { origin: 'http://[::1]:3000', host: '[::1]:8086' }, 'all all all all all'],
-  ['a listed page', { origin: LISTED }, 'points all all all all'],
-  ['a listed proxy', { host: 'app.example', 'sec-fetch-site': 'same-origin' }, 'points all all all all'],
-  ['another page', { origin: 'https://other.example' }, 'points all all none none'],
-  ['another port of a listed host', { origin: `${LISTED}:444` }, 'points all all none none'],
-  ['a name that begins like loopback', { origin: 'http://127.0.0.1.example' }, 'points all all none none'],
-  ['a sandboxed frame', { origin: 'null' }, 'points all all none none'],
-  ['an image', { 'sec-fetch-site': 'cross-site' }, 'points all all none none'],
-  ['an image of a listed proxy', { host: 'app.example', 'sec-fetch-site': 'cross-site' }, 'points all all none none'],
-  ['an image through a proxy that replaces the host', BROWSER, 'points all all none all'],
-  ['the same from a page', { ...BROWSER, referer: 'http://other.example/' }, 'points all all none none'],
-  [
-    'a listed proxy that replaces the host',
-    { ...BROWSER, host: 'upstream', referer: `${LISTED}/a` },
-    'points all all all all',
-  ],
-  ['PowerShell', { 'user-agent': 'Mozilla/5.0 WindowsPowerShell/5.1' }, 'all all all all all'],
-  ['a rebound name', { host: 'other.example:8086', 'user-agent': 'Mozilla/5.0' }, 'points all all none all'],
+  ["Grafana's proxy", GRAFANA, CLIENT],
+  ["Grafana's proxy behind TLS", { ...GRAFANA, 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'cors' }, CLIENT],
+  ['PowerShell', { host: 'db.example', 'user-agent': 'Mozilla/5.0 WindowsPowerShell/5.1' }, CLIENT],
+  ['the address bar', { ...BROWSER, 'sec-fetch-site': 'none' }, CLIENT],
+  ['a page on localhost', { origin: 'http://localhost:3000', 'sec-fetch-site': 'cross-site' }, CLIENT],
+  ['a page on localhost that asks another machine', { origin: 'http://localhost:3000', host: 'db.example' }, CLIENT],
+  ['a page on ::1', { origin: 'http://[::1]:3000', host: '[::1]:8086' }, CLIENT],
+  ['the console under an IP address', { ...BY_ADDRESS, origin: 'http://192.0.2.1:8086' }, CLIENT],
+  ['the same with GET', { ...BY_ADDRESS, referer: 'http://192.0.2.1:8086/' }, CLIENT],
+  ['another port of that address', { ...BY_ADDRESS, origin: 'http://192.0.2.1:3000' }, FOREIGN],
+  ['an image from that address', BY_ADDRESS, OWN],
+  ['a listed page', { origin: LISTED }, ALLOWED],
+  ['a listed proxy', { ...BROWSER, host: 'app.example', 'sec-fetch-site': 'same-origin' }, ALLOWED],
+  ['a listed proxy that replaces the host', { ...BROWSER, host: 'upstream', referer: `${LISTED}/a` }, ALLOWED],
+  ['another page', { origin: 'https://other.example' }, FOREIGN],
+  ['another port of a listed host', { origin: `${LISTED}:444` }, FOREIGN],
+  ['a name that begins like loopback', { origin: 'http://127.0.0.1.example' }, FOREIGN],
+  ['a sandboxed frame', { origin: 'null' }, FOREIGN],
+  ['an image', { 'sec-fetch-site': 'cross-site' }, FOREIGN],
+  ['an image of a listed proxy', { host: 'app.example', 'sec-fetch-site': 'cross-site' }, FOREIGN],
+  ['the same over plain HTTP', { ...BROWSER, host: 'app.example' }, OWN],
+  ['an image through a proxy that replaces the host', BROWSER, OWN],
+  ['the same from a page', { ...BROWSER, referer: 'http://other.example/' }, FOREIGN],
+  ['a rebound name', { ...BROWSER, host: 'other.example:8086' }, OWN],
   [
     'a rebound name, as curl',
-    { host: 'other.example', 'user-agent': 'curl', 'accept-language': '' },
-    'points all all none all',
+    { host: 'other.example', 'user-agent': 'curl', 'accept-language': '', connection: 'keep-alive' },
+    OWN,
   ],
-  ["the server's own page", { host: 'db.example', origin: 'https://db.example' }, 'points all all none all'],
+  ["the server's own page under a name", { host: 'db.example', origin: 'https://db.example' }, OWN],
 ])('the access of %s', (_name, headers, expected) => {
-  expect(
-    SERVERS.map((settings) =>
-      pageAccessOf({ host: '127.0.0.1:8086', ...headers }, settings, settings.isAuthEnabled),
-    ).join(' '),
-  ).toBe(expected)
+  const accesses = SERVERS.map(({ allowedOrigins, hasLogins }) =>
+    pageAccessOf({ host: '127.0.0.1:8086', ...headers }, allowedOrigins, () => hasLogins),
+  )
+  expect(accesses.join(' ')).toBe(expected)
 })
 
 test('the setting spells origins as browsers do, and refuses what would never match', () => {
@@ -85,54 +90,31 @@ afterAll(async () => {
 
 const query = (text: string) => `/query?db=db&q=${encodeURIComponent(text)}`
 
-test('of all routes, a foreign page gets only writes, queries, lists of names and pings', async () => {
+test('a foreign page gets no route, and learns only that it is foreign', async () => {
   const open = new Set<string>()
   for (const { method, target: path, body } of ROWS) {
     const { status, headers: answered } = await target.send(method, path, { headers, body })
+    expect(answered['access-control-allow-origin']).toBeUndefined()
     if (status === 403) expect(answered['x-influxdb-error']).toContain('http.allowed-origins')
-    else open.add(`${method} ${path.split('?')[0]}`.replace('HEAD', 'GET'))
+    else open.add(`${method} ${path.split('?')[0]}`)
   }
-  expect([...open].sort()).toEqual([
-    ...[
-      '/api/v1/columns',
-      '/api/v1/measurements',
-      '/api/v1/session',
-      '/api/v2/setup',
-      '/health',
-      '/health/ready',
-      '/ping',
-      '/query',
-      '/ready',
-      '/sql',
-      '/status',
-    ].map((path) => `GET ${path}`),
-    ...['/api/v1/prom/read', '/api/v1/prom/write', '/api/v2/query', '/api/v2/write', '/sql', '/write'].map(
-      (path) => `POST ${path}`,
-    ),
-  ])
+  expect([...open]).toEqual(['GET /api/v1/session'])
 })
 
-test.each([
-  'DROP DATABASE db',
-  'SELECT * FROM cpu; DELETE FROM cpu',
-  'SELECT v * 2 AS v INTO cpu FROM cpu',
-  'EXPLAIN ANALYZE SELECT v * 2 AS v INTO cpu FROM cpu',
-  'ALTER RETENTION POLICY autogen ON db DURATION 1h',
-  "CREATE SUBSCRIPTION s ON db.autogen DESTINATIONS ALL 'udp://127.0.0.1:1'",
-  'DROP REPAIR 1',
-  'KILL QUERY 1',
-  'SHOW USERS',
-])('a foreign page cannot run %s', async (text) => {
-  const answer = await target.send('GET', query(text), { headers })
-  expect([answer.status, answer.text]).toEqual([403, expect.stringContaining('http.allowed-origins')])
-  expect((await target.send('GET', query('SELECT v FROM cpu'), { headers })).text).toContain('Z",1]]')
+test('a foreign page cannot overwrite a point', async () => {
+  expect((await target.send('POST', '/write?db=db', { headers, body: 'cpu v=0 1' })).status).toBe(403)
+  expect((await target.send('GET', query('SELECT v FROM cpu'))).text).toContain('Z",1]]')
 })
 
-test('a foreign page cannot write with Flux', async () => {
-  const script = 'from(bucket: "db") |> range(start: 0) |> set(key: "_measurement", value: "copy") |> to(bucket: "db")'
-  const answer = await target.send('POST', '/api/v2/query', { headers, body: JSON.stringify({ query: script }) })
-  expect([answer.status, answer.text]).toEqual([403, expect.stringContaining('http.allowed-origins')])
-  expect(await db.ask('SELECT * FROM copy')).toEqual([])
+test('a foreign page cannot become the first admin, and then needs a login', async () => {
+  const { server, send } = await openServerFor(db.engine, { isAuthEnabled: true })
+  onTestFinished(() => server.close())
+  const create = query("CREATE USER ada WITH PASSWORD 'long-enough' WITH ALL PRIVILEGES")
+  expect((await send('POST', create, { headers })).status).toBe(403)
+  expect((await send('POST', create)).status).toBe(200)
+  expect((await send('GET', '/debug/vars', { headers })).status).toBe(401)
+  const answer = await send('GET', `${query('SELECT v FROM cpu')}&u=ada&p=long-enough`, { headers })
+  expect([answer.status, answer.headers['access-control-allow-origin']]).toEqual([200, headers.Origin])
 })
 
 test('with the setting, a listed page may do everything, and another cannot even read its refusal', async () => {

@@ -262,9 +262,9 @@ const CASES: readonly Case[] = [
     name: 'CORS preflight',
     method: 'OPTIONS',
     target: '/write',
-    options: { headers: { Origin: 'http://a' } },
+    options: { headers: { Origin: 'http://localhost' } },
     status: 200,
-    headers: { 'access-control-allow-origin': 'http://a', 'access-control-allow-methods': /POST/ },
+    headers: { 'access-control-allow-origin': 'http://localhost', 'access-control-allow-methods': /POST/ },
   },
   {
     name: "the client's request id",

@@ -127,11 +127,11 @@ test('the stored hashes are not enough to make a cookie, and a damaged cookie is
     expect((await sessionOf({ ...CONSOLE, Cookie: cookie })).state).toBe('login')
 })
 
-test('behind a proxy, the console sets up a server, whose cookie has another name', async () => {
+test('behind a listed proxy, the console sets up a server, whose cookie has another name', async () => {
   const empty = await openTestEngine({ randomBytes })
   onTestFinished(() => empty.remove())
   await empty.ask('DROP DATABASE db')
-  const other = await openOther({ isAuthEnabled: true, allowedOrigins: ['https://app.example'] }, empty.engine)
+  const other = await openOther({ isAuthEnabled: true, allowedOrigins: [PROXIED.Origin] }, empty.engine)
   const headers = { ...CONSOLE, ...PROXIED }
   expect((await sessionOf(headers, other)).state).toBe('setup')
   const body = JSON.stringify({ username: 'a', password: 'password', org: 'acme', bucket: 'home' })
@@ -147,10 +147,6 @@ test('without authentication, a foreign page learns that it is one', async () =>
   const [open, closed] = [await openOther({}), await openOther({ allowedOrigins: ['https://app.example'] })]
   const headers = { ...CONSOLE, ...PROXIED }
   expect(await sessionOf(CONSOLE, open)).toMatchObject({ state: 'open', is_admin: true })
-  expect(await sessionOf(headers, open)).toMatchObject({
-    state: 'foreign',
-    is_admin: false,
-    policies: [{ may_read: true, may_repair: false }, { database: 'hidden' }],
-  })
+  expect(await sessionOf(headers, open)).toMatchObject({ state: 'foreign', is_admin: false, policies: [] })
   expect(await sessionOf(headers, closed)).toMatchObject({ state: 'foreign', policies: [] })
 })

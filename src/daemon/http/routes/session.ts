@@ -3,7 +3,7 @@
 import type { SessionDocument, SessionPolicy } from '../../../client/documents/session-document.js'
 import { isVersion2, type MetaState, withMainName } from '../../../engine/index.js'
 import { clearCookie, sealCookie } from '../../auth/console-cookie.js'
-import { describePageRefusal } from '../../auth/foreign-pages.js'
+import { PAGE_REFUSAL } from '../../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../../auth/identity.js'
 import { may } from '../../auth/may.js'
 import type { Exchange } from '../exchange.js'
@@ -24,7 +24,6 @@ const STRANGER: SessionDocument = {
 
 const STATES = {
   unrestricted: 'open',
-  page: 'foreign',
   anonymous: 'setup',
   user: 'logged-in',
   token: 'logged-in',
@@ -32,10 +31,11 @@ const STATES = {
 
 export async function serveSession(context: ServerContext, exchange: Exchange): Promise<void> {
   const { req, pageAccess } = exchange
-  const hasLogins = isAuthenticating(context)
-  if (req.method !== 'GET' && pageAccess !== 'all') return exchange.error(403, describePageRefusal(pageAccess))
-  if (pageAccess === 'none') return answer(exchange, { ...STRANGER, state: hasLogins ? 'login' : 'foreign' })
-  if (!hasLogins) return answer(exchange, describe(context, { kind: pageAccess === 'all' ? 'unrestricted' : 'page' }))
+  if (pageAccess === 'none')
+    return req.method === 'GET'
+      ? answer(exchange, { ...STRANGER, state: 'foreign' })
+      : exchange.error(403, PAGE_REFUSAL)
+  if (!isAuthenticating(context)) return answer(exchange, describe(context, { kind: 'unrestricted' }))
   if (req.method === 'DELETE')
     return answer(exchange, STRANGER, clearCookie(context.engine.catalog, isSecure(exchange)))
   await (req.method === 'POST' ? logIn(context, exchange) : report(context, exchange))
