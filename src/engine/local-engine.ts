@@ -134,6 +134,7 @@ export class LocalEngine implements Engine, WritePath {
     this.pauses = pauses
     const deletions = new RowDeletions(state)
     const changes = new MetadataChanges(state, deletions, { isIndexMirrored: clickhouse !== undefined })
+    changes.isReplaced = (database) => pauses.has(database)
     const flusher = new Flusher(state)
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     this.#deletions = deletions

@@ -42,6 +42,8 @@ export interface TokenDocument {
   readonly created: string
   readonly expires: string | null
   readonly is_expired: boolean
+  /** It ends with this user. */
+  readonly user?: string
   readonly is_inactive?: true
   /** Those that its scopes name by ID. The name of a deleted one is null. */
   readonly buckets?: readonly { readonly id: string; readonly name: string | null }[]

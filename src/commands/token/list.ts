@@ -35,9 +35,10 @@ EXIT CODES
   }
 }
 
-function noteOf({ is_expired, is_inactive, missing_databases, buckets = [] }: TokenDocument): string {
+function noteOf({ is_expired, is_inactive, user, missing_databases, buckets = [] }: TokenDocument): string {
   if (is_expired || is_inactive) return is_expired ? 'expired' : 'inactive'
   return [
+    ...(user === undefined ? [] : [`user ${user}`]),
     ...missing_databases.map((database) => `no database ${database}`),
     ...buckets.map(({ id, name }) => (name === null ? `no bucket ${id}` : `bucket ${name}`)),
   ].join(', ')

@@ -8,7 +8,7 @@ import { runStatement } from '../../client/run-statement.js'
 import { quoteName } from '../../engine/client.js'
 
 export default class UserDrop extends BaseCommand {
-  static override summary = 'Remove a user'
+  static override summary = "Remove a user, and revoke the user's tokens"
   static override description = `EXIT CODES
   0 removed   2 not confirmed   4 server unreachable   5 not allowed   6 no such user
   10 the cluster has no leader`

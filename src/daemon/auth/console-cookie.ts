@@ -4,12 +4,12 @@
  *   | user or token | name | end in Unix seconds | nonce, ciphertext and tag |     joined by dots
  *
  * The key comes from the login's stored hash and the random ID of the database. All nodes have both, so the server keeps no state, and
- * the cookie ends with its password or token. A reader of the cookie lacks the ID, and so cannot test guesses against it.
+ * the cookie ends with its password or token, or with any logout of that login. A reader of the cookie lacks the ID, and so cannot test guesses against it.
  * A backup has the key, so a signature would let its reader become an admin. But the server checks the decrypted header like any other.
  */
 
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
-import { HyperbyteError, type MetaState } from '../../engine/index.js'
+import { HyperbyteError, type MetaState, type Token, type User } from '../../engine/index.js'
 import { type Login, nameOf } from './identity.js'
 
 interface Keys {
@@ -30,9 +30,12 @@ export function sealCookie(login: Login, authorization: string, keys: Keys, isSe
   const name = nameOf(login)
   const endS = Math.floor(Date.now() / 1000) + LIFE_S
   const head = `${login.kind}.${Buffer.from(name).toString('base64url')}.${endS}`
-  const storedHash = login.kind === 'user' ? login.user.passwordHash : login.token.sha256
   const nonce = randomBytes(NONCE_BYTES)
-  const cipher = createCipheriv('aes-256-gcm', keyOf(head, storedHash, keys), nonce)
+  const cipher = createCipheriv(
+    'aes-256-gcm',
+    keyOf(head, login.kind === 'user' ? login.user : login.token, keys),
+    nonce,
+  )
   const padded = authorization.padEnd(Math.ceil(authorization.length / BLOCK_BYTES) * BLOCK_BYTES, '\n')
   const sealed = Buffer.concat([nonce, cipher.update(padded, 'latin1'), cipher.final(), cipher.getAuthTag()])
   const pair = `${cookieNameOf(keys)}=${head}.${sealed.toString('base64url')}`
@@ -55,11 +58,10 @@ export function openCookie(cookies: string, keys: Keys): string | undefined {
   if (Number(endS) * 1000 <= Date.now()) return undefined
   const name = Buffer.from(encodedName, 'base64url').toString()
   const { users, tokens } = keys.meta
-  const storedHash =
-    kind === 'user' ? users.get(name)?.passwordHash : tokens?.find((each) => each.name === name)?.sha256
+  const stored = kind === 'user' ? users.get(name) : tokens?.find((each) => each.name === name)
   const sealed = Buffer.from(value, 'base64url')
   // An unknown name takes the same steps as a known one.
-  const decipher = createDecipheriv('aes-256-gcm', keyOf(head, storedHash ?? '', keys), sealed.subarray(0, NONCE_BYTES))
+  const decipher = createDecipheriv('aes-256-gcm', keyOf(head, stored, keys), sealed.subarray(0, NONCE_BYTES))
   const padded = decipher.setAuthTag(sealed.subarray(-TAG_BYTES)).update(sealed.subarray(NONCE_BYTES, -TAG_BYTES))
   try {
     decipher.final()
@@ -70,8 +72,11 @@ export function openCookie(cookies: string, keys: Keys): string | undefined {
   return padded.toString('latin1').split('\n', 1)[0]
 }
 
-function keyOf(head: string, storedHash: string, { instanceId }: Keys): Buffer {
-  return createHmac('sha256', instanceId).update(`${head}.${storedHash}`).digest()
+function keyOf(head: string, stored: User | Token | undefined, { instanceId }: Keys): Buffer {
+  const hash = stored === undefined ? '' : 'sha256' in stored ? stored.sha256 : stored.passwordHash
+  return createHmac('sha256', instanceId)
+    .update(`${head}.${hash}${stored?.logoutCount ?? ''}`)
+    .digest()
 }
 
 /** Browsers do not keep the ports of a host apart, so each server or cluster has its own name. */

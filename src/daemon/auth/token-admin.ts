@@ -150,6 +150,7 @@ function describe(token: Token, meta: MetaState): TokenDocument {
     created: new Date(createdMs).toISOString(),
     expires: expiresMs === undefined ? null : new Date(expiresMs).toISOString(),
     is_expired: isExpired(token),
+    ...(token.user !== undefined && { user: token.user }),
     ...(isSuspended(token, meta) && { is_inactive: true }),
     ...(buckets.length > 0 && { buckets }),
   }

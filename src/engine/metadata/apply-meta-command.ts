@@ -27,7 +27,7 @@ import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
 import { withHeirOf } from './task-owners.js'
 import { withTaskCommand } from './tasks.js'
 import { withTelegrafCommand } from './telegraf-configs.js'
-import { hasToken, withActivity, withoutOwner, withTokenCommand } from './tokens.js'
+import { hasToken, withLoginChange, withoutOwner, withoutScopesOn, withTokenCommand } from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 import { withPolicyChange, withViewChange } from './view-changes.js'
 
@@ -40,7 +40,9 @@ export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaS
   const { repairs } = before
   const checked =
     repairs === undefined ? before : { ...before, repairs: { ...repairs, list: repairsAfter(before, command) } }
-  const after = withCommand(checked, command)
+  const changed = withCommand(checked, command)
+  const after =
+    command.kind === 'drop-database' && command.endsScopes ? withoutScopesOn(changed, command.name) : changed
   const { clickhouse } = before
   return clickhouse === undefined
     ? after
@@ -323,9 +325,9 @@ function withUserChange(state: MetaState, command: UserCommand): Users {
         ? withEntry(users, name, { ...user, scram: command.scram })
         : users
     case 'change-user': {
-      const { isInactive, description } = command
+      const { description } = command
       return withEntry(users, name, {
-        ...withActivity(user, isInactive),
+        ...withLoginChange(user, command),
         ...(description !== undefined && { legacy: { description } }),
       })
     }

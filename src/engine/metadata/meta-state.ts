@@ -92,6 +92,8 @@ export interface User {
   readonly jwtsAfterMs?: number
   /** Neither the user nor the user's tokens can log in. */
   readonly isInactive?: true
+  /** Part of the key of the console's cookies. Absent: 0. */
+  readonly logoutCount?: number
   /** It was made as a login for clients of 1.x, which InfluxDB 2.x does not list among its users. */
   readonly legacy?: { readonly description: string }
 }
@@ -109,7 +111,7 @@ export interface Token {
   readonly name: string
   /** In base64. */
   readonly sha256: string
-  /** Unlike a grant, a scope outlives its database, so that collectors work again after a restore. */
+  /** Only `append` outlives its database, so that collectors work again after a restore. */
   readonly scopes: readonly Scope[]
   readonly createdMs: number
   /** Absent: it never expires. */
@@ -118,6 +120,8 @@ export interface Token {
   readonly isWithoutTasks?: true
   readonly isInactive?: true
   readonly description?: string
+  /** Part of the key of the console's cookies. Absent: 0. */
+  readonly logoutCount?: number
   /** The name of the user to whom it belongs. That gives it no right. */
   readonly user?: string
   /** Its permissions of InfluxDB 2.x on other things than buckets, such as `read:dashboards` or `write:tasks/ID`. */
@@ -165,6 +169,8 @@ export interface MetaState extends VersionState {
 export const FIRST_LEVEL = 3
 /** From this level on, the second of two equal changes is refused. A Raft log may still have changes from before. */
 export const AGREED_TYPES_LEVEL = 5
+/** From this level on, all nodes know `endsScopes` and `isLoggedOut`. */
+export const ENDED_ACCESS_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
@@ -194,7 +200,8 @@ export type MetaCommand = Change & {
 
 type Change =
   | { readonly kind: 'create-database'; readonly name: string; readonly policy: RetentionPolicy }
-  | { readonly kind: 'drop-database'; readonly name: string }
+  /** `endsScopes`: the tokens lose their rights to read and to delete, see `withoutScopesOn`. */
+  | { readonly kind: 'drop-database'; readonly name: string; readonly endsScopes?: true }
   | {
       readonly kind: 'create-retention-policy'
       readonly database: string
@@ -266,6 +273,8 @@ export interface LoginChange {
   readonly name: string
   readonly isInactive?: boolean | undefined
   readonly description?: string | undefined
+  /** Ends all cookies of the login. */
+  readonly isLoggedOut?: true
 }
 
 export type UserCommand =

@@ -5,7 +5,7 @@
 
 import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { hasAdmin, type LoginChange, type MetaState, type Token, type TokenCommand } from './meta-state.js'
+import { hasAdmin, type LoginChange, type MetaState, type Scope, type Token, type TokenCommand } from './meta-state.js'
 
 /** Each node applies these limits to an agreed change, so other values need a new level. */
 const TOKEN_COUNT_MAX = 10_000
@@ -43,13 +43,34 @@ export function withoutOwner(meta: MetaState, name: string): MetaState {
   return { ...meta, tokens }
 }
 
-/** Undefined keeps the present state. */
-export function withActivity<Login extends { readonly isInactive?: true }>(
+/** Whether the token may read or delete points of the database by its name. */
+export function hasScopeOn({ scopes }: Token, database: string): boolean {
+  return scopes.includes(`read:${database}`) || scopes.includes(`write:${database}`)
+}
+
+/** A later database of the same name is another one. So `read` ends, `write` becomes `append`, and a token without any right is removed. */
+export function withoutScopesOn({ tokens = NO_TOKENS, ...meta }: MetaState, database: string): MetaState {
+  const left = tokens.flatMap((token) => {
+    if (!hasScopeOn(token, database)) return token
+    const scopes = token.scopes
+      .filter((scope) => scope !== `read:${database}`)
+      .map((scope): Scope => (scope === `write:${database}` ? `append:${database}` : scope))
+    return scopes.length > 0 || token.permissions?.length ? { ...token, scopes: [...new Set(scopes)] } : []
+  })
+  return left.length === 0 ? meta : { ...meta, tokens: left }
+}
+
+/** Makes the part of a change that users and tokens have in common. */
+export function withLoginChange<Login extends Pick<Token, 'isInactive' | 'logoutCount'>>(
   login: Login,
-  isInactive: boolean | undefined,
+  { isInactive, isLoggedOut }: LoginChange,
 ): Login {
   const { isInactive: before, ...active } = login
-  return ((isInactive ?? before) ? { ...active, isInactive: true } : active) as Login
+  return {
+    ...active,
+    ...((isInactive ?? before) && { isInactive: true }),
+    ...(isLoggedOut && { logoutCount: (login.logoutCount ?? 0) + 1 }),
+  } as Login
 }
 
 export function hasToken({ tokens = NO_TOKENS }: MetaState, name: string): boolean {
@@ -90,11 +111,12 @@ function withTokens(tokens: readonly Token[], added: readonly Token[], users: Me
   return all
 }
 
-function withChange(tokens: readonly Token[], { name, isInactive, description }: LoginChange): readonly Token[] {
+function withChange(tokens: readonly Token[], change: LoginChange): readonly Token[] {
+  const { name, description } = change
   const { byName, byteCount } = indexOf(tokens)
   const token = byName.get(name)
   if (token === undefined) throw new HyperbyteError('database-not-found', 'token not found')
-  const changed = { ...withActivity(token, isInactive), ...(description !== undefined && { description }) }
+  const changed = { ...withLoginChange(token, change), ...(description !== undefined && { description }) }
   if (byteCount + bytesOf(changed) - bytesOf(token) > TOKENS_BYTES_MAX) throw new HyperbyteError('invalid', TOO_MANY)
   return tokens.with(tokens.indexOf(token), changed)
 }

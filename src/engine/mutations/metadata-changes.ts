@@ -26,6 +26,7 @@ import type { MetadataNote } from '../state/redo/redo-note.js'
 import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
+import { checkLogout, planRevocations, withEndedScopes } from './end-access.js'
 import type { RowDeletions } from './row-deletions.js'
 import { SnapshotRoom } from './snapshot-room.js'
 import { startView } from './start-view.js'
@@ -42,6 +43,8 @@ export class MetadataChanges {
   #unlogged: readonly DropRecord[] = []
   /** Called without a pause after each change. */
   onChange = (): void => {}
+  /** Whether a restore is replacing the database. Its tokens then keep their scopes. */
+  isReplaced = (_database: string): boolean => false
 
   /** `isIndexMirrored`: the row store fills the series index, and says itself which series remain after a drop. */
   constructor(state: EngineState, deletions: RowDeletions, { isIndexMirrored = false } = {}) {
@@ -52,6 +55,8 @@ export class MetadataChanges {
 
   /** Completes a client's command and carries it out. In a cluster, the nodes agree on it in between. */
   async propose(command: MetaCommand): Promise<void> {
+    if (command.kind === 'drop-user')
+      for (const revocation of planRevocations(this.#state.meta, command.name)) await this.propose(revocation)
     const { agreement } = this.#state.options
     if (agreement !== undefined) {
       // A new shard duration begins after the last shard group, which another node may have made. A node that cannot get the rows
@@ -151,6 +156,9 @@ export class MetadataChanges {
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
+    if ('isLoggedOut' in command) checkLogout(this.#state)
+    if (command.kind === 'drop-database' && !this.isReplaced(command.name))
+      return withEndedScopes(this.#state, command.name)
     if (command.kind === 'create-view') return startView(this.#state, command)
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command

@@ -49,10 +49,13 @@ export class WritePauses {
     return [...this.#pauses.values()]
   }
 
+  has(database: string): boolean {
+    return this.#pauses.size > 0 && this.list().some(({ databases }) => databases.includes(database))
+  }
+
   /** Throws `unavailable` while the database is paused. */
   check(database: string): void {
-    if (this.#pauses.size === 0 || !this.list().some(({ databases }) => databases.includes(database))) return
-    throw new HyperbyteError('unavailable', describePause(database))
+    if (this.has(database)) throw new HyperbyteError('unavailable', describePause(database))
   }
 
   /** Runs the write, unless its database is paused. */

@@ -150,3 +150,19 @@ test('without authentication, a foreign page learns that it is one', async () =>
   expect(await sessionOf(headers, open)).toMatchObject({ state: 'foreign', is_admin: false, policies: [] })
   expect(await sessionOf(headers, closed)).toMatchObject({ state: 'foreign', policies: [] })
 })
+
+test('a logout ends each copy of the cookie, and no other login', async () => {
+  await db.ask("CREATE USER leaver WITH PASSWORD 'p'")
+  const [{ value }] = (await tokenAdminOf(db.engine).create({ names: ['wall'], scopes: ['read:db'] })).tokens
+  const bystander = await logIn(basic('reader:p'))
+  for (const authorization of [basic('leaver:p'), `Token ${value}`]) {
+    const headers = await logIn(authorization)
+    expect((await target.send('DELETE', SESSION_PATH, { headers })).status).toBe(200)
+    expect((await queryWith(headers)).status).toBe(401)
+    const next = await logIn(authorization)
+    // An ended cookie cannot end the next one.
+    await target.send('DELETE', SESSION_PATH, { headers })
+    expect((await queryWith(next)).status).toBe(200)
+  }
+  expect((await queryWith(bystander)).status).toBe(200)
+})

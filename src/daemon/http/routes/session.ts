@@ -9,6 +9,7 @@ import { may } from '../../auth/may.js'
 import type { Exchange } from '../exchange.js'
 import { identify, noteFailedLogin, refuseLogin } from '../identify.js'
 import { isAuthenticating, type ServerContext } from '../server-context.js'
+import { waitForNodes } from './tokens.js'
 
 const STRANGER: SessionDocument = {
   state: 'login',
@@ -36,8 +37,7 @@ export async function serveSession(context: ServerContext, exchange: Exchange): 
       ? answer(exchange, { ...STRANGER, state: 'foreign' })
       : exchange.error(403, PAGE_REFUSAL)
   if (!isAuthenticating(context)) return answer(exchange, describe(context, { kind: 'unrestricted' }))
-  if (req.method === 'DELETE')
-    return answer(exchange, STRANGER, clearCookie(context.engine.catalog, isSecure(exchange)))
+  if (req.method === 'DELETE') return await logOut(context, exchange)
   await (req.method === 'POST' ? logIn(context, exchange) : report(context, exchange))
 }
 
@@ -52,6 +52,19 @@ async function logIn(context: ServerContext, exchange: Exchange): Promise<void> 
   exchange.user = nameOf(identity)
   const cookie = sealCookie(identity, authorization, context.engine.catalog, isSecure(exchange))
   answer(exchange, describe(context, identity), cookie)
+}
+
+/** Ends the login's cookies in all browsers, so that a stolen copy ends too. */
+async function logOut(context: ServerContext, exchange: Exchange): Promise<void> {
+  const identity = await identify(context, exchange)
+  if (identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
+  // The browser loses its cookie also when the change fails.
+  exchange.res.setHeader('Set-Cookie', clearCookie(context.engine.catalog, isSecure(exchange)))
+  if (identity.kind === 'user' || identity.kind === 'token') {
+    await context.engine.applyMeta({ kind: `change-${identity.kind}`, name: nameOf(identity), isLoggedOut: true })
+    await waitForNodes(context)
+  }
+  answer(exchange, STRANGER)
 }
 
 async function report(context: ServerContext, exchange: Exchange): Promise<void> {

@@ -3,7 +3,6 @@
 import { quoteName, quoteText } from '../../../engine/client.js'
 import { DECOY_HASH, HyperbyteError, JWT_TOLERANCE_MS, type MetaCommand, type User } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { tokenAdminOf } from '../../auth/token-admin.js'
 import { waitForNodes } from '../routes/tokens.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { tokenIdOf } from './authorizations.js'
@@ -80,14 +79,10 @@ export async function changeUser(call: Call, { name }: User, description?: strin
   return currentUser(call, name)
 }
 
-/** As in InfluxDB 2.x, the tokens of the user end too. DROP USER keeps them. */
 export async function dropUser(call: Call, { name }: User): Promise<undefined> {
-  const { context, exchange, identity } = call
-  const meta = metaOf(call)
-  if (userOf(identity, meta)?.name === name)
+  const { context, identity } = call
+  if (userOf(identity, metaOf(call))?.name === name)
     throw new HyperbyteError('invalid', 'this would end your own login; use that of another admin')
-  const tokens = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
-  for (const token of meta.tokens ?? []) if (token.user === name) await tokens.revoke(token.name)
   await runChange(call, { text: `DROP USER ${quoteName(name)}`, database: '' })
   await waitForNodes(context)
 }

@@ -355,8 +355,8 @@ test('buckets that share a database spare each other, and are deleted only under
   expect([await names(), await admin.values('plant')]).toEqual([['home', 'plant'], [3]])
 })
 
-test('without the last admin user, a stranger cannot become admin while an admin token exists', async () => {
-  await admin.show('DROP USER ada')
+test('the last admin is not dropped with the last admin token, so a stranger cannot become admin', async () => {
+  await expect(admin.show('DROP USER ada')).rejects.toThrow('create another admin first')
   const { status } = await served.send(
     'POST',
     `/query?q=${encodeURIComponent("CREATE USER x WITH PASSWORD 'x' WITH ALL PRIVILEGES")}`,

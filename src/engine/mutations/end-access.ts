@@ -1,0 +1,47 @@
+/** Plans how access ends with a user, a database or a logout. The commands in older Raft logs keep their meaning. */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { ENDED_ACCESS_LEVEL, FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
+import { hasAdminLogin, hasScopeOn } from '../metadata/tokens.js'
+import type { EngineState } from '../state/engine-state.js'
+
+const NAMED_COUNT_MAX = 10
+const UNTIL_UPGRADE = 'until all nodes of the cluster are upgraded'
+
+/** The commands that must precede the drop of a user. Throws `invalid` when the server would then be open to any client. */
+export function planRevocations(meta: MetaState, user: string): MetaCommand[] {
+  const { tokens = [] } = meta
+  const own = tokens.filter((token) => token.user === user)
+  const users = new Map([...meta.users].filter(([name]) => name !== user))
+  const left = { ...meta, users, tokens: tokens.filter((token) => token.user !== user) }
+  if (own.some(({ scopes }) => scopes.includes('admin')) && !hasAdminLogin(left))
+    throw new HyperbyteError('invalid', `no admin would be left without ${user}; create another admin first`)
+  return own.map(({ name }) => ({ kind: 'revoke-token', name }))
+}
+
+/** Lets the drop of a database end the scopes of tokens. Throws `unsupported` when an older node would keep them. */
+export function withEndedScopes(state: EngineState, name: string): MetaCommand {
+  const command = { kind: 'drop-database', name } as const
+  const { tokens } = state.meta
+  if (tokens === undefined) return command
+  if (isKnownToAll(state)) return { endsScopes: true, ...command }
+  const names = tokens.filter((token) => hasScopeOn(token, name)).map((token) => token.name)
+  if (names.length === 0) return command
+  throw new HyperbyteError(
+    'unsupported',
+    `${UNTIL_UPGRADE}, first revoke the tokens that may read or write ${name}: ${names.slice(0, NAMED_COUNT_MAX).join(', ')}`,
+  )
+}
+
+/** Throws `unsupported` when an older node would still accept the cookie. */
+export function checkLogout(state: EngineState): void {
+  if (isKnownToAll(state)) return
+  throw new HyperbyteError(
+    'unsupported',
+    `${UNTIL_UPGRADE}, a copy of the cookie stays valid; to end it, change the password or revoke the token`,
+  )
+}
+
+function isKnownToAll({ meta, options }: EngineState): boolean {
+  return options.agreement === undefined || (meta.level ?? FIRST_LEVEL) >= ENDED_ACCESS_LEVEL
+}
