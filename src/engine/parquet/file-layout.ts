@@ -54,7 +54,7 @@ export class FileLayout {
   readonly groupStarts: readonly number[]
   /** All bytes of a small file. Null for a file whose chunks are read one by one. */
   readonly content: Uint8Array | null
-  /** Null when the file has none, or is verified in another way. */
+  /** Null for a small or cold file, which is verified in another way. */
   readonly sums: SectorSums | null
   readonly hasPageIndex: boolean
   /** What the kernel has found in the footer. */

@@ -39,6 +39,12 @@ export class SectorSumWriter {
     return Buffer.from(out.finish())
   }
 
+  /** The checksums of all that was added, for a file that does not store them. */
+  take(): Uint32Array {
+    if (this.#filledBytes > 0) this.#endSector()
+    return new Uint32Array(this.#out.finish().slice().buffer)
+  }
+
   #endSector(): void {
     this.#out.u32(this.#sum)
     this.#sum = this.#filledBytes = 0
@@ -49,7 +55,8 @@ export class SectorSums {
   readonly #sums: Uint32Array
   readonly #sectorsEnd: number
 
-  private constructor(sums: Uint32Array, sectorsEnd: number) {
+  /** `sectorsEnd`: the first byte after the last sector. */
+  constructor(sums: Uint32Array, sectorsEnd: number) {
     this.#sums = sums
     this.#sectorsEnd = sectorsEnd
   }

@@ -1,6 +1,7 @@
 /** A read whose sources are pinned, and reads of parts of its range. All parts see the same rows, whatever is written meanwhile. */
 
 import type { EndSignal } from '../domain/work/ending.js'
+import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import type { OnPlan, ScanRequest } from '../query/scan.js'
 import type { BlockContext } from './blocks/lookup-batch.js'
 import { narrowRange } from './plan/narrow-range.js'
@@ -9,6 +10,8 @@ import { type SourceSet, selectSources } from './source-set.js'
 
 export interface OpenRead {
   readonly set: SourceSet
+  /** Whether a request has all series that may have rows in `set`. */
+  readonly coversSeries: CoversSeries
   readonly groups: GroupSurvey
   readonly context: BlockContext
   readonly signal: EndSignal

@@ -2,12 +2,13 @@
 
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import { type SourceSet, selectSources } from './source-set.js'
 
 interface PinnedTable {
   readonly range: TimeRange
   readonly set: SourceSet
-  readonly seriesCount: number
+  readonly coversSeries: CoversSeries
   release(): void
 }
 
@@ -26,10 +27,9 @@ export class PinnedTables {
     return selectSources(table.set.sources, range)
   }
 
-  /** A read of as many series as the table has needs no filter. Once series have come or gone, no read may reach the count. */
-  seriesCountOf(name: TableName, currentCount: number): number {
-    const pinnedCount = this.#tables.get(tableKey(name))?.seriesCount ?? currentCount
-    return pinnedCount === currentCount ? currentCount : pinnedCount + currentCount + 1
+  /** It has watched the table's series since they were pinned. */
+  coversSeriesOf(name: TableName): CoversSeries | undefined {
+    return this.#tables.get(tableKey(name))?.coversSeries
   }
 
   /** Idempotent. */

@@ -12,6 +12,7 @@ import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
+import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import type { Compression } from '../parquet/compression.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
@@ -46,6 +47,8 @@ export interface StorageOptions {
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */
   readonly seriesCountOf: (database: string, measurement: string) => number
+  /** See `SeriesIndex.watchSeries`. */
+  readonly watchSeries: (table: TableName) => CoversSeries
   /** Returns them in ascending order. */
   readonly shardGroupsOf: (database: string, retentionPolicy: string) => readonly TimeRange[]
   /** Null while each table gets files of its own. */

@@ -8,11 +8,13 @@
  * `thin-copies.ts`, `cold-objects.ts` and `tier/object-requests.ts`.
  */
 
+import { sumBy } from 'es-toolkit'
 import { HyperbyteError } from '../domain/errors.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { finishWith } from '../domain/work/steps.js'
+import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
 import type { TableFacts } from '../query/catalog.js'
 import { isListed, listBuckets } from '../query/operators/list-buckets.js'
@@ -39,7 +41,7 @@ import { scanPeaks } from './blocks/scan-peaks.js'
 import { aggregateSparse } from './blocks/sparse/aggregate-sparse.js'
 import { measureDensity } from './blocks/sparse/measure-density.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
-import type { FileNeeds, OpenedFiles } from './cold/cold-reads.js'
+import type { OpenedFiles } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
 import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
 import { growingRanges } from './cold/growing-ranges.js'
@@ -80,9 +82,13 @@ import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import { findDisorder } from './sql/find-disorder.js'
 import { type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
-import type { SelectionContext } from './sql/series-selection.js'
+import { IN_LIST_MAX, listSeriesIds, type SelectionContext } from './sql/series-selection.js'
+import { type UsedColumns, usedChunks } from './sql/used-chunks.js'
 import type { StorageParts } from './storage-parts.js'
 import type { TableState } from './table-state.js'
+
+/** Verifying so many bytes of local files takes longer than the further statements of a search. */
+const SEARCHED_BYTES_MIN = 2 ** 25
 
 /** Sources that are valid until `release`. */
 interface HeldSources {
@@ -104,7 +110,7 @@ export class TableReader implements Scanner {
     return {
       scanner: new TableReader(this.#parts, pinned),
       pin: (table, range) =>
-        pinned.add(table, { range, seriesCount: this.#seriesCountOf({ table }), ...this.#open(table, range) }),
+        pinned.add(table, { range, coversSeries: this.#watchSeries(table), ...this.#open(table, range) }),
       release: () => pinned.release(),
     }
   }
@@ -153,9 +159,10 @@ export class TableReader implements Scanner {
   /** Leaves cold files to a scan, which fetches them together. */
   findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
     const { table, range, series, found } = request
+    const isOnlySeries = series.length === 1 && this.#seriesCountOf(request) === 1 && this.#watchSeries(table)([series])
     return this.#withSources(table, range, async ({ sources }) => {
       // All rows belong to the only series, so no file needs to be read.
-      if (series.length === 1 && this.#seriesCountOf(request) === 1 && sources.some((each) => hasEndIn(each, range))) {
+      if (isOnlySeries && sources.some((each) => hasEndIn(each, range))) {
         found[series[0]] = 1
         return true
       }
@@ -184,9 +191,11 @@ export class TableReader implements Scanner {
   /** Returns SQL for the rows of a table, for a user's statement. The caller must release it. */
   async openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
     const { table, range, search } = request
-    if (search === null || this.#parts.files.cold === null) return await this.#openRange(request, signal)
-    const cold = this.#select(table, range).sources.filter((source) => source.kind === 'file' && isCold(source.file))
-    for (const part of growingRanges(cold.map(spanOf), range, search.end)) {
+    if (search === null) return await this.#openRange(request, signal)
+    const files = this.#select(table, range).sources.filter((source) => source.kind === 'file')
+    const isLarge = sumBy(files, ({ file }) => file.byteCount) > SEARCHED_BYTES_MIN
+    const costly = files.filter(({ file }) => isLarge || isCold(file))
+    for (const part of growingRanges(costly.map(spanOf), range, search.end)) {
       const relation = await this.#openRange({ ...request, range: part }, signal)
       let isEnough = false
       try {
@@ -202,11 +211,13 @@ export class TableReader implements Scanner {
 
   async #openRange(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
     const { table, range, series, fields, tagKeys } = request
+    const seriesTable = this.#parts.options.seriesTableOf(table.database)
+    const seriesIds =
+      series && series.length <= IN_LIST_MAX ? Array.from(series, (each) => seriesTable.idOf(each)) : null
     const pinned = this.#open(table, range)
-    const columnsOf = (file: FileEntry): string[] => neededColumns(file, fields, tagKeys)
     // Without series, the relation reads no file.
     const wanted = series?.length === 0 ? EMPTY_SOURCE_SET : pinned.set
-    const opened = await this.#openForSql(wanted, { columnsOf, signal }).catch((error) => {
+    const opened = await this.#openForSql(wanted, { fields, tagKeys, seriesIds }, signal).catch((error) => {
       pinned.release()
       throw error
     })
@@ -348,9 +359,11 @@ export class TableReader implements Scanner {
     const releases = [release]
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
+      const coversSeries = this.#watchSeries(request.table)
       const context = this.#contextOf(request.table, signal)
       yield* await open({
         set,
+        coversSeries,
         groups: survey ?? (await surveyGroups(request.groups, context.pause)),
         context,
         signal,
@@ -446,7 +459,7 @@ export class TableReader implements Scanner {
         return aggregateInKernel(context, set, request, plan.buckets)
       case 'sql-aggregate': {
         const staged = await this.#stage(request, read)
-        return aggregateBySql(staged.context, staged.set, request, groups, this.#seriesCountOf(request), signal)
+        return aggregateBySql(staged.context, staged.set, request, groups, read.coversSeries, signal)
       }
     }
   }
@@ -513,16 +526,24 @@ export class TableReader implements Scanner {
   }
 
   #seriesCountOf({ table }: Pick<ScanRequest, 'table'>): number {
-    const count = this.#parts.options.seriesCountOf(table.database, table.measurement)
-    return this.#pinned?.seriesCountOf(table, count) ?? count
+    return this.#parts.options.seriesCountOf(table.database, table.measurement)
+  }
+
+  /** Call it without a pause after `#open`, so that it knows of all series in those sources. */
+  #watchSeries(table: TableName): CoversSeries {
+    return this.#pinned?.coversSeriesOf(table) ?? this.#parts.options.watchSeries(table)
   }
 
   /** Opens the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
   async #stage(
-    { fields }: ScanRequest,
-    { set, signal, releases, context: { seriesTable, pause } }: OpenRead,
+    { fields, groups }: ScanRequest,
+    { set, groups: survey, signal, releases, context: { seriesTable, pause } }: OpenRead,
   ): Promise<{ context: SelectionContext; set: SourceSet }> {
-    const opened = await this.#openForSql(set, { columnsOf: (file) => neededColumns(file, fields), signal })
+    const opened = await this.#openForSql(
+      set,
+      { fields, seriesIds: listSeriesIds(groups, survey, seriesTable) },
+      signal,
+    )
     releases.push(opened.release)
     for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
     const { options, nextTableName } = this.#parts
@@ -533,8 +554,16 @@ export class TableReader implements Scanner {
   }
 
   /** Returns pinned sources with the paths at which DuckDB can read them. */
-  async #openForSql(set: SourceSet, needs: FileNeeds): Promise<HeldSources & Pick<OpenedFiles, 'recheck'>> {
-    const { pathOf, recheck, release } = await this.#parts.files.open(filesOf(set), needs)
+  async #openForSql(
+    set: SourceSet,
+    used: UsedColumns,
+    signal: EndSignal,
+  ): Promise<HeldSources & Pick<OpenedFiles, 'recheck'>> {
+    const { pathOf, recheck, release } = await this.#parts.files.open(filesOf(set), {
+      columnsOf: (file) => neededColumns(file, used.fields, used.tagKeys),
+      rangesOf: (file, layout) => usedChunks(file, layout, used),
+      signal,
+    })
     const sources = set.sources.map((source) =>
       source.kind === 'file' ? { ...source, path: pathOf(source.file) } : source,
     )

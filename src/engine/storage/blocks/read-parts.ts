@@ -6,7 +6,6 @@
  * The event loop reads into reused memory. When a span has to wait, for a file to open, a slow disk or the bucket, the next spans wait with it.
  */
 
-import { HyperbyteError } from '../../domain/errors.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { Duckdb } from '../../duckdb/duckdb.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
@@ -114,16 +113,6 @@ async function fetchFirst(files: FileAccess['files'], spans: readonly Span[]): P
 async function fetchSpan(files: FileAccess['files'], { place, start, end }: Span): Promise<Uint8Array> {
   const { content, sums } = place.layout
   if (content !== null) return content.subarray(start, end)
-  return await files.bytesOf(place.file).withReader(place.file, async (read) => {
-    if (sums === null) return await read(start, end - start)
-    const sectors = await read(start, end - start).catch((cause) => fail(files, place.file, cause))
-    return sums.areIntact(start, sectors) ? sectors : await fail(files, place.file)
-  })
-}
-
-/** The hash decides whether the file is damaged, and reports that. */
-async function fail({ disk }: FileAccess['files'], file: FileEntry, cause?: unknown): Promise<never> {
-  await disk.rehash(file)
-  const text = `a read of the Parquet file ${file.path} failed, but the file is intact; try again, and check the disk`
-  throw new HyperbyteError('unavailable', text, { cause })
+  if (sums !== null) return await files.disk.readSectors(place.file, sums, { start, end })
+  return await files.bytesOf(place.file).withReader(place.file, (read) => read(start, end - start))
 }

@@ -167,16 +167,14 @@ export class ColdFiles implements FileBytes {
     await this.#copies.settle()
   }
 
-  async #openInCache(files: readonly FileEntry[], { signal, isRechecked }: FileNeeds): Promise<OpenedFiles> {
+  async #openInCache(files: readonly FileEntry[], { signal }: FileNeeds): Promise<OpenedFiles> {
     const unpins = files.map((file) => this.cache.pin(file))
     const release = (): void => {
       if (this.#opened.delete(files)) for (const unpin of unpins) unpin()
     }
     this.#opened.add(files)
     try {
-      const lacking = files.filter((file) => isRechecked || !this.cache.isWhole(file))
-      this.requests.counts.cacheHitCount += files.length - lacking.length
-      await eachAtOnce(lacking, filesAtATime(lacking), async (file) => {
+      await eachAtOnce(files, filesAtATime(files), async (file) => {
         if (await this.#checkWhole(file)) return void this.requests.counts.cacheHitCount++
         await this.#fill(file, [wholeOf(file)], signal)
         // Somebody may have deleted the first ranges meanwhile, and DuckDB checks nothing.

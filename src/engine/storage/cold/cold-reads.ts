@@ -4,6 +4,7 @@ import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
+import type { RangesOf } from '../files/file-bytes.js'
 import { diskBytesOf } from './sparse-cache.js'
 
 /** A smaller file is fetched whole: that takes no longer than a second round trip. */
@@ -17,8 +18,10 @@ const READER_BYTES = 64 * 2 ** 20
 export interface FileNeeds {
   /** Names of the columns in a file; absent: all. */
   readonly columnsOf?: (file: FileEntry) => readonly string[]
+  /** What to verify of a local file; absent: all. */
+  readonly rangesOf?: RangesOf
   readonly signal?: EndSignal
-  /** The bytes are checked again, whatever is known about them. */
+  /** A local file is hashed again, whatever is known about it. */
   readonly isRechecked?: boolean
 }
 

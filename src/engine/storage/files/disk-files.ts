@@ -1,9 +1,9 @@
 /**
  * The Parquet files on the local disk: their paths, their bytes, and whether these are the bytes that were written.
  *
- * A flipped bit in a Parquet file can change an answer without any error. So a file is hashed before its first use, unless its
- * reader verifies the sectors that it reads. Before later uses, its size, inode and times are compared, and if one is different, it is hashed again.
- * Changes below the file system leave no such trace. The scrub finds them (file-scrub.ts).
+ * A flipped bit in a Parquet file can change an answer without any error. So each read verifies the checksums of its sectors, and a file
+ * without checksums gets them in memory. DuckDB reads files by itself, so their used sectors are read once more after it. A file is also
+ * hashed before DuckDB first gets it, and whenever its size, inode or times have changed. The scrub finds damage that no query meets.
  */
 
 import { createHash } from 'node:crypto'
@@ -14,11 +14,21 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import { FileLayout, footerBytesOf, TAIL_BYTES } from '../../parquet/file-layout.js'
-import { SectorSums } from '../../parquet/sector-sums.js'
+import { SectorSums, SectorSumWriter } from '../../parquet/sector-sums.js'
 import { sha256OfFile } from '../../parquet/sha256-of-file.js'
 import { throwIfEnded } from '../../query/pace.js'
 import type { FileEntry } from '../../registry/file-entry.js'
-import { type FileBytes, type FileFault, isSmall, missingFile, type ReadRange, type ReportFault } from './file-bytes.js'
+import type { ByteRange } from '../../tier/tier-options.js'
+import { joinRanges, wholeOf } from '../cold/cold-index.js'
+import {
+  type FileBytes,
+  type FileFault,
+  isSmall,
+  missingFile,
+  type RangesOf,
+  type ReadRange,
+  type ReportFault,
+} from './file-bytes.js'
 import { stampOfStat, versionOfStat } from './file-stamp.js'
 import { OpenFiles } from './open-files.js'
 import { DIRECT_BYTES_MAX, QuickReads, readByPool } from './read-bytes.js'
@@ -27,6 +37,8 @@ import { DIRECT_BYTES_MAX, QuickReads, readByPool } from './read-bytes.js'
 const STAT_AGE_MS_MAX = 1000
 /** How many files get a stat between two turns of the event loop. This takes a millisecond. */
 const STATS_PER_TURN = 200
+/** So many small files are read and hashed in some milliseconds. */
+const FILES_PER_TURN = 32
 
 const READ_BYTES = 2 ** 20
 /** Most footers are shorter, and then take one read. That also brings the page index of a small file into the page cache. */
@@ -74,6 +86,8 @@ export class DiskFiles implements FileBytes {
   #last = { file: null as string | null, path: '' }
   readonly #reads: QuickReads
   readonly #checks = new Map<number, FileCheck>()
+  /** Of the files without checksums, by id. */
+  readonly #madeSums = new Map<number, SectorSums>()
 
   constructor(options: DiskFilesOptions) {
     this.#options = options
@@ -92,7 +106,49 @@ export class DiskFiles implements FileBytes {
     const checked = await this.#readCheckedEnd(file)
     if (checked !== null) return new FileLayout(checked.end, false, checked.sums)
     await this.check(file)
-    return new FileLayout(await this.#readEnd(file, 0), false)
+    const sums = this.#madeSums.get(file.id) ?? (await this.#makeSums(file))
+    const { length } = await this.#readEnd(file, 0).catch((cause) => this.failRead(file, cause))
+    const { start, end } = sums.around(file.byteCount - length, length)
+    return new FileLayout(await this.readSectors(file, sums, { start, end }), false, sums)
+  }
+
+  /** For a file that has no checksums of its own. They come from the very bytes whose hash is right. */
+  async #makeSums(file: FileEntry): Promise<SectorSums> {
+    const [hash, writer] = [createHash('sha256'), new SectorSumWriter()]
+    for await (const piece of this.stream(file)) {
+      hash.update(piece)
+      writer.add(piece)
+    }
+    if (hash.digest('hex') !== file.sha256) return await this.failRead(file)
+    return this.#madeSums.set(file.id, new SectorSums(writer.take(), file.byteCount)).get(file.id)!
+  }
+
+  /** Reads and verifies whole sectors. Throws as `failRead`. */
+  async readSectors(file: FileEntry, sums: SectorSums, { start, end }: ByteRange): Promise<Uint8Array> {
+    const sectors = await this.withReader(file, (read) =>
+      read(start, end - start).catch((cause) => this.failRead(file, cause)),
+    )
+    return sums.areIntact(start, sectors) ? sectors : await this.failRead(file)
+  }
+
+  /** The hash decides whether the file is damaged, and reports that. Throws `corrupt` or `unavailable`. */
+  async failRead(file: FileEntry, cause?: unknown): Promise<never> {
+    await this.rehash(file)
+    const text = `a read of the Parquet file ${file.path} failed, but the file is intact; try again, and check the disk`
+    throw new HyperbyteError('unavailable', text, { cause })
+  }
+
+  /** Verifies the footer and these ranges. DuckDB may also use the Bloom filters of a file without checksums, so that is verified whole. */
+  async #verifyRanges(file: FileEntry, rangesOf: RangesOf | undefined): Promise<void> {
+    const layout = await this.readLayout(file)
+    const { sums } = layout
+    if (sums === null) return
+    const ranges = rangesOf === undefined || this.#madeSums.has(file.id) ? [wholeOf(file)] : rangesOf(file, layout)
+    const sectors = ranges.map(({ start, end }) => sums.around(start, end - start))
+    for (const { start, end } of joinRanges(sectors, 0)) {
+      for (let at = start; at < end; at += READ_BYTES)
+        await this.readSectors(file, sums, { start: at, end: Math.min(end, at + READ_BYTES) })
+    }
   }
 
   /** Whether the file is large enough for checksums, but has none that can be read. */
@@ -137,8 +193,12 @@ export class DiskFiles implements FileBytes {
     }
   }
 
-  async withRanges<T>(file: FileEntry, _ranges: unknown, work: (path: string) => Promise<T>): Promise<T> {
-    const recheck = await this.verifyAround([file], null)
+  async withRanges<T>(
+    file: FileEntry,
+    ranges: () => readonly ByteRange[],
+    work: (path: string) => Promise<T>,
+  ): Promise<T> {
+    const recheck = await this.verifyAround([file], null, ranges)
     return await work(this.pathOf(file)).finally(recheck)
   }
 
@@ -161,6 +221,7 @@ export class DiskFiles implements FileBytes {
 
   async remove(file: FileEntry): Promise<void> {
     this.#checks.delete(file.id)
+    this.#madeSums.delete(file.id)
     await rm(this.pathOf(file), { force: true })
   }
 
@@ -199,10 +260,23 @@ export class DiskFiles implements FileBytes {
 
   /**
    * Verifies files for a reader that checks no bytes, and returns the check for after its read. That also fails for a file that was
-   * written meanwhile and is intact now, because it may have been damaged and put back.
+   * written meanwhile and is intact now, because it may have been damaged and put back. Its first call also verifies the bytes of
+   * `rangesOf`, or all.
    */
-  async verifyAround(files: readonly FileEntry[], signal: EndSignal | null): Promise<() => Promise<void>> {
+  async verifyAround(
+    files: readonly FileEntry[],
+    signal: EndSignal | null,
+    rangesOf?: RangesOf,
+  ): Promise<() => Promise<void>> {
     const before: string[] = []
+    let verified: Promise<void> | undefined
+    const verifyBytes = async (): Promise<void> => {
+      for (const [i, file] of files.entries()) {
+        if (i % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn()
+        if (signal !== null) throwIfEnded(signal)
+        await this.#verifyRanges(file, rangesOf)
+      }
+    }
     await this.verify(files, signal, STAT_AGE_MS_MAX, before)
     return async () => {
       const after: string[] = []
@@ -213,6 +287,7 @@ export class DiskFiles implements FileBytes {
           'unavailable',
           `another program has written the Parquet file ${written.path} during this read; try again`,
         )
+      await (verified ??= verifyBytes())
     }
   }
 

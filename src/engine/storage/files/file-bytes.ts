@@ -10,8 +10,11 @@ import type { ByteRange } from '../../tier/tier-options.js'
 
 export type ReadRange = (offset: number, byteCount: number) => Promise<Uint8Array>
 
+/** The bytes on which a reader's result depends, besides the footer. */
+export type RangesOf = (file: FileEntry, layout: FileLayout) => readonly ByteRange[]
+
 export interface FileBytes {
-  /** Verifies the footer. Unless the layout has checksums or the file is cold, it verifies the whole file. */
+  /** Verifies the footer, and all of a small file. */
   readLayout(file: FileEntry): Promise<FileLayout>
   withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T>
   /** Returns null when the read would have to wait. The bytes are valid until the next read of any file. */

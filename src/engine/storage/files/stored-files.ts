@@ -111,7 +111,7 @@ export class StoredFiles {
   /** Makes pinned files readable for DuckDB: verifies the local ones, and fetches the cold ones. */
   async open(files: readonly FileEntry[], needs: FileNeeds): Promise<OpenedFiles> {
     if (needs.isRechecked) for (const file of this.#local(files)) await this.disk.rehash(file)
-    const recheckLocal = await this.disk.verifyAround(this.#local(files), needs.signal ?? null)
+    const recheckLocal = await this.disk.verifyAround(this.#local(files), needs.signal ?? null, needs.rangesOf)
     const cold = files.some(isCold) ? await this.cold!.open(files.filter(isCold), needs) : null
     return {
       pathOf: (file) => (isCold(file) ? cold! : this).pathOf(file),

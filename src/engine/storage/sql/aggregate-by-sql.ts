@@ -9,6 +9,7 @@ import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval, type TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
+import type { CoversSeries } from '../../metadata/tag-index/series-index.js'
 import type { FixedWindow } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, PushableFunction } from '../../query/scan.js'
 import { type ColumnPiece, concatColumns, mapGroups } from '../concat-columns.js'
@@ -17,7 +18,13 @@ import { clipToSources, type SourceSet } from '../source-set.js'
 import { FITS_BIGINT, wrapped } from './compile-field.js'
 import { compileFilter } from './compile-filter.js'
 import { compileRelation } from './compile-relation.js'
-import { joinSelection, type SelectionContext, seriesPredicate, withSelection } from './series-selection.js'
+import {
+  IN_LIST_MAX,
+  joinSelection,
+  type SelectionContext,
+  seriesPredicate,
+  withSelection,
+} from './series-selection.js'
 import { streamChecked } from './stream-checked.js'
 
 /** Whether DuckDB computes this request as the operators would. */
@@ -52,13 +59,13 @@ function isCallPushable(call: AggregateCall, request: AggregateRequest): boolean
   }
 }
 
-/** `allSeriesCount` is the number of series in the measurement. One group with all of them needs no table of series. */
+/** One group with all series of the sources needs no table of series. */
 export function aggregateBySql(
   context: SelectionContext,
   set: SourceSet,
   request: AggregateRequest,
   survey: GroupSurvey,
-  allSeriesCount: number,
+  coversSeries: CoversSeries,
   signal: EndSignal,
 ): AsyncGenerator<GroupAggregates> {
   const aggregate = (selection: string | null): AsyncGenerator<GroupAggregates> => {
@@ -68,8 +75,10 @@ export function aggregateBySql(
     return mapGroups(chunks, (group, pieces) => makeAggregates(group, pieces, read), read.pause)
   }
   const { groups } = request
-  const isSelected = survey.seriesCount >= allSeriesCount || seriesPredicate(groups, survey, context.seriesTable) !== ''
-  return isSelected && groups.length === 1 ? aggregate(null) : withSelection(context, groups, aggregate)
+  const isSelected =
+    groups.length === 1 &&
+    (survey.seriesCount <= IN_LIST_MAX || coversSeries(groups[0].parts.map(({ series }) => series)))
+  return isSelected ? aggregate(null) : withSelection(context, groups, aggregate)
 }
 
 interface CompiledAggregate {

@@ -23,7 +23,7 @@ export interface RelationRequest {
   readonly series: Uint32Array | null
   readonly fields: readonly RelationField[]
   readonly tagKeys: readonly string[]
-  /** Lets the relation have only a part of the range, from `end` on, if that saves cold files and `isEnough` accepts it. */
+  /** Lets the relation have only a part of the range, from `end` on, if that saves cold or large files and `isEnough` accepts it. */
   readonly search: { readonly end: TimeEnd; isEnough(part: OpenRelation): Promise<boolean> } | null
 }
 

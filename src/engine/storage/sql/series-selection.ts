@@ -13,17 +13,22 @@ import type { GroupSurvey } from '../plan/read-facts.js'
 /** The most series in an IN list. DuckDB can skip row groups with such a list, by their statistics. */
 export const IN_LIST_MAX = 64
 
-/** Returns SQL about `_series` that narrows the scan, or '' when it would not help. */
-export function seriesPredicate(
+/** Null for more than `IN_LIST_MAX`. */
+export function listSeriesIds(
   groups: readonly ScanGroup[],
   { seriesCount }: GroupSurvey,
   seriesTable: SeriesTable,
-): string {
-  if (seriesCount > IN_LIST_MAX) return ''
-  const ids: string[] = []
-  for (const { parts } of groups)
-    for (const { series } of parts) for (const ordinal of series) ids.push(`${seriesTable.idOf(ordinal)}`)
-  return `_series IN (${ids.join(', ')})`
+): bigint[] | null {
+  if (seriesCount > IN_LIST_MAX) return null
+  return groups.flatMap(({ parts }) =>
+    parts.flatMap(({ series }) => Array.from(series, (each) => seriesTable.idOf(each))),
+  )
+}
+
+/** Returns SQL about `_series` that narrows the scan, or '' when it would not help. */
+export function seriesPredicate(groups: readonly ScanGroup[], survey: GroupSurvey, seriesTable: SeriesTable): string {
+  const ids = listSeriesIds(groups, survey, seriesTable)
+  return ids === null ? '' : `_series IN (${ids.join(', ')})`
 }
 
 /**

@@ -1,0 +1,31 @@
+/**
+ * Tells on which bytes of a file the result of a DuckDB statement depends, so that they can be verified. DuckDB may also read the fields
+ * of other series. But the columns that select rows are verified in all row groups, so none of those rows reaches the result.
+ */
+
+import { ALL_TIME } from '../../domain/time-range.js'
+import type { FileLayout } from '../../parquet/file-layout.js'
+import type { FileEntry } from '../../registry/file-entry.js'
+import type { ByteRange } from '../../tier/tier-options.js'
+import { blocksOf } from '../blocks/file-reader.js'
+import { chunksOf } from '../cold/cold-index.js'
+import { neededColumns } from '../cold/fetch-ahead.js'
+
+export interface UsedColumns {
+  readonly fields: readonly { readonly name: string }[]
+  readonly tagKeys?: readonly string[]
+  /** The statement takes no rows of other series. Null: it may take any. */
+  readonly seriesIds: readonly bigint[] | null
+}
+
+export function usedChunks(
+  file: FileEntry,
+  layout: FileLayout,
+  { fields, tagKeys, seriesIds }: UsedColumns,
+): ByteRange[] {
+  const columns = neededColumns(file, fields, tagKeys)
+  if (seriesIds === null) return chunksOf(layout, columns)
+  const blocks = new Set(seriesIds.flatMap((id) => blocksOf(layout, id, ALL_TIME)))
+  const selecting = chunksOf(layout, neededColumns(file, [], tagKeys))
+  return selecting.concat([...blocks].flatMap((block) => chunksOf(layout, columns, block)))
+}
