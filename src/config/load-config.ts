@@ -451,6 +451,10 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
     faults.push(
       `${printListenAddress(far)} is not a loopback address: nodes on several machines need cluster.secret, the same on each; openssl rand -hex 32 generates one`,
     )
+  } else if (values['http.auth-enabled'] && values['cluster.secret'] === '') {
+    faults.push(
+      'with authentication, the nodes need cluster.secret, or any local process could join and read all points; set the same on each, for example from openssl rand -hex 32',
+    )
   }
   if (['', '0.0.0.0', '::'].includes(told.host)) {
     faults.push(

@@ -619,7 +619,7 @@ export const OPTIONS = {
     default: '',
     scope: 'start',
     isSecret: true,
-    text: 'Authenticates the nodes and encrypts their traffic. At least 32 bytes, the same on every node. Empty: loopback addresses only.',
+    text: 'Authenticates the nodes and encrypts their traffic. At least 32 bytes, the same on every node. Empty: only on loopback addresses, and without `http.auth-enabled`.',
   }),
   'cluster.second-secret': option<string>({
     parser: text,

@@ -25,6 +25,7 @@ import {
   type QueryEvent,
   type QueryLimits,
   SqlError,
+  withPrivateFiles,
 } from '../engine/index.js'
 import { refuseForeignDirectory } from './foreign-directory.js'
 import { encoderOf } from './http/encode/encoder-of.js'
@@ -67,7 +68,7 @@ export class DirectoryTarget implements Target {
 
   /** Also opens an unfinished copy of InfluxDB, for the code that finishes it. */
   static async openUnchecked(options: EngineOptions): Promise<DirectoryTarget> {
-    return new DirectoryTarget(options, await openEngine(options))
+    return new DirectoryTarget(options, await withPrivateFiles(options.dataDir, () => openEngine(options)))
   }
 
   query(call: QueryCall): AsyncIterable<QueryAnswer> {

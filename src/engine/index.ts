@@ -41,7 +41,12 @@ export type { AskedConsistency, Consistency } from './domain/consistency.js'
 export type { CounterRow, CounterValues } from './domain/counter-row.js'
 export { filesBelow } from './domain/disk/files-below.js'
 export { makeDirectory, makeDirectorySync } from './domain/disk/make-directory.js'
-export { makePrivateDirectory, type PrivateModes, privateModesIn } from './domain/disk/private-directory.js'
+export {
+  makePrivateDirectory,
+  type PrivateModes,
+  privateModesIn,
+  withPrivateFiles,
+} from './domain/disk/private-directory.js'
 export { SWITCH_RECORD, SWITCH_STAGE } from './domain/disk/switch-names.js'
 export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'

@@ -33,6 +33,9 @@ interface StartNodeOptions {
 
 const NODES = [1, 2, 3]
 
+/** Nodes with authentication need it. */
+export const CLUSTER_SECRET = { HYPERBYTE_CLUSTER_SECRET: 'c'.repeat(32) }
+
 /** Between two writes of a client that writes throughout a test. Without it, the client would take all cores. */
 export const WRITER_REST_MS = repetitions({ short: 100, long: 0 })
 
@@ -43,6 +46,7 @@ export class TestCluster {
   readonly environment: Readonly<Record<string, string>>
   readonly #nodes = new Map<number, ServedBin>()
   #links: NodeLinks | null = null
+  #isLocked = false
 
   private constructor(directory: string, ports: readonly number[], environment: Readonly<Record<string, string>>) {
     this.environment = environment
@@ -59,7 +63,8 @@ export class TestCluster {
     const directory = options.directory ?? (await mkdtemp(path.join(tmpdir(), 'hyperbyte-cluster-')))
     const ports = [await lastingPort(), await lastingPort(), await lastingPort()]
     const cluster = new TestCluster(directory, ports, environment)
-    const { onEnd = onTestFinished } = options
+    const { onEnd = onTestFinished, isLocked = false } = options
+    cluster.#isLocked = isLocked
     onEnd(async () => {
       for (const node of cluster.#nodes.keys()) await cluster.stop(node, 'SIGKILL')
       cluster.#links?.close()
@@ -115,6 +120,7 @@ export class TestCluster {
     const join = through === null ? [] : ['--join', told(through)]
     const all = {
       HYPERBYTE_CLUSTER_ADVERTISE_ADDRESS: told(node),
+      ...(this.#isLocked && CLUSTER_SECRET),
       ...(this.#links?.environmentOf(node, environment) ?? environment),
     }
     const args = ['--data-dir', this.directoryOf(node), '--cluster', own, ...join]

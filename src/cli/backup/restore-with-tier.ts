@@ -1,7 +1,7 @@
 /** The parts of `restore` that use the bucket of tiering: `--tier` and `--from-tier`. */
 
 import { toTierOptions } from '../../daemon/engine-options.js'
-import type { TierOptions } from '../../engine/index.js'
+import { type TierOptions, withPrivateFiles } from '../../engine/index.js'
 import { openBucket } from '../../object-store/open-bucket.js'
 import { restoreFromTier } from '../../operations/restore/restore-from-tier.js'
 import { confirmDestruction } from '../confirm-destruction.js'
@@ -35,7 +35,8 @@ export async function runFromTier(url: string, flags: RestoreFlags): Promise<Res
   const warn = (text: string): void => progress.warn(text)
   const outcome = await runInterruptible(
     () => 'run the same command again',
-    (signal) => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim, warn }),
+    (signal) =>
+      withPrivateFiles(into, () => restoreFromTier({ bucket, owner, into, isDryRun, signal, confirm, claim, warn })),
   )
   return { ...outcome, place: into, rowOutcome: null, tierUrl: url, isFromTier: true }
 }

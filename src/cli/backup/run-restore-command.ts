@@ -10,7 +10,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, ROWS_IN_CLICKHOUSE, readTokenNames } from '../../engine/index.js'
+import { type Checkpoint, ROWS_IN_CLICKHOUSE, readTokenNames, withPrivateFiles } from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
@@ -193,7 +193,9 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
   }
   const options = flags.tier === undefined ? null : await readTierOptions(flags.tier, flags)
   const tier = options && { options, nowNs: BigInt(Date.now()) * 1_000_000n, batchBytes: UPLOAD_BATCH_BYTES }
-  const outcome = await restoreDirectory({ ...parts, into, ifExists, ...(tier && { tier }) })
+  const outcome = await withPrivateFiles(into, () =>
+    restoreDirectory({ ...parts, into, ifExists, ...(tier && { tier }) }),
+  )
   return { ...outcome, place: into, rowOutcome: null, tierUrl: flags.tier }
 }
 

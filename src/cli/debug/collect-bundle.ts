@@ -8,6 +8,7 @@ import { runStatement } from '../../client/run-statement.js'
 import { readSections, STORE_SECTIONS } from '../../client/sections/sections.js'
 import type { TarFile } from '../../operations/bundle/write-tar.js'
 import type { DebugSource } from './debug-source.js'
+import { hideValues } from './hide-values.js'
 import { statusOf } from './server-status.js'
 
 export interface BundleParts {
@@ -69,7 +70,16 @@ function fileOf(statement: string): string {
 
 async function readMessages(source: DebugSource, sinceNs: bigint): Promise<string> {
   const { lines } = await source.ask('messages', { start: String(sinceNs) })
-  return lines.map((line) => `${line}\n`).join('')
+  return lines.map((line) => `${printMessage(line)}\n`).join('')
+}
+
+function printMessage(line: string): string {
+  try {
+    return JSON.stringify(JSON.parse(line), printValue)
+  } catch {
+    // The server has cut the line off.
+    return hideValues(line)
+  }
 }
 
 const PLANNED_COUNT_MAX = 20
@@ -83,7 +93,8 @@ async function planRunning(source: DebugSource) {
     const plan = await source.ask('plan', { q: String(text), db: String(database ?? '') }).catch((error: Error) => ({
       error: error.message,
     }))
-    plans.push({ id, database, ...plan })
+    // The syntax tree has the literals.
+    plans.push({ id, database, ...plan, statement: undefined })
   }
   return plans
 }
@@ -105,5 +116,10 @@ async function readConfiguration(source: DebugSource): Promise<string> {
 }
 
 function print(document: unknown): string {
-  return JSON.stringify(document, (_key, value) => (typeof value === 'bigint' ? String(value) : value), 2)
+  return JSON.stringify(document, printValue, 2)
+}
+
+function printValue(_key: string, value: unknown): unknown {
+  if (typeof value === 'string') return hideValues(value)
+  return typeof value === 'bigint' ? String(value) : value
 }

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { collectBundle } from '../../../src/cli/debug/collect-bundle.js'
 import { debugSourceOf } from '../../../src/cli/debug/debug-source.js'
+import { hideValues } from '../../../src/cli/debug/hide-values.js'
 import type { HttpClient } from '../../../src/client/http-client.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { openTestClient } from '../../client/open-test-client.js'
@@ -69,4 +70,24 @@ test('what cannot be had is named, and the rest is there', async () => {
   const { files, failures } = await collectBundle(partly, { version: '1', sinceNs: 0n })
   expect(failures).toEqual(['types.json: no types'])
   expect(files.length).toBe(20)
+})
+
+test.each([
+  [
+    "partial write: unable to parse 'pay iban=DE02 2': invalid boolean",
+    "partial write: unable to parse '[REDACTED]': invalid boolean",
+  ],
+  ["unable to parse 'pay iban=DE0…", "unable to parse '[REDACTED]': "],
+  [
+    "ada on db1: REPAIR \"pay 2\" SET v1 = 1.5 WHERE s = 'it\\'s' OR s =~ /DE/ OR s = 'cu…",
+    'ada on db1: REPAIR "pay 2" SET v1 = ? WHERE s = ? OR s =~ ? OR s = ?',
+  ],
+  [
+    'from(bucket: "db") |> filter(fn: (r) => r._value == "DE02")',
+    'from(bucket: ?) |> filter(fn: (r) => r._value == ?)',
+  ],
+  ['http://db:8086/?u=copy&p=HUNTER2', 'http://db:8086/?u=copy&p=[REDACTED]'],
+  ['flushed 12 rows', 'flushed 12 rows'],
+])('a bundle hides the values in %s', (text, expected) => {
+  expect(hideValues(text)).toBe(expected)
 })

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { TestCluster } from '../../cluster/test-cluster.js'
+import { CLUSTER_SECRET, TestCluster } from '../../cluster/test-cluster.js'
 import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
 import { lastingPort } from '../../support/lasting-port.js'
 import { runHere } from '../../support/run-here.js'
@@ -59,7 +59,9 @@ test('the nodes of a new cluster create one admin', async () => {
 
 test('a node that cannot join does not listen, says why, and stops at a signal', async () => {
   const join = ['--cluster', '127.0.0.1:0', '--join', `127.0.0.1:${await lastingPort()}`]
-  const child = spawnBin(['serve', '--dev', '--bind', '127.0.0.1:0', ...join], { environment })
+  const child = spawnBin(['serve', '--dev', '--bind', '127.0.0.1:0', ...join], {
+    environment: { ...environment, ...CLUSTER_SECRET },
+  })
   const ended = outcomeOf(child)
   child.stderr!.on('data', (text) => text.includes('to create the first admin') && child.kill('SIGTERM'))
   const { exit, stderr } = await ended

@@ -4,6 +4,7 @@
  */
 
 import type { Engine, EngineLog, MetaState, Statistic, StoredPoints, Subscription } from '../../../engine/index.js'
+import { hideUrlPasswords } from '../../clients/harmless-text.js'
 import type { RunningService } from '../repeat-turns.js'
 import { type Destination, type DestinationOptions, openDestination } from './destination.js'
 import { Forwarder, type ForwarderCounts, type ForwarderLimits } from './forwarder.js'
@@ -49,7 +50,7 @@ export class SubscriptionService implements RunningService {
     const lanes = this.counts().flatMap(({ database, subscription, destinations }) =>
       destinations.map(({ url, pointsWritten, writeFailures }): Statistic => {
         const { retentionPolicy: retention_policy, name, mode } = subscription
-        const tags = { database, destination: withoutPassword(url), mode, name, retention_policy }
+        const tags = { database, destination: withoutLogin(url), mode, name, retention_policy }
         return { name: 'subscriber', tags, values: { pointsWritten, writeFailures } }
       }),
     )
@@ -96,8 +97,8 @@ export class SubscriptionService implements RunningService {
     } catch (error) {
       this.createFailureCount++
       this.#log.warn('a destination of a subscription cannot be used', {
-        url: withoutPassword(url),
-        error: String(error),
+        url: withoutLogin(url),
+        error: hideUrlPasswords(String(error)),
       })
       return { send: () => Promise.reject(error), close: async () => {} }
     }
@@ -133,6 +134,6 @@ function keyOf(database: string, { retentionPolicy, name, mode, destinations }: 
   return JSON.stringify([database, retentionPolicy, name, mode, destinations])
 }
 
-function withoutPassword(url: string): string {
-  return url.replace(/\/\/[^/@]*@/, '//')
+function withoutLogin(url: string): string {
+  return hideUrlPasswords(url.replace(/\/\/[^/]*@/, '//'))
 }

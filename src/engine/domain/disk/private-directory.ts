@@ -3,6 +3,7 @@
  * directory itself is open to its group and closed to others. Existing directories keep their modes.
  */
 
+import { existsSync } from 'node:fs'
 import { mkdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { makeDirectory } from './make-directory.js'
@@ -26,4 +27,15 @@ export async function privateModesIn(directory: string): Promise<PrivateModes> {
   const { mode } = await stat(directory)
   const ofGroup = (mode & 0o007) === 0 ? mode & 0o070 : 0
   return { directory: 0o700 | ofGroup, file: (0o700 | ofGroup) & 0o666 }
+}
+
+/** Runs the task with the umask that a server has in `directory`. A missing directory needs none, because it is made private. */
+export async function withPrivateFiles<T>(directory: string, task: () => Promise<T>): Promise<T> {
+  if (!existsSync(directory)) return await task()
+  const before = process.umask(0o777 & ~(await privateModesIn(directory)).directory)
+  try {
+    return await task()
+  } finally {
+    process.umask(before)
+  }
 }

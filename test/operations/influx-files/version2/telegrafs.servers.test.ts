@@ -1,6 +1,7 @@
 /** A Telegraf configuration from a switch, on a node that joins and after a restore. Both ask for a login without a setting. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { CLUSTER_SECRET } from '../../../cluster/test-cluster.js'
 import { version2Client } from '../../../daemon/http/v2/version-2-client.js'
 import { lastingPort } from '../../../support/lasting-port.js'
 import { runHere } from '../../../support/run-here.js'
@@ -30,7 +31,7 @@ test('the token of an agent loads its configuration from each node, and from a r
   )
   const run = (...args: string[]) => runHere(args, { cwd, environment: { HYPERBYTE_TOKEN: TOKENS.admin } })
   const serve = async (...flags: string[]) => {
-    const server = await serveBin(flags, { cwd })
+    const server = await serveBin(flags, { cwd, environment: CLUSTER_SECRET })
     onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
     await expect.poll(async () => (await version2Client(server.url, AGENT).send('GET', PATH)).text).toBe(TEXT)
     expect((await version2Client(server.url, TOKENS.reader).send('GET', PATH)).status).toBe(401)
