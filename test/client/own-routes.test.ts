@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
-import { hasOwnRoutes } from '../../src/client/own-routes.js'
+import { refuseOldVersion } from '../../src/client/own-routes.js'
 import { runStatement } from '../../src/client/run-statement.js'
 import { ALL_TIME } from '../../src/engine/index.js'
 import { planBackfill } from '../../src/operations/backfill/plan-backfill.js'
@@ -31,7 +31,9 @@ test.each([
   ['0.10.0', true],
   ['1.0.0', true],
 ])('the routes of %s are known: %s', (version, isKnown) => {
-  expect(hasOwnRoutes({ isHyperbyte: true, version })).toBe(isKnown)
+  const check = expect(() => refuseOldVersion(version, 'host'))
+  if (isKnown) check.not.toThrow()
+  else check.toThrow('needs 0.8.0 or newer')
 })
 
 test.each(['/api/v1/tokens', '/api/v2/tasks'])('an old server is refused at %s, and gets no change', async (path) => {
