@@ -25,8 +25,6 @@ x-node: &node
 x-environment: &environment
   HYPERBYTE_CLUSTER_BIND_ADDRESS: ":9086"
   HYPERBYTE_CLUSTER_SECRET: ${HYPERBYTE_CLUSTER_SECRET:?the first lines of deploy/compose.yaml make one}
-  # A node that is cut off for longer refuses queries, because its rows and users may be outdated.
-  HYPERBYTE_CLUSTER_STALE_MAX: 30s
   # The first node in the list bootstraps the cluster.
   HYPERBYTE_CLUSTER_JOIN: n1:9086,n2:9086,n3:9086
   # No passwords: only this machine reaches the ports below.

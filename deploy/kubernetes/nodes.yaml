@@ -73,10 +73,6 @@ spec:
                   name: hyperbyte-cluster-secret
                   key: second-secret
                   optional: true
-            # A node that is cut off for longer refuses queries, because its rows and users may be outdated.
-            # An older version ignores this spelling, and would not start with HYPERBYTE_CLUSTER_STALE_MAX.
-            - name: HYPERBYTEDB__CLUSTER__STALE_MAX
-              value: 30s
             - name: HYPERBYTE_HTTP_AUTH_ENABLED
               value: "true"
           ports:

@@ -130,6 +130,23 @@ export class Gate {
     throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve this node's data`)
   }
 
+  /** Whether the node has had no leader for longer than an election takes, or none since its start. */
+  get mayLackChanges(): boolean {
+    return this.#parts.msWithoutLeader() > LEADERLESS_MS_MAX
+  }
+
+  /** A readiness check: throws while the node reaches too few others for a read at quorum. */
+  checkQuorum(): void {
+    const { id, members, canReach } = this.#parts
+    const { voters } = members()
+    if (!this.mayLackChanges || voters.filter((node) => node === id || canReach(node)).length >= nodesNeeded(voters))
+      return
+    throw new HyperbyteError(
+      'unavailable',
+      `a query needs ${nodesNeeded(voters)} of ${voters.length} nodes, and node ${id} does not reach enough of them`,
+    )
+  }
+
   /** A readiness check: throws while this node lags too far behind the nodes in contact. */
   checkCurrent(): void {
     const { id, msBehind } = this.#parts
@@ -158,8 +175,8 @@ export class Gate {
 
   /** A readiness check: a node that is cut off from the leader can change no metadata, and accepts no writes after the next change. */
   checkLeader(): void {
-    const { id, members, isInContact, leaderOf, msWithoutLeader } = this.#parts
-    if (msWithoutLeader() <= LEADERLESS_MS_MAX) return
+    const { id, members, isInContact, leaderOf } = this.#parts
+    if (!this.mayLackChanges) return
     const others = members().voters.filter((node) => node !== id && isInContact(node))
     const leader = others.map(leaderOf).find((each) => each !== 0 && each !== id)
     if (leader === undefined) return

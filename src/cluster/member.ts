@@ -432,6 +432,11 @@ export class Member implements Agreement {
     else this.#gate.checkQuery()
     this.#gate.checkCurrent()
     if (use === 'writes') this.#gate.checkLeader()
+    else if (this.readConsistency !== 'one') this.#gate.checkQuorum()
+  }
+
+  get mayLackChanges(): boolean {
+    return this.#gate.mayLackChanges
   }
 
   /** The maximum age of a change or row that this node may lack. Before the first leader, it counts from the node's start. */

@@ -143,6 +143,10 @@ export class ClusterNode implements Agreement {
     }
   }
 
+  get mayLackChanges(): boolean {
+    return this.#member?.mayLackChanges ?? true
+  }
+
   get msStale(): number {
     return this.#member?.msStale ?? 0
   }

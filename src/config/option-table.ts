@@ -649,15 +649,15 @@ export const OPTIONS = {
   }),
   'cluster.read-consistency': option<'one' | 'quorum' | 'all'>({
     parser: choice(['one', 'quorum', 'all']),
-    default: 'one',
+    default: 'quorum',
     scope: 'start',
-    text: "Default consistency of queries. one: this node's data; quorum: every write that a quorum has acknowledged; all: also the other writes on all reachable nodes.",
+    text: "Default consistency of queries. one: this node's data, which may be stale; quorum: every write that a quorum has acknowledged; all: also the other writes on all reachable nodes.",
   }),
   'cluster.stale-max': option<number>({
     parser: duration({ min: 0, max: 366 * DAY_MS }),
     default: 0,
     scope: 'start',
-    text: 'A node that has had no leader for this long rejects queries and writes, because its data, users and privileges may be stale. At least 5s. 0: no limit.',
+    text: 'A node that has had no leader for this long rejects queries and writes even with `consistency=one`. At least 5s. 0: no limit.',
   }),
   'cluster.log-size': option<number>({
     // Less would already cut off a node that is only some moments behind.

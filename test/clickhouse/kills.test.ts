@@ -27,7 +27,7 @@ test(`${ROUND_COUNT} rounds of kills lose nothing, count nothing twice, and brin
   const clickhouse = await LocalClickHouse.start(2)
   onTestFinished(() => clickhouse.stop())
   const database = new TestDatabase(clickhouse.urls)
-  const environment = () => ({ ...database.environment, HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum' })
+  const environment = () => database.environment
   const cluster = await TestCluster.start(environment())
   await cluster.ask(1, 'CREATE DATABASE db')
   const random = seededRandom(SEED)

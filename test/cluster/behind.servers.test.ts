@@ -6,7 +6,6 @@ import { repetitions } from '../support/repetitions.js'
 import { TestCluster } from './test-cluster.js'
 
 const NODES = [1, 2, 3]
-const STALE_MAX_SECONDS = 12
 
 let cluster: TestCluster
 let end = async (): Promise<void> => {}
@@ -14,7 +13,7 @@ let admin = ''
 
 beforeAll(async () => {
   requireBuild()
-  const environment = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true', HYPERBYTE_CLUSTER_STALE_MAX: `${STALE_MAX_SECONDS}s` }
+  const environment = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
   const onEnd = (stop: () => Promise<void>): void => {
     end = stop
   }
@@ -65,16 +64,16 @@ test('of three requests for a first admin through three nodes at once, one succe
   expect((await textOf(query(1, admin, 'SHOW USERS', 'quorum'))).match(/"a\d"/g)).toEqual([`"${admin}"`])
 })
 
-test('a read at quorum sees each write that another node has just acknowledged', async () => {
+test('a query sees each write that another node has just acknowledged', async () => {
   await change('CREATE DATABASE db')
   for (let i = 1; i <= repetitions({ short: 30, long: 100 }); i++) {
     expect(await write((i % 3) + 1, admin, `m v=${i} ${i}`)).toBe('204')
-    expect(await textOf(query(((i + 1) % 3) + 1, admin, 'SELECT count(v) FROM m', 'quorum'))).toMatch(`[[0,${i}]]`)
+    expect(await textOf(query(((i + 1) % 3) + 1, admin, 'SELECT count(v) FROM m'))).toMatch(`[[0,${i}]]`)
   }
   expect(await textOf(query(1, admin, 'SELECT v FROM m', 'qourum'))).toMatch(/^400 .*use one, quorum or all/)
 })
 
-test('a node that is cut off refuses nothing for good, copies nothing, and stops answering after stale-max', async () => {
+test('a node that is cut off refuses nothing for good, copies nothing, and stops accepting logins', async () => {
   await change("CREATE USER bob WITH PASSWORD 'secret'; CREATE USER eve WITH PASSWORD 'secret'; GRANT ALL ON db TO eve")
   await expect.poll(() => write(3, 'eve', 'm v=0 0')).toBe('204')
   expect(await write(3, 'bob', 'm v=0 0')).toMatch(/^403/)
@@ -89,37 +88,24 @@ test('a node that is cut off refuses nothing for good, copies nothing, and stops
     write(3, admin, 'm v=1 1', 'consistency=one&rp=new'),
     write(3, admin, 'm v="text" 1', 'consistency=one'),
     textOf(query(3, 'bob', 'SELECT v FROM m')),
-    textOf(query(3, admin, 'SELECT v FROM m', 'quorum')),
+    textOf(query(3, admin, 'SELECT v FROM m')),
   ])
   for (const answer of answers) expect(answer).toMatch(/^503 .* needs 2 of 3 nodes/)
   expect(answers.join()).not.toMatch('retention policy not found')
   expect([exported.exit, exported.stdout]).toEqual([10, ''])
-  expect(exported.stderr).toMatch('--read-consistency one')
   await changing
-  await expect.poll(() => textOf(query(3, 'eve', 'SELECT v FROM m'))).toMatch(/^503 .*cluster.stale-max is 12 s/)
-  expect(await cluster.readinessOf(3, '?queries')).toBe(503)
+  await expect.poll(() => textOf(query(3, 'eve', 'SELECT v FROM m', 'one'))).toMatch(/^503 .* needs 2 of 3 nodes/)
+  await expect.poll(() => cluster.readinessOf(3, '?queries')).toBe(503)
+  // After a restart, it cannot know how long it was away.
+  await cluster.stop(3, 'SIGTERM')
+  await cluster.startNode(3)
+  const alone = [textOf(query(3, 'eve', 'SELECT v FROM m', 'one')), write(3, 'eve', 'm v=0 0', 'consistency=one')]
+  for (const answer of await Promise.all(alone)) expect(answer).toMatch(/^503/)
+  expect((await fetch(`${cluster.urlOf(3)}/metrics?u=${admin}&p=secret`)).status).toBe(200)
   expect(await write(1, admin, 'm v=1 1', 'consistency=all')).toMatch(/^503 .*consistency quorum/)
   await heal()
   expect(await write(3, 'bob', 'm v=1 1', 'rp=new')).toBe('204')
   expect(await textOf(query(3, 'eve', 'SELECT v FROM m'))).toMatch(/^401/)
-})
-
-test('a stale answer tells its age, and points stay that the node takes alone after a DELETE', async () => {
-  cluster.links.cut((from, to) => from === 3 || to === 3)
-  await change('DELETE FROM m')
-  expect(await write(1, admin, 'other v=1 1')).toBe('204')
-  const age = async () => Number((await query(3, admin, 'SELECT v FROM m')).headers.get('x-hyperbyte-stale-seconds'))
-  await expect.poll(age).toBeGreaterThanOrEqual(3)
-  await expect.poll(() => write(3, admin, 'm v=7 7', 'consistency=any')).toBe('204')
-  const copy = await query(1, admin, 'SELECT v INTO copy FROM m')
-  expect((await run(1, 'export', '-d', 'db')).stderr).toMatch('points that are only there are missing')
-  const silent = copy.headers.get('x-hyperbyte-silent-nodes')
-  expect(await copy.text()).toMatch(`"level":"warning","text":"no response from node ${silent}: points that are`)
-  await heal()
-  for (const node of NODES)
-    await expect.poll(() => textOf(query(node, admin, 'SELECT v FROM m'))).toMatch('"values":[[7,7]]')
-  const metrics = await fetch(`${cluster.urlOf(3)}/metrics?u=${admin}&p=secret`)
-  expect(await metrics.text()).toMatch(/^hyperbyte_late_rows_kept_total [1-9]/m)
 })
 
 test('when the port of a node is closed, each node tells who cannot reach whom, and the others stay ready', async () => {

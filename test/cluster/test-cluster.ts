@@ -163,8 +163,8 @@ export class TestCluster {
   }
 
   /** The answer to the first statement; throws its error. */
-  async ask(node: number, text: string): Promise<unknown> {
-    const body = new URLSearchParams({ q: text, db: 'db' })
+  async ask(node: number, text: string, consistency = ''): Promise<unknown> {
+    const body = new URLSearchParams({ q: text, db: 'db', consistency })
     const response = await fetch(`${this.urlOf(node)}/query`, { method: 'POST', body })
     if (!response.ok) throw new Error(await response.text())
     const answer = (await response.json()) as { results: [{ error?: string; series?: [{ values: unknown[][] }] }] }
@@ -230,7 +230,7 @@ export class TestCluster {
     await pollUntil(
       async () => {
         // A node that copies files refuses queries.
-        answer = await this.ask(node, 'SELECT count(v) FROM m').catch((error) => String(error))
+        answer = await this.ask(node, 'SELECT count(v) FROM m', 'one').catch((error) => String(error))
         return JSON.stringify(answer) === JSON.stringify([['1970-01-01T00:00:00Z', count]])
       },
       () => `node ${node} has ${count} points, not ${JSON.stringify(answer)}`,

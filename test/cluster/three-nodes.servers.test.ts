@@ -35,14 +35,15 @@ test('three nodes share databases and points, and one that was killed gets what 
   const { stdout } = await runBin(['debug', 'status', '--host', cluster.urlOf(2)])
   for (const node of [1, 2, 3]) expect(stdout).toMatch(new RegExp(`^ *${node} +127\\.0\\.0\\.1:\\d+ +active`, 'm'))
 
-  // Without a majority nothing is acknowledged, soon nothing is stored, and queries go on.
+  // Without a majority nothing is acknowledged, soon nothing is stored, and only queries at `one` go on.
   await cluster.waitForReady(3)
   expect(await cluster.write(3, 'other v=0 98')).toBe('204')
   await cluster.stop(1, 'SIGTERM')
   cluster.pause(2)
   expect(await cluster.write(3, 'other v=0 99')).toBe('504 {"error":"timeout: stored on 1 of 2 nodes needed"}')
   expect(await cluster.write(3, 'm v=0 99')).toBe('503 {"error":"write needs 2 of 3 nodes, 1 is in contact"}')
-  expect([await cluster.readinessOf(3), await cluster.readinessOf(3, '?queries')]).toEqual([503, 200])
+  expect(await cluster.readinessOf(3)).toBe(503)
+  await expect.poll(() => cluster.readinessOf(3, '?queries')).toBe(503)
   await expect(cluster.ask(3, 'CREATE DATABASE none')).rejects.toThrow('no leader: this change needs 2 of 3 nodes')
   // Who asks for less gets it.
   expect(await cluster.write(3, 'm v=22 22000000000', 'one')).toBe('204')

@@ -42,9 +42,7 @@ EXIT CODES
         )
     }
     for (const node of revoked.unconfirmed_nodes) {
-      talk.trouble(
-        `warning: node ${node} has not confirmed; if it is cut off, it accepts the token until cluster.stale-max`,
-      )
+      talk.trouble(`warning: node ${node} has not confirmed; if it is cut off, it accepts the token for up to 5 s more`)
     }
     return { schema: 'hyperbyte.token.revoke/1', name: args.name, ...revoked }
   }

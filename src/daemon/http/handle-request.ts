@@ -144,11 +144,11 @@ function serveIdentified(context: ServerContext, exchange: Exchange, route: Rout
 }
 
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
-  const identity = await identify(context, exchange)
+  const action = typeof route.action === 'string' ? route.action : route.action(exchange, context.settings)
+  const identity = await identify(context, exchange, action)
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
   exchange.user = nameOf(identity)
   exchange.isToken = identity.kind === 'token'
-  const action = typeof route.action === 'string' ? route.action : route.action(exchange, context.settings)
   if (may(identity, action)) await serveKnown(context, exchange, route, identity)
   else refuseUnread(exchange, 403, describeRefusal(exchange, route, action))
 }

@@ -33,6 +33,8 @@ export interface ClusterControl {
   } | null
   /** How old the oldest change or row may be that this node lacks. */
   readonly msStale: number
+  /** Whether this node may have missed a revocation, because it has no leader. */
+  readonly mayLackChanges: boolean
   /** Of queries that name none. */
   readonly readConsistency: Consistency
   /** Why load balancers should bring them to other nodes for now; null = they need not. */

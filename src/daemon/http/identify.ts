@@ -4,6 +4,7 @@ import { findToken, hasToken } from '../../engine/index.js'
 import { type Authentication, UNPARSED } from '../auth/authenticator.js'
 import { isFromConsole } from '../auth/foreign-pages.js'
 import type { Identity } from '../auth/identity.js'
+import type { ServerAction } from '../auth/may.js'
 import { readCredentials } from '../auth/read-credentials.js'
 import { hashTokenValue } from '../auth/token-value.js'
 import { REDACTED } from '../clients/harmless-text.js'
@@ -15,14 +16,23 @@ export type FailedLogin = Exclude<Authentication, Identity>
 
 const UNREADABLE_HEADER = 'the Authorization header is not Basic, Bearer TOKEN, Token TOKEN or Token USER:PASSWORD'
 
-export async function identify(context: ServerContext, exchange: Exchange): Promise<Authentication> {
+/** Operators need these most while the cluster has no quorum. They show no points. */
+const WATCHING: readonly unknown[] = ['statistics', 'monitor', 'list-nodes'] satisfies ServerAction[]
+
+/** A node of a cluster catches up before it refuses a login, and before it accepts one that may have been revoked. */
+export async function identify(
+  context: ServerContext,
+  exchange: Exchange,
+  action?: ServerAction,
+): Promise<Authentication> {
   const { cluster } = context.settings
-  const identity =
-    context.sessions.identify(exchange, context.engine.catalog.meta) ?? (await authenticate(context, exchange))
+  const find = () => context.sessions.identify(exchange, context.engine.catalog.meta) ?? authenticate(context, exchange)
+  const identity = await find()
   const isStranger = identity.kind === 'refused' || identity.kind === 'anonymous'
-  if (cluster === undefined || !isStranger) return identity
+  const mayBeRevoked = cluster?.mayLackChanges && !WATCHING.includes(action)
+  if (cluster === undefined || !(isStranger || mayBeRevoked)) return identity
   const doubt = await cluster.learnNames()
-  return doubt === null ? await authenticate(context, exchange) : { kind: 'unchecked', text: doubt }
+  return doubt === null ? await find() : { kind: 'unchecked', text: doubt }
 }
 
 function authenticate(context: ServerContext, exchange: Exchange): Authentication | Promise<Authentication> {

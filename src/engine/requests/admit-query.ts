@@ -133,8 +133,11 @@ async function catchUp(
   try {
     silent = await untilEnded(agreement.catchUp(scope, purpose), signal)
   } catch (error) {
-    if (readScope !== null || !(error instanceof HyperbyteError)) throw error
-    return { doubt: error, warnings: [] }
+    if (!(error instanceof HyperbyteError)) throw error
+    if (readScope === null) return { doubt: error, warnings: [] }
+    if (hasCopy || error.code !== 'unavailable') throw error
+    const wayOut = 'consistency=one reads what this node has, which may lack points'
+    throw new HyperbyteError('unavailable', `${error.message}; ${wayOut}`, { cause: error })
   }
   checkPrivileges()
   if (scope !== 'all-rows' || silent.length === 0) return CAUGHT_UP

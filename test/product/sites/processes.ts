@@ -35,7 +35,6 @@ export const THREE_NODES: World = {
     const environment = {
       ...environmentOf(place),
       HYPERBYTE_CLUSTER_WRITE_CONSISTENCY: 'all',
-      HYPERBYTE_CLUSTER_READ_CONSISTENCY: 'quorum',
     }
     let close = async (): Promise<void> => {}
     const cluster = await TestCluster.start(environment, async (dataDir) => void (await fill?.(dataDir)), {
