@@ -71,7 +71,7 @@ test('a prune warns when it removes nothing for lack of --yes', async () => {
   expect(await quietly(BackupPrune, '--keep-last', '1', '--yes')).toMatchObject(SILENT)
 })
 
-test('copy and verify warn of a repository without sets', async () => {
+test('copy and verify fail on a repository without sets', async () => {
   const copy = () => quietly(BackupCopy, '--to', at('far'))
   await backup()
   expect(await copy()).toMatchObject(SILENT)
@@ -80,8 +80,9 @@ test('copy and verify warn of a repository without sets', async () => {
   rmSync(at('far'), { recursive: true })
   expect(await copy()).toMatchObject(warned('far had none of the 2 sets'))
   rmSync(at('repo/sets'), { recursive: true })
-  expect(await copy()).toMatchObject(warned('has no sets, so nothing was copied'))
-  expect(await quietly(BackupVerify)).toMatchObject(warned('has no sets, so nothing was checked'))
+  const failure = { message: expect.stringContaining('has no sets, so nothing was'), exit: 'missing' }
+  await expect(copy()).rejects.toMatchObject(failure)
+  await expect(quietly(BackupVerify)).rejects.toMatchObject(failure)
 })
 
 test('a restore names the moment that it reached when that is earlier than asked', async () => {

@@ -44,6 +44,8 @@ export interface DatabaseCopyOptions extends Surroundings {
   readonly onKeptPassword: (user: string) => void
   /** The user reads each warning once. */
   readonly warnOnce: (text: string) => void
+  /** The run names what it could not carry over at its end, and exits with code 3. */
+  readonly onNotCarried: (text: string) => void
 }
 
 export class DatabaseCopy implements Followed {
@@ -243,14 +245,14 @@ export class DatabaseCopy implements Followed {
   }
 
   async #carryTheRest(target: Target): Promise<void> {
-    const { flags, warnOnce, makePassword, onNewUsers, onKeptPassword } = this.#options
+    const { flags, onNotCarried, makePassword, onNewUsers, onKeptPassword } = this.#options
     const users = await carryTheRest(target, this.#plan, {
       database: this.#settings.targetDatabase,
       areUsersCarried: flags.users,
       makePassword,
       ...(flags.users && { passwordHashOf: await this.#readPasswordHashes(target) }),
       onKeptPassword,
-      onWarning: warnOnce,
+      onWarning: onNotCarried,
     })
     if (users.length > 0) onNewUsers(users)
   }

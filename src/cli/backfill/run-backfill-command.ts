@@ -202,6 +202,7 @@ class Run {
   readonly #options: DatabaseCopyOptions
   readonly #copies = new Map<string, DatabaseCopy>()
   readonly #warnings = new Set<string>()
+  readonly #notCarried = new Set<string>()
   #keptPasswordCount = 0
 
   constructor(place: RunPlace, around: RunSurroundings) {
@@ -216,6 +217,10 @@ class Run {
       warnOnce: (text) => {
         if (!this.#warnings.has(text)) around.reporter.warn(text)
         this.#warnings.add(text)
+      },
+      onNotCarried: (text) => {
+        this.#options.warnOnce(text)
+        this.#notCarried.add(text)
       },
     }
   }
@@ -236,12 +241,13 @@ class Run {
     await (flags.users ? this.#carryTokens() : this.#tellUsers())
     if (flags.users && (await ignoresLogins(await this.#options.opening)))
       reporter.warn('the target checks no password or token until you set http.auth-enabled there, and restart it')
-    await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options.warnOnce)
+    await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options)
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
       ...this.#options,
       conflicts,
+      notCarried: [...this.#notCarried],
       files: source.kind === 'files' ? { damages: source.damages, keptPasswordCount: this.#keptPasswordCount } : null,
     })
     return withLeftOutViews(summary, this.#leftOutViews())
@@ -335,14 +341,14 @@ class Run {
   }
 
   async #carryTokens(): Promise<void> {
-    const { source, opening, warnOnce } = this.#options
+    const { source, opening, onNotCarried } = this.#options
     const target = await opening
     const tokens =
       source.kind === 'files' ? (source.version2?.tokens ?? []) : (await readHashes(source.client, target)).tokens
     if (tokens.length === 0) return
     const databases = new Map([...this.#copies].map(([name, copy]) => [name, copy.targetDatabase]))
-    await warnIfRefused('the list of tokens', warnOnce, async () =>
-      carryTokens(await tokensOf(target), tokens, databases, warnOnce),
+    await warnIfRefused('the list of tokens', onNotCarried, async () =>
+      carryTokens(await tokensOf(target), tokens, databases, onNotCarried),
     )
   }
 

@@ -12,6 +12,8 @@ import type { Surroundings } from './run-locked.js'
 export interface RunFacts extends Surroundings {
   /** Fields whose measurements were not copied. */
   readonly conflicts: readonly TypeConflict[]
+  /** The reason for each continuous query, limit, task, user or token that the target lacks. */
+  readonly notCarried?: readonly string[]
   /** Null when the source is a server. */
   readonly files: FileFacts | null
 }
@@ -24,7 +26,7 @@ interface FileFacts {
 export function summariseRun(
   schema: string,
   tally: RunTally,
-  { rejected, startedMs, conflicts, files }: RunFacts,
+  { rejected, startedMs, conflicts, notCarried = [], files }: RunFacts,
 ): OperationSummary {
   const seconds = (performance.now() - startedMs) / 1000
   const rate = Math.round(tally.pointCount / seconds)
@@ -37,12 +39,15 @@ export function summariseRun(
       : [
           `left out ${formatCounted(conflicts.length, 'field')} of several types, with their measurements; see the warnings`,
         ]),
+    ...(notCarried.length === 0
+      ? []
+      : [`left out ${formatCounted(notCarried.length, 'definition')}; see the warnings`]),
     ...(files === null ? [] : fileLines(tally, files)),
   ]
   const lostCount = rejected.count + conflicts.length + tally.expiredShardCount + (files?.damages.length ?? 0)
   return {
     lines,
-    exitCode: lostCount > 0 ? exitCode('partial') : 0,
+    exitCode: lostCount + notCarried.length > 0 ? exitCode('partial') : 0,
     document: {
       schema,
       points: tally.pointCount,
@@ -56,6 +61,7 @@ export function summariseRun(
       ...(conflicts.length > 0 && {
         left_out: conflicts.map(({ database, place, types }) => ({ database, field: place, types })),
       }),
+      ...(notCarried.length > 0 && { not_carried: notCarried }),
       ...(files !== null && {
         files: {
           shards: tally.shardCount,

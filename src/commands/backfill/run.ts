@@ -21,7 +21,7 @@ The progress is saved in --state: run the same command again to resume, and to c
 it at any time. Writing a point twice changes nothing, so no point is lost or duplicated.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, some points or views were rejected, damaged or left out   4 source or target unreachable   5 not allowed
+  0 done   2 wrong flag   3 done, some points or definitions were rejected, damaged or left out   4 source or target unreachable   5 not allowed
   6 no such database   7 source and target seem to be swapped, or the state belongs to another backfill   9 the state or the data directory is
   in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [

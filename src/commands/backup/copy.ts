@@ -4,6 +4,7 @@ import { Flags } from '@oclif/core'
 import { paceFlags, repoFlags } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
@@ -87,6 +88,8 @@ EXIT CODES
       )
       progress.finish({ sets: copied.length, bytes, damaged: damaged.length })
       if (damaged.length > 0) process.exitCode = exitCode('mismatch')
+      else if (present.length + copied.length === 0)
+        throw new OperationError(`${flags.repo} has no sets, so nothing was copied`, { exit: 'missing' })
       const verb = flags['dry-run'] ? 'would copy' : 'copied'
       if (!flags.quiet) {
         this.log(
@@ -96,8 +99,6 @@ EXIT CODES
         progress.warn(
           `${flags.to} had none of the ${copied.length} sets; unless it is new, check that its disk is mounted`,
         )
-      } else if (present.length + copied.length + damaged.length === 0) {
-        progress.warn(`${flags.repo} has no sets, so nothing was copied`)
       }
       for (const { id, reason } of damaged) this.log(`BAD  ${id}  ${reason}`)
       return {

@@ -4,6 +4,7 @@ import { Flags } from '@oclif/core'
 import { paceFlags, repoFlags } from '../../cli/backup/backup-flags.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCode } from '../../cli/failure/exit-codes.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { parseShareFlag } from '../../cli/flags/parse-share-flag.js'
 import { formatBytes, formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
@@ -76,8 +77,9 @@ EXIT CODES
           'take a new set now, so that restores of later moments do not need the damaged part of the archive',
         )
       if (faults.length > 0) process.exitCode = exitCode('mismatch')
+      else if (outcome.sets.length === 0)
+        throw new OperationError(`${flags.repo} has no sets, so nothing was checked`, { exit: 'missing' })
       if (!flags.quiet || faults.length > 0) this.log(describe(outcome))
-      else if (outcome.sets.length === 0) progress.warn(`${flags.repo} has no sets, so nothing was checked`)
       return {
         schema: 'hyperbyte.backup.verify/1',
         repo: flags.repo,

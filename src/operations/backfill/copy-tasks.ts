@@ -22,7 +22,7 @@ export async function copyTasks(
   tasks: readonly CarriedTask[],
   { source, target }: { readonly source: BackfillSource; readonly target: Target },
   copies: ReadonlyMap<string, { readonly targetDatabase: string }>,
-  warn: (text: string) => void,
+  { warnOnce: warn, onNotCarried }: Record<'warnOnce' | 'onNotCarried', (text: string) => void>,
 ): Promise<void> {
   if (tasks.length === 0) return
   // A script can name any bucket.
@@ -36,7 +36,7 @@ export async function copyTasks(
     tasks.map((task) => ({ awaitsSwitch: task.status === 'active', ...task, status: 'inactive' })),
     () => createdCount++,
   )
-  for (const { subject, reason } of refusals) warn(`${subject} is not carried over: ${reason}`)
+  for (const { subject, reason } of refusals) onNotCarried(`${subject} is not carried over: ${reason}`)
   if (createdCount > 0)
     warn('copied tasks are inactive; after the switch, run hyperbyte task update NAME --status active for each')
 }

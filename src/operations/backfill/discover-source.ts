@@ -11,6 +11,7 @@ import type { Target } from '../../client/target.js'
 import { listFirst, pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { readAliases, readDescriptions } from '../metadata/carry-aliases.js'
+import { isRefused } from '../retry.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
 import { clipRanges } from '../rows/time-ranges.js'
 import {
@@ -173,7 +174,7 @@ async function discoverSubscriptions(source: Target, database: string, warnings:
 
 /** A user who may read the data may lack the right to list these, so a refusal is only a warning. */
 function warnInstead(error: unknown, what: string, warnings: string[]): [] {
-  if (!(error instanceof ClientError)) throw error
+  if (!isRefused(error)) throw error
   warnings.push(`cannot list ${what}: ${error.message}`)
   return []
 }

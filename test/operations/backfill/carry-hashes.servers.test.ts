@@ -62,6 +62,26 @@ test.each(['server', 'directory'])('passwords and tokens work after a backfill i
   expect(target.log()).not.toMatch(/scrypt|checks none/)
 })
 
+test('a run exits with code 3 if a token cannot get its scopes on the target', async () => {
+  const args = [
+    'backfill',
+    'run',
+    '--source',
+    asRoot(source),
+    '-d',
+    'db',
+    '--users',
+    '--data-dir',
+    at('twice'),
+    '--json',
+  ]
+  const copyAs = (name: string) => runHere([...args, '--to-database', name, '--state', at(`${name}-state`)])
+  expect((await copyAs('first')).exit).toBe(0)
+  const { exit, stdout } = await copyAs('second')
+  expect(exit).toBe(3)
+  expect(JSON.parse(stdout).not_carried).toEqual([expect.stringContaining('token porch lacks append:second')])
+})
+
 test('an order needs a different SHA-256 for each name', async () => {
   const hash = `${'A'.repeat(43)}=`
   for (const hashes of [[hash], [hash, hash], [hash, 'x'], null]) {
