@@ -19,7 +19,7 @@ export default class Restore extends BaseCommand {
 
 To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the archive does not reach --at, the restore ends earlier and exits with code 3, and --if-exists replace changes nothing. Without an archive it only warns, but does not discard newer points.
 
-A restored server, a copy and a snapshot that was put back each begin a timeline. --host and --data-dir take the timeline of the target, and --into the one that was alive at that moment. If several could be meant, the command lists the --set for each, and \`hyperbyte backup end-timeline\` settles that for good.
+A restored server, a copy and a snapshot that was put back each begin a timeline. --host and --data-dir take the timeline of the target, and --into follows the recorded restores. If several could be meant, as after a copy or snapshot, the command lists the --set for each. \`hyperbyte backup end-timeline\` marks those that you no longer use.
 
 A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL: ClickHouse restores the rows, and DIR gets the metadata.
 

@@ -8,7 +8,7 @@ import { describeChoice } from '../../operations/backup/timelines/describe-timel
 export default class BackupEndTimeline extends BaseCommand {
   static override summary = 'Mark a timeline as ended, so that restores take another one'
   static override description =
-    `A restore exits with code 2 when it could mean several timelines, for example after the old machine of a move was backed up once more. Mark each timeline that you no longer use. The mark stays if that server is backed up again.
+    `A restore exits with code 2 when it could mean several timelines, for example after the old machine of a move was backed up once more. Mark each timeline that you no longer use. A mark counts only for the backups before it: if that server is backed up again, a restore asks again.
 
 The command removes no data. A restore still takes an ended timeline when --set names it, when its own server is the target, and for a time that no other timeline has. --remove takes the mark back.
 

@@ -133,8 +133,7 @@ class Reading {
     const { pieces, goal, manifest, repository } = this.#sources
     for (const piece of pieces) {
       if (this.#place.sequence === goal.through) return
-      const lastShared =
-        lastSharedSequence(goal.history, piece.history) ?? ((piece.set === null && goal.lastShared) || null)
+      const lastShared = lastSharedSequence(goal.history, piece.history)
       if (lastShared !== null && (lastShared <= this.#place.sequence || lastShared <= piece.after)) continue
       const { set } = piece
       const isNoted =

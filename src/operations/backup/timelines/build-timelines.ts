@@ -5,10 +5,10 @@ import { type Chain, endNsOf } from '../archive/chain.js'
 import { type History, ownerOf } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 import { parseTimeNs } from '../set-id.js'
-import { firstSeenNs, hasBegun, isCurrent, RULES } from './clock-rules.js'
-import { findMarked } from './end-marks.js'
+import { firstSeenNs, RULES } from './clock-rules.js'
+import { isMarkOf } from './end-marks.js'
 import { positionIn, RunTree } from './run-tree.js'
-import { lastForkOf, splitWal } from './split-wal.js'
+import { splitWal } from './split-wal.js'
 import {
   type EndMark,
   isSameKind,
@@ -61,9 +61,7 @@ export function buildTimelines(
   }
   for (const content of histories.values()) content.timelines = timelinesOfHistory(content, runs)
   const timelines = [...histories.values()].flatMap((content) => content.timelines)
-  for (const mark of marks.filter(({ isEnded }) => isEnded)) {
-    for (const timeline of findMarked(mark, timelines, runs)) timeline.isEnded = true
-  }
+  for (const timeline of timelines) timeline.isEnded = marks.some((mark) => mark.isEnded && isMarkOf(mark, timeline))
   return { sets, chains, marks, runs, target: origin, timelines }
 }
 
@@ -73,10 +71,7 @@ export function buildTimelines(
  */
 function timelinesOfHistory(content: HistoryContent, runs: RunTree): NewTimeline[] {
   const parts = splitByKind(content)
-  const goesOnAlone = parts.slice(1).every((next, index) => {
-    const old = parts[index]
-    return !RULES.ranBesideOtherKind(old, next) && (index === 0 || RULES.changedKindAgain(old, next))
-  })
+  const goesOnAlone = parts.slice(1).every((next, index) => RULES.changedKind(parts[index], next, index > 0))
   const isForked = (part: RepositoryContent): boolean =>
     rangesByNode({ ...content, target: null }, [part]).some((ranges) => splitWal(ranges, runs).length > 1)
   if (goesOnAlone && !parts.slice(0, -1).some(isForked)) return timelinesOf(content, parts, runs)
@@ -91,12 +86,8 @@ function timelinesOfHistory(content: HistoryContent, runs: RunTree): NewTimeline
       target: target && isIn(target) ? target : null,
     }
   })
-  const timelines = timelinesOf(first, [first], runs)
-  const beginNs = firstSeenNs(second.sets[0])
-  const context = { timelines, timeNs: beginNs, hasArchive: chains.length > 0 }
-  const parents = timelines.filter((each) => each.endNs === null || isCurrent(each, context))
-  const earliestNs = goesOnAlone ? beginNs : timelines[0].earliestNs
-  return [...timelines, ...timelinesOf(second, [second], runs, { origin: 'snapshot', beginNs, earliestNs, parents })]
+  const beginning = { ...beginningOf(first, runs), origin: 'snapshot', beginNs: firstSeenNs(second.sets[0]) } as const
+  return [...timelinesOf(first, [first], runs), ...timelinesOf(second, [second], runs, beginning)]
 }
 
 /** The first timeline has the oldest WAL of each node. Each further WAL is a timeline, together with the nodes that have not forked. */
@@ -126,24 +117,14 @@ function timelinesOf(
       name: (own.sets.at(-1) ?? own.chains.at(-1))?.id ?? null,
       sets: sets.filter((set) => isOn(set) || starts.has(set.id)),
       chains: chains.filter(isOn),
-      forks: group.flatMap(({ forks }) => [...forks.values()]),
-      sharedChains: group.flatMap((wal) => sharedChainsOf(wal, forked.flat(), chains)),
       ends: endsOf(group),
       hasTarget: target !== null && isOn({ id: TARGET_ID }),
       isEnded: false,
-      ...(index === 0 ? beginning : beginningAtFork(group[0], timelines, groups, beginning.earliestNs)),
+      ...beginning,
+      ...(index > 0 && { origin: 'snapshot', beginNs: group[0].forkNs }),
     })
   }
   return timelines
-}
-
-/** `older` has one timeline for each of the first groups. */
-function beginningAtFork(wal: Wal, older: readonly Timeline[], groups: readonly Wal[][], historyNs: bigint | null) {
-  const { startNs: beginNs = null, isStartKnown = false } = lastForkOf(wal)?.younger ?? {}
-  const parents = older.filter((_, index) =>
-    groups[index].some((each) => wal.forks.get(each)?.younger.startNs === beginNs),
-  )
-  return { origin: 'snapshot' as const, beginNs, earliestNs: isStartKnown ? beginNs : historyNs, parents }
 }
 
 /** Returns the indexes of the groups that have each place. A place without an entry is in all of them. */
@@ -159,7 +140,7 @@ function placeInGroups(groups: readonly Wal[][], sets: readonly SetOrigin[], run
     const position = positionIn(set.runs, set.sequence)
     const fits = (group: readonly Wal[], index: number): boolean =>
       index === 0 ||
-      ((lastForkOf(group[0])?.younger.startNs ?? 0n) <= set.timeNs &&
+      ((group[0].forkNs ?? 0n) <= set.timeNs &&
         !endsOf(group).some((end) => position && runs.haveParted(position, end)))
     groupsOf.set(set.id, [groups.findLastIndex(fits)])
   }
@@ -168,17 +149,6 @@ function placeInGroups(groups: readonly Wal[][], sets: readonly SetOrigin[], run
 
 function endsOf(group: readonly Wal[]): LogPosition[] {
   return group.flatMap(({ ends }) => ends.map(({ end }) => end))
-}
-
-function sharedChainsOf(elder: Wal, wals: readonly Wal[], chains: readonly Chain[]): Timeline['sharedChains'] {
-  return wals.flatMap(({ forks, ranges }) => {
-    const fork = forks.get(elder)
-    if (fork === undefined) return []
-    const isShared = (range: WalRange): boolean =>
-      range.kind === 'chain' && range.after <= fork.younger.after && !elder.ranges.has(range)
-    const ids = [...ranges].filter(isShared).map(({ id }) => id)
-    return chains.filter(({ id }) => ids.includes(id)).map((chain) => ({ chain, fork }))
-  })
 }
 
 /** After a change of kind, a node's number may stand for another directory. So each part has WALs of its own. */
@@ -212,21 +182,20 @@ function rangesByNode({ sets, target }: HistoryContent, parts: readonly Reposito
 function beginningOf(
   { history, parent, sets }: HistoryContent,
   runs: RunTree,
-): Pick<Timeline, 'origin' | 'beginNs' | 'earliestNs' | 'parents'> {
-  if (parent === null) return { origin: 'original', beginNs: null, earliestNs: null, parents: [] }
+): Pick<Timeline, 'origin' | 'beginNs' | 'restoredNs' | 'parents'> {
+  if (parent === null) return { origin: 'original', beginNs: null, restoredNs: null, parents: [] }
   const restore = history.at(-1)!
   const restoreNs = parseTimeNs(restore.time)
   const source = sourceOf(restore)
   const setNs = restore.setTime === null ? null : parseTimeNs(restore.setTime)
   const fits = (timeline: Timeline): boolean =>
-    (hasBegun(timeline, restoreNs) || RULES.idleWhileCopyRan(timeline, restoreNs)) &&
-    (source === null
+    source === null
       ? timeline.sets.some(({ timeNs }) => timeNs === setNs)
-      : timeline.ends.some((end) => runs.leadsTo(source, end)))
+      : timeline.ends.some((end) => runs.leadsTo(source, end))
   const parents = parent.timelines.filter(fits)
   // The machine that ran the restore may have another clock than the server.
   const beginNs = earlier(restoreNs, sets.at(0)?.timeNs ?? restoreNs)
-  return { origin: 'restore', beginNs, earliestNs: beginNs, parents: parents.length > 0 ? parents : parent.timelines }
+  return { origin: 'restore', beginNs, restoredNs: beginNs, parents: parents.length > 0 ? parents : parent.timelines }
 }
 
 /** The position that was restored; null when it is not recorded. */

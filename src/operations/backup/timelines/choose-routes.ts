@@ -4,7 +4,7 @@ import { type Chain, setsIn } from '../archive/chain.js'
 import { chooseTimeline } from './choose-timeline.js'
 import { chooseBaseSet, goalOn, type Route, withUnreadable } from './route.js'
 import { routesToTime } from './routes-to-time.js'
-import { newestChain, type SharedChain, type Timeline, type TimelineTree, timelineOf } from './timeline.js'
+import { newestChain, type Timeline, type TimelineTree, timelineOf } from './timeline.js'
 import { doubtIfUnlinked } from './version-0-6.js'
 
 /** `of` names the timeline by one of its sets or chains. */
@@ -30,17 +30,8 @@ export function chooseRoutes(tree: TimelineTree, choice: MomentChoice): Route[] 
   if (set === undefined) return []
   if (choice.kind === 'latest' || set.instance === null) return [{ timeline, set, goal: null }]
   const chain = newestChain(timeline)
-  const shared = findLongerSharedChain(timeline, chain?.last ?? set.sequence)
-  if (shared !== undefined) return routesToRecord(timeline, shared.chain, shared.fork.younger.after)
   if (chain !== null) return routesToRecord(timeline, chain, chain.last)
   return [{ timeline, set, goal: { ...goalOn(timeline, null), through: set.sequence } }]
-}
-
-/** The last records of a timeline without a backup of its own may be only in the chain of its copy. */
-function findLongerSharedChain({ endNs, sharedChains }: Timeline, last: bigint): SharedChain | undefined {
-  const lastOf = ({ fork }: SharedChain): bigint => fork.younger.after
-  const longer = sharedChains.filter((each) => endNs === null && lastOf(each) > last && each.chain.last >= lastOf(each))
-  return longer.sort((a, b) => Number(lastOf(a) - lastOf(b))).at(-1)
 }
 
 function routesToRecord(timeline: Timeline, chain: Chain, through: bigint): Route[] {

@@ -1,24 +1,22 @@
 /**
  * Decides which timeline a request means, as the table "Timelines" in docs/reference/backup-rules.md does. Pure.
  *
- * 1. A named set gives a timeline. Before that one began, its parent counts.
- * 2. The target of the restore does the same, unless one of `TARGET_AMBIGUITIES` applies.
- * 3. Otherwise the time decides. If that leaves several timelines, the user must choose.
+ * 1. A named set gives a timeline. Before that one was restored, its parent counts.
+ * 2. The target of the restore does the same, unless the user may mean another timeline.
+ * 3. Otherwise the time decides between recorded restores. It never decides a fork without one: the user must choose, or mark one side.
  */
 
 import { BackupError } from '../backup-error.js'
-import { type ChoiceContext, hasBegun, isCurrent, RULES } from './clock-rules.js'
+import { firstSeenNs, RULES } from './clock-rules.js'
 import { describeChoice } from './describe-timeline.js'
-import { type Timeline, type TimelineTree, timelinesWith } from './timeline.js'
+import { areSiblings, type Timeline, type TimelineTree, timelinesWith } from './timeline.js'
 
-const TARGET_AMBIGUITIES = [
-  ['onlyOtherHasTime', 'the repository has that moment only for another timeline than that of the target'],
-  [
-    'ancestorHasSuccessor',
-    'the target has no backup of its own, and the server that it came from has several timelines',
-  ],
-  ['beganEmptyAfterLoss', 'the target began empty after the backups of another server had stopped'],
-] as const
+/** `timeNs` is null for the newest state. */
+interface ChoiceContext {
+  readonly timeNs: bigint | null
+  readonly hasArchive: boolean
+  readonly timelines: readonly Timeline[]
+}
 
 /** `timeNs` is null for the newest state. `of` is the ID of a set or chain. Returns null when nothing fits. Throws `usage`. */
 export function chooseTimeline(tree: TimelineTree, timeNs: bigint | null, of?: string): Timeline | null {
@@ -40,24 +38,53 @@ function findForTarget(context: ChoiceContext): Timeline[] {
   const instances = instancesWithSets(context)
   if (instances.size > 0 && !instances.has(chosen.instance)) return []
   const open = { ...context, timelines: context.timelines.filter((each) => each === chosen || !each.isEnded) }
-  for (const [rule, reason] of TARGET_AMBIGUITIES) {
-    const others = open.timelines.filter((other) => other !== chosen && RULES[rule](chosen, other, open))
-    if (others.length === 0) continue
-    if (chosen.isEnded) return []
-    throw askForTimeline(reason, [...others, chosen])
-  }
-  return found
+  const [relatives, lost] = [findRelatives(chosen, open, context.timelines), findLostServers(chosen, open)]
+  if (relatives.length === 0 && lost.length === 0) return found
+  if (chosen.isEnded) return []
+  const reason =
+    relatives.length > 0
+      ? 'the target has no backup of its own from that time, and its server has several timelines'
+      : 'the target began empty after the backups of another server had stopped'
+  throw askForTimeline(reason, [...relatives, ...lost, chosen])
 }
 
-/** Goes up from the given timelines to the first ones that have backups, and that may have existed at the time. */
+/** The timelines of the same server that the user may mean, because the target has no past of its own at that time. */
+function findRelatives(chosen: Timeline, open: ChoiceContext, all: readonly Timeline[]): Timeline[] {
+  const { timeNs, hasArchive } = open
+  const isOwn = chosen.endNs !== null && (timeNs === null || (chosen.beginNs ?? timeNs) <= timeNs)
+  if (isOwn && chosen.hasTarget) return []
+  return all.filter((other) => {
+    // Even a marked sibling may have the only backup of records that both share.
+    if (areSiblings(chosen, other)) return !isOwn || !other.isEnded
+    if (other === chosen || other.isEnded || other.instance !== chosen.instance || RULES.wasAlive(chosen, timeNs))
+      return false
+    return chosen.hasTarget && timeNs !== null ? hasArchive && RULES.wasAlive(other, timeNs) : isCurrent(other, open)
+  })
+}
+
+/** The target may be the empty server on a lost volume, if the backups of an unrelated server had stopped before it began. */
+function findLostServers(chosen: Timeline, open: ChoiceContext): Timeline[] {
+  if (!chosen.hasTarget || chosen.origin !== 'original') return []
+  const firstNs = firstBackupNs(chosen)
+  return open.timelines.filter((other) => {
+    const before = open.timelines.filter(
+      (each) => each.instance === other.instance && each.endNs !== null && firstBackupNs(each) < firstNs,
+    )
+    const hasStopped = before.length > 0 && before.every((each) => RULES.endedBefore(each, firstNs))
+    return other.instance !== chosen.instance && hasStopped && isCurrent(other, open)
+  })
+}
+
+function firstBackupNs({ sets, beginNs }: Timeline): bigint {
+  return beginNs ?? (sets.length === 0 ? 0n : firstSeenNs(sets[0]))
+}
+
+/** Goes up from the given timelines to the first ones that have backups, and whose history had begun by the time. */
 function followAncestry(given: readonly Timeline[], context: ChoiceContext): Timeline[] {
   const { timeNs, hasArchive } = context
-  const isMeant = (timeline: Timeline): boolean => {
-    if (timeNs === null) return timeline.endNs !== null
-    const mayHaveBegun = (timeline.earliestNs ?? timeNs) <= timeNs || RULES.startedFromSameState(timeline, timeNs)
-    // With an archive, a restore can tell that it has not reached the time.
-    return mayHaveBegun && (hasArchive || timeline.endNs !== null)
-  }
+  // With an archive, a restore can tell that it has not reached the time.
+  const isMeant = (timeline: Timeline): boolean =>
+    hasBegun(timeline, timeNs) && (timeline.sets.length > 0 || (hasArchive && timeNs !== null))
   const own = given.filter(isMeant)
   if (own.length > 0) return own.length === 1 ? own : findByTime({ ...context, timelines: own })
   const visited = new Set(given)
@@ -78,9 +105,29 @@ function findByTime(all: ChoiceContext): Timeline[] {
   const current = timelines.filter((each) => isCurrent(each, { ...all, timelines }))
   const isOneServer = timelines.every(({ instance }) => instance === timelines[0].instance)
   const alive = current.filter((each) => RULES.wasAlive(each, timeNs))
-  if (timeNs === null || alive.length === 0 || !isOneServer) return current
-  const mayHaveRun = (each: Timeline) => RULES.idleWhileCopyRan(each, timeNs) || RULES.startedUnseen(each, timeNs)
-  return [...(hasArchive ? alive : current), ...timelines.filter(mayHaveRun)]
+  if (!hasArchive || alive.length === 0 || !isOneServer) return current
+  // Only a recorded restore proves when a timeline began, so a snapshot may have run before its first known start.
+  const mayHaveRun = (each: Timeline): boolean =>
+    timeNs! <= each.endNs! || alive.some((other) => areSiblings(each, other))
+  return current.filter(mayHaveRun)
+}
+
+/** Whether the timeline has backups and had begun by the time, and no recorded restore has replaced it. */
+function isCurrent(timeline: Timeline, { timelines, timeNs, hasArchive }: ChoiceContext): boolean {
+  const counts = (each: Timeline): boolean => each.endNs !== null && hasBegun(each, timeNs)
+  const replaces = (next: Timeline, old: Timeline): boolean => {
+    if (next === old || next.restoredNs === null || next.instance !== old.instance || areSiblings(next, old))
+      return false
+    // Sets alone do not show when a server ran. So without an archive, a restored server counts from its first set.
+    return RULES.endedBefore(old, hasArchive ? next.restoredNs : (next.sets.at(0)?.timeNs ?? next.restoredNs))
+  }
+  return (
+    counts(timeline) && !timelines.some((next) => counts(next) && replaces(next, timeline) && !replaces(timeline, next))
+  )
+}
+
+function hasBegun({ restoredNs }: Timeline, timeNs: bigint | null): boolean {
+  return timeNs === null || restoredNs === null || restoredNs <= timeNs
 }
 
 /** A timeline that is marked as ended counts only for a time that no other one has. */
@@ -110,7 +157,7 @@ function askForTimeline(reason: string, timelines: readonly Timeline[]): BackupE
   const hint = [
     'add the flag of the one that you mean; without --at, it restores only that set:',
     ...choices,
-    '  To settle this for good, run hyperbyte backup end-timeline with the flag of each one that you no longer use.',
+    '  To be asked no more, run hyperbyte backup end-timeline with the flag of each one that you no longer use.',
   ]
   return new BackupError('usage', reason, { hint: hint.join('\n') })
 }

@@ -17,8 +17,6 @@ export interface LogGoal {
   readonly after: bigint
   /** The log ends with this record at the latest. */
   readonly through: bigint | null
-  /** The chain is that of a copy, and has the chosen timeline only up to this record. */
-  readonly lastShared?: bigint
   /** In a cluster: the records near the moment that were logged on its wrong side. */
   readonly late?: LateRecords
   /** Why even this goal may not be the asked moment. */

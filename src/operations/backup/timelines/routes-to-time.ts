@@ -2,8 +2,7 @@
  * Finds the routes to a time on one timeline. It takes the first of these that exists. Pure.
  *
  * 1. The chains that have the time, one for each node.
- * 2. The chain of a copy, up to the last record that the timeline shares with it.
- * 3. The chain or set that ends closest before the time. Later sets may lead on from there.
+ * 2. The chain or set that ends closest before the time. Later sets may lead on from there.
  */
 
 import type { LogPosition } from '../../../engine/index.js'
@@ -12,10 +11,9 @@ import { findMoment, type Moment } from '../archive/find-moment.js'
 import { isSameHistory, isSetIn } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 import { sourceOf } from './build-timelines.js'
-import { RULES } from './clock-rules.js'
 import { chooseBaseSet, goalOn, type LogGoal, type Route, withUnreadable } from './route.js'
 import { positionIn } from './run-tree.js'
-import { type Fork, isOn, type RepositoryContent, type Timeline, type TimelineTree } from './timeline.js'
+import { isOn, type RepositoryContent, type Timeline, type TimelineTree } from './timeline.js'
 
 interface Start {
   readonly set: SetOrigin
@@ -33,10 +31,7 @@ export function routesToTime(tree: TimelineTree, timeline: Timeline, atNs: bigin
 function findStarts(tree: TimelineTree, timeline: Timeline, places: RepositoryContent, atNs: bigint): Start[] {
   const startsOf = (moment: Moment): Start[] => startFor(timeline, moment, atNs)
   const own = ownMoments(timeline, atNs)
-  const shared = sharedMoments(timeline, atNs)
-  const covering = own.some((moment) => hasTime(moment, atNs))
-    ? own.filter((moment) => hasTime(moment, atNs)).flatMap(startsOf)
-    : shared.filter(({ fork }) => RULES.layStillTogether(fork, atNs)).flatMap(startsOf)
+  const covering = own.filter((moment) => hasTime(moment, atNs)).flatMap(startsOf)
   if (covering.length > 0) return covering
 
   const sets = places.sets.filter((set) => isSetIn(timeline.history, set))
@@ -44,12 +39,6 @@ function findStarts(tree: TimelineTree, timeline: Timeline, places: RepositoryCo
     .filter(({ timeNs }) => timeNs <= atNs)
     .sort((a, b) => Number(a.timeNs - b.timeNs))
     .at(-1)
-  for (const moment of shared.toSorted((a, b) => Number(b.fork.younger.after - a.fork.younger.after))) {
-    const [start, lastShared] = [startsOf(moment).at(0), moment.fork.younger.after]
-    if (start === undefined || start.set !== lastSet || moment.span.after > lastShared) continue
-    return [{ set: start.set, goal: { ...start.goal, through: null, lastShared } }]
-  }
-
   const ended = own.filter(({ span }) => (lastSet?.timeNs ?? 0n) <= span.toNs)
   const closest = ended.sort((a, b) => Number(endNsOf(b.chain) - endNsOf(a.chain))).flatMap(startsOf)
   if (closest.length > 0 || lastSet === undefined) return closest.slice(0, 1)
@@ -62,14 +51,6 @@ function ownMoments({ chains }: Timeline, atNs: bigint): Moment[] {
   const nodes = [...new Set(chains.map(({ node }) => node))].sort((a, b) => a - b)
   const chainsOf = (node: number): Chain[] => chains.filter((chain) => chain.node === node)
   return nodes.flatMap((node) => findMoment(chainsOf(node), atNs) ?? [])
-}
-
-/** In the chains of the copies that have started after the time. */
-function sharedMoments({ sharedChains }: Timeline, atNs: bigint): (Moment & { readonly fork: Fork })[] {
-  return sharedChains.flatMap(({ chain, fork }) => {
-    const moment = atNs < fork.younger.startNs ? findMoment([chain], atNs) : null
-    return moment !== null && hasTime(moment, atNs) ? { fork, ...moment } : []
-  })
 }
 
 function hasTime({ through, span }: Moment, atNs: bigint): boolean {

@@ -8,9 +8,18 @@
 import { earlier, later } from '../../../engine/index.js'
 import { RULES } from './clock-rules.js'
 import type { RunTree } from './run-tree.js'
-import type { Fork, ForkSide } from './timeline.js'
 import { latestUndatedStartNs } from './version-0-6.js'
 import type { Wal, WalRange } from './wal-range.js'
+
+interface ForkSide {
+  readonly wal: Wal
+  /** Its last record of the last common run; 0 without such a run. */
+  readonly after: bigint
+  /** The start of its first own run. If that is not known, the earliest time that its own backups show. */
+  readonly startNs: bigint
+  /** It was still in the common run after the copy for the other side had started. */
+  readonly wasSeenLater: boolean
+}
 
 /** Returns the oldest WAL first. */
 export function splitWal(ranges: readonly WalRange[], runs: RunTree): Wal[] {
@@ -28,15 +37,10 @@ export function splitWal(ranges: readonly WalRange[], runs: RunTree): Wal[] {
       wal.ranges.add(range)
       wal.ends.push(range)
     }
-    if (inferred.length === 0) wals.push({ ranges: new Set([range]), ends: [range], forks: new Map() })
+    if (inferred.length === 0) wals.push({ ranges: new Set([range]), ends: [range], forkNs: null })
   }
   for (const [index, wal] of wals.entries()) for (const other of wals.slice(0, index)) addFork(wal, other, runs)
-  return wals.sort((a, b) => Number((lastForkOf(a)?.younger.startNs ?? 0n) - (lastForkOf(b)?.younger.startNs ?? 0n)))
-}
-
-/** The fork at which a WAL became a timeline of its own. */
-export function lastForkOf({ forks }: Wal): Fork | undefined {
-  return [...forks.values()].sort((a, b) => Number(b.younger.startNs - a.younger.startNs)).at(0)
+  return wals.sort((a, b) => Number((a.forkNs ?? 0n) - (b.forkNs ?? 0n)))
 }
 
 function hasOutlived(range: WalRange, { ends }: Wal, runs: RunTree): boolean {
@@ -60,32 +64,24 @@ function isExcluded(range: WalRange, { ends }: Wal, runs: RunTree): boolean {
  *              └╌╌╌ r3 ──         younger: after = 5, although r3 has started before r2
  */
 function addFork(a: Wal, b: Wal, runs: RunTree): void {
-  const sides = [sideOf(a, b, runs), sideOf(b, a, runs)]
-  const [elder, younger] = sides
-    .map((side, index) => ({ ...side, wasSeenLater: side.wasSeenLater || RULES.sawCleanStop(side, sides[1 - index]) }))
-    .sort(
-      (x, y) =>
-        Number(y.after - x.after) || Number(y.wasSeenLater) - Number(x.wasSeenLater) || Number(x.startNs - y.startNs),
-    )
-  const sharedTimes = [...a.ranges].filter((range) => b.ranges.has(range)).map(({ fromNs }) => fromNs)
-  younger.wal.forks.set(elder.wal, { elder, younger, lastSharedBackupNs: sharedTimes.reduce(later, 0n) })
+  const [, { wal, startNs }] = [sideOf(a, b, runs), sideOf(b, a, runs)].sort(
+    (x, y) =>
+      Number(y.after - x.after) || Number(y.wasSeenLater) - Number(x.wasSeenLater) || Number(x.startNs - y.startNs),
+  )
+  wal.forkNs = later(wal.forkNs ?? startNs, startNs)
 }
 
-function sideOf(wal: Wal, other: Wal, runs: RunTree): ForkSide & { readonly wal: Wal } {
+function sideOf(wal: Wal, other: Wal, runs: RunTree): ForkSide {
   const common = wal.ends
     .flatMap((last) => other.ends.flatMap(({ end }) => runs.endOfCommonRun(last.end, end) ?? []))
     .at(0)
   const own = [...wal.ranges].filter((range) => !other.ranges.has(range))
-  const startNs = common?.next?.startNs
   // The oldest run of a backup shows its age also after a prune.
   const seenNs = ({ end, toNs }: WalRange): bigint => (common ? toNs : earlier(toNs, runs.rootOf(end)?.startNs ?? toNs))
   return {
     wal,
     after: common?.after ?? 0n,
-    startNs: startNs ?? own.map(seenNs).reduce(earlier, wal.ends[0].toNs),
-    isStartKnown: startNs !== undefined,
-    follows: common?.next?.follows,
-    hasDatedRuns: wal.ends.some(({ end }) => runs.rootOf(end)?.startNs !== undefined),
+    startNs: common?.next?.startNs ?? own.map(seenNs).reduce(earlier, wal.ends[0].toNs),
     wasSeenLater: own.some((range) => hasOutlived(range, other, runs)),
   }
 }

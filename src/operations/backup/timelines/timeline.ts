@@ -5,7 +5,7 @@
 
 import { type LogPosition, later, type Run } from '../../../engine/index.js'
 import { type Chain, endNsOf, setsIn } from '../archive/chain.js'
-import type { History } from '../history.js'
+import { type History, isSameHistory } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 import type { RunTree } from './run-tree.js'
 
@@ -16,53 +16,22 @@ export interface Timeline {
   readonly origin: 'original' | 'restore' | 'snapshot'
   /** Null for an original. */
   readonly beginNs: bigint | null
-  /** It may have begun as early as this. The two differ when only its first backup shows the fork. */
-  readonly earliestNs: bigint | null
-  /** Where it has left each older timeline of its history. */
-  readonly forks: readonly Fork[]
+  /** The start of its history; null for that of an original. It is before `beginNs` for a snapshot. */
+  readonly restoredNs: bigint | null
   /** The time of its last backup; null when it has none of its own. */
   readonly endNs: bigint | null
-  /** The timeline that it has left. There are several when it has left a part that they share. */
+  /** The timeline from which its history was restored. There are several when they share the restored position. */
   readonly parents: readonly Timeline[]
   /** The ID of a set, or else of a chain, that is on no other timeline. `--set` takes it. */
   readonly name: string | null
   /** In the order made, without safety sets. Sets and chains from before a snapshot are on both timelines. */
   readonly sets: readonly SetOrigin[]
   readonly chains: readonly Chain[]
-  /** The chains of younger timelines that begin before their fork from this one. A copy can take over the chain of its original. */
-  readonly sharedChains: readonly SharedChain[]
   /** Where its WALs end. */
   readonly ends: readonly LogPosition[]
   readonly hasTarget: boolean
-  /** An operator has marked it as ended. */
+  /** An operator has marked it as ended, and it has no later backup. */
   readonly isEnded: boolean
-}
-
-export interface SharedChain {
-  readonly chain: Chain
-  readonly fork: Fork
-}
-
-/** Two WALs of one node have parted without a restore. The elder side counts as the one that was there first. */
-export interface Fork {
-  readonly elder: ForkSide
-  readonly younger: ForkSide
-  /** 0 when they share none. */
-  readonly lastSharedBackupNs: bigint
-}
-
-export interface ForkSide {
-  /** Its last record of the last common run; 0 without such a run. */
-  readonly after: bigint
-  /** The start of its first own run. If that is not known, the earliest time that its own backups show. */
-  readonly startNs: bigint
-  readonly isStartKnown: boolean
-  /** What that run follows. */
-  readonly follows: Run['follows']
-  /** False when version 0.6.0 has begun them. */
-  readonly hasDatedRuns: boolean
-  /** It was still in the common run after the copy for the other side had been taken. */
-  readonly wasSeenLater: boolean
 }
 
 /** The server that gets the rows of a restore. */
@@ -82,7 +51,7 @@ export interface RepositoryContent {
   readonly chains: readonly Chain[]
 }
 
-/** An operator's word that a timeline has ended. The name of a timeline changes with each set, so the mark has what lasts. */
+/** An operator's word that a timeline has ended. It counts only until the next backup of that timeline. */
 export interface EndMark {
   /** The name that the timeline had then. */
   readonly name: string
@@ -90,8 +59,8 @@ export interface EndMark {
   readonly isEnded: boolean
   /** Sets and chains that were on no other timeline. */
   readonly ids: readonly string[]
-  /** Finds the timeline after a prune has removed those. Null when it had no position of its own. */
-  readonly position: LogPosition | null
+  /** The time of its last backup. */
+  readonly endNs: bigint
 }
 
 export interface TimelineTree extends RepositoryContent {
@@ -151,6 +120,11 @@ export function splitByKind({ sets, chains }: RepositoryContent): RepositoryCont
     const part = sets.slice(start, starts[index + 1])
     return { sets: part, chains: chains.filter((chain) => part.some(({ id }) => id === chain.set)) }
   })
+}
+
+/** Two timelines of one history have parted without a recorded restore. */
+export function areSiblings(a: Timeline, b: Timeline): boolean {
+  return a !== b && a.instance === b.instance && isSameHistory(a.history, b.history)
 }
 
 /** There are two kinds: a single server, and a node of a cluster. */

@@ -1,7 +1,6 @@
 /** The backups of one node, as ranges of the WALs that they belong to. */
 
 import type { LogPosition } from '../../../engine/index.js'
-import type { Fork } from './timeline.js'
 
 /** A set, a chain or the target of a restore, as a range of one WAL. */
 export interface WalRange {
@@ -20,6 +19,6 @@ export interface Wal {
   readonly ranges: Set<WalRange>
   /** The ranges that no other one is proven to continue: the last one, and the last one before each gap. */
   readonly ends: WalRange[]
-  /** By elder WAL. Empty for the one that was there first. */
-  readonly forks: Map<Wal, Fork>
+  /** When it has left the last of the elder WALs. Null for the one that was there first. */
+  forkNs: bigint | null
 }

@@ -52,14 +52,11 @@ export function checkModelHistory(seed: number, findings: Findings): void {
 
   if (judge.isUntraceable) return
 
-  // The operator marks all other timelines as ended. That lasts although they go on, and a prune removes the marked sets.
+  // The operator marks all other timelines as ended. That lasts while only the kept one goes on, also after a prune.
   const others = named.timelines.filter((each) => each.name !== null && each !== timelineOf(named, names[kept]))
   world.marks = others.flatMap((each) => planEndMarks(named, each, true))
-  for (const each of [line, ...world.running.filter((other) => other !== line)]) {
-    world.write(each)
-    world.takeSet(each)
-  }
-  // A mark finds its timeline by a set, a chain or a run. Without any of them, the restore has to ask again.
+  world.write(line)
+  world.takeSet(line)
   const hasSharedChain = world.backups.some(({ id, line }) => world.contentOf(id).line !== line)
   const isPruned = random.below(2) === 0
   if (isPruned) world.prune()
@@ -69,4 +66,17 @@ export function checkModelHistory(seed: number, findings: Findings): void {
   }
   check('marked latest', world.tree(), { kind: 'end' }, settled)
   check('marked host', world.tree(line), { kind: 'end' }, settled)
+
+  // A marked timeline goes on, by a set or a --log.
+  const revived = world.running.find((other) => other !== line)
+  if (revived === undefined) return
+  world.write(revived)
+  if (isPruned || random.below(2) === 0) world.takeSet(revived)
+  else world.archive(revived, false)
+  check(
+    'revived latest',
+    world.tree(),
+    { kind: 'end' },
+    { states: [stateOf(revived.directory.wal)], mustSucceed: false },
+  )
 }

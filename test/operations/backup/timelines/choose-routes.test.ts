@@ -42,10 +42,12 @@ test.each(['restore', 'snapshot'] as const)(
   (origin) => {
     const tree = buildTimelines(yearWithForks(origin))
     expect(tree.timelines).toHaveLength(FORK_COUNT + 1)
-    expect(chooseRoutes(tree, { kind: 'end' })[0].goal?.chain?.id).toBe('chain100')
+    const latest = () => chooseRoutes(tree, { kind: 'end' })[0].goal?.chain?.id
+    if (origin === 'snapshot') expect(latest).toThrow('101 timelines')
+    else expect(latest()).toBe('chain100')
     for (const fork of [0, 37, 99]) {
       const timeNs = timeOf((fork + 1) * LIFE - 10)
-      for (const of of [undefined, tree.sets.at(-1)!.id]) {
+      for (const of of origin === 'snapshot' ? [`chain${fork}`] : [undefined, tree.sets.at(-1)!.id]) {
         expect(chooseRoutes(tree, { kind: 'at', timeNs, of })[0].goal?.chain?.id).toBe(`chain${fork}`)
       }
     }

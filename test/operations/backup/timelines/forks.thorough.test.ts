@@ -67,7 +67,7 @@ test.each(['restored', 'copied'])('an undo takes nothing from a %s directory tha
 test.each([
   ['no set', true, [11]],
   ['the first set', false, [11, 12, 13, 14]],
-])('a snapshot whose WAL reaches %s replaces the abandoned state', async (_, hasEarlySet, values) => {
+])('a snapshot whose WAL reaches %s is asked about until a mark decides', async (_, hasEarlySet, values) => {
   const lab = await openLive()
   if (hasEarlySet) await lab.succeed('backup @live')
   await putAndLog(lab, 'live', 1)
@@ -77,7 +77,11 @@ test.each([
   await putAndLog(lab, 'live')
   await copyStopped(lab, 'snapshot', 'live')
   for (const value of values) await putAndLog(lab, 'live', value)
-  expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned}`)]).toEqual([
+  const { exit, text } = await lab.run('restore --at latest --into new')
+  expect([exit, await lab.restored(`--at ${abandoned}`)]).toEqual([2, 2])
+  const [original] = text.match(/--set \S+/)!
+  await lab.succeed(`backup end-timeline ${original}`)
+  expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned} ${original}`)]).toEqual([
     [1, ...values],
     [1, 2, 3, 4],
   ])
@@ -183,7 +187,7 @@ test('a time without a zone is refused if a statement lies between its two readi
 /** Commit 448b7a16 wrote these repositories with real servers. The file `at` has the moment before the DROP, or on the abandoned timeline. */
 test.each([
   ['copy', 2, 2],
-  ['snapshot', [1, 11], [1, 2, 3, 4]],
+  ['snapshot', 2, 2],
   ['mixed', [1, 11, 12, 13, 14], 3],
   ['outage', [], [1, 2, 3]],
 ])('a released repository with the history "%s" gives no wrong state', async (name, latest, atMoment) => {
@@ -238,7 +242,7 @@ test('an original takes nothing from a copy that was backed up first, although i
 })
 
 test.each([
-  ['stop', 0],
+  ['stop', 2],
   ['kill', 2],
 ])('an original that is idle from a copy until its %s takes nothing from that copy', async (end, exit) => {
   const lab = await openLive()
@@ -280,6 +284,7 @@ test.each([
   expect(await lab.run(`backup @live ${flags}`)).toMatchObject({ exit: 0, text: expect.stringContaining('gone back') })
   await putAndLog(lab, 'live', 20)
   const [original] = (await lab.run(`restore --at ${abandoned} --into new`)).text.match(/--set \S+/)!
+  await lab.succeed(`backup end-timeline ${original}`)
   expect([await lab.restored('--at latest'), await lab.restored(`--at ${abandoned} ${original}`)]).toEqual([
     [1, ...values, 20],
     [1, 2, 3],

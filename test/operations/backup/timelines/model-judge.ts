@@ -34,10 +34,9 @@ export class ModelJudge {
     const alive = known.filter((line) => this.#seemsAlive(line, timeNs))
     const mustSucceed =
       alive.length === 1 &&
-      (alive[0].beginNs <= timeNs || this.#isOnlyCopy(alive[0])) &&
+      !this.#hasCopies &&
       known.every((line) => isRelated(line, alive[0])) &&
-      this.#isArchived(alive[0], timeNs) &&
-      !this.#mayHaveTwoOriginals(timeNs)
+      this.#isArchived(alive[0], timeNs)
     const witnesses = known.filter((line) => this.#isWitness(line, timeNs))
     // Without a later backup of the server that ran, the repository sees only a directory that was lying still.
     if (witnesses.length === 0) return { states: statesAt(this.#world.lines, timeNs), mustSucceed }
@@ -55,7 +54,7 @@ export class ModelJudge {
     const continued = this.#continuedBy(last.line)
     const hasEnded = (line: Line): boolean =>
       isRelated(line, last.line) && this.#lastBackupOf(line).timeNs < continued.at(-1)!.beginNs
-    const mustSucceed = !this.isUntraceable && lines.every((line) => continued.includes(line) || hasEnded(line))
+    const mustSucceed = !this.#hasCopies && lines.every((line) => continued.includes(line) || hasEnded(line))
     return { states: [stateOf(last.directory.wal)], mustSucceed }
   }
 
@@ -63,12 +62,14 @@ export class ModelJudge {
   ofLineAtTime(line: Line, timeNs: bigint, isTarget: boolean): Verdict {
     if (isTarget && !this.#hasSetBefore(line, timeNs)) return this.atTime(timeNs)
     const family = ancestryOf(line)
+    // A later start may be the first one of a copy.
+    const hasLaterStart = line.uptimes.some(({ fromNs }) => timeNs < fromNs)
     const meant = family.find(({ beginNs }) => beginNs <= timeNs) ?? family.at(-1)!
     const mustSucceed =
       this.#isArchived(meant, timeNs) &&
       !this.#mayHaveTwoOriginals(timeNs) &&
-      (meant === line || this.#isOnlyCopy(line)) &&
-      !(isTarget && (this.#mayFollowLoss(line) || (this.#hasCopies && !this.#hasOwnBackup(line))))
+      (meant === line || !this.#hasCopies) &&
+      !(isTarget && (this.#mayFollowLoss(line) || (this.#hasCopies && (hasLaterStart || !this.#hasOwnBackup(line)))))
     const relatives = this.#world.lines.filter((each) => isRelated(each, line))
     const followsParent = isTarget && !this.#hasArchive && !this.#hasOwnBackup(line)
     if (followsParent || this.isUntraceable) return { states: statesAt(relatives, timeNs), mustSucceed }
@@ -119,11 +120,6 @@ export class ModelJudge {
     return this.#world.chains.length > 0
   }
 
-  /** With further copies, several timelines may have the record from which the line has started. */
-  #isOnlyCopy(line: Line): boolean {
-    return this.#world.lines.every((each) => each === line || each.origin !== 'copy')
-  }
-
   #hasSetBefore({ directory }: Line, timeNs: bigint): boolean {
     return this.#world.sets.some((set) => set.instance === directory.instance && set.timeNs <= timeNs)
   }
@@ -151,15 +147,12 @@ export class ModelJudge {
     return lines
   }
 
-  /** A copy may have gone on with the chain. If the original has written since, the chain has it only up to their last common record. */
+  /** A chain that a copy has continued is on the copy's timeline. */
   #isArchived(line: Line, timeNs: bigint): boolean {
-    return this.#backupsOf(line).some(({ id, fromNs, timeNs: toNs, directory }) => {
-      if (fromNs === undefined || timeNs < fromNs || toNs < timeNs) return false
-      const { wal } = this.#world.contentOf(id).directory
-      const firstOwn = line.directory.wal.find((record, index) => record !== wal[index])
-      const isOwn = this.#world.contentOf(id).line === line
-      return isOwn || firstOwn === undefined || firstOwn.isStart || timeNs < directory.wal.at(-1)!.timeNs
-    })
+    return this.#backupsOf(line).some(
+      ({ id, fromNs, timeNs: toNs }) =>
+        fromNs !== undefined && fromNs <= timeNs && timeNs <= toNs && this.#world.contentOf(id).line === line,
+    )
   }
 
   /** Whether a copy has gone on with a chain that has times after its start. That looks like a clock that went back. */

@@ -44,8 +44,7 @@ function follow(world: ModelWorld, { set, goal }: Route): Outcome {
   )
   let [wal, untilNs] = [walOf(set.id), set.timeNs]
   for (const piece of [...(chain ? [{ ...chain, timeNs: endNsOf(chain) }] : []), ...laterSets]) {
-    const lastShared =
-      lastSharedSequence(history, piece.restores) ?? (piece.id === chain?.id ? (goal.lastShared ?? null) : null)
+    const lastShared = lastSharedSequence(history, piece.restores)
     if (lastShared !== null && lastShared <= wal.length) continue
     const hasGap = isSameHistory(piece.restores, set.restores) && firstRunOf(piece.id) !== firstRunOf(set.id)
     const records = walOf(piece.id).slice(0, Number(lastShared ?? Number.POSITIVE_INFINITY))

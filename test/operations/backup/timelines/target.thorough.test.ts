@@ -70,7 +70,7 @@ test('a report server does not follow a production server that has been restored
   expect(await lab.ask('report', 'SELECT v FROM temp')).toEqual([1, 2])
 })
 
-test('a mark settles a late --log of the old machine, also after further backups, a prune and a copy', async () => {
+test('a mark settles a late --log of the old machine, until its next backup, and outlasts a prune and a copy', async () => {
   const lab = openLab()
   const { put, succeed, run, restored, pathOf } = lab
   await startWith(lab, 'old', 1)
@@ -90,9 +90,13 @@ test('a mark settles a late --log of the old machine, also after further backups
   const exitOf = async (flag: string) => (await run(`backup end-timeline ${flag}`)).exit
   expect([await exitOf(moved), await exitOf('--set none')]).toEqual([7, 6])
 
-  const { id } = await succeed('backup @old')
-  await succeed('backup prune --keep-last 1 --keep-log 0 --yes')
   await succeed('backup @old --log')
+  expect(await restored('--at latest')).toBe(2)
+  await succeed(`backup end-timeline ${old}`)
+  const { id } = await succeed('backup @old')
+  expect([await restored('--at latest'), await restored('--set latest')]).toEqual([2, 2])
+  await succeed(`backup end-timeline --set ${id}`)
+  await succeed('backup prune --keep-last 1 --yes')
   await succeed(`backup copy --to ${pathOf('second')}`)
   expect(existsSync(pathOf('second/ended'))).toBe(true)
   rmSync(pathOf('repo'), { recursive: true })
@@ -106,7 +110,7 @@ test('a mark settles a late --log of the old machine, also after further backups
   expect(await restored('--at latest')).toBe(2)
 })
 
-test('an original keeps the moments in its chain after a copy has gone on with that chain', async () => {
+test('the moments of an original stay reachable with --set after a copy has gone on with that chain', async () => {
   const lab = openLab()
   await startWith(lab, 'live', 1)
   const at = await lab.put('live', 2).then(lab.mark)
@@ -116,5 +120,10 @@ test('an original keeps the moments in its chain after a copy has gone on with t
   await startWith(lab, 'trial', 999)
   await lab.put('live', 4)
   await lab.succeed('backup @live')
-  expect(await lab.restored(`--at ${at}`)).toEqual([1, 2])
+  const choices = await refused(lab, `restore --at ${at} --into new`)
+  const results = [await lab.restored(`--at ${at} ${choices[0]}`), await lab.restored(`--at ${at} ${choices[1]}`)]
+  expect(results).toEqual([
+    [1, 2],
+    [1, 2],
+  ])
 })
