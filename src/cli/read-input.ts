@@ -1,15 +1,15 @@
 /** Reads the text of a file or of stdin in pieces. */
 
 import { ClientError } from '../client/client-error.js'
+import { decodeRaw } from '../client/codec/raw-text.js'
 import { openUtf8Input } from '../operations/transfer/open-input.js'
+import { inWholeCharacters } from '../operations/transfer/table/sources/text-encoding.js'
 import { fileFailure } from './failure/file-failure.js'
 
-/** `-` is stdin. Unpacks gzip, decodes UTF-16, and removes a byte order mark at the start. */
+/** `-` is stdin. Unpacks gzip, decodes UTF-16, and removes a byte order mark at the start. `encodeRaw` restores invalid bytes. */
 export async function* readFilePieces(path: string): AsyncGenerator<string> {
-  const decoder = new TextDecoder()
   try {
-    for await (const piece of openUtf8Input(path).pieces) yield decoder.decode(piece, { stream: true })
-    yield decoder.decode()
+    for await (const piece of inWholeCharacters(openUtf8Input(path).pieces)) yield decodeRaw(piece)
   } catch (cause) {
     throw cause instanceof ClientError ? cause : fileFailure('read', path, cause)
   }

@@ -4,7 +4,9 @@
  * that is written twice is still one point.
  */
 
+import { upsert } from '../engine/client.js'
 import { ClientError } from './client-error.js'
+import { replaceRaw } from './codec/raw-text.js'
 import { splitLines } from './codec/split-lines.js'
 
 export interface RejectedLine {
@@ -56,7 +58,7 @@ export async function findRejected(
   refusal: string,
   options: FindRejectedOptions,
 ): Promise<void> {
-  const quoted = quotedLines(refusal).map((one) => uncut(one, lines))
+  const quoted = withRawBytes(quotedLines(refusal), lines).map((one) => uncut(one, lines))
   const isQuoted = quoted.length > 0 && unquotedCount(refusal) === 0 && !quoted.some((one) => isCut(one, lines))
   const isAll = lines.length <= 1 || droppedCount(refusal) >= lines.length
   if (isQuoted || isAll) {
@@ -82,6 +84,13 @@ export function droppedCount(refusal: string): number {
 /** Number of further lines that could not be parsed. The server quotes only some, to keep its message short. */
 export function unquotedCount(refusal: string): number {
   return Number(/^(\d+) more lines could not be parsed/m.exec(refusal)?.[1] ?? 0)
+}
+
+/** The server quotes each invalid byte as U+FFFD, so different lines may look alike. It quotes them in their order. */
+function withRawBytes(quoted: readonly RejectedLine[], lines: readonly string[]): RejectedLine[] {
+  const originals = new Map<string, string[]>()
+  for (const line of lines) if (replaceRaw(line) !== line) upsert(originals, replaceRaw(line), () => []).push(line)
+  return quoted.map(({ line, reason }) => ({ line: originals.get(line)?.shift() ?? line, reason }))
 }
 
 /** The server quotes only the start of a long line. If one line alone starts so, nothing has to be sent again to find it. */

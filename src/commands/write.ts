@@ -14,6 +14,7 @@ import { databaseFlags } from '../cli/flags/connection-flags.js'
 import { parseErrorLimit } from '../cli/import/error-limit.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { readFilePieces } from '../cli/read-input.js'
+import { encodeRaw } from '../client/codec/raw-text.js'
 import { LineSplitter } from '../client/codec/split-lines.js'
 import type { RejectedLine } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
@@ -220,7 +221,7 @@ async function sendLines(target: Target, lines: readonly string[], { database, r
     database: database ?? '',
     retentionPolicy: rp ?? '',
     precision,
-    body: Buffer.from(lines.join('\n') + '\n'),
+    body: encodeRaw(lines.join('\n') + '\n'),
     isCompressed: gzip,
   })
 }
@@ -248,7 +249,7 @@ class ErrorsFile {
 
   add({ line, reason }: RejectedLine): void {
     try {
-      writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+      writeFileSync(this.#handle, encodeRaw(`# ${reason.replaceAll('\n', ' ')}\n${line}\n`))
     } catch (cause) {
       throw fileFailure('write', this.#path, cause)
     }

@@ -4,6 +4,7 @@
  */
 
 import { closeSync, openSync, writeFileSync } from 'node:fs'
+import { encodeRaw } from '../client/codec/raw-text.js'
 
 export class RejectedLines {
   readonly #handle: number | null
@@ -17,7 +18,7 @@ export class RejectedLines {
 
   add(line: string, reason: string): void {
     this.addCount(reason, 1)
-    if (this.#handle !== null) writeFileSync(this.#handle, `# ${reason.replaceAll('\n', ' ')}\n${line}\n`)
+    if (this.#handle !== null) writeFileSync(this.#handle, encodeRaw(`# ${reason.replaceAll('\n', ' ')}\n${line}\n`))
   }
 
   /** Adds input that is no line protocol, as a comment. */

@@ -3,9 +3,11 @@
 import { createWriteStream, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { withoutLogin } from '../../client/address-login.js'
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
+import { encodeRaw } from '../../client/codec/raw-text.js'
 import { LineSplitter } from '../../client/codec/split-lines.js'
 import { readFilePieces } from '../read-input.js'
 import { talk } from '../talk/talk.js'
@@ -72,7 +74,7 @@ async function* readLines(pieces: Pieces, { precision }: Input): AsyncGenerator<
 function readCsv(pieces: Pieces, input: Input): AsyncGenerator<Lines> {
   return withFolder(async function* (folder) {
     const path = join(folder, `${UNNAMED}.csv`)
-    await pipeline(pieces, createWriteStream(path))
+    await pipeline(Readable.from(pieces).map(encodeRaw), createWriteStream(path))
     // A query without results has written only a line break.
     if (statSync(path).size <= 2) return
     const { TableFault } = await import('../../operations/transfer/table/cell.js')

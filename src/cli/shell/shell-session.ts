@@ -5,6 +5,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { parseExactJson } from '../../client/codec/parse-exact-json.js'
+import { encodeRaw } from '../../client/codec/raw-text.js'
 import type { AnswerResult, QueryAnswer } from '../../client/query-answer.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { QueryCall, Target } from '../../client/target.js'
@@ -215,7 +216,7 @@ export class ShellSession {
         database,
         retentionPolicy: place?.retentionPolicy ?? this.settings.retentionPolicy,
         precision,
-        body: Buffer.from(`${line}\n`),
+        body: encodeRaw(`${line}\n`),
         isCompressed: false,
       })
     } catch (cause) {

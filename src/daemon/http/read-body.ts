@@ -5,10 +5,12 @@
 
 import { constants } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
+import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gunzip, gunzipSync } from 'node:zlib'
 import { freeIfLarge, POOL_SHARES } from '../../engine/index.js'
 import type { BodyBudget } from '../limits/body-budget.js'
+import { CUT_BODY, hasStrayBytes, mayBeCut } from './connection/stray-bytes.js'
 
 /**
  * Reuses memory for bodies of known length. Otherwise many bodies of a megabyte make the garbage collector run for
@@ -51,6 +53,7 @@ export type BodyOutcome =
   | { readonly kind: 'budget-exhausted' }
   /** The text is what Go's gzip reader says. */
   | { readonly kind: 'bad-gzip'; readonly text: string }
+  | { readonly kind: 'cut'; readonly text: string }
   | { readonly kind: 'gone' }
 
 /** The reason for refusing a body that is `gone`. */
@@ -77,7 +80,15 @@ export async function readBody(req: IncomingMessage, limits: BodyLimits): Promis
   // Lets Node parse the rest of the packet that had the headers.
   await Promise.resolve()
   const outcome = takeArrived(req, bytesMax, limits.budget) ?? (await readPlain(req, bytesMax, limits))
-  if (outcome.kind !== 'body' || req.headers['content-encoding'] !== 'gzip') return outcome
+  if (outcome.kind !== 'body') return outcome
+  if (mayBeCut(req, outcome.body)) {
+    // Node passes the body on before it parses the bytes after it.
+    if (!req.complete) await setImmediate()
+    if (!hasStrayBytes(req)) return outcome
+    limits.budget.give(outcome.heldBytes)
+    return { kind: 'cut', text: CUT_BODY }
+  }
+  if (req.headers['content-encoding'] !== 'gzip') return outcome
   return await unpack(outcome.body, outcome.heldBytes, bytesMax, limits.budget)
 }
 

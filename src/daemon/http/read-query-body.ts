@@ -27,6 +27,9 @@ export async function readQueryBody(context: ServerContext, exchange: Exchange):
     case 'bad-gzip':
       // python-influxdb labels empty bodies as gzip: the parameters are in the URL.
       return EMPTY_BODY
+    case 'cut':
+      exchange.error(400, body.text)
+      return null
     case 'gone':
       return null
   }

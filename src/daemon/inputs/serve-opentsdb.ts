@@ -42,6 +42,7 @@ export function serveOpentsdb(batcher: Batcher, counters: InputCounters, limits:
     }
     const read = await readBody(req, limits)
     if (read.kind === 'gone') return refuse(400, INCOMPLETE_BODY)
+    if (read.kind === 'cut') return refuse(400, read.text)
     if (read.kind === 'too-large') return refuse(413, 'Request Entity Too Large')
     if (read.kind === 'budget-exhausted') return refuse(503, 'too many request bodies in memory, try again')
     if (read.kind === 'bad-gzip') return refuse(400, `could not read gzip, ${read.text}`)

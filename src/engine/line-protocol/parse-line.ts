@@ -2,6 +2,7 @@
 
 import type { FieldValue } from '../domain/points/batch-writer.js'
 import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
+import { describeNotUtf8 } from '../domain/points/point-drops.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import { HASH, skipBlanks } from './bytes.js'
@@ -49,6 +50,10 @@ function parsePoint(context: LineContext, start: number, end: number): void {
     drops.add('key', reason)
     return
   }
+  const garbled = fields.find(
+    ({ type, valueStart, valueEnd }) => type === 'string' && !isValidUtf8(body, valueStart, valueEnd),
+  )
+  if (garbled !== undefined) throw new LineFault(describeNotUtf8(garbled.name))
   const series = table.internKey(canonicalKey(body, spans))
   const measurement = table.measurementOf(series)
   const storable = fields.filter((field) => field.name !== 'time')

@@ -3,19 +3,21 @@
  * field. When a body has any other form, none of it is stored.
  */
 
+import { setValid, validityWordCount } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { BatchWriter } from '../domain/points/batch-writer.js'
 import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { packColumns } from '../domain/points/pack-columns.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
-import { PointDrops } from '../domain/points/point-drops.js'
+import type { FieldColumn } from '../domain/points/point-columns.js'
+import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
 import { floorToInterval } from '../domain/time-range.js'
 import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { ColumnCursor } from './column-cursor.js'
 import { readTypeTag } from './field-values.js'
 import type { MessagePackOptions } from './message-pack-point-parser.js'
-import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
+import { MessagePackFault, MessagePackReader, NOT_UTF8 } from './message-pack-reader.js'
 import { SeriesResolver, type Span, skipToSpan } from './series-resolver.js'
 import { TimestampCursor } from './timestamp-cursor.js'
 
@@ -176,11 +178,25 @@ export class MessagePackColumnParser implements PointParser {
     const rowCount = Math.min(block.rowCount - block.row, Math.ceil(byteCount / bytesPerRow))
     const series = new Uint32Array(rowCount).fill(block.series)
     const timestamps = times.read(rowCount)
-    const fields = columns.map((column) => column.read(rowCount))
+    const read = columns.map((column) => column.read(rowCount))
+    const fields = this.#dropGarbled(read, rowCount)
     const part = packColumns({ measurement, rowCount, series, timestamps, fields })
     if (part !== null && !this.#batch.addPart(part)) throw new MessagePackFault(TOO_MANY_FIELDS)
     block.row += rowCount
     if (block.row === block.rowCount) this.#block = null
     return bytesPerRow * rowCount
+  }
+
+  /** Removes all values of each row that has a string that is not UTF-8. */
+  #dropGarbled(fields: FieldColumn[], rowCount: number): FieldColumn[] {
+    const garbled = fields.filter((field) => field.type === 'string' && field.values.includes(NOT_UTF8))
+    if (garbled.length === 0) return fields
+    const kept = new Uint32Array(validityWordCount(rowCount))
+    for (let row = 0; row < rowCount; row++) {
+      const field = garbled.find(({ values }) => values[row] === NOT_UTF8)
+      if (field === undefined) setValid(kept, row)
+      else this.#drops.add('field', describeNotUtf8(field.name))
+    }
+    return fields.map((field) => ({ ...field, validity: kept.map((word, i) => word & (field.validity?.[i] ?? -1)) }))
   }
 }

@@ -7,13 +7,13 @@ import { HyperbyteError } from '../domain/errors.js'
 import { BatchWriter, type ValuedField } from '../domain/points/batch-writer.js'
 import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
-import { PointDrops } from '../domain/points/point-drops.js'
+import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
 import type { Precision } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
 import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { readTypedValue } from './field-values.js'
-import { MessagePackFault, MessagePackReader } from './message-pack-reader.js'
+import { MessagePackFault, MessagePackReader, NOT_UTF8 } from './message-pack-reader.js'
 import { readTimestampNs } from './read-timestamp.js'
 import { SeriesResolver, type Span, skipToSpan } from './series-resolver.js'
 
@@ -141,6 +141,8 @@ export class MessagePackPointParser implements PointParser {
       this.#drops.add('field', `invalid field name: input field "time" on measurement "${measurement}" is invalid`)
       return
     }
-    if (!this.#batch.addRow(measurement, series, timeNs, storable)) throw new MessagePackFault(TOO_MANY_FIELDS)
+    const garbled = storable.find(({ value }) => value === NOT_UTF8)
+    if (garbled !== undefined) this.#drops.add('field', describeNotUtf8(garbled.name))
+    else if (!this.#batch.addRow(measurement, series, timeNs, storable)) throw new MessagePackFault(TOO_MANY_FIELDS)
   }
 }

@@ -6,6 +6,9 @@
 
 import { isUtf8 } from 'node:buffer'
 
+/** A lone surrogate, which no valid string has. */
+export const NOT_UTF8 = '\ud800'
+
 /** Thrown when the bytes are not what the caller expects. The client gets `reason`. */
 export class MessagePackFault {
   readonly reason: string
@@ -149,10 +152,11 @@ export class MessagePackReader {
     return isDouble ? this.#body.readDoubleBE(at) : this.#body.readFloatBE(at)
   }
 
-  /** Bytes that are not UTF-8 become U+FFFD. */
+  /** Returns `NOT_UTF8` for invalid bytes. */
   readString(): string {
     const { start, end } = this.#takeString()
-    return this.#body.toString('utf8', start, end)
+    const text = this.#body.toString('utf8', start, end)
+    return text.includes('\ufffd') && !isUtf8(this.#body.subarray(start, end)) ? NOT_UTF8 : text
   }
 
   /** As `readString`, for names: these must be UTF-8. */

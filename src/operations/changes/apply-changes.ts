@@ -5,6 +5,7 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { encodeRaw } from '../../client/codec/raw-text.js'
 import { ENDLESS, ensureDatabase, ensurePolicy } from '../../client/ensure-policy.js'
 import { isRefusal } from '../../client/find-rejected.js'
 import type { Target } from '../../client/target.js'
@@ -95,7 +96,7 @@ class PointWriter {
     for (const { place, lines } of this.#pending.values()) {
       await this.#views.check(place.database, place.retentionPolicy, lines)
       const call = { precision: 'ns', isCompressed, ...place }
-      await this.#write(place, lines, (some) => target.write({ body: Buffer.from(`${some.join('\n')}\n`), ...call }))
+      await this.#write(place, lines, (some) => target.write({ body: encodeRaw(`${some.join('\n')}\n`), ...call }))
     }
     this.#pending.clear()
     this.#characterCount = 0

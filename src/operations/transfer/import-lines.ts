@@ -5,6 +5,7 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
+import { decodeRaw, encodeRaw } from '../../client/codec/raw-text.js'
 import { splitLines } from '../../client/codec/split-lines.js'
 import { ignoreConflict } from '../../client/ensure-policy.js'
 import { isRefusal, recoverLines } from '../../client/find-rejected.js'
@@ -181,11 +182,11 @@ async function storePoints(
   while (rest.length > 0) {
     const refusal = await refusalOf(() => write(rest))
     if (refusal === null) return
-    const swallowed = await recoverLines(splitLines(rest.toString()), refusal, {
-      send: (part) => write(Buffer.from(part.join('\n') + '\n')),
+    const swallowed = await recoverLines(splitLines(decodeRaw(rest)), refusal, {
+      send: (part) => write(encodeRaw(part.join('\n') + '\n')),
       onRejected: ({ line, reason }) => rejected.add(line, reason),
     })
-    rest = Buffer.from(swallowed.join('\n'))
+    rest = encodeRaw(swallowed.join('\n'))
     warnOfOverwrites(rest, warn)
   }
 }

@@ -64,13 +64,6 @@ test("tz('Local') is the zone of the server", async () => {
   expect(await inZone('Local')).toEqual(await inZone(new Intl.DateTimeFormat().resolvedOptions().timeZone))
 })
 
-test('invalid UTF-8 is replaced in a string, and refused in a field key', async () => {
-  const write = (lines: string) => target.send('POST', '/write?db=db', { body: Buffer.from(lines, 'latin1') })
-  expect((await write('door state="ä" 1\ndoor state="ö" 2')).status).toBe(204)
-  expect((await seriesOf('SELECT distinct(state) FROM door'))[0].values).toEqual([[expect.any(String), '\ufffd']])
-  expect((await write('door ä=1 1')).status).toBe(400)
-})
-
 test('the sizes of the shards add up to that of the database', async () => {
   const [{ values: shards }] = await seriesOf('SHOW SHARDS')
   const shown = await seriesOf("SHOW STATS FOR 'shard'")

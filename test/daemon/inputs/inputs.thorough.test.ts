@@ -225,6 +225,13 @@ describe('OpenTSDB', () => {
       headers: { Connection: 'close', ...headers },
     })
 
+  test('a data point with a name that is not UTF-8 is refused alone', async () => {
+    const input = await open('opentsdb')
+    const points = ['a', '\xe4'].map((room) => ({ metric: 'm', timestamp: 1, value: 1, tags: { room } }))
+    const response = await put(input.port, Buffer.from(JSON.stringify(points), 'latin1'))
+    expect([response.status, await response.text()]).toEqual([400, expect.stringMatching(/invalid unicode.*dropped=1/)])
+  })
+
   test('telnet answers version, keeps milliseconds, and takes a last line without a newline', async () => {
     const input = await open('opentsdb')
     expect(await sendStream(input.port, 'version\nHELLO\nput m 1700000000123 1 a=b')).toBe('InfluxDB TSDB proxy\n')

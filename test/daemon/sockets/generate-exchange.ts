@@ -20,7 +20,8 @@ export function generateExchange(random: Random, protocol: Protocol, index: numb
   const count = random.pick([1, 1, 1, 2, 3, 5])
   const all = Array.from({ length: count }, (_, i) => index * 10 + i)
   const messages = all.map((value) => MESSAGES[protocol](random, value, count === 1))
-  const whole = Buffer.concat([...messages, Buffer.from(random.pick(['', '', '', '\r\n', '\0', 'stray\r\n']))])
+  const rest = random.pick(['', '', '', '\r\n', '\0', 'stray\r\n'])
+  const whole = Buffer.concat([...messages, Buffer.from(rest)])
   const length = random.chance(0.3) ? random.below(whole.length) : whole.length
   const cuts = Array.from({ length: random.pick([0, 1, 3, 12]) }, () => random.below(length)).sort((a, b) => a - b)
   const packets = [0, ...cuts].map((start, i) => whole.subarray(start, cuts[i] ?? length))
@@ -31,7 +32,9 @@ export function generateExchange(random: Random, protocol: Protocol, index: numb
   // influxd stores an incomplete body once its JSON is complete, and half a line before a reset. We refuse both.
   const isCutOptional = protocol === 'put' || (protocol === 'telnet' && ending === 'close')
   const cut = isCutOptional ? all.slice(values.length, values.length + 1) : []
-  return { packets, ending, values, optionalValues: [...abandoned, ...cut] }
+  // We refuse a body that seems to go on after its length.
+  const doubted = rest.startsWith('stray') && (protocol === 'http' || protocol === 'put') ? all.slice(-1) : []
+  return { packets, ending, values, optionalValues: [...abandoned, ...cut, ...doubted] }
 }
 
 export const secondsOf = (value: number) => 1_700_000_000 + value

@@ -78,16 +78,10 @@ test('the errors of one body are bounded, and every bad line is counted', () => 
   expect(parsed.faultyCount).toBe(50_000)
 })
 
-test('keys that are not UTF-8 are refused, values have the faulty bytes replaced', () => {
+test('keys and strings that are not UTF-8 are refused', () => {
   const body = Buffer.concat([Buffer.from('m s="a'), Buffer.from([0xff, 0xe2, 0x82]), Buffer.from('b" 1\n')])
-  const { batch } = parse(Buffer.concat([body, body]))
-  expect([...allColumnSlices(batch.measurements)][0].fields[0].values).toEqual([
-    'a\ufffd\ufffd\ufffdb',
-    'a\ufffd\ufffd\ufffdb',
-  ])
+  expect(parse(Buffer.concat([body, body])).faultyCount).toBe(2)
   const key = parse(Buffer.concat([Buffer.from('m,t='), Buffer.from([0xff]), Buffer.from(' v=1 1\n')]))
-  const lenient = parse(Buffer.concat([Buffer.from('m s="'), Buffer.alloc(500_000, 0xff), Buffer.from('" 1')]))
-  expect([...allColumnSlices(lenient.batch.measurements)][0].fields[0].values[0]).toHaveLength(500_000)
   expect(key).toMatchObject({ droppedCount: 1, dropReason: 'key contains invalid unicode: "m,t=\ufffd"' })
   const field = parse(Buffer.concat([Buffer.from('m v'), Buffer.from([0xff]), Buffer.from('=1 1\n')]))
   expect(field).toMatchObject({ droppedCount: 1, dropReason: 'key contains invalid unicode: "v\ufffd"' })

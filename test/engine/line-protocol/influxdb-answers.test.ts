@@ -37,6 +37,7 @@ interface Case {
 /**
  * Where we differ on purpose:
  * - Keys that are not UTF-8 are refused, as influxd does when `validate-keys` is on: Parquet cannot hold them.
+ * - A string that is not UTF-8 is refused too.
  * - A field without a name is refused; influxd takes it behind a tab.
  * - With a needless escape or a second `=` in the key influxd takes the point, and no query ever finds it.
  */

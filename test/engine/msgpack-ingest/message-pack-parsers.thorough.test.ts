@@ -302,3 +302,20 @@ test('deep nesting, long lengths and many tiny values cost no more than their by
   const zeros = Buffer.concat([Buffer.from([0xdd, 0, 0x0f, 0, 0]), new Uint8Array(0x0f0000)])
   expect(faultOf(parsePoints, zeros)).toMatch(/point 0: expected array/)
 })
+
+test('a point with a string that is not UTF-8 is dropped alone', () => {
+  const garbled = (value: unknown) =>
+    Buffer.from(Buffer.from(encode(value)).toString('latin1').replace('~', '\xe4'), 'latin1')
+  const texts = ['a', '~', '\ufffd']
+  const points = texts.map((s, timestamp) => ({ measurement: 'm', fields: { s, v: 1.5 }, timestamp }))
+  const packed = { Float: new Uint8Array(Float64Array.of(1.5, 1.5, 1.5).buffer) }
+  const block = { measurement: 'm', fields: { s: texts, v: packed }, timestamps: [0, 1, 2] }
+  for (const parsed of [parsePoints(garbled(points)), parseColumns(garbled(block))]) {
+    expect(parsed).toMatchObject({
+      rowCount: 2,
+      droppedCount: 1,
+      dropReason: expect.stringContaining('"s" is not UTF-8'),
+    })
+    expect(parsed.values.map((value) => value[4])).toEqual(['a', 1.5, '\ufffd', 1.5])
+  }
+})

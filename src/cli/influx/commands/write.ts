@@ -1,5 +1,6 @@
 /** `influx write` and `influx delete`. */
 
+import { encodeRaw } from '../../../client/codec/raw-text.js'
 import { type Commands, command } from '../command.js'
 import { failAs, failure } from '../failure.js'
 import { list, ORG, refused, required, SERVER, text, toggle, type Values } from '../flags.js'
@@ -44,7 +45,7 @@ export const commands: Commands = {
       requireOneBucket(flags)
       const bucket = flags.bucket || checkId('bucket', flags['bucket-id'])
       const send = async (lines: string, precision: string) => {
-        const request = { search: { bucket, precision }, body: Buffer.from(lines) }
+        const request = { search: { bucket, precision }, body: encodeRaw(lines) }
         await server.ask('failed to write data', 'POST write', request)
       }
       await sendInBatches(inputOf(flags, args[0]), send)

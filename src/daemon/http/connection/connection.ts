@@ -10,6 +10,7 @@ import { type ClientError, isParseError, refusalOfClientError, responseToParseEr
 import { HEAD_BYTES_MAX, isNormalisable } from './normalise-head.js'
 import { NormalisedSocket } from './normalised-socket.js'
 import { type RequestHandler, RequestQueue } from './request-queue.js'
+import { noteStrayBytes } from './stray-bytes.js'
 import { watchPackets } from './watch-packets.js'
 
 export interface ConnectionHandler extends RequestHandler {
@@ -63,6 +64,7 @@ export class Connection {
     // The parser repeats its error for each further packet.
     if (this.#hasParserFailed) return
     this.#hasParserFailed = true
+    if (this.#arriving?.req.complete) noteStrayBytes(this.#arriving.req, error)
     // At the client's FIN, Node would close the connection before the last response.
     for (const listener of this.#nodeEndListeners) this.#socket.off('end', listener)
     const received = this.#normalisableRequest(error)

@@ -119,6 +119,10 @@ export async function serveWrite(
     outcome = read()
   }
   if (outcome.kind === 'refused') return refuseUnread(exchange, outcome.status, outcome.text)
+  const { headers } = exchange.req
+  // Without either header, HTTP has no body, and the points would be lost.
+  if (headers['content-length'] === undefined && headers['transfer-encoding'] === undefined)
+    return exchange.error(411, 'a write needs Content-Length: send the number of bytes of the body')
   const { databases } = catalog.meta
 
   const {
@@ -241,6 +245,7 @@ function refuseBody(exchange: Exchange, body: Exclude<BodyOutcome, { kind: 'body
       refuseUnread(exchange, 503, 'too many request bodies in memory, try again')
       break
     case 'bad-gzip':
+    case 'cut':
       exchange.error(400, body.text)
       break
     case 'gone':

@@ -3,6 +3,7 @@
  * measurement, and the field is `value`. A timestamp is in seconds or in milliseconds.
  */
 
+import { isUtf8 } from 'node:buffer'
 import type { Tag } from '../../../config/inputs/graphite-template.js'
 import { spellFloat } from '../../../engine/client.js'
 import { Lines, quote, spellSeries, spellValue, toByteString, UNSPELLABLE } from './lines.js'
@@ -66,7 +67,9 @@ export function parsePutBody(body: Buffer): Lines {
     return lines.refuse('the body is not JSON', body.toString('latin1', 0, 200))
   }
   const isAscii = text.length === body.length && !text.includes('\\u') && !text.includes('\uFFFD')
-  const toBytes = isAscii ? String : toByteString
+  // The engine refuses a name with an invalid byte, so that byte must not stay replaced.
+  const toInvalid = (name: string) => toByteString(name).replaceAll('\xef\xbf\xbd', '\xff')
+  const toBytes = isAscii ? String : isUtf8(body) ? toByteString : toInvalid
   for (const point of Array.isArray(document) ? document : [document]) {
     const fault = addPoint(lines, point ?? {}, toBytes)
     if (fault !== null) lines.refuse(fault, typeof point?.metric === 'string' ? toBytes(point.metric) : '')

@@ -7,6 +7,10 @@ export type DropStage = 'key' | 'field'
 
 const STAGES: readonly DropStage[] = ['key', 'field']
 
+export function describeNotUtf8(field: string): string {
+  return `the string of the field ${JSON.stringify(field)} is not UTF-8; convert it`
+}
+
 export class PointDrops {
   #count = 0
   readonly #reasons = new Map<DropStage, string>()

@@ -5,7 +5,6 @@
  */
 
 import { isAscii, isUtf8 } from 'node:buffer'
-import { StringDecoder } from 'node:string_decoder'
 import { TableFault } from '../cell.js'
 
 export type EncodingName = string
@@ -18,15 +17,9 @@ export async function findEncoding(pieces: AsyncIterable<Buffer>): Promise<Encod
   let encoding: EncodingName | null = null
   let isValid = true
   let hasSequences = false
-  let rest: Buffer = Buffer.alloc(0)
-  for await (const piece of pieces) {
-    encoding ??= encodingOfStart(piece)
-    if (encoding !== 'utf-8') continue
-    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
-    const end = wholeCharacters(bytes)
-    rest = bytes.subarray(end)
-    const whole = bytes.subarray(0, end)
-    if (isAscii(whole)) continue
+  for await (const whole of inWholeCharacters(pieces)) {
+    encoding ??= encodingOfStart(whole)
+    if (encoding !== 'utf-8' || isAscii(whole)) continue
     if (isUtf8(whole)) hasSequences = true
     else {
       isValid = false
@@ -35,7 +28,6 @@ export async function findEncoding(pieces: AsyncIterable<Buffer>): Promise<Encod
       refuseOtherAlphabets(text)
     }
   }
-  if (rest.length > 0) isValid = false
   if (encoding !== 'utf-8' || isValid) return encoding ?? 'utf-8'
   if (hasSequences)
     throw new TableFault(`some of its letters are UTF-8 and some are not: ${ADVICE}`, { answers: ANSWERS })
@@ -65,6 +57,18 @@ function refuseOtherAlphabets(text: string): void {
   }
 }
 
+/** Moves the ends of the pieces, so that they cut no character of UTF-8. */
+export async function* inWholeCharacters(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let rest: Buffer = Buffer.alloc(0)
+  for await (const piece of pieces) {
+    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
+    const end = wholeCharacters(bytes)
+    rest = bytes.subarray(end)
+    yield bytes.subarray(0, end)
+  }
+  if (rest.length > 0) yield rest
+}
+
 /** Length of the bytes up to the end of the last whole character. */
 function wholeCharacters(bytes: Buffer): number {
   for (let back = 1; back <= 3 && back <= bytes.length; back++) {
@@ -78,12 +82,14 @@ function wholeCharacters(bytes: Buffer): number {
   return bytes.length
 }
 
+/** Throws `TableFault` for invalid UTF-8. */
 export async function* decodeText(pieces: AsyncIterable<Buffer>, encoding: EncodingName): AsyncGenerator<string> {
   if (encoding === 'utf-8') {
-    // Unlike `TextDecoder`, it keeps a byte order mark, and makes one-byte strings of ASCII.
-    const decoder = new StringDecoder()
-    for await (const piece of pieces) yield decoder.write(piece)
-    yield decoder.end()
+    for await (const piece of inWholeCharacters(pieces)) {
+      if (!isUtf8(piece)) throw new TableFault(`it has bytes that are not UTF-8: ${ADVICE}`)
+      // Unlike `TextDecoder`, it keeps a byte order mark, and makes one-byte strings of ASCII.
+      yield piece.toString()
+    }
     return
   }
   const decoder = new TextDecoder(encoding)
