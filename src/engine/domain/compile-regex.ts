@@ -4,9 +4,10 @@
  * `/^(a|b)$/` from a dashboard variable. For these an index finds the values without matching.
  */
 
-import { RE2JS } from 're2js'
 import { HyperbyteError } from './errors.js'
 import { compileLiteralList, parseLiteralList } from './literal-list.js'
+import { RegexProgram } from './regex-program.js'
+import { addWork } from './work/step-meter.js'
 
 export interface CompiledRegex {
   /** Whether the regex matches anywhere in `text`. */
@@ -16,9 +17,11 @@ export interface CompiledRegex {
   readonly matchesEmpty: boolean
   /** Cost of compiling: the number of characters, counted as often as they repeat; 0 for plain texts. */
   readonly cost: number
+  /** For the positions of matches. Load it only if the source has at most `GENERAL_COST_MAX` characters. */
+  readonly program: RegexProgram
 }
 
-// A dashboard of 50 panels with a few variables each stays far below this; one entry is some kilobytes.
+// A dashboard of 50 panels with a few variables each stays far below this. Their programs have a limit of their own.
 const CACHE_ENTRIES_MAX = 512
 // A list of 20,000 host names has 600,000 characters, and changes with each new host.
 const CACHED_LENGTH_MAX = 8_000_000
@@ -48,13 +51,21 @@ export function compileRegex(source: string): CompiledRegex {
 
 function compile(source: string): CompiledRegex {
   const list = parseLiteralList(source)
-  const test = list === null ? generalTest(source) : compileLiteralList(list)
+  const program = new RegexProgram(source)
+  const matches = list === null ? generalTest(source, program) : compileLiteralList(list)
+  const test = (text: string): boolean => {
+    addWork(text.length)
+    return matches(text)
+  }
   const exactValues = list?.isAtStart && list.isAtEnd ? [...list.literals] : null
-  return { test, exactValues, matchesEmpty: test(''), cost: list === null ? costOf(source) : 0 }
+  return { test, program, exactValues, matchesEmpty: test(''), cost: list === null ? costOf(source) : 0 }
 }
 
 /** 30,000 characters take RE2 about 0.1 s to compile. Lists of literals, which do get long, need no RE2. */
 export const GENERAL_COST_MAX = 30_000
+
+/** A class such as `\pL` takes 10 KB, which its repetitions share. */
+const UNICODE_CLASS_COST = 50
 
 /** A counted repetition, a quotation, an escape, a class, flags, or one character. */
 const TOKEN =
@@ -75,10 +86,10 @@ function costOf(source: string): number {
     cost += token.length
     if (cost > GENERAL_COST_MAX) break
   }
-  return cost
+  return cost + UNICODE_CLASS_COST * (source.match(/\\[pP]/g)?.length ?? 0)
 }
 
-function generalTest(source: string): (text: string) => boolean {
+function generalTest(source: string, program: RegexProgram): (text: string) => boolean {
   if (source.length > GENERAL_COST_MAX) {
     throw new HyperbyteError(
       'invalid',
@@ -86,11 +97,10 @@ function generalTest(source: string): (text: string) => boolean {
     )
   }
   if (costOf(source) > GENERAL_COST_MAX) throw new HyperbyteError('invalid', 'error parsing regexp: repeats too much')
-  let regex: RE2JS
   try {
-    regex = RE2JS.compile(source)
+    program.load()
   } catch (cause) {
     throw new HyperbyteError('invalid', cause instanceof Error ? cause.message : String(cause), { cause })
   }
-  return (text) => regex.test(text)
+  return (text) => program.test(text)
 }

@@ -187,7 +187,7 @@ async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGen
     ...subqueries.map(
       (inner) =>
         leadingSubqueryPieces(plan, inner, (limited) => runPlan(limited, context), context) ??
-        subqueryPieces(plan, inner, runSubquery(inner, context)),
+        subqueryPieces(plan, inner, runSubquery(inner, context), context.pace),
     ),
   ]
   yield* collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)

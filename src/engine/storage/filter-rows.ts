@@ -5,11 +5,8 @@ import { takeTimes, takeValues } from '../domain/columns/take-values.js'
 import { mapColumnsInSteps, type Steps } from '../domain/work/steps.js'
 import type { Expr } from '../influxql/ast.js'
 import type { VarRef } from '../influxql/walk-expr.js'
-import { compileRowCondition } from '../query/operators/row-condition.js'
+import { compileRowCondition, findPassing } from '../query/operators/row-condition.js'
 import { type GroupRows, referredField, type ScanGroup, type ScanRequest } from '../query/scan.js'
-
-/** A regex may take microseconds per row. */
-const FILTERED_PER_STEP = 1024
 
 /** `rows.columns` has all fields of the request, in the same order. */
 export function* filterRows(rows: GroupRows, group: ScanGroup, request: ScanRequest): Steps<GroupRows> {
@@ -20,19 +17,6 @@ export function* filterRows(rows: GroupRows, group: ScanGroup, request: ScanRequ
   const passes = compilePartFilters(group, columnOf)
   const kept = yield* findPassing(rows.rowCount, (row) => passes(rows.series[row], row))
   return kept.length === rows.rowCount ? rows : yield* takeRows(rows, kept)
-}
-
-export function* findPassing(rowCount: number, passes: (row: number) => boolean): Steps<number[]> {
-  const kept: number[] = []
-  for (let from = 0; from < rowCount; from += FILTERED_PER_STEP) {
-    addPassing(kept, passes, from, Math.min(rowCount, from + FILTERED_PER_STEP))
-    yield null
-  }
-  return kept
-}
-
-function addPassing(kept: number[], passes: (row: number) => boolean, from: number, to: number): void {
-  for (let row = from; row < to; row++) if (passes(row)) kept.push(row)
 }
 
 function* takeRows(rows: GroupRows, kept: readonly number[]): Steps<GroupRows> {

@@ -1,6 +1,6 @@
 /** The package `regexp`, on RE2. Finding all matches can take quadratic time, so it pauses after each. */
 
-import { type Matcher, RE2JS } from 're2js'
+import type { Matcher } from 're2js'
 import { GENERAL_COST_MAX } from '../../domain/compile-regex.js'
 import { builtin, pure } from '../declare/functions.js'
 import { int, regexp, string } from '../declare/parameters.js'
@@ -11,9 +11,6 @@ import { fail } from '../script-error.js'
 
 const SEARCH = { r: regexp, v: string }
 const REFERENCE = /\$(?:\$|(\w+)|\{(\w+)\})/g
-
-/** By the entries of the shared cache, which only test, so that both are evicted together. */
-const finders = new WeakMap<object, RE2JS>()
 
 export const REGEXP = {
   compile: pure('A regex from a string.', { v: string }, 'regexp', ({ v }, evaluation) => {
@@ -82,8 +79,7 @@ function* matchesIn(source: string, text: string, evaluation: Evaluation): Gener
   if (cost > GENERAL_COST_MAX) fail(`the regex is longer than ${GENERAL_COST_MAX} characters`)
   requireWithin('match', cost * text.length)
   evaluation.work += cost * (1 + (text.length >>> 4))
-  if (!finders.has(compiled)) finders.set(compiled, RE2JS.compile(source))
-  const matcher = finders.get(compiled)!.matcher(text)
+  const matcher = compiled.program.load().matcher(text)
   for (let end = -1; matcher.find(); end = matcher.end()) if (matcher.end() > end) yield matcher
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { CompiledRegex } from '../../domain/compile-regex.js'
+import { isStepOver } from '../../domain/work/step-meter.js'
 import type { Steps } from '../../domain/work/steps.js'
 
 const REMEMBERED_COUNT_MAX = 4
@@ -29,9 +30,9 @@ export class ValueTests {
         outcomes.matches = larger
       }
       const end = Math.min(count, outcomes.count + TESTED_PER_STEP)
-      for (let i = outcomes.count; i < end; i++) outcomes.matches[i] = regex.test(valueAt(i)) ? 1 : 0
-      outcomes.count = end
-      if (end < count) yield null
+      do outcomes.matches[outcomes.count] = regex.test(valueAt(outcomes.count)) ? 1 : 0
+      while (++outcomes.count < end && !isStepOver())
+      if (outcomes.count < count) yield null
     }
     return outcomes.matches
   }

@@ -11,11 +11,13 @@ import { toInteger } from '../../domain/columns/cast-column.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { compileRegex } from '../../domain/compile-regex.js'
+import { addWork, isStepOver } from '../../domain/work/step-meter.js'
+import type { Steps } from '../../domain/work/steps.js'
 import { applyToBooleans, applyToFloats, applyToIntegers } from '../../influxql/apply-operator.js'
 import type { BinaryOperator, Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import { isMathFunction, mathOf } from '../../influxql/scalar-math.js'
-import type { Call, VarRef } from '../../influxql/walk-expr.js'
+import { type Call, type VarRef, walkExpr } from '../../influxql/walk-expr.js'
 
 type Value = number | bigint | string | boolean | null
 type Binary = Extract<Expr, { kind: 'binary' }>
@@ -33,7 +35,31 @@ export function compileRowCondition(
   missingBoolean: MissingBoolean,
 ): (row: number) => boolean {
   const evaluate = compileRow(condition, columnOf, missingBoolean)
-  return (row) => evaluate(row) === true
+  let nodeCount = 0
+  walkExpr(condition, () => void nodeCount++)
+  return (row) => {
+    addWork(nodeCount)
+    return evaluate(row) === true
+  }
+}
+
+/** Returns the rows that pass. `passes` must count its work, as the result of `compileRowCondition` does. */
+export function* findPassing(rowCount: number, passes: (row: number) => boolean): Steps<number[]> {
+  const kept: number[] = []
+  for (let row = 0; row < rowCount; ) {
+    row = addPassing(kept, passes, row, rowCount)
+    yield null
+  }
+  return kept
+}
+
+/** Returns the first row of the next step. */
+function addPassing(kept: number[], passes: (row: number) => boolean, from: number, to: number): number {
+  for (let row = from; row < to; row++) {
+    if (passes(row)) kept.push(row)
+    if (isStepOver()) return row + 1
+  }
+  return to
 }
 
 function compileRow(expr: Expr, columnOf: ColumnLookup, missingBoolean: MissingBoolean): RowFunction {

@@ -68,17 +68,17 @@ export function leadingSubqueryPieces(
   if (!isStream(inner)) return null
   const wanted = outer.limit + outer.offset
   if (outer.calls.length === 0 && outer.limit > 0 && outer.condition === null)
-    return subqueryPieces(outer, inner, run({ ...inner, limit: wanted }))
+    return subqueryPieces(outer, inner, run({ ...inner, limit: wanted }), context.pace)
   const end = endOf(outer)
   const isLimited =
     outer.limit > 0 && (outer.calls.length === 0 || (isTransformed(outer) && hasSameGroups(outer, inner)))
   const isPlain = inner.calls.length === 0 && inner.subqueries.length === 0 && inner.fill.kind !== 'previous'
   if ((end === null && !isLimited) || !isPlain || !mayRepeatReads(context)) return null
   const isDescending = end === null ? inner.isDescending : end === 'last'
-  const read = (limit: number) => prefixesOf(outer, inner, run({ ...inner, isDescending, limit }))
+  const read = (limit: number) => prefixesOf(outer, inner, run({ ...inner, isDescending, limit }), context.pace)
   return (async function* () {
     const pieces = await deepen(outer, (end === null ? wanted : 0) + SPARE_ROWS, read, context.pace)
-    if (pieces === null) yield* subqueryPieces(outer, inner, run(inner))
+    if (pieces === null) yield* subqueryPieces(outer, inner, run(inner), context.pace)
     else if (isDescending === inner.isDescending) yield* pieces
     else for (const piece of pieces.reverse()) yield { ...piece, rows: reverseRows(piece.rows) }
   })()
@@ -118,10 +118,11 @@ async function* prefixesOf(
   outer: SelectPlan,
   inner: SelectPlan,
   frames: AsyncIterable<SeriesFrame>,
+  pace: Pace,
 ): AsyncGenerator<Prefix> {
   let prefix: Prefix = { pieces: [], rowCount: 0 }
   for await (const frame of frames) {
-    for await (const piece of subqueryPieces(outer, inner, [frame])) prefix.pieces.push(piece)
+    for await (const piece of subqueryPieces(outer, inner, [frame], pace)) prefix.pieces.push(piece)
     prefix.rowCount += frame.rowCount
     if (frame.isPartial) continue
     yield prefix

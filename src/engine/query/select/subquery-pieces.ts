@@ -8,11 +8,13 @@ import { castColumn } from '../../domain/columns/cast-column.js'
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { takeTimes } from '../../domain/columns/take-values.js'
+import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { varRefsOf } from '../../influxql/walk-expr.js'
 import { constantStrings, gatherColumn } from '../operators/column-slice.js'
-import { filterRows } from '../operators/filter-rows.js'
+import { compileRowCondition, findPassing } from '../operators/row-condition.js'
 import type { Rows } from '../operators/rows.js'
+import type { Pace } from '../pace.js'
 import type { PlanRef, SelectPlan } from '../plan/select-plan.js'
 import { settleCasts } from '../plan/settle-casts.js'
 import type { SeriesFrame } from '../result.js'
@@ -22,11 +24,12 @@ export async function* subqueryPieces(
   outer: SelectPlan,
   inner: SelectPlan,
   frames: AsyncIterable<SeriesFrame> | Iterable<SeriesFrame>,
+  pace: Pace,
 ): AsyncGenerator<GroupPiece> {
   const keys = [...outer.dimensions].sort(compareBytewise)
   const readers = new Set(outer.calls.map(({ input }) => input.ref))
   for await (const frame of frames) {
-    const rows = rowsOfFrame(outer, inner, frame, readers)
+    const rows = await pace.run(rowsOfFrame(outer, inner, frame, readers))
     if (rows.rowCount === 0) continue
     yield { name: frame.name, values: keys.map((key) => tagOf(frame, key) ?? ''), rows, isLast: !frame.isPartial }
   }
@@ -41,14 +44,19 @@ export function rejectsAll({ condition, conditionFields }: SelectPlan, inner: Se
     if (expr.op === 'AND') return fails(expr.lhs) || fails(expr.rhs)
     return (
       varRefsOf(expr).every(({ name }) => isAbsent(name)) &&
-      filterRows(expr, 1, () => constantStrings('', 1)).length === 0
+      !compileRowCondition(expr, () => constantStrings('', 1), 'false')(0)
     )
   }
   return condition !== null && fails(settleCasts(condition, conditionFields, (name) => hasColumn(inner, name)))
 }
 
 /** `readers`: the refs that functions read. */
-function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame, readers: ReadonlySet<number>): Rows {
+function* rowsOfFrame(
+  outer: SelectPlan,
+  inner: SelectPlan,
+  frame: SeriesFrame,
+  readers: ReadonlySet<number>,
+): Steps<Rows> {
   const [time] = frame.columns
   const rows: Rows = {
     rowCount: frame.rowCount,
@@ -57,7 +65,8 @@ function rowsOfFrame(outer: SelectPlan, inner: SelectPlan, frame: SeriesFrame, r
   }
   if (outer.condition === null) return rows
   const condition = settleCasts(outer.condition, outer.conditionFields, (name) => hasColumn(inner, name))
-  const passing = filterRows(condition, frame.rowCount, ({ name }) => columnOfCondition(name, inner, frame))
+  const passes = compileRowCondition(condition, ({ name }) => columnOfCondition(name, inner, frame), 'false')
+  const passing = Int32Array.from(yield* findPassing(frame.rowCount, passes))
   if (passing.length === frame.rowCount) return rows
   return {
     rowCount: passing.length,

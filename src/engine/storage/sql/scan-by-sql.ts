@@ -6,7 +6,7 @@
 import type { Column } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { EndSignal } from '../../domain/work/ending.js'
-import { finish } from '../../domain/work/steps.js'
+import { finishWith } from '../../domain/work/steps.js'
 import type { ColumnChunk } from '../../duckdb/column-reader.js'
 import type { SqlValue } from '../../duckdb/duckdb.js'
 import { decidingFieldCount, type GroupRows, type ScanGroup, type ScanRequest } from '../../query/scan.js'
@@ -42,7 +42,7 @@ export function scanBySql(
     const { sql, values, isFiltered } = compileScan(context, set, narrowed, survey, selection)
     const types = ['integer' as const, 'integer' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
     const chunks = streamChecked(context, sql, values, types, signal)
-    yield* groupChunks(chunks, request, isFiltered ? null : request.groups)
+    yield* groupChunks(chunks, request, isFiltered ? null : request.groups, context.pause)
   })
 }
 
@@ -175,17 +175,19 @@ async function* groupChunks(
   chunks: AsyncGenerator<ColumnChunk>,
   request: ScanRequest,
   filters: readonly ScanGroup[] | null,
+  pause: () => Promise<void>,
 ): AsyncGenerator<GroupRows> {
   const pieceRows = Math.min(filters === null ? PIECE_ROWS : FILTERED_PIECE_ROWS, PIECE_VALUES / request.fields.length)
   let pieces: ColumnPiece[] = []
   let rowCount = 0
   let group = -1
   let emitted = 0
-  const take = (): GroupRows | null => {
+  const take = async (): Promise<GroupRows | null> => {
     const rows = rowCount === 0 ? null : makeRows(group, pieces, rowCount, request)
     pieces = []
     rowCount = 0
-    const filtered = rows === null || filters === null ? rows : finish(filterRows(rows, filters[group], request))
+    const filtered =
+      rows === null || filters === null ? rows : await finishWith(filterRows(rows, filters[group], request), pause)
     if (filtered === null) return null
     const cut = cutRows(filtered, request.rowLimitPerGroup, emitted)
     emitted += cut.rowCount
@@ -198,7 +200,7 @@ async function* groupChunks(
       const to = endOfRun(groupNumbers, from, chunkRows)
       const next = Number(groupNumbers[from])
       if (next !== group || rowCount >= pieceRows) {
-        const rows = take()
+        const rows = await take()
         if (rows !== null) yield rows
         if (next !== group) emitted = 0
         group = next
@@ -208,7 +210,7 @@ async function* groupChunks(
       from = to
     }
   }
-  const rows = take()
+  const rows = await take()
   if (rows !== null) yield rows
 }
 
