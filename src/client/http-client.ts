@@ -322,11 +322,12 @@ export class HttpClient implements Target {
     else yield* this.#readJson(answer, types)
   }
 
-  async *#readMsgpack(answer: Answer, { types, onWarning }: ReadCall): AsyncGenerator<PointColumns> {
+  async *#readMsgpack(answer: Answer, { types, onWarning, onReplaced }: ReadCall): AsyncGenerator<PointColumns> {
     const reader = new MsgpackColumnReader(types)
     for await (const piece of this.#bytesOf(answer)) yield* reader.push(piece)
     yield* reader.finish()
     for (const text of reader.messages) onWarning?.(text)
+    if (reader.hasReplaced) onReplaced?.()
   }
 
   async *#readJson(answer: Answer, types: DeclaredTypes): AsyncGenerator<PointColumns> {

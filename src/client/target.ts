@@ -49,6 +49,8 @@ export interface ReadCall {
   readonly readsRollups?: boolean
   /** Gets the server's warnings, after the last row. */
   readonly onWarning?: (text: string) => void
+  /** Called after the last row if U+FFFD has replaced invalid bytes of a string. */
+  readonly onReplaced?: (() => void) | undefined
   readonly signal: AbortSignal
 }
 

@@ -6,6 +6,7 @@
  * its start and waits for the next piece.
  */
 
+import { isUtf8 } from 'node:buffer'
 import type { FieldType, PointColumns, TagSet } from '../../engine/client.js'
 import { ClientError } from '../client-error.js'
 import { kindOfStatementError } from '../translate-answer.js'
@@ -26,6 +27,8 @@ const MORE = null
 export class MsgpackColumnReader {
   /** The texts of the server's messages so far. */
   readonly messages: string[] = []
+  /** Whether U+FFFD has replaced invalid bytes, which InfluxDB stores and returns. */
+  hasReplaced = false
   readonly #declared: DeclaredTypes
   readonly #run: Generator<PointColumns | typeof MORE, void>
   #bytes: Buffer = Buffer.alloc(0)
@@ -379,7 +382,9 @@ function readText(reader: MsgpackColumnReader): string {
   if (!isShort && (code < 0xd9 || code > 0xdb)) throw unexpected(`0x${code.toString(16)} is not a string`)
   const length = isShort ? code & 0x1f : readSize(reader, 1 << (code - 0xd9))
   const start = reader.take(length)
-  return reader.bytes.toString('utf8', start, start + length)
+  const text = reader.bytes.toString('utf8', start, start + length)
+  reader.hasReplaced ||= text.includes('\ufffd') && !isUtf8(reader.bytes.subarray(start, start + length))
+  return text
 }
 
 function readTexts(reader: MsgpackColumnReader): string[] {

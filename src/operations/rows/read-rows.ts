@@ -6,12 +6,13 @@
 
 import type { FieldTypes } from '../../client/list-schema.js'
 import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
+import type { ReadCall } from '../../client/target.js'
 import { type FieldColumn, type PointColumns, quoteName, rangeAround, type TimeRange } from '../../engine/client.js'
 import type { Table } from './list-tables.js'
 import { readByTags } from './read-by-tags.js'
 import { type Selection, type SelectPlace, selectCounts, selectStored, selectText } from './select-text.js'
 
-export interface Reading extends Table, SelectPlace {
+export interface Reading extends Table, SelectPlace, Pick<ReadCall, 'onReplaced'> {
   /** A query for each. Absent: the stored types. The range must then lie in one shard group, if a field has several. */
   readonly selections?: readonly Selection[]
   readonly signal: AbortSignal
@@ -38,9 +39,9 @@ export async function* readRows(reading: Reading): AsyncGenerator<PointColumns> 
  * types may arrive with the wrong one. A second query sets a higher bit in one value, which then shows the type.
  */
 async function* readSeries(reading: Reading, { text, types }: Selection, tags: string): AsyncGenerator<PointColumns> {
-  const { target, database, signal } = reading
+  const { target, database, signal, onReplaced } = reading
   const read = (selection: string, end: string) =>
-    target.readColumns({ text: selectText(selection, reading, tags) + end, database, types, signal })
+    target.readColumns({ text: selectText(selection, reading, tags) + end, database, types, signal, onReplaced })
   const probed = new Map<string, boolean>()
   for await (const part of read(text, ' GROUP BY *')) {
     signal.throwIfAborted()

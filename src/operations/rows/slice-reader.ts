@@ -36,12 +36,13 @@ export class SliceReader {
    * of `use` itself, or with a failure that another try does not help.
    */
   async run(use: (slice: Slice, rows: AsyncIterable<PointColumns>) => Promise<void>): Promise<void> {
-    const { work, tableOf, signal } = this.#options
+    const { work, tableOf, warn, signal } = this.#options
     for (let slice = work.take(); slice !== null; slice = work.take()) {
       let failure: unknown
       const read = async function* (range: Slice) {
+        const onReplaced = () => warn(`${placeOf(range)}: strings are not UTF-8, so U+FFFD replaces the invalid bytes`)
         try {
-          yield* readRows({ range, signal, ...tableOf(range) })
+          yield* readRows({ range, signal, onReplaced, ...tableOf(range) })
         } catch (error) {
           failure = error
           throw error
@@ -59,11 +60,14 @@ export class SliceReader {
 
   async #putBack(slice: Slice, error: Error): Promise<void> {
     const { work, warn, signal } = this.#options
-    const place = `${slice.measurement} ${printTime(slice.startNs)} to ${printTime(slice.endNs)}`
-    warn(`${place}: ${error.message}; ${work.split(slice) ? 'trying again in halves' : 'trying again'}`)
+    warn(`${placeOf(slice)}: ${error.message}; ${work.split(slice) ? 'trying again in halves' : 'trying again'}`)
     if (++this.#failureCount > FAILURES_MAX) throw error
     await sleepUnlessAborted(FAILURE_WAIT_MS * this.#failureCount, signal)
   }
+}
+
+function placeOf({ measurement, startNs, endNs }: Slice): string {
+  return `${measurement} ${printTime(startNs)} to ${printTime(endNs)}`
 }
 
 /** For messages: to the second. */

@@ -73,3 +73,14 @@ test('a failure inside the answer is an error, and so is an answer that stops', 
     'unexpected response',
   )
 })
+
+test.each([
+  ['\xef\xbf\xbd', false],
+  ['\xe4ab', true],
+])('a string with the bytes %j keeps its row, and a replacement is noted', (bytes, hasReplaced) => {
+  const series = [{ name: 'm', columns: ['time', 's'], values: [[1, '~~~']] }]
+  const text = Buffer.from(encode({ results: [{ series }] })).toString('latin1')
+  const reader = new MsgpackColumnReader(new Map())
+  const [{ fields }] = [...reader.push(Buffer.from(text.replace('~~~', bytes), 'latin1')), ...reader.finish()]
+  expect([fields[0].values[0], reader.hasReplaced]).toEqual([hasReplaced ? '\ufffdab' : '\ufffd', hasReplaced])
+})
