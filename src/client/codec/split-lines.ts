@@ -3,17 +3,31 @@
  * value. As in InfluxDB, quotes count only in fields after an `=`. Leaves out comments and empty lines.
  */
 
+import { ClientError } from '../client-error.js'
+
+/** An open quote makes the rest of the input one line. By default, no server accepts a body of this size. */
+export const LINE_LENGTH_MAX = 32 * 2 ** 20
+const IN_QUOTES = -2
+
+export function endlessLine(start: string): ClientError {
+  return new ClientError('rejected', `a line of more than 32 MiB: is a quote left open in ${JSON.stringify(start)}…?`)
+}
+
 export class LineSplitter {
   #pending = ''
+  #isQuoted = false
 
-  /** Adds a piece and returns the lines that are now complete. */
+  /** Adds a piece and returns the lines that are now complete. Throws when a line does not end. */
   push(piece: string): string[] {
-    const text = this.#pending + piece
+    if (this.#pending.length > LINE_LENGTH_MAX) throw endlessLine(this.#pending.slice(0, 80))
+    const text = (this.#pending += piece)
+    if (this.#isQuoted && !piece.includes('"')) return []
     const lines: string[] = []
     let start = 0
     for (;;) {
       const end = findLineEnd(text, start)
-      if (end === -1) break
+      this.#isQuoted = end === IN_QUOTES
+      if (end < 0) break
       addLine(lines, text.slice(start, end))
       start = end + 1
     }
@@ -26,6 +40,7 @@ export class LineSplitter {
     const lines: string[] = []
     addLine(lines, this.#pending)
     this.#pending = ''
+    this.#isQuoted = false
     return lines
   }
 }
@@ -48,7 +63,7 @@ const COMMA = 44
 const NEWLINE = 10
 const HASH = 35
 
-/** Index of the newline that ends the line at `start`, or -1 when it has not arrived yet. */
+/** Index of the newline that ends the line at `start`, or else `IN_QUOTES` or -1. */
 function findLineEnd(text: string, start: number): number {
   while (text.charCodeAt(start) === SPACE) start++
   if (text.charCodeAt(start) === HASH) return text.indexOf('\n', start)
@@ -66,5 +81,5 @@ function findLineEnd(text: string, start: number): number {
     else if (isInFields && code === EQUALS) equalsCount++
     else if (isInFields && code === COMMA) commaCount++
   }
-  return -1
+  return isQuoted ? IN_QUOTES : -1
 }

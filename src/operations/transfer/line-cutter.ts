@@ -4,10 +4,7 @@
  * look at each one.
  */
 
-import { ClientError } from '../../client/client-error.js'
-
-/** An open quote makes the rest of the file one line. No server accepts a body of this size. */
-const LINE_BYTES_MAX = 32 * 2 ** 20
+import { endlessLine, LINE_LENGTH_MAX } from '../../client/codec/split-lines.js'
 
 const NEWLINE = 0x0a
 const RETURN = 0x0d
@@ -17,6 +14,8 @@ export class LineCutter {
   readonly #bodyBytes: number
   #pieces: Buffer[] = []
   #byteCount = 0
+  /** An incomplete line is scanned again when it has doubled, so that a long line takes linear time. */
+  #doubledBytes = 0
 
   constructor(bodyBytes: number) {
     this.#bodyBytes = bodyBytes
@@ -26,18 +25,13 @@ export class LineCutter {
   push(piece: Buffer, isDue = false): Buffer | null {
     this.#pieces.push(piece)
     this.#byteCount += piece.length
-    if (this.#byteCount < this.#bodyBytes && !isDue) return null
+    if (this.#byteCount < Math.max(this.#bodyBytes, this.#doubledBytes) && !isDue) return null
     const bytes = this.#join()
     const end = lastLineEnd(bytes)
     this.#pieces = [bytes.subarray(end)]
     this.#byteCount = bytes.length - end
-    if (this.#byteCount > LINE_BYTES_MAX) {
-      const start = bytes.toString('utf8', end, end + 80)
-      throw new ClientError(
-        'rejected',
-        `a line of more than 32 MiB: is a quote left open in ${JSON.stringify(start)}…?`,
-      )
-    }
+    this.#doubledBytes = Math.min(2 * this.#byteCount, LINE_LENGTH_MAX)
+    if (this.#byteCount > LINE_LENGTH_MAX) throw endlessLine(bytes.toString('utf8', end, end + 80))
     return end === 0 ? null : bytes.subarray(0, end)
   }
 

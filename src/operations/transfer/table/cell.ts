@@ -109,3 +109,13 @@ export class TableFault extends Error {
     this.answers = answers
   }
 }
+
+/** A measurement takes 65,536 fields in one write. The other columns are for its tags and its time. */
+const COLUMN_COUNT_MAX = 66_000
+
+/** Throws `TableFault`. */
+export function checkColumnCount(count: number): void {
+  if (count <= COLUMN_COUNT_MAX) return
+  const [found, max] = [count, COLUMN_COUNT_MAX].map((number) => number.toLocaleString('en-US'))
+  throw new TableFault(`it has ${found} columns, and at most ${max} are allowed: split it, or check its line ends`)
+}

@@ -13,7 +13,7 @@ import {
   TIMESTAMP_NAMES,
   timeFlagsOf,
 } from './assign-roles.js'
-import { type Heading, type Role, type RowBlock, TableFault, type TimeUnit } from './cell.js'
+import { checkColumnCount, type Heading, type Role, type RowBlock, TableFault, type TimeUnit } from './cell.js'
 import { type FieldPlace, layOut, type RowLayout } from './row-layout.js'
 import type { TimeWishes } from './values/decide-time.js'
 import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
@@ -99,6 +99,7 @@ export class TableColumns {
   /** Throws `TableFault` when the rows lack a column that each row needs. */
   layoutOf({ heading, rows, lines }: RowBlock): RowLayout {
     if (this.#layout?.heading === heading) return this.#layout.layout
+    checkColumnCount(heading.names.length)
     this.#first ??= { heading, rows: rows.slice(0, 100), lines }
     const { roles: wishes, tagKeys, isSparse, dedupColumn } = this.#options
     // The time column of the first block is used for the rest too, unless a heading names its own.

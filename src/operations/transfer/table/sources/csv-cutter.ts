@@ -41,6 +41,8 @@ export class CsvCutter {
   readonly #refuse: RefuseLine
   #text = ''
   #line = 1
+  /** An incomplete row is cut again when its text has doubled, so that a long row takes linear time. */
+  #dueLength = 0
 
   constructor({ separator, areBlanksSkipped, isLiteral = false }: CsvDialect, refuse: RefuseLine) {
     this.#separator = separator.charCodeAt(0)
@@ -54,8 +56,9 @@ export class CsvCutter {
     const text = this.#text + piece
     const rows: Cell[][] = []
     const lines: number[] = []
+    const isDue = isEnd || text.length > this.#dueLength
     let at = 0
-    while (at < text.length) {
+    while (isDue && at < text.length) {
       const row: Cell[] = []
       const end = this.#cutRow(text, at, isEnd, row)
       if (end === -1) break
@@ -66,7 +69,8 @@ export class CsvCutter {
       this.#line += this.#lineCount(text, at, end)
       at = end
     }
-    this.#text = text.slice(at)
+    this.#text = isDue ? text.slice(at) : text
+    if (isDue) this.#dueLength = Math.min(2 * this.#text.length, ROW_CHARS_MAX)
     if (this.#text.length > ROW_CHARS_MAX) {
       throw new TableFault(`line ${this.#line} does not end: is a quote left open in it?`)
     }

@@ -33,6 +33,8 @@ const EXPORT_DIALECT: CsvDialect = { separator: ',', areBlanksSkipped: false, is
 
 /** Enough for titles, and for rows of many columns. */
 const SAMPLE_CHARS = 2 ** 18
+/** The sample grows up to this length to include the first line. */
+const HEADING_CHARS_MAX = 2 ** 23
 
 /** Few rows at a time, so that their cells are garbage soon and cheap to collect. */
 const CHARS_PER_CUT = 2 ** 16
@@ -87,7 +89,7 @@ export class CsvSource implements TableSource {
     let start = ''
     let isWhole = true
     for await (const text of decodeText(openInput(path).pieces, encoding)) {
-      isWhole = start.length < SAMPLE_CHARS
+      isWhole = start.length < (/[\r\n]/.test(start) ? SAMPLE_CHARS : HEADING_CHARS_MAX)
       if (!isWhole) break
       start += text
     }

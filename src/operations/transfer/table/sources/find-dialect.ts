@@ -2,7 +2,7 @@
 
 import { DATA_TYPES } from '../annotations/data-types.js'
 import { isAnnotation } from '../annotations/parse-annotations.js'
-import { type Cell, TableFault, widthOf } from '../cell.js'
+import { type Cell, checkColumnCount, TableFault, widthOf } from '../cell.js'
 import { isValue } from './cell-shapes.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
 import { usualWidth } from './find-heading.js'
@@ -35,6 +35,7 @@ export function findDialect(start: string, isWhole: boolean, separator: string):
     .reduce((best, one) => (one.score > best.score ? one : best))
   const found = best.score > 0 || isAsked ? best : tryDialect(start, isWhole, BLANK, firstLine)
   if (found.rows.length === 0) throw new TableFault('it has no rows')
+  checkColumnCount(usualWidth(found.rows))
   if (found.score <= 0 && !isAsked) {
     throw new TableFault(
       'nothing separates its cells: no comma, semicolon, tab, | or space; name the character with --separator',
