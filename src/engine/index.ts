@@ -53,6 +53,7 @@ export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
 export type { Layout } from './domain/layout.js'
 export type { PastRestore } from './domain/past-restore.js'
+export { TAG_COUNT_MAX, TOO_MANY_TAGS } from './domain/points/field-limit.js'
 export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision } from './domain/points/precision.js'
 export type {

@@ -6,6 +6,7 @@
 
 import { HyperbyteError } from '../../engine/client.js'
 import type { BindValue, BindValues } from '../../engine/index.js'
+import { checkJsonSize } from './check-json-size.js'
 
 /** The text of a number, because JSON.parse would round it. JSON.parse never returns this class. */
 export class NumberText {
@@ -117,6 +118,7 @@ const TOKEN =
 
 /** Reads one value; text after it is ignored, as Go's decoder leaves it. */
 export function parseJson(text: string): Json {
+  checkJsonSize(text)
   const reader = { text, position: 0 }
   return parseValue(reader, nextToken(reader, 'looking for beginning of value'), 0)
 }

@@ -3,7 +3,7 @@
  * writes never do.
  */
 
-import type { Params } from './parse-target.js'
+import { PARAM_COUNT_MAX, type Params } from './parse-target.js'
 
 export interface MultipartForm {
   readonly fields: Params
@@ -23,7 +23,7 @@ export function parseMultipart(contentType: string, body: Uint8Array): Multipart
 
 function* splitParts(bytes: Buffer, delimiter: string): Iterable<Buffer> {
   let start = bytes.indexOf(delimiter)
-  while (start !== -1) {
+  for (let count = 0; start !== -1 && count < PARAM_COUNT_MAX; count++) {
     const partStart = start + delimiter.length
     // `--` after a delimiter ends the form.
     if (bytes.toString('latin1', partStart, partStart + 2) === '--') return

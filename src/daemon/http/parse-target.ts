@@ -17,7 +17,7 @@ export interface Target {
 const NO_PARAMS: Params = new Map()
 
 /** Only a dozen names have a meaning, but a large form could have millions. */
-const PARAM_COUNT_MAX = 1000
+export const PARAM_COUNT_MAX = 1000
 
 /** The start of a target in absolute form, which a server must accept (RFC 9112, section 3.2.2). */
 const ORIGIN = /^https?:\/\/[^/?]*/i
@@ -30,10 +30,10 @@ export function parseTarget(target: string): Target {
   return { path: url.slice(0, question), params: parseForm(url.slice(question + 1)) }
 }
 
-/** Parses at most the first thousand names. */
+/** Parses at most the first thousand pairs. */
 export function parseForm(text: string): Params {
   const params = new Map<string, string>()
-  for (let start = 0; start < text.length && params.size < PARAM_COUNT_MAX; ) {
+  for (let start = 0, count = 0; start < text.length && count < PARAM_COUNT_MAX; count++) {
     let end = text.indexOf('&', start)
     if (end === -1) end = text.length
     addPair(params, text.slice(start, end))
@@ -57,7 +57,7 @@ function decodeUtf8(bytes: Buffer): string {
 
 /** null for an escape that is not two hexadecimal digits. `decode` gets bytes that are no UTF-8. */
 function unescapeText(text: string, decode: (bytes: Buffer) => string): string | null {
-  const spaced = text.includes('+') ? text.replaceAll('+', ' ') : text
+  const spaced = text.includes('+') ? withSpaces(text) : text
   if (!spaced.includes('%')) return spaced
   try {
     return decodeURIComponent(spaced)
@@ -66,6 +66,13 @@ function unescapeText(text: string, decode: (bytes: Buffer) => string): string |
     const bytes = unescapeBytes(spaced)
     return bytes && decode(bytes)
   }
+}
+
+/** `replaceAll` takes 35 bytes for each match. */
+function withSpaces(text: string): string {
+  const bytes = Buffer.from(text)
+  for (let i = 0; i < bytes.length; i++) if (bytes[i] === 0x2b) bytes[i] = 0x20
+  return bytes.toString()
 }
 
 function unescapeBytes(text: string): Buffer | null {

@@ -1,5 +1,6 @@
 /** The JSON body of a request about metadata. */
 
+import { checkJsonSize } from '../../client/codec/check-json-size.js'
 import { HyperbyteError } from '../../engine/index.js'
 import type { Exchange } from './exchange.js'
 import { readQueryBody } from './read-query-body.js'
@@ -19,10 +20,17 @@ export async function readJsonBody(
 
 /** An empty body is an empty object. Throws `invalid`. */
 export function parseJsonBody(body: Uint8Array): Record<string, unknown> {
+  return body.length === 0 ? {} : parseJsonObject(body, 'the body must be a JSON object')
+}
+
+/** Throws `invalid`, with the text `fault` for a body that is no JSON. */
+export function parseJsonObject(body: Uint8Array, fault: string): Record<string, unknown> {
+  const text = new TextDecoder().decode(body)
+  checkJsonSize(text)
   try {
-    return Object(JSON.parse(Buffer.from(body).toString() || '{}'))
+    return Object(JSON.parse(text))
   } catch {
     // The parser's message would quote the body.
-    throw new HyperbyteError('invalid', 'the body must be a JSON object')
+    throw new HyperbyteError('invalid', fault)
   }
 }

@@ -8,7 +8,13 @@
 
 import type { DuckDBDataChunk } from '@duckdb/node-api'
 import type { Vector } from '@duckdb/node-bindings'
-import { type Column, type ColumnType, type ColumnValues, validityWordCount } from '../domain/columns/column.js'
+import {
+  type Column,
+  type ColumnType,
+  type ColumnValues,
+  isValid,
+  validityWordCount,
+} from '../domain/columns/column.js'
 import { duckdbBindings } from './duckdb-library.js'
 
 export interface ColumnChunk {
@@ -102,6 +108,17 @@ export class ColumnReader {
     }
     return values
   }
+}
+
+/** The bytes of the strings of one vector, which it does not read. */
+export function stringBytesOf(chunk: DuckDBDataChunk, index: number): number {
+  const { rowCount } = chunk
+  const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
+  const words = new Uint32Array(copyBuffer(duckdbBindings().vector_get_data(vector, rowCount * VALUE_BYTES.string)))
+  const validity = readValidity(vector, rowCount)
+  let byteCount = 0
+  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) byteCount += words[4 * row]
+  return byteCount
 }
 
 function isSameString(view: DataView, at: number, otherAt: number): boolean {

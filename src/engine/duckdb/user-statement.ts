@@ -6,6 +6,7 @@
 import type { DuckDBPreparedStatement, DuckDBType, DuckDBValue } from '@duckdb/node-api'
 import type { SqlChunk, SqlColumn, SqlParameter, SqlType } from '../domain/sql-values.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { stringBytesOf } from './column-reader.js'
 import type { Duckdb, StartStatement } from './duckdb.js'
 import { quoteString } from './quote-sql.js'
 import { DUCKDB_TYPE, readSqlChunk, sqlTypeOf } from './read-sql-chunk.js'
@@ -20,6 +21,8 @@ export interface UserStatement {
   readonly nowNs?: bigint
   /** An IANA name. Absent: UTC. */
   readonly timeZone?: string | undefined
+  /** Gets the bytes of the strings of each chunk before they are read, and may throw. */
+  readonly onStrings?: (byteCount: number) => void
 }
 
 export interface StatementRows {
@@ -50,7 +53,9 @@ export async function openRows(
   const chunks = duckdb.chunks(statement.text, start, signal, clock, statement.timeZone)
   const fetch = async (): Promise<SqlChunk | null> => {
     const { done, value } = await chunks.next()
-    return done ? null : readSqlChunk(value, types)
+    if (done) return null
+    statement.onStrings?.(types.reduce((sum, type, i) => sum + (type === 'VARCHAR' ? stringBytesOf(value, i) : 0), 0))
+    return readSqlChunk(value, types)
   }
   const close = async (): Promise<void> => void (await chunks.return(undefined))
   let first = await fetch().catch(async (error) => {

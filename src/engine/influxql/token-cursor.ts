@@ -21,6 +21,12 @@ export const SUBQUERY_COUNT_MAX = 1_000
 /** Tokens of one statement, including spaces. Reading so many takes about 50 ms. 25,000 times `host = 'a' OR` has as many. */
 export const STATEMENT_TOKEN_COUNT_MAX = 200_000
 
+/** Tokens of all statements of a text, which are parsed in one step. */
+const TOKEN_COUNT_MAX = 500_000
+
+/** Characters of the bound values of a text, counted at each use. The printed statements have them all. */
+const BOUND_LENGTH_MAX = 10_000_000
+
 /** Cost of all different regular expressions of a text, see compileRegex. Compiling so many takes about 0.1 s. */
 export const REGEX_COST_MAX = 30_000
 
@@ -40,6 +46,8 @@ export class TokenCursor {
   readonly #regexes = new Set<string>()
   #regexCost = 0
   #tokenCount = 0
+  #earlierTokenCount = 0
+  #boundLength = 0
   #expressionDepth = 0
   #subqueryDepth = 0
   #subqueryCount = 0
@@ -51,6 +59,7 @@ export class TokenCursor {
 
   /** Resets the counts of tokens and subqueries. */
   startStatement(): void {
+    this.#earlierTokenCount += this.#tokenCount
     this.#tokenCount = 0
     this.#subqueryCount = 0
   }
@@ -160,6 +169,15 @@ export class TokenCursor {
     const token = isRegex ? this.#scanner.scanRegex() : this.#scanner.scan()
     if (++this.#tokenCount > STATEMENT_TOKEN_COUNT_MAX) {
       throw this.errorAt(token, `statement has more than ${STATEMENT_TOKEN_COUNT_MAX} tokens`)
+    }
+    if (this.#earlierTokenCount + this.#tokenCount > TOKEN_COUNT_MAX) {
+      throw this.errorAt(
+        token,
+        `query has more than ${TOKEN_COUNT_MAX} tokens: send its statements in several requests`,
+      )
+    }
+    if (token.kind === 'BOUNDPARAM' && (this.#boundLength += this.#bound(token).literal.length) > BOUND_LENGTH_MAX) {
+      throw this.errorAt(token, `bound parameters add more than ${BOUND_LENGTH_MAX} characters to the query`)
     }
     this.#head = (this.#head + 1) % 3
     this.#recent[this.#head] = token

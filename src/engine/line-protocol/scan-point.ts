@@ -4,6 +4,7 @@
  * a backslash; in the field section a backslash skips two bytes. The fast parser handles most lines without this code.
  */
 
+import { TAG_COUNT_MAX, TOO_MANY_TAGS } from '../domain/points/field-limit.js'
 import {
   BACKSLASH,
   COMMA,
@@ -80,7 +81,7 @@ export function scanKey(body: Buffer, start: number, end: number): KeySpans {
   const tags: TagSpan[] = []
   while (body[pos] === COMMA) {
     const tag = scanTag(body, pos + 1, end)
-    tags.push(tag)
+    if (tags.push(tag) > TAG_COUNT_MAX) throw new LineFault(TOO_MANY_TAGS)
     pos = tag.valueEnd
   }
   checkUniqueTags(body, tags)

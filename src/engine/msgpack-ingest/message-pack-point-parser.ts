@@ -5,7 +5,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { BatchWriter, type ValuedField } from '../domain/points/batch-writer.js'
-import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
+import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
 import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
 import type { Precision } from '../domain/points/precision.js'
@@ -127,7 +127,8 @@ export class MessagePackPointParser implements PointParser {
       const name = reader.readName()
       if (name === '') throw new MessagePackFault('missing field key')
       const value = readTypedValue(reader)
-      if (value !== null) fields.push({ name, ...value })
+      if (value !== null && fields.push({ name, ...value }) > FIELD_COUNT_MAX)
+        throw new MessagePackFault(TOO_MANY_FIELDS)
     }
   }
 

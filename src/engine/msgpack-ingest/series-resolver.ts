@@ -4,6 +4,7 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { TAG_COUNT_MAX, TOO_MANY_TAGS } from '../domain/points/field-limit.js'
 import type { PointDrops } from '../domain/points/point-drops.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
@@ -62,6 +63,7 @@ export class SeriesResolver {
     const tags = new Map<string, string>()
     for (let count = reader.readMapLength(); count > 0; count--) {
       const key = reader.readName()
+      if (count > TAG_COUNT_MAX) throw new MessagePackFault(TOO_MANY_TAGS)
       if (key === '') throw new MessagePackFault('missing tag key')
       if (tags.has(key)) throw new MessagePackFault('duplicate tags')
       tags.set(key, reader.skipNil() ? '' : reader.readName())

@@ -11,6 +11,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { SqlChunk, SqlColumn, SqlDescription, SqlParameter } from '../domain/sql-values.js'
+import type { MemoryShare } from '../domain/work/memory-budget.js'
 import {
   describeColumns,
   inferParameterTypes,
@@ -49,6 +50,7 @@ import { refuseInfluxql, toSqlError } from '../sql-query/sql-errors.js'
 import { STATISTICS_MACROS, withoutGuards } from '../sql-query/statistics.js'
 import { TIME_MACROS } from '../sql-query/time-macros.js'
 import { type TranslatedRequest, translateRequest } from '../sql-query/translate-request.js'
+import { checkBoundLength, SIZE_MACROS } from '../sql-query/value-sizes.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { type AdmissionParts, type AdmittedQuery, admitQuery } from './admit-query.js'
@@ -122,12 +124,19 @@ export class SqlRunner implements SqlEngine {
       countError()
       throw error
     })
-    const running = new RunningStatement(admitted, countError)
+    const memory = this.#parts.resources.memory.of(admitted.query.ending).open()
+    const running = new RunningStatement(admitted, memory, countError)
+    // Each string is in memory twice: decoded, and in the response.
+    const onStrings = (byteCount: number): void => memory.hold(2 * byteCount)
     await running.start(async (opened) => {
       // An open relation no longer changes.
       const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, opened))
       const isBuffered = admitted.listing === null && mayDeadlock(admitted.facts.queries, opened.relations)
-      return await (isBuffered ? openBuffered : openRows)(this.#parts.duckdb, statement, admitted.query.ending)
+      return await (isBuffered ? openBuffered : openRows)(
+        this.#parts.duckdb,
+        { onStrings, ...statement },
+        admitted.query.ending,
+      )
     })
     return running
   }
@@ -198,7 +207,8 @@ export class SqlRunner implements SqlEngine {
 
   #createMacros(): Promise<void> {
     const create = async (): Promise<void> => {
-      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...STATISTICS_MACROS]) await this.#parts.duckdb.run(macro)
+      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...STATISTICS_MACROS, ...SIZE_MACROS])
+        await this.#parts.duckdb.run(macro)
     }
     this.#macros ??= create().catch((error) => {
       // The next statement tries again.
@@ -223,6 +233,7 @@ export class SqlRunner implements SqlEngine {
         `the statement skips a parameter: use each of $1 to $${highestParameter(facts)}`,
       )
     }
+    checkBoundLength(facts, parameters)
     const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
     if (mayForceCast(reading.facts)) await refuseForcedCasts(duckdb, reading, emptyTables(catalog, reading))
@@ -263,6 +274,7 @@ class RunningStatement implements SqlResult {
   columns: readonly SqlColumn[] = []
   warnings: SqlResult['warnings'] = []
   readonly #admitted: Admitted
+  readonly #memory: MemoryShare
   readonly #relations: OpenRelation[] = []
   readonly #record: (isFailed: boolean) => void
   #rows: StatementRows | null = null
@@ -272,7 +284,8 @@ class RunningStatement implements SqlResult {
   /** The check of the files; null if DuckDB has read since. */
   #checked: Promise<void> | null = null
 
-  constructor(admitted: Admitted, onError: () => void) {
+  constructor(admitted: Admitted, memory: MemoryShare, onError: () => void) {
+    this.#memory = memory
     this.#admitted = admitted
     const record = admitted.query.measure(admitted.printText)
     this.#record = (isFailed) => {
@@ -355,6 +368,7 @@ class RunningStatement implements SqlResult {
   #end(isFailed: boolean): Promise<void> {
     this.#ended ??= (async () => {
       await this.#rows?.close()
+      this.#memory.release()
       // A file that is removed during its check would count as missing.
       await this.#checked?.catch(() => {})
       for (const relation of this.#relations) await relation.release()

@@ -4,13 +4,18 @@ import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { EndedEarly } from '../duckdb/duckdb.js'
 import { SqlError } from './sql.js'
 
-const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003): (.*)' to BOOL/
+const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003|54000): (.*)' to BOOL/
 
 /**
  * SQL that gives `result`, or fails with `message` if `condition` holds. It fails by a cast, because `error()` counts as a side effect,
  * and DuckDB lets nothing refer to the alias of such an expression.
  */
-export function checkedSql(condition: string, sqlState: '0A000' | '22003', message: string, result: string): string {
+export function checkedSql(
+  condition: string,
+  sqlState: '0A000' | '22003' | '54000',
+  message: string,
+  result: string,
+): string {
   const verdict = `CASE WHEN ${condition} THEN 'SQLSTATE ${sqlState}: ' || ${message} ELSE 'true' END`
   return `CASE WHEN (${verdict})::BOOLEAN THEN ${result} END`
 }

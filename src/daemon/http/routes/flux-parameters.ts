@@ -2,6 +2,7 @@
 
 import { HyperbyteError } from '../../../engine/index.js'
 import { parseRfc3339 } from '../parse-rfc3339.js'
+import { parseJsonObject } from '../read-json-body.js'
 
 export interface FluxParameters {
   readonly text: string
@@ -11,12 +12,15 @@ export interface FluxParameters {
 }
 
 const ANNOTATIONS = ['datatype', 'group', 'default']
+const NO_JSON =
+  'failed to decode request body: it is no JSON; send a bare script with Content-Type: application/vnd.flux'
 
 /** Throws `invalid`. Clients send null for what they leave out. As in InfluxDB 2.x, `params` is ignored. */
 export function readFluxParameters(contentType: string | undefined, body: Uint8Array): FluxParameters {
-  const text = new TextDecoder().decode(body)
   const isScript = contentType?.toLowerCase().startsWith('application/vnd.flux')
-  const { query, type, now, extern, dialect } = isScript ? Object({ query: text }) : parseBody(text)
+  const { query, type, now, extern, dialect } = isScript
+    ? Object({ query: new TextDecoder().decode(body) })
+    : parseJsonObject(body, NO_JSON)
   if (typeof query !== 'string' || query.trim() === '') refuse('the request has no script in "query"')
   if ((type || 'flux') !== 'flux') refuse('this route runs Flux; send InfluxQL to /query')
 
@@ -25,14 +29,6 @@ export function readFluxParameters(contentType: string | undefined, body: Uint8A
     extern: extern ?? undefined,
     scriptNowNs: parseRfc3339(now, 'now'),
     dialect: readDialect(Object(dialect)),
-  }
-}
-
-function parseBody(text: string): Record<string, unknown> {
-  try {
-    return Object(JSON.parse(text))
-  } catch {
-    refuse('failed to decode request body: it is no JSON; send a bare script with Content-Type: application/vnd.flux')
   }
 }
 

@@ -6,7 +6,7 @@ import { databaseAuthorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfError } from '../../clients/refusal.js'
 import type { ResultEncoder } from '../encode/result-encoder.js'
 import type { Exchange } from '../exchange.js'
-import { readQueryBody } from '../read-query-body.js'
+import { QUERY_BYTES_MAX, readQueryBody } from '../read-query-body.js'
 import { refuseQuery, sendEvents, withRequest } from '../send-events.js'
 import type { ServerContext } from '../server-context.js'
 import { type FluxParameters, readFluxParameters } from './flux-parameters.js'
@@ -14,7 +14,7 @@ import { type FluxParameters, readFluxParameters } from './flux-parameters.js'
 type AnswerEvent = FluxEvent | { readonly kind: 'failure'; readonly message: string }
 
 export async function serveFlux(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
-  const body = await readQueryBody(context, exchange)
+  const body = await readQueryBody(context, exchange, QUERY_BYTES_MAX)
   if (body === null) return
   let parameters: FluxParameters
   try {

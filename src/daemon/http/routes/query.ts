@@ -12,7 +12,7 @@ import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
 import { ARROW, encoderOf, openArrowEncoder } from '../encode/encoder-of.js'
 import type { Exchange } from '../exchange.js'
 import { limitRows } from '../limit-rows.js'
-import { EMPTY_BODY, readQueryBody } from '../read-query-body.js'
+import { EMPTY_BODY, QUERY_BYTES_MAX, readQueryBody } from '../read-query-body.js'
 import { type CommonRequest, refuseQuery, sendEvents, withRequest } from '../send-events.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
@@ -42,7 +42,7 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
   read: (exchange: Exchange, body: Uint8Array) => P,
   start: (parameters: P, common: CommonRequest) => AsyncIterable<QueryEvent>,
 ): Promise<void> {
-  const body = exchange.req.method === 'POST' ? await readQueryBody(context, exchange) : EMPTY_BODY
+  const body = exchange.req.method === 'POST' ? await readQueryBody(context, exchange, QUERY_BYTES_MAX) : EMPTY_BODY
   if (body === null) return
   let parameters: P
   try {

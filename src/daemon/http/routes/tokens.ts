@@ -5,9 +5,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TokenOrder } from '../../../client/documents/token-documents.js'
-import { HyperbyteError } from '../../../engine/index.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
+import { parseJsonObject } from '../read-json-body.js'
 import { readQueryBody } from '../read-query-body.js'
 import type { ServerContext } from '../server-context.js'
 import { logChangeByRoute } from '../statement-log.js'
@@ -34,12 +34,7 @@ export async function serveTokens(context: ServerContext, exchange: Exchange): P
 }
 
 function parseOrder(body: Uint8Array): TokenOrder {
-  try {
-    return Object(JSON.parse(Buffer.from(body).toString()))
-  } catch {
-    // The parser's message would quote the body.
-    throw new HyperbyteError('invalid', 'the body must be JSON, such as {"names":["porch"],"scopes":["append:home"]}')
-  }
+  return Object(parseJsonObject(body, 'the body must be JSON, such as {"names":["porch"],"scopes":["append:home"]}'))
 }
 
 /** Waits until all nodes have applied the committed changes. Returns the nodes that have not said so in time. */

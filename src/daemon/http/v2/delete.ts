@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError, isVersion2 } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
 import type { Exchange } from '../exchange.js'
+import { parseJsonObject } from '../read-json-body.js'
 import { readQueryBody } from '../read-query-body.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
@@ -53,14 +54,9 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
 }
 
 function orderOf(body: Uint8Array): { start: string; stop: string; predicate: string } {
-  let order: unknown
-  try {
-    order = JSON.parse(Buffer.from(body).toString())
-  } catch (cause) {
-    throw new HyperbyteError('invalid', 'the body must be {"start":…,"stop":…,"predicate":…}', { cause })
-  }
+  const order = parseJsonObject(body, 'the body must be {"start":…,"stop":…,"predicate":…}')
   // InfluxDB ignores the case of keys. A predicate that is overlooked would delete everything.
-  const entries = Object.entries(order ?? {}).map(([key, value]) => [key.toLowerCase(), value] as const)
+  const entries = Object.entries(order).map(([key, value]) => [key.toLowerCase(), value] as const)
   const unknown = entries.find(([key]) => !KEYS.includes(key))
   if (unknown !== undefined) {
     throw new HyperbyteError('invalid', `unknown key ${JSON.stringify(unknown[0])}: the body takes ${KEYS.join(', ')}`)

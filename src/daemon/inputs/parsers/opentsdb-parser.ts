@@ -4,8 +4,9 @@
  */
 
 import { isUtf8 } from 'node:buffer'
+import { checkJsonSize } from '../../../client/codec/check-json-size.js'
 import type { Tag } from '../../../config/inputs/graphite-template.js'
-import { spellFloat } from '../../../engine/client.js'
+import { HyperbyteError, spellFloat } from '../../../engine/client.js'
 import { Lines, quote, spellSeries, spellValue, toByteString, UNSPELLABLE } from './lines.js'
 import { SpellingCache } from './spelling-cache.js'
 
@@ -62,9 +63,13 @@ export function parsePutBody(body: Buffer): Lines {
   const text = body.toString()
   let document: unknown
   try {
+    checkJsonSize(text)
     document = JSON.parse(text.replace(/^\uFEFF/, ''))
-  } catch {
-    return lines.refuse('the body is not JSON', body.toString('latin1', 0, 200))
+  } catch (error) {
+    return lines.refuse(
+      error instanceof HyperbyteError ? error.message : 'the body is not JSON',
+      body.toString('latin1', 0, 200),
+    )
   }
   const isAscii = text.length === body.length && !text.includes('\\u') && !text.includes('\uFFFD')
   // The engine refuses a name with an invalid byte, so that byte must not stay replaced.

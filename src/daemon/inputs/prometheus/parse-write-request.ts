@@ -9,7 +9,7 @@
 import { bytesKey, doubleKey, integerKey, ProtobufReader } from '../../../client/codec/protobuf.js'
 import type { Tag } from '../../../config/inputs/graphite-template.js'
 import { spellFloat } from '../../../engine/client.js'
-import { HyperbyteError } from '../../../engine/index.js'
+import { HyperbyteError, TAG_COUNT_MAX, TOO_MANY_TAGS } from '../../../engine/index.js'
 import { Lines, spellSeries, UNSPELLABLE } from '../parsers/lines.js'
 
 export const NAME_LABEL = '__name__'
@@ -44,6 +44,7 @@ function addSeries(reader: ProtobufReader, text: string, lines: Lines, bytesMax:
     else if (key === SAMPLE) readSample(reader, samples)
     else reader.skip(key)
     if (key === HISTOGRAM) histogramCount++
+    if (labels.length > TAG_COUNT_MAX) throw new HyperbyteError('invalid', TOO_MANY_TAGS)
   }
   reader.leave(outer)
   const name = labels.find(([key]) => key === NAME_LABEL)?.[1] || UNNAMED

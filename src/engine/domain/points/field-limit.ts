@@ -38,3 +38,7 @@ export class FieldLimit {
     return true
   }
 }
+
+/** So many tags do not fit into a series key. Parsers stop here, because a body has room for millions. */
+export const TAG_COUNT_MAX = 2 ** 16
+export const TOO_MANY_TAGS = `max key length exceeded: more than ${TAG_COUNT_MAX} tags`
