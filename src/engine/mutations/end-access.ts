@@ -3,7 +3,12 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { ENDED_ACCESS_LEVEL, FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import { hasAdminLogin, hasScopeOn } from '../metadata/tokens.js'
-import type { EngineState } from '../state/engine-state.js'
+
+interface AccessState {
+  readonly meta: MetaState
+  /** Only a node of a cluster has an agreement. */
+  readonly options: { readonly agreement?: unknown }
+}
 
 const NAMED_COUNT_MAX = 10
 const UNTIL_UPGRADE = 'until all nodes of the cluster are upgraded'
@@ -20,7 +25,7 @@ export function planRevocations(meta: MetaState, user: string): MetaCommand[] {
 }
 
 /** Lets the drop of a database end the scopes of tokens. Throws `unsupported` when an older node would keep them. */
-export function withEndedScopes(state: EngineState, name: string): MetaCommand {
+export function withEndedScopes(state: AccessState, name: string): MetaCommand {
   const command = { kind: 'drop-database', name } as const
   const { tokens } = state.meta
   if (tokens === undefined) return command
@@ -34,7 +39,7 @@ export function withEndedScopes(state: EngineState, name: string): MetaCommand {
 }
 
 /** Throws `unsupported` when an older node would still accept the cookie. */
-export function checkLogout(state: EngineState): void {
+export function checkLogout(state: AccessState): void {
   if (isKnownToAll(state)) return
   throw new HyperbyteError(
     'unsupported',
@@ -42,6 +47,6 @@ export function checkLogout(state: EngineState): void {
   )
 }
 
-function isKnownToAll({ meta, options }: EngineState): boolean {
+function isKnownToAll({ meta, options }: AccessState): boolean {
   return options.agreement === undefined || (meta.level ?? FIRST_LEVEL) >= ENDED_ACCESS_LEVEL
 }
