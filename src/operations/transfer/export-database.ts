@@ -87,7 +87,9 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
     })
   }
   const journal =
-    options.directory === null || tables.length === 0 ? null : new ExportJournal(options.directory, options)
+    options.directory === null || tables.length === 0
+      ? null
+      : new ExportJournal(options.directory, { flags: printFlags(options), isResumed: options.isResumed })
   for (const table of tables) {
     notePolicy(table, options)
     noteTable(table, options)
@@ -321,4 +323,10 @@ function pathOf(table: TableFields, range: TimeRange, options: ExportOptions): s
   if (!isDaily) return join(directory, `${table.fileName}.${ending}`)
   const day = new Date(Number(dayOf(range.startNs).startNs / 1_000_000n)).toISOString().slice(0, 10)
   return join(directory, table.fileName, `${day}.${ending}`)
+}
+
+function printFlags(options: ExportOptions): string {
+  const { source, database, retentionPolicy, measurements, window, where, format, isDaily } = options
+  const times = [window.startNs, window.endNs].map(String)
+  return JSON.stringify([source.name, database, retentionPolicy, measurements, times, where, format, isDaily])
 }

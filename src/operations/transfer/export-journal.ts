@@ -6,16 +6,13 @@
 import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openJsonLines, printJsonLines } from '../json-lines.js'
-import type { ExportOptions } from './export-database.js'
 
 export class ExportJournal {
   readonly #path: string
   readonly #done: Set<string>
 
-  constructor(directory: string, options: ExportOptions) {
-    const { source, database, retentionPolicy, measurements, window, where, format, isDaily, isResumed } = options
-    const times = [window.startNs, window.endNs].map(String)
-    const flags = JSON.stringify([source.name, database, retentionPolicy, measurements, times, where, format, isDaily])
+  /** `flags` decide the content of the files. */
+  constructor(directory: string, { flags, isResumed }: { readonly flags: string; readonly isResumed: boolean }) {
     this.#path = join(directory, '.export-state')
     const [savedFlags, ...done] = isResumed ? openJsonLines<string>(this.#path) : []
     this.#done = new Set(savedFlags === flags ? done : [])
