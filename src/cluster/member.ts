@@ -412,7 +412,8 @@ export class Member implements Agreement {
 
   /** See `ClusterControl`. */
   pauseWrites(step: PauseStep): Promise<void> {
-    const { voters } = this.#members
+    const isPresent = (node: NodeId) => node === this.#id || (this.#isInContact(node) && this.#puller.canReach(node))
+    const voters = this.#members.voters.filter((node) => !step.sparesAbsent || isPresent(node))
     return pauseNodes(step, {
       id: this.#id,
       voters,

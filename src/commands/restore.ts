@@ -13,7 +13,9 @@ import { describeRestoredTokens } from '../operations/restore/restore-users.js'
 export default class Restore extends BaseCommand {
   static override summary = 'Restore a backup'
   static override description =
-    `--into DIR restores into a data directory that no server uses. The command copies the files next to the old data, checks them, moves them into place, and removes the old data last. It replaces the whole directory: to restore one database and keep the others, use --data-dir or --host.
+    `Without --at or --set, the command restores the newest set and the archived WAL after it. If that WAL has a destructive statement, it exits with code 2 and lists the choices.
+
+--into DIR restores into a data directory that no server uses. The command copies the files next to the old data, checks them, and moves them into place. The old data stays in DIR/replaced-TIME for seven days. It replaces the whole directory: to restore one database and keep the others, use --data-dir or --host.
 
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the set to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that set stays for seven days. Only --into restores users, because the other ways must not bring back a login that you have removed from the target.
 
@@ -28,7 +30,7 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 To continue a stopped restore, repeat its command with --resume. Without that flag, a restore starts anew.
 
 EXIT CODES
-  0 done   2 wrong flags, or the timeline or zone is unclear   3 --at was not reached, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
+  0 done   2 wrong flags, or the moment, timeline or zone is unclear   3 --at was not reached, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
   6 no such repository, set, database or measurement   7 the target is not empty, another restore is unfinished, replacing it would lose points, or a newer version wrote the set   8 the set is damaged
   9 a server holds the directory, or another process prunes the repository   11 not enough space`
@@ -36,7 +38,7 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --into /var/lib/hyperbyte',
     'One database under another name:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --into ./copy --database a --to-database b',
     'Into a running server, merged with its data:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --host http://127.0.0.1:8086 --database a --if-exists merge',
-    'Everything, after the loss of a disk:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --at latest --into /var/lib/hyperbyte',
+    'Everything, even with a DROP after the last set:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --at latest --into /var/lib/hyperbyte',
     'One measurement, as it was before a wrong DROP:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --at 2026-11-19T16:49:00Z --host http://127.0.0.1:8086 --database home --measurement temp --if-exists merge',
     'As it was yesterday at noon:\n<%= config.bin %> <%= command.id %> --repo /backup/hb --into ./copy --at 2026-11-19T12:00:00Z --dry-run',
   ]
@@ -44,10 +46,9 @@ EXIT CODES
     ...repoFlags,
     repo: { ...repoFlags.repo, required: false },
     set: Flags.string({
-      default: 'latest',
       helpGroup: 'SELECTION',
       helpValue: 'latest|ID',
-      summary: 'The set to restore; with --at, a set of the timeline that you mean.',
+      summary: 'Restore this set without the later WAL; with --at, a set of the timeline that you mean.',
     }),
     at: Flags.custom<Moment>({ parse: parseMoment })({
       helpGroup: 'SELECTION',
@@ -140,7 +141,7 @@ EXIT CODES
       dependsOn: ['into'],
       helpGroup: 'BEHAVIOUR',
       summary:
-        'With --if-exists replace, do not first archive the last changes of the old directory. They are then lost.',
+        'With --if-exists replace, do not first archive the last changes of the old directory. They then stay only in its copy.',
     }),
     verify: Flags.boolean({
       default: true,

@@ -47,6 +47,7 @@ export {
   privateModesIn,
   withPrivateFiles,
 } from './domain/disk/private-directory.js'
+export { nameReplacedCopy, REPLACED_DAYS, removeExpiredCopies } from './domain/disk/replaced-copies.js'
 export { SWITCH_RECORD, SWITCH_STAGE } from './domain/disk/switch-names.js'
 export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
@@ -208,6 +209,7 @@ export { adviseSharing } from './recovery/advise-sharing.js'
 export { inspectWal } from './recovery/inspect-wal.js'
 export { leaveCluster } from './recovery/leave-cluster.js'
 export { missingRegistry } from './recovery/missing-stores.js'
+export { copyOuterWal } from './recovery/move-wal.js'
 export { checkWritable, userName } from './recovery/owners.js'
 export { type RepairOutcome, repairStores } from './recovery/repair-stores.js'
 export { storesVersion2 } from './recovery/stored-version.js'
@@ -276,4 +278,4 @@ export {
   readRecordHead,
   splitRecords,
 } from './wal/wal-record.js'
-export { describePause, type PauseStep } from './write/write-pauses.js'
+export { describePause, type PausedSlice, type PauseStep, SERVER_PAUSE } from './write/write-pauses.js'

@@ -242,6 +242,7 @@ export class LocalEngine implements Engine, WritePath {
       catalog: this.catalog,
       flux: this.flux,
       apply: (command) => this.applyMeta(command),
+      replaced: () => pauses.list().flatMap(({ databases }) => databases),
     })
     this.continuousQueries = new ContinuousQueries({
       state,

@@ -27,6 +27,8 @@ export interface ColumnWriterOptions {
   /** See `ColumnWriteCall`. */
   readonly isRestore?: boolean
   readonly refusals: RefusalHandler
+  /** Called before each request. It ends the writing by throwing. */
+  readonly confirm?: (() => Promise<void>) | undefined
   /** At most so many rows in a request. */
   readonly rowsPerRequest?: number
   readonly signal: AbortSignal
@@ -84,7 +86,10 @@ export class ColumnWriter {
     const { target, database, retentionPolicy, isCompressed, isRestore = false, refusals, signal } = this.#options
     const call = { database, retentionPolicy, columns, isCompressed, isRestore }
     try {
-      const unspelledCount = await retryBusy(() => target.writeColumns(call), signal)
+      const unspelledCount = await retryBusy(async () => {
+        await this.#options.confirm?.()
+        return await target.writeColumns(call)
+      }, signal)
       if (unspelledCount > 0) refusals.onUnspelled(unspelledCount)
     } catch (error) {
       const halves = isTooLarge(error) ? halve(columns) : null

@@ -14,6 +14,12 @@ export function retryBusy<T>(request: () => Promise<T>, signal: AbortSignal): Pr
   return retry(request, signal, (error, count) => (isBusy(error) ? BUSY_WAITS_MS[count] : undefined))
 }
 
+/** Repeats work that the server has refused with 409, for as long as a cluster needs to notice that a node is down. */
+export function retryConflict<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  const isConflict = (error: unknown) => error instanceof ClientError && error.status === 409
+  return retry(work, signal, (error, count) => (isConflict(error) && count < 6 ? BUSY_WAITS_MS[count] : undefined))
+}
+
 /** Repeats a request until its server is back, and has disk space. Warns once for each new cause. */
 export function retryUntilAvailable<T>(request: () => Promise<T>, warn: (text: string) => void): Promise<T> {
   let told = ''

@@ -1,6 +1,6 @@
 /** What cron hears: `-q` prints nothing after an ordinary run, and a warning after a surprising one. */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
@@ -51,10 +51,14 @@ function warned(text: string | RegExp, exit = 0) {
   return { exit, stdout: '', stderr: expect.stringMatching(text) }
 }
 
-test('a backup warns when its repository has lost its sets, and not when it is new', async () => {
+test('a backup refuses a place whose repository has gone, until --new-repo', async () => {
   expect([await backup(), await backup(), await backup('other')]).toMatchObject([SILENT, SILENT, SILENT])
   rmSync(at('repo'), { recursive: true })
-  expect(await backup()).toMatchObject(warned(/^warning: .*repo was empty, though the set 20231114T221520Z/))
+  const refusal = /repo has no repository, although this server's set 20231114T221520Z/
+  await expect(backup()).rejects.toThrow(refusal)
+  await expect(quietly(BackupCreate, '-H', host, '--log')).rejects.toThrow(refusal)
+  expect(existsSync(at('repo'))).toBe(false)
+  expect(await quietly(BackupCreate, '-H', host, '--new-repo')).toMatchObject(SILENT)
   expect(await backup()).toMatchObject(SILENT)
 })
 

@@ -112,6 +112,25 @@ test('--full replaces everything, but only from an intact backup', async () => {
   await succeed('influx restore saved --full')
   expect([await kept.sum(), await later.sum(), await sums('later')]).toEqual(['1', 401, [404]])
   expect(await stateOf()).toEqual(before)
+  await succeed('influx restore --full saved/replaced-*')
+  expect([await later.sum(), (await get('buckets?name=later')).buckets.length]).toEqual(['3', 1])
+})
+
+test('writers get 503 from a stopped --full until its repetition has brought back their bucket and token', async () => {
+  const { server, post, get, succeed, fail } = await openServer()
+  const { id } = await post('buckets', { name: 'Küche/°C' })
+  const login = await post('authorizations', { permissions: [{ action: 'write', resource: { type: 'buckets', id } }] })
+  await succeed(`influx backup saved; influx auth delete -i ${login.id}; mkdir saved/replaced-20200101T000000Z`)
+  const write = (token = login.token) => clientFor(server.url, token).write('Küche/°C', 'm v=1 1')
+  const cut = await openProxy(server.url, async () => (await get('buckets')).buckets.some((each) => each.id === id))
+  await fail(`influx restore saved --full --host ${cut}`, 1, 'run the same command again')
+  const statuses = new Set<number>()
+  const watched = await openProxy(server.url, async () => {
+    statuses.add(await write()).add(await write('chosen-token'))
+    return true
+  })
+  await succeed(`influx restore saved --full --host ${watched}; test ! -e saved/replaced-20200101T000000Z`)
+  expect([statuses, await write(), await write('wrong-token')]).toEqual([new Set([503, 204]), 204, 401])
 })
 
 test('--full makes writers wait, keeps the logins for 1.x, and can be repeated after its own login has ended', async () => {

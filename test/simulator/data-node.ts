@@ -470,6 +470,7 @@ function pathOf(
     turns,
     shardGroups: state.shardGroups,
     locks: state.locks,
+    pauses: { hasSlice: () => false },
     trustedClock: state.trustedClock,
     closedBefore: (database, policy) => closedBefore(state, database, policy),
     saveShardGroups: () => state.saveShardGroups(),

@@ -16,7 +16,7 @@ import type { Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
 import { isNodeId } from './find-node.js'
 import type { BackupSource } from './open-backup-source.js'
-import { type BackupJob, takeSet } from './run-create-command.js'
+import { type BackupJob, refuseLostRepository, takeSet } from './run-create-command.js'
 
 export interface Archived extends Extension {
   /** Null when the archive needed none. */
@@ -42,6 +42,7 @@ export async function archiveServer(source: BackupSource, backup: BackupJob, pro
   const existing = await Repository.openIfThere(store)
   // A server without a WAL refuses `state`, and so gets no repository.
   const state = await source.log().state()
+  if (existing === null) await refuseLostRepository(source, backup)
   const job = { repository: existing ?? (await Repository.openOrCreate(store, pace.signal)), program, ...backup }
   const isAlone = state.nodeId === 0 || isNodeId(flags['from-node'] ?? '')
   const recent = isAlone ? [] : await readRecentNodes(job.repository, state)

@@ -35,8 +35,9 @@ export interface BackupSource {
   ofNode?(node: number): Promise<BackupSource | null>
   /** For a database that has refused a checkpoint, because its rows are in ClickHouse. */
   tableBackups(): TableBackups
-  /** Resolves with the last backups that the database knows, newest first. */
-  noteBackup(note: BackupNote): Promise<readonly KnownBackup[]>
+  /** The last backups that the database knows, newest first. */
+  listBackups(): Promise<readonly KnownBackup[]>
+  noteBackup(note: BackupNote): Promise<unknown>
 }
 
 export interface SourceFlagValues extends TargetFlagValues {
@@ -55,7 +56,8 @@ export async function withBackupSource<T>(
         openCheckpoint: (repository) => engine.requireFiles().checkpoint([], repository),
         log: () => engine.requireFiles('archive').log,
         tableBackups: () => engine.clickhouse!.backups,
-        noteBackup: (note) => engine.backups.add(note).then(() => engine.backups.list()),
+        listBackups: async () => engine.backups.list(),
+        noteBackup: (note) => engine.backups.add(note),
       }),
     )
   }
@@ -117,9 +119,13 @@ export async function sourceOf(clients: readonly HttpClient[]): Promise<BackupSo
       fork: () => remoteLog(client).fork(),
     }),
     tableBackups: () => remoteTableBackups(client),
-    noteBackup: async (note) => {
-      const answer = await client.postJson('/api/v1/backups', { search: printBackupNote(note) })
-      return (answer as { backups?: KnownBackup[] }).backups ?? []
+    listBackups: async () => {
+      // The checkpoint explains a refusal better.
+      const answer = await askInTurn(() => client.getJson('/api/v1/backups')).catch((error) => {
+        if (![403, 404].includes(error.status)) throw error
+      })
+      return (answer as { backups: KnownBackup[] } | undefined)?.backups ?? []
     },
+    noteBackup: (note) => client.postJson('/api/v1/backups', { search: printBackupNote(note) }),
   }
 }

@@ -123,6 +123,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     log_records: outcome.logRecords,
     reused_files: outcome.reusedFiles,
     replaced: outcome.replaced,
+    replaced_copy: outcome.replacedCopy ?? null,
     removed_databases: outcome.removedDatabases,
     missing_files: outcome.missingFiles,
     ended_repairs: outcome.endedRepairs ?? [],

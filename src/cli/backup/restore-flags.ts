@@ -12,7 +12,7 @@ export interface RestoreFlags extends TargetFlagValues, SelectionFlagValues, Pac
   readonly owner?: string
   readonly yes?: boolean
   readonly 'wait-lock': number
-  readonly set: string
+  readonly set?: string
   readonly at?: Moment
   readonly measurement?: readonly string[]
   readonly 'to-database'?: string

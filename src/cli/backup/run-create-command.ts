@@ -15,10 +15,12 @@ import { type PruneOutcome, pruneRepository } from '../../operations/backup/prun
 import { rememberLogRetention } from '../../operations/backup/repository/log-retention.js'
 import type { Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
+import { readRoot } from '../../operations/backup/repository/repository-root.js'
 import { toSelection } from '../../operations/backup/selection.js'
 import { parseTimeNs } from '../../operations/backup/set-id.js'
 import { describeFailure } from '../failure/describe-failure.js'
 import { exitCode } from '../failure/exit-codes.js'
+import { OperationError } from '../failure/operation-error.js'
 import type { TargetFlagValues } from '../open-target.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
 import { runInterruptible } from '../run-interruptible.js'
@@ -53,6 +55,7 @@ export interface CreateFlags
   readonly 'from-node'?: string
   readonly label?: readonly string[]
   readonly wal?: string
+  readonly 'new-repo'?: boolean
   readonly 'dry-run': boolean
   readonly 'metrics-file'?: string
   readonly progress: ProgressMode
@@ -122,6 +125,7 @@ function create(flags: CreateFlags, program: string): Promise<Created> {
   const selection = toSelection(toSelectionFlags(flags))
   return withBackupJob(flags, async (job) => {
     const created = await withBackupSource(flags, async (source) => {
+      await refuseLostRepository(source, job)
       const created = await takeSet(source, job, { selection, program })
       await extendOwnArchive(source, job, created.manifest)
       return created
@@ -166,36 +170,35 @@ async function extendOwnArchive(source: BackupSource, job: BackupJob, manifest: 
   }
 }
 
-/**
- * The set is complete by now. When the database cannot store the note (a full disk), only warn. The earlier
- * notes show a repository that has lost its sets, such as the mount point of a disk that is not mounted.
- */
-export async function leaveNote(
-  source: BackupSource,
-  { manifest, isFirstSet }: CreateOutcome,
-  repo: string,
-  pace: BytePace,
-) {
+/** Throws `conflict` where the server's earlier repository has gone, as at the mount point of a disk that is not mounted. */
+export async function refuseLostRepository(source: BackupSource, { flags, store }: BackupJob): Promise<void> {
+  if (flags['new-repo'] || (await readRoot(store)) !== null) return
+  const earlier = (await source.listBackups()).find(({ repository }) => repository === placeOf(flags.repo))
+  if (earlier === undefined) return
+  throw new OperationError(`${flags.repo} has no repository, although this server's set ${earlier.id} was made there`, {
+    exit: 'conflict',
+    hint: 'mount its disk; to begin a new repository there, run the command once with --new-repo',
+  })
+}
+
+function placeOf(repo: string): string {
+  return repo.includes('://') ? repo : resolve(repo)
+}
+
+/** The set is complete by now. When the database cannot store the note (a full disk), only warn. */
+export async function leaveNote(source: BackupSource, { manifest }: CreateOutcome, repo: string, pace: BytePace) {
   const { id, time, type, verified, selection, missing, added } = manifest
   const note = {
     id,
     timeNs: parseTimeNs(time),
-    repository: repo.includes('://') ? repo : resolve(repo),
+    repository: placeOf(repo),
     type,
     verified,
     covers: selection === null && missing === undefined ? 'all' : 'part',
     byteCount: contentOf(manifest).byteCount,
     addedByteCount: added.bytes,
   } as const
-  const known = await source.noteBackup(note).catch((error: Error) => {
-    pace.warn(`the server could not record this backup: ${error.message}`)
-    return []
-  })
-  const earlier = known.find((other) => other.repository === note.repository && other.id !== id)
-  if (!isFirstSet || earlier === undefined) return
-  pace.warn(
-    `${repo} was empty, though the set ${earlier.id} was made there; check that its disk is mounted, and who removed the sets`,
-  )
+  await source.noteBackup(note).catch((error) => pace.warn(`the server could not record this backup: ${error.message}`))
 }
 
 /** The rules of one server say nothing about the sets of another one, nor a restored copy's about those of the original. */

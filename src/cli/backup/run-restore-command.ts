@@ -10,7 +10,13 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
-import { type Checkpoint, ROWS_IN_CLICKHOUSE, readTokenNames, withPrivateFiles } from '../../engine/index.js'
+import {
+  type Checkpoint,
+  REPLACED_DAYS,
+  ROWS_IN_CLICKHOUSE,
+  readTokenNames,
+  withPrivateFiles,
+} from '../../engine/index.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { createBackup } from '../../operations/backup/create-backup.js'
 import { SAFETY_LABEL } from '../../operations/backup/repository/manifest.js'
@@ -37,7 +43,6 @@ import type { Restored } from './restored.js'
 import { warnOfMetadata } from './warn-of-metadata.js'
 
 const UPLOAD_BATCH_BYTES = 2 ** 30
-const SAFETY_DAYS = 7
 
 /** `program`: the version of this program, for the backup of a database that is replaced. */
 export async function runRestoreCommand(flags: RestoreFlags, program: string): Promise<Restored> {
@@ -150,7 +155,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
           verify: 'new',
           compression: 'auto',
           labels: { [SAFETY_LABEL]: databases.join(' ') },
-          keepMs: SAFETY_DAYS * 86_400_000,
+          keepMs: REPLACED_DAYS * 86_400_000,
           program,
         }).catch((error: Error) => {
           if (error.message !== ROWS_IN_CLICKHOUSE) throw error
@@ -167,7 +172,7 @@ async function writeRows(flags: RestoreFlags, parts: RestoreParts, program: stri
         }
         // Until the restore has succeeded, the set may be the only copy.
         await pin(manifest.id, true)
-        talk.note(`the old data is backed up as ${manifest.id}, and stays for ${SAFETY_DAYS} days`)
+        talk.note(`the old data is backed up as ${manifest.id}, and stays for ${REPLACED_DAYS} days`)
         return manifest.id
       },
       undoCommand: (id) => undoCommand(flags, id),
@@ -196,6 +201,8 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
   const outcome = await withPrivateFiles(into, () =>
     restoreDirectory({ ...parts, into, ifExists, ...(tier && { tier }) }),
   )
+  const { replacedCopy } = outcome
+  if (replacedCopy !== undefined) talk.note(`the old data is in ${replacedCopy}, and stays for ${REPLACED_DAYS} days`)
   return { ...outcome, place: into, rowOutcome: null, tierUrl: flags.tier }
 }
 
@@ -208,6 +215,7 @@ export function checkpointsOf(target: Target): () => Promise<Checkpoint> {
 }
 
 function toChoice({ set, at }: RestoreFlags): SetChoice {
+  if (set === undefined) return at ?? { kind: 'default' }
   if (at === undefined) return set === 'latest' ? { kind: 'latest' } : { kind: 'id', id: set }
   return set === 'latest' || at.kind === 'place' ? at : { ...at, of: set }
 }

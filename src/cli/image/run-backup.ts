@@ -39,8 +39,7 @@ export async function runBackup(words: readonly string[]): Promise<void> {
     withBackupSource(server, async (source) => {
       for (const { text, hint } of findUnfinishedRestores(findVolume().dataDir, 'online')) pace.warn(`${text}; ${hint}`)
       const outcome = await writeFlatBackup(folder, mode, (store) => takeOnlySet(source, { store, selection, pace }))
-      // Scripts empty the folder on purpose, so that gets no warning.
-      await leaveNote(source, { ...outcome, isFirstSet: false }, folder, pace)
+      await leaveNote(source, outcome, folder, pace)
       return outcome
     }),
   )

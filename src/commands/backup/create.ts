@@ -9,7 +9,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
 
 const EXIT_TEXT = `EXIT CODES
-  0 done   2 wrong flags   3 the set lacks files that the server cannot read   4 server unreachable, or behind the other nodes   5 not allowed   6 no such database, policy, node or repository   7 --repo holds something else
+  0 done   2 wrong flags   3 the set lacks files that the server cannot read   4 server unreachable, or behind the other nodes   5 not allowed   6 no such database, policy, node or repository   7 --repo holds something else, or has lost its repository
   8 stored bytes differ from what was written; no set was made   9 another process uses the repository or the data directory
   11 repository full`
 
@@ -46,6 +46,10 @@ ${EXIT_TEXT}`
       helpGroup: 'LOCATION',
       helpValue: 'DIR',
       summary: 'With --log: read the WAL in this directory, which has outlived the data directory of its server.',
+    }),
+    'new-repo': Flags.boolean({
+      helpGroup: 'BEHAVIOUR',
+      summary: 'Begin a new repository, although this server has used one in the same place.',
     }),
     type: Flags.option({ options: ['auto', 'full', 'incr'] as const })({
       default: 'auto' as const,

@@ -44,6 +44,7 @@ import {
   serveStatements,
 } from './routes/status.js'
 import { serveTokens } from './routes/tokens.js'
+import { serveUnfinishedRestores } from './routes/unfinished-restores.js'
 import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
 import { serveWritePauses } from './routes/write-pauses.js'
 import type { ServerContext } from './server-context.js'
@@ -284,6 +285,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],
   ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
+  ['/api/v1/unfinished-restores', api('admin', ['POST', 'DELETE'], serveUnfinishedRestores)],
   ['/api/v1/write-pauses', api('admin', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/clickhouse/shards', api('admin', ['POST'], serveAddShards)],

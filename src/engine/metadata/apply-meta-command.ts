@@ -81,6 +81,11 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'release-types':
       // They need their index, see `rememberClaims`.
       return state
+    case 'mark-restoring': {
+      const { isRestoring: _, ...whole } = requireDatabase(databases, command.database)
+      databases = withEntry(databases, whole.name, command.isRestoring ? { ...whole, isRestoring: true } : whole)
+      break
+    }
     case 'note-backup':
       return { ...state, backups: withNote(state.backups ?? [], command.note) }
     case 'raise-level': {

@@ -55,6 +55,8 @@ export interface Database {
   readonly views?: readonly MaterializedView[]
   /** Repairs have made this database for their copies. */
   readonly hasCopies?: true
+  /** A restore has created it, and has not finished. */
+  readonly isRestoring?: true
 }
 
 /** The server sends the new points of a policy to these destinations. */
@@ -171,6 +173,8 @@ export const FIRST_LEVEL = 3
 export const AGREED_TYPES_LEVEL = 5
 /** From this level on, all nodes know `endsScopes` and `isLoggedOut`. */
 export const ENDED_ACCESS_LEVEL = 11
+/** From this level on, all nodes know `mark-restoring`. */
+export const RESTORING_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
@@ -225,6 +229,7 @@ type Change =
   | ClaimCommand
   | ClickHouseCommand
   | NumberShardGroups
+  | { readonly kind: 'mark-restoring'; readonly database: string; readonly isRestoring: boolean }
   | { readonly kind: 'note-backup'; readonly note: BackupNote }
   /** `instance` identifies the database, unless the state has one already. */
   | { readonly kind: 'raise-level'; readonly level: number; readonly instance: string }

@@ -141,3 +141,10 @@ async function removeLeftover(dataDir: string): Promise<void> {
   }
   await writePlace(dataDir, { home })
 }
+
+/** For a restore that keeps the old database in `copy`. A WAL on a disk of its own does not move there, and the next start removes it. */
+export async function copyOuterWal(dataDir: string, copy: string): Promise<void> {
+  const { home } = readPlace(dataDir)
+  if (home.id === '' || faultOfHome(dataDir, home) !== null) return
+  await copyStore(path.join(home.path, 'wal'), path.join(copy, 'wal'))
+}

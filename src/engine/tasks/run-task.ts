@@ -3,7 +3,8 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { earlier } from '../domain/time-range.js'
 import { formatTime } from '../influxql/print-expr.js'
-import type { Task, TaskCommand, TaskDefinition, TaskPosition, TaskRun } from '../metadata/tasks.js'
+import type { MetaCommand } from '../metadata/meta-state.js'
+import type { Task, TaskDefinition, TaskPosition, TaskRun } from '../metadata/tasks.js'
 import type { Catalog, QueryLimits } from '../query/catalog.js'
 import type { FluxAuthorizer, FluxEngine, FluxRequest } from '../requests/flux-request.js'
 import type { Metadata } from '../state/engine-metadata.js'
@@ -18,7 +19,9 @@ export interface TaskParts {
   readonly state: Metadata
   readonly catalog: Catalog
   readonly flux: FluxEngine
-  readonly apply: (command: TaskCommand) => Promise<void>
+  readonly apply: (command: MetaCommand) => Promise<void>
+  /** The databases that a restore is about to drop, or has dropped. */
+  readonly replaced: () => readonly string[]
 }
 
 /** What the program decides about a run. */
@@ -59,16 +62,21 @@ export async function runTask(
       user: definition.owner?.name ?? '',
       signal,
       ...(hasLastSuccess && { lastSuccessNs }),
-      ...(startedNs - dueNs > DELAY_NS_MAX && { checkRead: lateGuardOf(parts, dueNs) }),
+      checkRead: (read) => {
+        checkWhole(parts, read.database)
+        if (startedNs - dueNs > DELAY_NS_MAX) lateGuardOf(parts, dueNs)(read)
+      },
     }
     for await (const _ of parts.flux.run(request));
   } catch (error) {
     failure = error as Error
   }
+  const code = failure instanceof HyperbyteError ? failure.code : null
+  const mayComeBack = code === 'database-not-found' && parts.replaced().length > 0
   const error = failure && explainFailure(failure, definition, authorizer).slice(0, ERROR_CHARACTERS_MAX)
   return {
     run: { id, scheduledNs, startedNs, finishedNs: options.nowNs(), error },
-    isRepeated: failure instanceof HyperbyteError && (PASSING_ERRORS.has(failure.code) || !canLogIn(authorizer)),
+    isRepeated: code !== null && (PASSING_ERRORS.has(code) || mayComeBack || !canLogIn(authorizer)),
   }
 }
 
@@ -116,6 +124,14 @@ function sparingRollups(authorizer: FluxAuthorizer, state: Metadata): FluxAuthor
     )
   }
   return { ...authorizer, mayWrite }
+}
+
+function checkWhole({ state, replaced }: TaskParts, database: string): void {
+  if (!state.database(database)?.isRestoring && !replaced().includes(database)) return
+  throw new HyperbyteError(
+    'unavailable',
+    `the run waits for the restore of ${database}; if that has stopped, resume it or restore again`,
+  )
 }
 
 /** A late run must find all points that a punctual one would have found. Otherwise it would replace results by partial ones. */

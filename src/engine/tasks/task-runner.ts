@@ -1,5 +1,6 @@
 /** The engine's door to tasks. It loads Flux and the scheduler only when there is a task. */
 
+import { RESTORING_LEVEL } from '../metadata/meta-state.js'
 import type { Task, TaskRun } from '../metadata/tasks.js'
 import type { OptionChange } from './change-option.js'
 import type { OpenRun } from './open-runs.js'
@@ -35,6 +36,14 @@ export class TaskRunner {
   /** Returns the script with the change in its `option task`. Throws `invalid`. */
   async changeOption({ flux }: ScriptDefinition, change: OptionChange): Promise<string> {
     return (await import('./change-option.js')).changeOption(flux, change)
+  }
+
+  /** Makes the runs that read the database wait, or lets them go on. */
+  async markRestoring(database: string, isRestoring: boolean): Promise<void> {
+    const { state, apply } = this.#parts
+    // This node may lag, so only a single server can tell that nothing changes.
+    if (state.options.agreement === undefined && !isRestoring && !state.database(database)?.isRestoring) return
+    if (state.hasLevel(RESTORING_LEVEL)) await apply({ kind: 'mark-restoring', database, isRestoring })
   }
 
   /** Resolves when the runs have started. The signal of the context ends them. */

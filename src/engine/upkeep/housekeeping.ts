@@ -5,6 +5,7 @@
 
 import type { CompactionVerdict } from '../compaction/explain-compaction.js'
 import { STALL_TEXT } from '../disk/stall-watch.js'
+import { removeExpiredCopies } from '../domain/disk/replaced-copies.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TableShard } from '../domain/table-shard.js'
@@ -199,6 +200,7 @@ export class Housekeeping {
       this.#retentionCheckedAtMs = options.monotonicMs()
       this.#checkedMeta = this.#state.meta
       this.#begin('enforce retention', this.retention.enforce())
+      this.#beginAlone('remove replaced data', () => removeExpiredCopies(options.dataDir, this.#state.trustedClock))
     }
     this.#sweepSeries()
     // On a full disk, the room of the reserve is for drops and deletes.

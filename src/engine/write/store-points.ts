@@ -26,6 +26,7 @@ import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import { touchesOfWrite } from '../state/touches.js'
+import { describePause, type WritePauses } from './write-pauses.js'
 import type { WriteProofs } from './write-proofs.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
@@ -38,6 +39,7 @@ export interface WritePath {
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   readonly locks: SliceLocks
+  readonly pauses: Pick<WritePauses, 'hasSlice'>
   readonly trustedClock: TrustedClock
   /** The time before which the policy's rollups take no points. */
   closedBefore(database: string, retentionPolicy: string): bigint
@@ -70,6 +72,8 @@ export async function storePoints(
     if (order.isRepair) return await checkAndStore(path, runtime, name, points, order)
     if (database.hasCopies) throw new HyperbyteError('invalid', COPIES_REFUSAL)
     const touches = touchesOfWrite(runtime.name, name, points.batch)
+    if (!order.isRestore && path.pauses.hasSlice(touches))
+      throw new HyperbyteError('unavailable', describePause(database.name))
     const leave = path.locks.tryEnter(touches) ?? (await path.locks.enterWithin(touches, LOCK_WAIT_MS_MAX))
     try {
       return await checkAndStore(path, runtime, name, points, order)
@@ -173,9 +177,9 @@ export async function storeIfPlain(
   const checked = checkWholeBatch(runtime.fieldTypes, rules, batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
   if (runtime.metadataMemory.check({ runtime, policy: rules, checked, nowNs: order.nowNs }) !== null) return false
-  const leave = path.database(runtime.name)?.hasCopies
-    ? null
-    : path.locks.tryEnter(touchesOfWrite(runtime.name, policy.name, batch))
+  const touches = touchesOfWrite(runtime.name, policy.name, batch)
+  if (path.database(runtime.name)?.hasCopies || path.pauses.hasSlice(touches)) return false
+  const leave = path.locks.tryEnter(touches)
   if (leave === null) return false
   await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order)).finally(leave)
   return true

@@ -2,22 +2,45 @@
  * A restore that replaces a database first backs it up, and then drops it. A pause refuses the writes in between with an error on which
  * clients retry. It exists only in the memory of each node, and lapses unless the restore renews it. A pause that has lapsed or that a
  * restart has ended cannot be renewed. So a successful renewal proves that this node has acknowledged no write since the pause began.
+ *
+ * A pause may instead have a slice: it then refuses only the writes to those points, while the restore writes them. And while a whole
+ * server is replaced, a pause without databases turns each refusal of a name or a login into such an error.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { TableName } from '../domain/table-name.js'
 import type { MetaState } from '../metadata/meta-state.js'
+import type { Region } from '../metadata/repair.js'
 
 /** The clients of a killed restore wait this long. */
 const LEASE_MS = 30_000
+/** Nothing renews this one. It has to last until an operator repeats a stopped restore. */
+const SERVER_LEASE_MS = 86_400_000
 
-export type PauseStep =
-  | { readonly kind: 'begin'; readonly id: string; readonly databases: readonly string[] }
-  | { readonly kind: 'renew' | 'end'; readonly id: string }
+/** The times are decimal nanoseconds, and the end is exclusive. */
+export interface PausedSlice extends TableName {
+  readonly start: string
+  readonly end: string
+}
+
+interface PauseScope {
+  readonly databases: readonly string[]
+  readonly slice?: PausedSlice | undefined
+  readonly isForServer?: boolean
+}
+
+/** `sparesAbsent`: a cluster leaves out the nodes that it cannot reach. */
+export type PauseStep = { readonly id: string; readonly sparesAbsent?: boolean } & (
+  | ({ readonly kind: 'begin' } & PauseScope)
+  | { readonly kind: 'renew' | 'end' }
+)
 
 export interface WritePause {
   readonly databases: readonly string[]
   /** The metadata at the start of the pause. It still has the bucket names and privileges that the drop removes. */
   readonly meta: MetaState
+  readonly region: Region | undefined
+  readonly isForServer: boolean
 }
 
 export class WritePauses {
@@ -34,7 +57,7 @@ export class WritePauses {
 
   /** `begin` resolves when the earlier writes to the databases have ended. `renew` throws `conflict` when the pause is over. */
   async take(step: PauseStep): Promise<void> {
-    if (step.kind === 'begin') return await this.#begin(step.id, step.databases)
+    if (step.kind === 'begin') return await this.#begin(step.id, step)
     if (step.kind === 'end') return void this.#pauses.delete(step.id)
     this.#forgetLapsed()
     const pause = this.#pauses.get(step.id)
@@ -51,6 +74,14 @@ export class WritePauses {
 
   has(database: string): boolean {
     return this.#pauses.size > 0 && this.list().some(({ databases }) => databases.includes(database))
+  }
+
+  get isServerReplaced(): boolean {
+    return this.#pauses.size > 0 && this.list().some(({ isForServer }) => isForServer)
+  }
+
+  hasSlice(touches: (region: Region) => boolean): boolean {
+    return this.#pauses.size > 0 && this.list().some(({ region }) => region !== undefined && touches(region))
   }
 
   /** Throws `unavailable` while the database is paused. */
@@ -70,13 +101,20 @@ export class WritePauses {
     }
   }
 
-  async #begin(id: string, databases: readonly string[]): Promise<void> {
+  async #begin(id: string, { databases, slice, isForServer = false }: PauseScope): Promise<void> {
+    this.#forgetLapsed()
+    let { meta } = this.#state
     // A resumed restore must not wait for the pause of its killed run. Of two running restores, the first then drops nothing.
     for (const [otherId, other] of this.#pauses) {
-      if (other.databases.some((name) => databases.includes(name))) this.#pauses.delete(otherId)
+      if (!other.databases.some((name) => databases.includes(name))) continue
+      this.#pauses.delete(otherId)
+      // The killed run may have dropped the database.
+      meta = other.meta
     }
-    this.#pauses.set(id, { databases, meta: this.#state.meta, endMs: this.#monotonicMs() + LEASE_MS })
-    const earlier = [...this.#running].filter(([, database]) => databases.includes(database))
+    const region = slice && { ...slice, startNs: BigInt(slice.start), endNs: BigInt(slice.end) }
+    const endMs = this.#monotonicMs() + (isForServer ? SERVER_LEASE_MS : LEASE_MS)
+    this.#pauses.set(id, { databases, meta, region, isForServer, endMs })
+    const earlier = [...this.#running].filter(([, name]) => name === slice?.database || databases.includes(name))
     await Promise.allSettled(earlier.map(([write]) => write))
   }
 
@@ -84,6 +122,8 @@ export class WritePauses {
     for (const [id, { endMs }] of this.#pauses) if (endMs <= this.#monotonicMs()) this.#pauses.delete(id)
   }
 }
+
+export const SERVER_PAUSE = 'influx restore --full is replacing this server, or has to be repeated; try again'
 
 export function describePause(database: string): string {
   return `a restore is replacing the database ${JSON.stringify(database)}; try again`

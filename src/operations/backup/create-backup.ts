@@ -62,8 +62,6 @@ export interface CreateOptions {
 
 export interface CreateOutcome {
   readonly manifest: Manifest
-  /** The repository had no complete set before. */
-  readonly isFirstSet: boolean
   /** Files that the repository did not have, and their bytes. */
   readonly newFiles: number
   readonly newFileBytes: number
@@ -187,7 +185,7 @@ class Creation {
     await rememberNodeOf(manifest, repository.store)
     await repository.finishSet(manifest)
     await this.#forgetUnfinished()
-    return { ...this.#outcome(manifest, added, logBytes, registryBytes), isFirstSet: ids.length === 0 }
+    return this.#outcome(manifest, added, logBytes, registryBytes)
   }
 
   /** What a backup would copy. WAL and registry count with their size before packing. */
@@ -215,8 +213,7 @@ class Creation {
       files,
       added: { files: missing.length, bytes: bytes + logBytes + registryBytes },
     })
-    const isFirstSet = this.#repository === null || (await this.#repository.completeSets()).length === 0
-    return { ...this.#outcome(manifest, { count: missing.length, bytes }, logBytes, registryBytes), isFirstSet }
+    return this.#outcome(manifest, { count: missing.length, bytes }, logBytes, registryBytes)
   }
 
   #manifestOf(info: CheckpointInfo, found: FoundInBackup): Manifest {
@@ -237,7 +234,7 @@ class Creation {
     added: { count: number; bytes: number },
     newLogBytes: number,
     newRegistryBytes: number,
-  ): Omit<CreateOutcome, 'isFirstSet'> {
+  ): CreateOutcome {
     const elapsedMs = performance.now() - this.#startedMs
     return { manifest, newFiles: added.count, newFileBytes: added.bytes, newLogBytes, newRegistryBytes, elapsedMs }
   }

@@ -65,7 +65,7 @@ async function create(options: Options, repository: Repository | null, confirm: 
       ...(after.length > 0 && { after }),
     }
     const news = { newFiles: added.files, newFileBytes: added.bytes, newLogBytes: 0, newRegistryBytes: 0 }
-    return { manifest, isFirstSet: ids.length === 0, elapsedMs: performance.now() - startedMs, ...news }
+    return { manifest, elapsedMs: performance.now() - startedMs, ...news }
   }
   if (repository === null || isDryRun) return outcomeOf([], { base, weights: [], bytes: origin.byteCount, files: {} })
 

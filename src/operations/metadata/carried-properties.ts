@@ -19,6 +19,8 @@ export const DATABASE_CARRIERS = {
   subscriptions: ['restore'],
   /** The target needs that database for its own repairs. */
   hasCopies: [],
+  /** A restore sets and removes its own mark. */
+  isRestoring: [],
 } as const satisfies Record<keyof Database, readonly Carrier[]>
 
 export const POLICY_CARRIERS = {

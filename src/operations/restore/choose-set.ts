@@ -22,7 +22,8 @@ import {
   timelineOf,
 } from '../backup/timelines/timeline.js'
 
-export type SetChoice = MomentChoice | { readonly kind: 'id'; readonly id: string }
+/** `default`: the end of the archive, unless a destructive statement lies after the set. */
+export type SetChoice = MomentChoice | { readonly kind: 'id'; readonly id: string } | { readonly kind: 'default' }
 
 export interface ChosenSet {
   readonly manifest: Manifest
@@ -30,7 +31,7 @@ export interface ChosenSet {
   readonly goal: LogGoal | null
   /** Describes the chosen timeline, if there are several. */
   readonly timeline?: string | undefined
-  /** RFC 3339: the end of the archive, if it has newer records than a set that is restored without a time. */
+  /** RFC 3339: the end of the archive, if it has newer records than the newest set, and only that set is restored. */
   readonly newerArchive?: string | undefined
   /** For the end of a named timeline: the name of one that has continued it. */
   readonly successor?: string | undefined
@@ -48,16 +49,39 @@ export class ForeignSetError extends BackupError {
 
 export type ReadTarget = () => Promise<TargetOrigin | null>
 
-/** Throws `ForeignSetError`, `missing`, and `usage` when several timelines could be meant. */
+/** Throws `ForeignSetError`, `missing`, and `usage` when several timelines or moments could be meant. */
 export async function chooseSet(
   repository: Repository,
   choice: SetChoice,
   readTarget?: ReadTarget,
 ): Promise<ChosenSet> {
   const chosen =
-    choice.kind === 'id' ? await chooseNamed(repository, choice.id) : await choose(repository, choice, readTarget)
+    choice.kind === 'id'
+      ? await chooseNamed(repository, choice.id)
+      : choice.kind === 'default'
+        ? await chooseDefault(repository, readTarget)
+        : await choose(repository, choice, readTarget)
   if (contentOf(chosen.manifest).writer !== null) throw new ForeignSetError(chosen.manifest)
   return chosen
+}
+
+/** The user may want to undo a destructive statement, or to recover from a lost disk. The archive does not show which. */
+async function chooseDefault(repository: Repository, readTarget?: ReadTarget): Promise<ChosenSet> {
+  const newest = await choose(repository, { kind: 'latest' }, readTarget)
+  if (newest.newerArchive === undefined) return newest
+  const end = await choose(repository, { kind: 'end' }, readTarget)
+  const { id, log } = end.manifest
+  const chain = end.goal?.chain
+  const [change] = chain ? await new Archive(repository).changes(chain, BigInt(log.lastSequence)) : []
+  if (change === undefined) return end
+  const text = `the archive has a destructive statement after the set ${id}, at ${formatTimeNs(change.timeNs)}`
+  const hint = [
+    'add the flag for the state that you mean:',
+    '  --at latest: all changes, with that statement',
+    `  --at TIME: just before a statement; hyperbyte backup list --repo ${repository.store.location} --changes has the times`,
+    `  --set ${id}: that set, without any later change`,
+  ]
+  throw new BackupError('usage', `${text}: ${change.statement}`, { hint: hint.join('\n') })
 }
 
 /** A timeline without a set of its own is named by a chain. */

@@ -95,6 +95,7 @@ async function create(target: TargetDatabases, database: Database, begun: Begun)
   )
   const isOwn = keptPoliciesOf(begun, name) === undefined
   await target.create({ ...database, retentionPolicies }, isOwn)
+  if (isOwn) await target.markRestoring(name, true)
 }
 
 /** The GRANT statements that undo the revocations of an earlier DROP DATABASE. */

@@ -3,7 +3,7 @@
  * moves it into place at the end. It moves the registry last, because a directory with a registry counts as a database.
  * A file that has its final name is complete, so any restore of the same set can use it. Only `--resume` uses a whole stage.
  *
- *   DIR/restoring/restore.json   which set, which parts     DIR/replaced-TIME   the old database, until the end
+ *   DIR/restoring/restore.json   which set, which parts     DIR/replaced-TIME   the old database, for seven days
  *
  * A recovery to a moment passes `timelines/choose-routes.ts`, `choose-set.ts`, `read-log.ts`, `plan-restore.ts`, `guard-replace.ts` and
  * `write-stores.ts`. Then `engine/recovery/roll-forward.ts` applies the archived records.
@@ -16,12 +16,14 @@ import { eachAtOnce, replaceFile } from '../../engine/client.js'
 import {
   abandonWal,
   assert,
+  copyOuterWal,
   countRegisteredFiles,
   decodeRegistry,
   type Engine,
   HyperbyteError,
   makeDirectory,
   makePrivateDirectory,
+  nameReplacedCopy,
   openRestored,
   parseJson,
   printJson,
@@ -164,6 +166,7 @@ class DirectoryRestore {
       ...this.#outcome(plan, files, replacedAs !== null),
       ...rowCount,
       endedRepairs: stage?.endedRepairs,
+      replacedCopy: stage?.replacedAs && !this.#options.isStage ? path.join(this.#into, stage.replacedAs) : undefined,
       timeline,
       newerArchive,
       archivedRecords,
@@ -211,7 +214,7 @@ class DirectoryRestore {
   async #checkTarget(plan: RestorePlan): Promise<string | null> {
     const removed = await checkDirectory(this.#into, plan, this.#options)
     this.#removedDatabases = removed ?? []
-    return removed && `replaced-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`
+    return removed && (await nameReplacedCopy(this.#into, new Date()))
   }
 
   async #fillStage(plan: RestorePlan, files: readonly ManifestFile[], state: StageState): Promise<StageState> {
@@ -371,8 +374,10 @@ class DirectoryRestore {
     const replaced = state.replacedAs === null ? null : path.join(this.#into, state.replacedAs)
     if (replaced !== null && !state.isOldAside) {
       await makeDirectory(replaced)
+      await copyOuterWal(this.#into, replaced)
       // The registry goes first: without it, what remains is no database.
       for (const part of [...PARTS].reverse()) await moveIfThere(path.join(this.#into, part), path.join(replaced, part))
+      await syncPath(replaced)
       await syncPath(this.#into)
       await abandonWal(this.#into)
       await this.#writeState({ ...state, isOldAside: true })
@@ -380,7 +385,7 @@ class DirectoryRestore {
     for (const part of PARTS) await moveIfThere(path.join(this.#stage, part), path.join(this.#into, part))
     await syncPath(this.#into)
     assert(existsSync(path.join(this.#into, 'meta', 'CURRENT')), 'the new database is in place before the old one goes')
-    if (replaced !== null) await rm(replaced, { recursive: true, force: true })
+    if (replaced !== null && this.#options.isStage) await rm(replaced, { recursive: true, force: true })
     // The state file goes last: while it exists, the same restore can finish its work.
     for (const name of await readdir(this.#stage)) {
       if (name !== RESTORE_STATE) await rm(path.join(this.#stage, name), { recursive: true, force: true })

@@ -18,6 +18,8 @@ export interface RestoreOutcome extends RowCount, Pick<ChosenSet, 'timeline' | '
   /** Files that an earlier, unfinished restore had copied. */
   readonly reusedFiles: number
   readonly replaced: boolean
+  /** The folder with the old database of a replaced directory. */
+  readonly replacedCopy?: string | undefined
   /** Databases of a replaced directory that the set does not hold. */
   readonly removedDatabases: readonly string[]
   /** Files that the set lacks, because the server could not read them, or they are damaged in the repository. */

@@ -76,7 +76,11 @@ export class RowRestore {
     }
     const write: Step = {
       describe: () => this.#copier.describe(slices),
-      run: () => this.#copier.copy(slices, (database, policy) => this.#keptSince(database, policy)),
+      run: () =>
+        this.#copier.copy(slices, {
+          keptSince: (database, policy) => this.#keptSince(database, policy),
+          isTargetNewer: (slice) => this.#isTargetNewer(slice),
+        }),
     }
     await runSteps([prepare, write, ...this.#definitionSteps(databases, slices, isWhole)], warn)
     const { copy, laterCopies = [], replaced, lackedGrants } = this.#begun
@@ -197,6 +201,14 @@ export class RowRestore {
     return BigInt(time) - retentionPolicies.find(({ name }) => name === policy)!.durationNs
   }
 
+  /** Only a merge overwrites, and only in the policies that the target had. A rollup computes its buckets from the restored points. */
+  #isTargetNewer({ database, retentionPolicy }: Slice): boolean {
+    if (!keptPoliciesOf(this.#begun, database)?.includes(retentionPolicy)) return true
+    const { views = [] } = this.#engine.catalog.database(database)!
+    const isOfRollup = views.some(({ definition }) => definition.rollup && definition.targetPolicy === retentionPolicy)
+    return this.#options.ifExists !== 'merge' && !isOfRollup
+  }
+
   #leaveOut(text: string): void {
     this.#leftOut.push(text)
     this.#options.pace.warn(`left out: ${text}`)
@@ -233,6 +245,7 @@ export class RowRestore {
           tasks.map(({ definition }) => definition.name),
         ),
       run: async () => {
+        for (const { name } of databases) await this.#target.markRestoring(name, false)
         await this.#nameLeftOut()
         for (const { subject, reason } of await carryTasks(target, tasks.map(toCarriedTask)))
           leaveOut(`${subject}: ${reason}`)

@@ -10,10 +10,12 @@ import { ColumnWriter } from '../column-writer.js'
 import { openJsonLines, printJsonLines } from '../json-lines.js'
 import { checkSlice, compareSlice } from './check-slice.js'
 import { mergeBuckets } from './merge-buckets.js'
+import { readLacking } from './read-lacking.js'
 import type { ClosedPolicy } from './reopen-policies.js'
 import type { RestoreRowsOptions } from './restore-options.js'
 import { RowRefusals } from './row-refusals.js'
 import { keyOf, type Slice, type StagedRows } from './staged-rows.js'
+import { withSlicePaused } from './write-pause.js'
 
 /** The note about a finished slice, one line of `STAGE/written`. */
 export interface WrittenSlice {
@@ -26,6 +28,12 @@ export interface WrittenSlice {
 
 /** The oldest time that a policy will keep, if the target would take older rows at the moment. */
 export type KeptSince = (database: string, retentionPolicy: string) => bigint
+
+export interface SliceRules {
+  readonly keptSince: KeptSince
+  /** Whether a value that the target has in the slice is newer than the set. */
+  isTargetNewer(slice: Slice): boolean
+}
 
 export class SliceCopier {
   readonly #options: RestoreRowsOptions
@@ -75,22 +83,22 @@ export class SliceCopier {
   }
 
   /** Writes and checks the slices that are not done. Throws `damaged`. */
-  async copy(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
+  async copy(slices: readonly Slice[], rules: SliceRules): Promise<void> {
     const isDone = (slice: Slice): boolean => this.#done.has(keyOf(slice))
     // The target may have lost rows while the restore was stopped.
     await this.#check(slices.filter(isDone))
     const open = slices.filter((slice) => !isDone(slice))
-    await this.#write(slices, keptSince)
+    await this.#write(slices, rules)
     // By now the target has most rows in files, where it reads faster than in memory.
     const differences = await this.#check(open)
     if (differences.length === 0) return
     const more = differences.length > 1 ? `; ${differences.length - 1} more differ` : ''
     throw new BackupError('damaged', `${differences[0]}${more}`, {
-      hint: 'run the same command with --resume: it writes the slices that differ once more',
+      hint: 'run the same command with --resume: it writes the missing values. If clients have changed values, leave out --read-data',
     })
   }
 
-  async #write(slices: readonly Slice[], keptSince: KeptSince): Promise<void> {
+  async #write(slices: readonly Slice[], rules: SliceRules): Promise<void> {
     const done = this.#done
     const { pace } = this.#options
     const rowCount = slices.reduce((sum, slice) => sum + slice.rowCount, 0)
@@ -99,7 +107,7 @@ export class SliceCopier {
       const key = keyOf(slice)
       if (done.has(key)) pace.count(slice.rowCount)
       else {
-        const written = await this.#writeSlice(slice, keptSince(slice.database, slice.retentionPolicy))
+        const written = await this.#writeSlice(slice, rules)
         await appendFile(this.#journal, printJsonLines([written]))
         done.set(key, written)
       }
@@ -156,20 +164,31 @@ export class SliceCopier {
   }
 
   /** Resolves when the target has stored all rows of the slice. */
-  async #writeSlice(slice: Slice, keptNs: bigint): Promise<WrittenSlice> {
+  async #writeSlice(slice: Slice, rules: SliceRules): Promise<WrittenSlice> {
     const { target, pace } = this.#options
-    const { database, retentionPolicy } = slice
+    const { database, retentionPolicy, measurement } = slice
     const { signal } = pace
     // The target would take these rows now, and expire them when the policy has its duration.
-    if (slice.maxNs < keptNs) {
+    if (slice.maxNs < rules.keptSince(database, retentionPolicy)) {
       let expiredRows = 0
       for await (const { rowCount } of this.#staged.read(slice)) expiredRows += rowCount
       pace.count(slice.rowCount)
       return { key: keyOf(slice), writtenRows: 0, expiredRows }
     }
+    if (this.#isMergedRollup(slice) || !rules.isTargetNewer(slice)) return await this.#writeRows(slice)
+    const { startNs, endNs } = this.#staged.spanOf(slice)
+    const paused = { database, retentionPolicy, measurement, start: String(startNs), end: String(endNs) }
+    return await withSlicePaused({ target, signal }, paused, (confirm) => this.#writeRows(slice, confirm))
+  }
+
+  /** With `confirm`, the slice is paused, and the target keeps its values. */
+  async #writeRows(slice: Slice, confirm?: () => Promise<void>): Promise<WrittenSlice> {
+    const { target, pace } = this.#options
+    const { database, retentionPolicy } = slice
+    const { signal } = pace
     const refusals = new RowRefusals(target.name, slice)
     const place = { target, database, retentionPolicy }
-    const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, signal })
+    const writer = new ColumnWriter({ ...place, isCompressed: false, isRestore: true, refusals, confirm, signal })
     let rowCount = 0
     const write = async (columns: PointColumns): Promise<void> => {
       await pace.limit(byteCountOf(columns))
@@ -177,10 +196,11 @@ export class SliceCopier {
       rowCount += columns.rowCount
       pace.count(columns.rowCount)
     }
-    const staged = this.#staged
+    const sides = { staged: this.#staged, target, signal }
     let keptBuckets = 0
-    if (this.#isMergedRollup(slice)) keptBuckets = await mergeBuckets(slice, { staged, target, signal }, write)
-    else for await (const columns of staged.read(slice)) await write(columns)
+    if (this.#isMergedRollup(slice)) keptBuckets = await mergeBuckets(slice, sides, write)
+    else
+      for await (const columns of confirm ? readLacking(slice, sides) : this.#staged.read(slice)) await write(columns)
     await writer.drain()
     const { expiredRows } = refusals
     return { key: keyOf(slice), writtenRows: rowCount - expiredRows, expiredRows, keptBuckets }

@@ -15,6 +15,7 @@ import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-defi
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type Grant, printGrant } from './plan-grants.js'
+import { ignoreAbsentRoute } from './write-pause.js'
 
 export class TargetDatabases {
   readonly #target: Target
@@ -27,6 +28,17 @@ export class TargetDatabases {
   async existing(names: readonly string[]): Promise<string[]> {
     const present = new Set(await listDatabases(this.#target))
     return names.filter((name) => present.has(name))
+  }
+
+  /** Tasks that read a marked database wait. Only an admin can create a database, so other logins have no mark to remove. */
+  async markRestoring(database: string, isRestoring: boolean): Promise<void> {
+    const target = this.#target
+    if ('engine' in target) await (target.engine as Engine).tasks.markRestoring(database, isRestoring)
+    if (!(target instanceof HttpClient)) return
+    const path = `/api/v1/unfinished-restores?${new URLSearchParams({ db: database })}`
+    await target.askApi(isRestoring ? 'POST' : 'DELETE', path).catch((error) => {
+      if (isRestoring || error.kind !== 'denied') ignoreAbsentRoute(error)
+    })
   }
 
   /** `telegraf (2 measurements, 120 rows)` */

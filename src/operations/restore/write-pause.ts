@@ -7,10 +7,13 @@ import { randomUUID } from 'node:crypto'
 import { ClientError } from '../../client/client-error.js'
 import { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
+import type { PausedSlice } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
+import { retryBusy, retryConflict } from '../retry.js'
 
 /** The server ends a pause after 30 s without a renewal. */
 const RENEW_MS = 5_000
+const PATH = '/api/v1/write-pauses'
 
 export class WritePause {
   readonly id = randomUUID()
@@ -53,6 +56,44 @@ export class WritePause {
   }
 
   #ask(method: 'POST' | 'PATCH' | 'DELETE', body?: string): Promise<unknown> {
-    return (this.#target as HttpClient).askApi(method, `/api/v1/write-pauses?id=${this.id}`, 0, body)
+    return (this.#target as HttpClient).askApi(method, `${PATH}?id=${this.id}`, 0, body)
   }
+}
+
+/** Until `releaseWriters`, the server responds with 503 to a write with an unknown bucket or login. That outlasts a stopped restore. */
+export async function holdWriters(client: HttpClient): Promise<void> {
+  await client.askApi('POST', `${PATH}?id=server`, 0, JSON.stringify({ databases: [], server: true }))
+}
+
+export async function releaseWriters(client: HttpClient): Promise<void> {
+  await client.askApi('DELETE', `${PATH}?id=server`).catch(() => {})
+}
+
+/**
+ * Runs the work while the server refuses the writes of clients to the slice. `confirm` throws when the pause is over, as after the
+ * restart of a node. The work then runs again. InfluxDB has no such pause.
+ */
+export function withSlicePaused<T>(
+  { target, signal }: { readonly target: Target; readonly signal: AbortSignal },
+  slice: PausedSlice,
+  work: (confirm: () => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const path = `${PATH}?id=${randomUUID()}&reachable=true`
+  const ask = async (method: 'POST' | 'PATCH' | 'DELETE', body?: string): Promise<void> => {
+    if (target instanceof HttpClient) await target.askApi(method, path, 0, body).catch(ignoreAbsentRoute)
+  }
+  return retryConflict(async () => {
+    const timer = setInterval(() => void ask('PATCH').catch(() => {}), RENEW_MS).unref()
+    try {
+      await retryBusy(() => ask('POST', JSON.stringify({ databases: [], slice })), signal)
+      return await work(() => ask('PATCH'))
+    } finally {
+      clearInterval(timer)
+      await ask('DELETE').catch(() => {})
+    }
+  }, signal)
+}
+
+export function ignoreAbsentRoute(error: unknown): void {
+  if (!(error instanceof ClientError) || error.status !== 404) throw error
 }

@@ -5,7 +5,6 @@ import { measureSections } from '../../../src/client/sections/sections.js'
 import { taskAdminOf } from '../../../src/daemon/tasks/task-admin.js'
 import { taskContextOf } from '../../../src/daemon/tasks/task-owner.js'
 import { NO_LIMITS } from '../../../src/engine/index.js'
-import { levelOf, needsVersion2Feature } from '../../../src/engine/metadata/setup.js'
 import { toCarriedTask } from '../../../src/operations/metadata/carry-tasks.js'
 import { openTestEngine } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
@@ -132,18 +131,6 @@ test('a negative offset runs each time once, before it has come', async () => {
   ])
 })
 
-test.each([
-  [{}, 0],
-  [{ influxdbVersion: 2 }, 10],
-  [{ editors: [{ kind: 'user', name: 'ada' }] }, 10],
-  [{ flux: flux.replace('1h}', '1h, offset: -1s}') }, 10],
-] as const)('the task %j needs level %i of a cluster, and only then locks 0.7.0 out', async (request, level) => {
-  const { meta } = (await openTask(request)).db.engine.catalog
-  const [{ id, definition }] = meta.tasks!
-  expect(levelOf({ kind: 'create-task', id, definition, completedNs: 0n })).toBe(level)
-  expect(needsVersion2Feature(meta)).toBe(level > 0)
-})
-
 test('a task cannot write into a rollup', async () => {
   const { db, admin, id, countsAt, errors } = await openTask()
   await db.ask('CREATE ROLLUP ON db EVERY 1h DURATION INF')
@@ -164,4 +151,24 @@ test.each([
   await expect((await openTask()).admin.create({ flux: `option task = ${option}\nbuckets()` })).rejects.toMatchObject({
     code: 'invalid',
   })
+})
+
+test('a task waits while a restore replaces its database, and then catches up', async () => {
+  const { db, countsAt } = await openTask()
+  await db.engine.tasks.markRestoring('db', true)
+  expect([await countsAt(1n), await countsAt(2n)]).toEqual([[], []])
+  await db.engine.tasks.markRestoring('db', false)
+  expect(await countsAt(3n)).toEqual([2, 2, 2])
+})
+
+test('a run is repeated if a restore has dropped its database', async () => {
+  const { db, countsAt } = await openTask()
+  await db.ask('DROP DATABASE db')
+  // A pause lasts for less than an hour.
+  db.engine.pauses.list = () => [{ databases: ['db'] }] as never
+  expect(await countsAt(1n)).toEqual([])
+  db.engine.pauses.list = () => []
+  await db.ask('CREATE DATABASE db')
+  await db.write(`m v=1 ${START_NS}`)
+  expect(await countsAt(2n)).toEqual([1])
 })

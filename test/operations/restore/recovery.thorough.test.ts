@@ -59,7 +59,7 @@ test('--measurement changes nothing else', async () => {
   expect(await db.ask('SHOW CONTINUOUS QUERIES')).toEqual([])
   const exits = { 'temp --if-exists replace': 2, tmep: 6, power: 7 }
   for (const [flags, exit] of Object.entries(exits))
-    expect(await run(`${TO_SERVER} --measurement ${flags}`)).toMatchObject({ exit })
+    expect(await run(`${TO_SERVER} --set latest --measurement ${flags}`)).toMatchObject({ exit })
 })
 
 test('a database that lived only between two sets comes back', async () => {
@@ -87,7 +87,10 @@ test('the WAL on a surviving disk completes the archive', async () => {
   await db.engine.close()
   await rm(path.join(folder, 'node'), { recursive: true })
   await json('backup --log --wal fast')
-  expect(await json('restore --into set')).toMatchObject({ rows: '1000', newer_archive: expect.any(String) })
+  expect(await json('restore --set latest --into set')).toMatchObject({
+    rows: '1000',
+    newer_archive: expect.any(String),
+  })
   await json('restore --at latest --into node')
   expect(await countsIn('node')).toEqual({ temp: 1840 })
 })

@@ -1,11 +1,8 @@
 /** A replace loses no acknowledged point: each one is in the safety set or in the restored database. */
 
-import { once } from 'node:events'
-import { createServer, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { buffer } from 'node:stream/consumers'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { countsOf, openIncident } from './open-incident.js'
+import { openProxy } from './open-proxy.js'
 
 async function openSite() {
   const clock = { skippedMs: 0 }
@@ -21,24 +18,6 @@ async function openSite() {
   const replace = (flags = '') => incident.run(`restore --host ${proxy.url} --temp-dir . --if-exists replace${flags}`)
   const undo = ({ stderr }: { stderr: string }) => replace(` --set ${/backed up as (\S+),/.exec(stderr)![1]}`)
   return { clock, write, proxy, replace, undo, ...incident }
-}
-
-/** `before` gets the path and body of each request. If it returns a status, the server does not get the request. */
-async function openProxy(upstream: string) {
-  const proxy = { url: '', before: async (_request: string): Promise<number | undefined> => undefined }
-  const server = createServer(async (req, res) => {
-    const { method, headers, url } = req
-    const body = await buffer(req)
-    const status = await proxy.before(`${url} ${body}`)
-    if (status !== undefined) return void res.writeHead(status).end()
-    request(upstream + url, { method, headers }, (answer) =>
-      answer.pipe(res.writeHead(answer.statusCode!, answer.headers)),
-    ).end(body)
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => void server.close())
-  proxy.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  return proxy
 }
 
 test('writes get 204 or 503 at each step of a replace, and the undo brings back those that it dropped', async () => {
@@ -106,4 +85,64 @@ test('a server that cannot pause is refused by name, and keeps its points', asyn
   proxy.before = async (request) => (request.includes('write-pauses') ? 404 : undefined)
   expect(await replace()).toMatchObject({ exit: 7, stderr: expect.stringContaining('is not HyperbyteDB') })
   expect(await countsOf(db)).toEqual({ probe: 1, temp: 3 })
+})
+
+test.each([
+  ['replace', 'SHOW DATABASES'],
+  ['fail', 'DROP DATABASE db'],
+])('at each step of --if-exists %s, an acknowledged value stays', async (mode, mistake) => {
+  const { db, url, proxy, run, save } = await openSite()
+  const times = Array.from({ length: 100 }, (_, i) => i + 1)
+  await db.write(times.map((time) => `total,b=x,a=y v=1,w=1 ${time}`).join('\n'))
+  await save()
+  await db.ask(mistake)
+  const post = async (body: string) => (await fetch(`${url}/write?db=db`, { method: 'POST', body })).status
+  const kept: number[] = []
+  let [time, refusedCount] = [0, 0]
+  proxy.before = async (request) => {
+    if (request.includes('DROP+DATABASE')) kept.length = 0
+    const own = ++time
+    const status = await post(`total,a=y,b=x v=9 ${own}`)
+    if (status === 204) kept.push(own)
+    // Only the range that is being written is paused.
+    if (status === 503 && (await post('total,a=y,b=x other=1 101')) === 204) refusedCount++
+  }
+  const { exit, stderr } = await run(`restore --host ${proxy.url} --temp-dir . --if-exists ${mode}`)
+  expect([exit, refusedCount > 0, kept.length > 0, time <= 100], stderr).toEqual([0, true, true, true])
+  expect(await db.ask('SELECT v, w FROM total')).toEqual(
+    times.map((each) => `total | time=${each} v=${kept.includes(each) ? 9 : 1} w=1`),
+  )
+})
+
+test('a range whose pause has lapsed is read again before it is written', async () => {
+  const { db, url, clock, proxy, replace, save } = await openSite()
+  await db.write('total v=1 1\ntotal v=1 2')
+  await save()
+  let isPaused = false
+  proxy.before = async (request) => {
+    isPaused ||= request.includes('"measurement":"total"')
+    if (!isPaused || !request.startsWith('PATCH') || clock.skippedMs > 0) return
+    clock.skippedMs = 30_000
+    await fetch(`${url}/write?db=db`, { method: 'POST', body: 'total v=9 1' })
+  }
+  expect((await replace(' --jobs 1')).exit).toBe(0)
+  expect(await db.ask('SELECT v FROM total')).toEqual(['total | time=1 v=9', 'total | time=2 v=1'])
+})
+
+test('a resumed replace gives 503 for a database that its killed run has dropped', async () => {
+  const { db, write } = await openSite()
+  await db.engine.pauses.take({ kind: 'begin', id: 'killed', databases: ['db'] })
+  await db.ask('DROP DATABASE db')
+  await db.engine.pauses.take({ kind: 'begin', id: 'resumed', databases: ['db'] })
+  expect([await write(), await write('/api/v2/write?bucket=sensors')]).toEqual([503, 503])
+})
+
+test('a stopped replace leaves its database marked for tasks until it is resumed', async () => {
+  const { db, proxy, replace } = await openSite()
+  proxy.before = async (request) => (request.includes('/write?') ? 403 : undefined)
+  expect((await replace()).exit).not.toBe(0)
+  expect(db.engine.catalog.database('db')).toMatchObject({ isRestoring: true })
+  proxy.before = async () => undefined
+  expect((await replace(' --resume')).exit).toBe(0)
+  expect(db.engine.catalog.database('db')).not.toHaveProperty('isRestoring')
 })

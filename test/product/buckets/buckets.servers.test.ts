@@ -24,7 +24,10 @@ async function openFolder() {
   const run = async (...args: string[]) => {
     const environment = { HYPERBYTE_USERNAME: 'ada', HYPERBYTE_PASSWORD: 'secret' }
     // Each history has its own repository, so that a restore has one set to choose from.
-    if (args[0] === 'backup') await rm(path.join(folder, 'repo'), { recursive: true, force: true })
+    if (args[0] === 'backup') {
+      await rm(path.join(folder, 'repo'), { recursive: true, force: true })
+      args.push('--new-repo')
+    }
     const { exit, stderr } = await runHere([...args, '--repo', 'repo'], { cwd: folder, environment })
     expect(exit, stderr).toBe(0)
   }

@@ -20,7 +20,7 @@ export async function tier(run: Run): Promise<boolean> {
 }
 
 export async function backUp(run: Run): Promise<boolean> {
-  await run.command(['backup', '--repo', 'repo', '--host', run.site.urls[0]])
+  await run.command(['backup', '--repo', 'repo', '--new-repo', '--host', run.site.urls[0]])
   run.backedUp = eachOf(run.model, (database) => database.clone())
   return true
 }

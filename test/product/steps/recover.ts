@@ -96,6 +96,14 @@ export class Recovery {
   }
 
   #backUp(...flags: string[]): Promise<string> {
-    return this.#run.command(['backup', ...this.#repo, '--host', this.#run.site.urls[0], '--json', ...flags])
+    return this.#run.command([
+      'backup',
+      ...this.#repo,
+      '--new-repo',
+      '--host',
+      this.#run.site.urls[0],
+      '--json',
+      ...flags,
+    ])
   }
 }

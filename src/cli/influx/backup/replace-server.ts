@@ -1,6 +1,6 @@
 /**
  * `influx restore --full`: the server gets the buckets, users, tokens, tasks and Telegraf configurations of the backup, and loses its
- * own. The same command can repeat a restore that has stopped at any step.
+ * own, after a backup of them. The same command can repeat a restore that has stopped at any step.
  */
 
 import type { HttpClient } from '../../../client/http-client.js'
@@ -10,12 +10,13 @@ import { hasAdminLogin, ORGANIZATION_ID } from '../../../engine/index.js'
 import { readVersion2Target } from '../../../operations/metadata/carry-aliases.js'
 import { carryTasks } from '../../../operations/metadata/carry-tasks.js'
 import { TargetDatabases } from '../../../operations/restore/target-databases.js'
-import { WritePause } from '../../../operations/restore/write-pause.js'
+import { holdWriters, releaseWriters, WritePause } from '../../../operations/restore/write-pause.js'
 import { talk } from '../../talk/talk.js'
 import { tokensOf } from '../../with-tokens.js'
 import { failure } from '../failure.js'
 import { replaceLogins } from './replace-logins.js'
 import { createEmpty, type RestoreJob, restoreBuckets } from './restore-buckets.js'
+import { saveReplaced } from './save-replaced.js'
 import type { Source } from './saved-server.js'
 import type { SpareToken } from './spare-token.js'
 
@@ -38,10 +39,15 @@ export async function replaceServer(sources: readonly Source[], job: RestoreJob,
   const pause = new WritePause(client, '--full')
   const present = await listOwnDatabases(client)
   const restored = [...new Set(sources.flatMap(({ buckets }) => buckets.map(({ database }) => database.name)))]
-  await pause.begin([...new Set([...present, ...restored])]).catch(async (error) => {
+  try {
+    await pause.begin([...new Set([...present, ...restored])])
+    await holdWriters(client)
+    await saveReplaced(present, job)
+  } catch (error) {
     await pause.end()
+    await releaseWriters(client)
     throw error
-  })
+  }
   try {
     const target = new TargetDatabases(client)
     const grants = await target.grantsOn(present)
@@ -57,6 +63,7 @@ export async function replaceServer(sources: readonly Source[], job: RestoreJob,
     talk.note("replacing the users and tokens; from now on, only the backup's work")
     await replaceLogins(spare, newest.meta, lose)
     await createContent(spare.client, newest, lose)
+    await releaseWriters(spare.client)
     await (await tokensOf(spare.client)).revoke(spare.name)
     return isWhole
   } catch (error) {

@@ -61,8 +61,7 @@ async function backUp(server: Server, folder: string, part: Part): Promise<void>
   standBack()
   const created = await withPace(async (pace) => {
     const outcome = await writeFlatBackup(folder, 0o600, (store) => takeOnlySet(source, { store, pace, ...part }))
-    // Scripts empty the folder on purpose, so that gets no warning.
-    await leaveNote(source, { ...outcome, isFirstSet: false }, folder, pace)
+    await leaveNote(source, outcome, folder, pace)
     return outcome
   })
   talk.note(describeCreated({ created, pruned: null }, { 'dry-run': false, repo: folder }))

@@ -1,12 +1,14 @@
 /**
  * `/api/v1/write-pauses?id=ID`: a restore pauses the writes to the databases that it replaces, on all nodes.
  *
- *   POST     begins the pause for the `databases` of the JSON body
+ *   POST     begins the pause for the `databases` of the JSON body, for its `slice`, or with `server` for the whole server
  *   PATCH    renews it; 409 when it is over
  *   DELETE   ends it
+ *
+ * With `reachable=true`, a cluster leaves out the nodes that it cannot reach.
  */
 
-import type { PauseStep } from '../../../engine/index.js'
+import type { PausedSlice, PauseStep } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
@@ -14,15 +16,24 @@ import type { ServerContext } from '../server-context.js'
 export async function serveWritePauses(context: ServerContext, exchange: Exchange): Promise<void> {
   const id = exchange.param('id')
   if (id === '') return exchange.error(400, 'id is required')
+  const common = { id, sparesAbsent: exchange.param('reachable') === 'true' }
   if (exchange.req.method === 'POST') {
     const body = await readJsonBody(context, exchange)
     if (body === null) return
-    const { databases } = body
+    const { databases, slice, server } = body
     if (!Array.isArray(databases) || databases.some((name) => typeof name !== 'string'))
       return exchange.error(400, 'databases must be a list of names')
-    await takePauseStep(context, { kind: 'begin', id, databases })
-  } else await takePauseStep(context, { kind: exchange.req.method === 'PATCH' ? 'renew' : 'end', id })
+    if (slice !== undefined && !isSlice(slice))
+      return exchange.error(400, 'slice must have the strings database, retentionPolicy, measurement, start and end')
+    await takePauseStep(context, { kind: 'begin', databases, slice, isForServer: server === true, ...common })
+  } else await takePauseStep(context, { kind: exchange.req.method === 'PATCH' ? 'renew' : 'end', ...common })
   exchange.noContent()
+}
+
+function isSlice(value: unknown): value is PausedSlice {
+  const { database, retentionPolicy, measurement, start, end } = Object(value)
+  const areStrings = [database, retentionPolicy, measurement, start, end].every((each) => typeof each === 'string')
+  return areStrings && [start, end].every((time) => /^-?\d{1,19}$/.test(time))
 }
 
 export function takePauseStep({ engine, settings }: ServerContext, step: PauseStep): Promise<void> {

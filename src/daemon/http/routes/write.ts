@@ -12,6 +12,7 @@ import {
   type MetaState,
   type Precision,
   resolvePlace,
+  SERVER_PAUSE,
   type WriteFormat,
 } from '../../../engine/index.js'
 import { checkWrite } from '../../auth/check-write.js'
@@ -105,7 +106,8 @@ export async function serveWrite(
   const readIn = (meta: MetaState) => admitTarget(readTarget(exchange, meta), identity, meta)
   const read = (): TargetOutcome => {
     const present = readIn(catalog.meta)
-    return present.kind === 'refused' ? (refusalOfPause(engine, readIn) ?? present) : present
+    if (present.kind !== 'refused' || present.status === 400) return present
+    return refusalOfPause(engine, readIn) ?? present
   }
   let outcome = read()
   if (settings.isDatabaseCreatedOnWrite && outcome.kind === 'refused' && outcome.missing !== undefined) {
@@ -161,7 +163,7 @@ function refusalOfPause({ pauses }: Engine, readIn: (meta: MetaState) => TargetO
     if (before.kind === 'target' && databases.includes(before.target.database))
       return refuse(503, describePause(before.target.database))
   }
-  return null
+  return pauses.isServerReplaced ? refuse(503, SERVER_PAUSE) : null
 }
 
 /** A malformed request is refused at once. The engine catches up by itself for a missing policy, but knows no mappings. */
