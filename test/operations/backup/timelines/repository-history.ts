@@ -2,7 +2,7 @@
  * A generated history of one repository: writes, drops, sets, `--log`, prunes, kills, outages of a node, copies that go on, snapshots
  * that are put back, and rollbacks. The model has the points of each timeline after each step. A restore must give the points of its
  * moment and server, or exit with a code other than 0. With one timeline and a complete archive, it must succeed.
- * A client writes during each checked restore, and its points must stay.
+ * A client writes during each checked restore, and its points must stay. At the end, a marked timeline goes on, and a restore is killed.
  */
 
 import { rmSync } from 'node:fs'
@@ -11,6 +11,7 @@ import { expect } from 'vitest'
 import type { IfExists } from '../../../../src/operations/restore/restore-options.js'
 import { Random } from '../../../support/random.js'
 import { besideClient } from './busy-client.js'
+import { followKilledRestore, type KnownSet } from './killed-restore.js'
 import type { Lab } from './open-lab.js'
 
 const STEP_COUNT = 18
@@ -77,11 +78,32 @@ export class RepositoryHistory {
     }
     for (const name of this.#running.keys()) if (this.#random.below(4) > 0) await this.#save(name, ' --log')
     const exits = [this.#judge(await this.#restored('--at latest'), this.#latest, this.#lines.length === 1)]
+    exits.push(this.#judge(await this.#restored('--quiet'), this.#latest, false))
     const checked = this.#random.sample(CHECK_COUNT, STEP_COUNT)
     // A replace adds a safety set to the repository, which the model lacks. So it comes last.
     const modeOf = (step: number) => (step === checked.at(-1) ? 'replace' : step % 2 === 0 ? 'fail' : 'merge')
     for (const step of checked) exits.push(await this.#check(step, modeOf(step)))
-    return exits
+    if (this.#release !== undefined) return exits
+    if (this.#lines.length > 1) exits.push(await this.#goOnAfterMark(this.#anyServer()))
+    const server = this.#anyServer()
+    const place = { server, takeSet: () => this.#takeSet(server), hasOutage: this.#hasOutage }
+    return [...exits, await followKilledRestore(this.#lab, this.#random, place)]
+  }
+
+  /** The marked timeline then has the newest backup, so no restore may pass it over. */
+  async #goOnAfterMark(name: string): Promise<number> {
+    await this.#takeSet(name)
+    await this.#lab.run(`backup end-timeline --set ${this.#running.get(name)!.ownSet}`)
+    await this.#steps.write(name)
+    await this.#save(name, this.#random.pick(['', ' --log']))
+    return this.#judge(await this.#restored(this.#random.pick(['--at latest', '--quiet'])), this.#latest, false)
+  }
+
+  async #takeSet(name: string): Promise<KnownSet> {
+    await this.#steps.write(name)
+    await this.#save(name, '')
+    const { ownSet, points } = this.#running.get(name)!
+    return { name: this.#lines.length === 1 ? 'latest' : ownSet!, points }
   }
 
   #chooseSteps(): string[] {
