@@ -40,7 +40,7 @@ export type MetaStatement = Exclude<
   { kind: 'select' | 'explain' | 'repair' | 'show-repairs' | `${string}-repair` | 'create-rollup' }
 >
 
-export interface MetaStatementContext extends DeletionContext, Pick<ViewPlanContext, 'frozenPoints'> {
+export interface MetaStatementContext extends DeletionContext, Pick<ViewPlanContext, 'storedPoints'> {
   readonly queries: RunningQueries
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }

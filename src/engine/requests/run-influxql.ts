@@ -311,7 +311,7 @@ function framesOf(
         catalog,
         ...(statement.kind === 'create-view' &&
           !request.isStoredOnly && {
-            frozenPoints: selectContext({ ...request, isStoredOnly: true, limits: NO_LIMITS }, stage, progress, []),
+            storedPoints: selectContext({ ...request, isStoredOnly: true, limits: NO_LIMITS }, stage, progress, []),
           }),
       }
       return runMetaStatement(statement, context)

@@ -1,6 +1,7 @@
 /**
  * Compares the rows that a view has with those that it should have. A write can only add and overwrite values. So a stored row is
- * stale, and must be deleted, when the new result lacks it or one of its fields, or has another type for one.
+ * stale, and must be deleted, when the new result lacks it or one of its fields, or has another type for one. Only the view's
+ * own values count, and no delete takes a row that has others.
  */
 
 import { upsert } from '../domain/collections/upsert.js'
@@ -14,6 +15,7 @@ import { gatherColumn } from '../query/operators/column-slice.js'
 import { seriesKey } from '../query/rollups/cells.js'
 import { isSameValue } from '../query/rollups/summary.js'
 import { isStorable } from '../write/write-series-rows.js'
+import type { OwnValues } from './own-values.js'
 
 /** A DELETE names at most so many series. */
 const NAMED_SERIES_MAX = 200
@@ -36,6 +38,8 @@ interface SeriesDifference {
   readonly staleTimes: bigint[]
   /** A write changes a value of these stored rows. */
   readonly overwrittenTimes: bigint[]
+  /** These stored rows have a value that the view does not compute. */
+  readonly foreignTimes: Set<bigint>
 }
 
 export interface Differences {
@@ -46,7 +50,7 @@ export interface Differences {
 }
 
 interface StoredRow {
-  readonly part: SeriesRows
+  readonly values: SeriesRows['fields']
   readonly row: number
 }
 
@@ -55,14 +59,24 @@ export function* compareRows(
   stored: readonly SeriesRows[],
   wanted: readonly SeriesRows[],
   mayRetype: (timeNs: bigint) => boolean,
+  ownValues: OwnValues,
 ): Steps<Differences> {
   const series = new Map<string, SeriesDifference>()
   const unmatched = new Map<string, Map<bigint, StoredRow>>()
   for (const part of stored) {
     const key = seriesKey(part.tags)
     const rows = upsert(unmatched, key, () => new Map<bigint, StoredRow>())
-    series.set(key, { tags: part.tags, staleTimes: [], overwrittenTimes: [] })
-    for (let row = 0; row < part.rowCount; row++) rows.set(part.timestamps[row], { part, row })
+    const { foreignTimes } = upsert(series, key, () => ({
+      tags: part.tags,
+      staleTimes: [],
+      overwrittenTimes: [],
+      foreignTimes: new Set<bigint>(),
+    }))
+    for (let row = 0; row < part.rowCount; row++) {
+      const values = ownValues(part, row)
+      if (values.length > 0) rows.set(part.timestamps[row], { values, row })
+      if (values.length < valueCountOf(part, row)) foreignTimes.add(part.timestamps[row])
+    }
     yield null
   }
   const equalRows: Set<number>[] = []
@@ -83,6 +97,13 @@ export function changedRows({ series }: Differences): RowPlace[] {
   )
 }
 
+/** The stale rows that cannot be deleted, because they also have a client's value. */
+export function sharedRows({ series }: Differences): RowPlace[] {
+  return [...series.values()].flatMap(({ tags, staleTimes, foreignTimes }) =>
+    staleTimes.filter((timeNs) => foreignTimes.has(timeNs)).map((timeNs) => ({ tags, timeNs })),
+  )
+}
+
 /** No change touches a row for which `isKept` is true. Null: there is no such row. */
 export function* planChanges(
   stored: readonly SeriesRows[],
@@ -91,7 +112,8 @@ export function* planChanges(
   isKept: ((row: RowPlace) => boolean) | null,
 ): Steps<RowChanges> {
   if (stored.length === 0) return { stale: [], written: wanted }
-  const stale = isKept === null ? staleAtOnce(series) : staleAround(stored, series, isKept)
+  const hasForeign = [...series.values()].some(({ foreignTimes }) => foreignTimes.size > 0)
+  const stale = isKept === null && !hasForeign ? staleAtOnce(series) : staleAround(stored, series, isKept)
   const rangesBySeries = new Map<string | null, TimeRange[]>()
   for (const { range, series: named } of stale) {
     for (const key of named?.map(seriesKey) ?? [null])
@@ -123,17 +145,21 @@ function matchRows(
     const timeNs = part.timestamps[row]
     const stored = unmatched.get(timeNs)
     if (stored === undefined || !isStorable(part.fields, row)) continue
-    const values = stored.part.fields.filter(({ column }) => isValid(column.validity, stored.row))
+    const { values } = stored
     if (!values.every(({ name }) => columns.has(name) && isValid(columns.get(name)!.validity, row))) continue
     if (values.some(({ name, column }) => column.type !== columns.get(name)!.type) && mayRetype(timeNs)) continue
     unmatched.delete(timeNs)
     if (!values.every(({ name, column }) => isSameValue(column.values[stored.row], columns.get(name)!.values[row]))) {
       overwrittenTimes.push(timeNs)
-    } else if (values.length === part.fields.filter(({ column }) => isValid(column.validity, row)).length) {
+    } else if (values.length === valueCountOf(part, row)) {
       equal.add(row)
     }
   }
   return equal
+}
+
+function valueCountOf({ fields }: SeriesRows, row: number): number {
+  return fields.filter(({ column }) => isValid(column.validity, row)).length
 }
 
 /** One DELETE, which may take further rows. Beyond `NAMED_SERIES_MAX`, it takes all series. */
@@ -144,20 +170,21 @@ function staleAtOnce(series: Differences['series']): RowChanges['stale'] {
   return [{ range, series: stale.length > NAMED_SERIES_MAX ? null : stale.map(({ tags }) => tags) }]
 }
 
-/** A DELETE for each range of stale rows that has no kept row of its series. */
+/** A DELETE for each range of stale rows that has no kept or foreign row of its series. */
 function staleAround(
   stored: readonly SeriesRows[],
   series: Differences['series'],
-  isKept: (row: RowPlace) => boolean,
+  isKept: ((row: RowPlace) => boolean) | null,
 ): RowChanges['stale'] {
   const deletes: { range: TimeRange; series: (readonly Tag[])[] }[] = []
   const lastByRange = new Map<string, (typeof deletes)[number]>()
   for (const { tags, timestamps, rowCount } of stored) {
-    const staleTimes = new Set(series.get(seriesKey(tags))!.staleTimes)
+    const difference = series.get(seriesKey(tags))!
+    const staleTimes = new Set(difference.staleTimes)
     if (staleTimes.size === 0) continue
     const stretches: bigint[][] = [[]]
     for (const timeNs of timestamps.subarray(0, rowCount)) {
-      if (isKept({ tags, timeNs })) stretches.push([])
+      if (difference.foreignTimes.has(timeNs) || isKept?.({ tags, timeNs })) stretches.push([])
       else if (staleTimes.has(timeNs)) stretches.at(-1)!.push(timeNs)
     }
     for (const times of stretches.filter(({ length }) => length > 0)) {

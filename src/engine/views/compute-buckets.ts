@@ -1,7 +1,7 @@
 /**
  * Makes the rows of a view equal to its SELECT, for one measurement and adjacent buckets. It deletes stale rows, and writes only rows
  * that differ. So buckets that are computed twice do not change, and do not wake the views that read them. Rows whose raw data is
- * missing stay, see find-kept-rows.ts.
+ * missing stay, see find-kept-rows.ts. So do the points of clients, see own-values.ts.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -10,7 +10,7 @@ import { type RangeSet, rangeAt } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME, intersection, intersects, isInside, type TimeRange } from '../domain/time-range.js'
 import { finishWith } from '../domain/work/steps.js'
-import { quoteIdent, quoteString } from '../influxql/print-expr.js'
+import { formatTime, quoteIdent, quoteString } from '../influxql/print-expr.js'
 import { hasNode } from '../influxql/walk-expr.js'
 import { type BucketList, type BucketRun, NO_BUCKETS } from '../metadata/bucket-list.js'
 import type { Dispute } from '../metadata/materialized-view.js'
@@ -31,9 +31,10 @@ import { BATCH_ROW_COUNT, seriesOf, weighBatch } from '../query/run-into.js'
 import { checkDistinctNames, keptName, withKeptNames } from '../query/views/keep-names.js'
 import { measurementRef, printView } from '../query/views/view-query.js'
 import { wholeBuckets } from '../state/views/bucket-cuts.js'
-import { changedRows, compareRows, planChanges, type RowChanges } from './compare-rows.js'
+import { changedRows, compareRows, planChanges, type RowChanges, sharedRows, takeRows } from './compare-rows.js'
 import { findKeptRows, type KeptRows } from './find-kept-rows.js'
 import { selectAllTypes } from './outranked-types.js'
+import { findOwnValues, type OwnValues } from './own-values.js'
 import {
   fieldsToWiden,
   floatSamples,
@@ -83,11 +84,13 @@ export async function computeBuckets(
   // After the SELECT, so that it has each delete that the SELECT has seen.
   const missing = context.missingIn(measurement)
   const isDeleted = (timeNs: bigint): boolean => rangeAt(missing.deleted, timeNs) !== null
-  const differences = await finishWith(compareRows(stored, wanted, isDeleted), pause)
+  const ownValues = await finishWith(findOwnValues(measurement, { stored, wanted }, isDeleted, context), pause)
+  const differences = await finishWith(compareRows(stored, wanted, isDeleted, ownValues), pause)
   const changed = changedRows(differences)
   let kept = null
   if (changed.length > 0) {
     const around = await rowsAround(run, { stored, wanted, isFirstLook }, context)
+    around.stored = around.stored.map((part) => ownRows(part, ownValues))
     kept = await finishWith(
       findKeptRows({ view, measurement, changed, isFirstLook, knownGaps, ...around, ...missing }),
       pause,
@@ -99,7 +102,19 @@ export async function computeBuckets(
   for (const rows of stale) await ask(`DELETE FROM ${printTarget(run, context)} WHERE ${conditionOf(rows)}`)
   await write(written, run, context)
   if (view.rollup?.isTimed && isKept !== null) await mergeLateValues(run, isKept, context)
+  const shared = sharedRows(differences).find((row) => !isKept?.(row))
+  if (shared !== undefined) {
+    const problem = `the result at ${formatTime(shared.timeNs)} is outdated, but its point also has a field that the view does not compute`
+    const row = conditionOf({ range: { startNs: shared.timeNs, endNs: shared.timeNs + 1n }, series: [shared.tags] })
+    const remedy = `copy that field elsewhere, and run DELETE FROM ${printTarget(run, context)} WHERE ${row}`
+    throw new HyperbyteError('conflict', `${problem}; ${remedy}`)
+  }
   return kept?.list ?? NO_BUCKETS
+}
+
+function ownRows(part: SeriesRows, ownValues: OwnValues): SeriesRows {
+  const rows = Array.from({ length: part.rowCount }, (_, row) => row).filter((row) => ownValues(part, row).length > 0)
+  return rows.length === part.rowCount ? part : takeRows(part, rows)
 }
 
 /** Merges raw values into the rows of a rollup whose own raw data is missing. `isMeant` chooses the rows; null means all. */

@@ -42,9 +42,15 @@ describe('a view that is created again', () => {
   })
 
   test('replaces the rows of another SELECT where it has raw data', async () => {
-    const view = await ViewUnderTest.open(pointsOn([3, 2]), SUMS.replace('1d', '6h'))
+    const view = await ViewUnderTest.open(pointsOn([3, 2]))
     expect(await view.after(`${DROP}; ${SUMS.replace('sum', 'max')}`)).toBe('2 2')
     expect(await view.after(`${DROP}; ${SUMS.replace('GROUP', 'WHERE v > 5 GROUP')}`)).toBe('')
+  })
+
+  test('is refused while the results of shorter buckets are there', async () => {
+    const view = await ViewUnderTest.open(pointsOn([3, 2]), SUMS.replace('1d', '6h'))
+    await expect(view.after(`${DROP}; ${SUMS}`)).rejects.toThrow('has points that this view does not compute')
+    expect(await view.after(`DELETE FROM years.cpu; ${SUMS}`)).toBe('3 3')
   })
 })
 
@@ -160,12 +166,12 @@ describe('a view that a restore creates', () => {
 })
 
 describe('points that others write into a view', () => {
-  test('are replaced where it has raw data, and stay elsewhere', async () => {
+  test('are replaced where they look like results and it has raw data, and stay elsewhere', async () => {
     const view = await ViewUnderTest.open(pointsOn([2]))
-    expect(await view.afterWrite(`cpu,host=a v=7,w=1 ${day(2)}\ncpu,host=a v=8 ${day(2, 5)}`, 'years')).toBe('3')
-    expect(await view.db.ask('SELECT w FROM years.cpu')).toEqual([])
-    expect(await view.afterWrite(`cpu,host=a v=9 ${day(40)}`, 'years')).toBe('9 3')
-    expect(await view.afterWrite(`cpu,host=a v=1 ${day(40)}`)).toBe('9 3')
+    expect(await view.afterWrite(`cpu,host=a v=7,w=1 ${day(2)}\ncpu,host=a v=8 ${day(2, 5)}`, 'years')).toBe('3 8')
+    expect(await view.db.ask('SELECT w FROM years.cpu')).toEqual([`cpu | time=${day(2)} w=1`])
+    expect(await view.afterWrite(`cpu,host=a v=9 ${day(40)}`, 'years')).toBe('9 3 8')
+    expect(await view.afterWrite(`cpu,host=a v=1 ${day(40)}`)).toBe('9 3 8')
   })
 
   test('are replaced after a crash, too', async () => {

@@ -10,14 +10,13 @@ import type { ViewDefinition } from '../../metadata/materialized-view.js'
 import type { Database, MetaCommand, MetaState } from '../../metadata/meta-state.js'
 import type { Catalog } from '../catalog.js'
 import type { Pace } from '../pace.js'
-import { ColumnKinds, tableColumns } from '../plan/column-kinds.js'
-import { columnNames } from '../plan/column-names.js'
-import { expandWildcards } from '../plan/expand-wildcards.js'
+import { tableColumns } from '../plan/column-kinds.js'
 import type { SelectContext } from '../select-context.js'
 import { checkViewNeighbours, checkViewPolicies, checkViewSelect } from '../views/check-view.js'
-import { checkDistinctNames, keptName, withKeptNames } from '../views/keep-names.js'
+import { checkDistinctNames } from '../views/keep-names.js'
 import { refuseSkippedPoints } from '../views/refuse-skipped-points.js'
 import { printView, type ViewQuery, viewQueryOf } from '../views/view-query.js'
+import { refuseOtherPoints, resultNames } from '../views/view-shape.js'
 
 type CreateView = Extract<Statement, { kind: 'create-view' }>
 type DropView = Extract<Statement, { kind: 'drop-view' }>
@@ -26,8 +25,8 @@ export interface ViewPlanContext {
   readonly catalog: Catalog
   readonly nowNs: bigint
   readonly pace: Pace
-  /** Reads the points before FROZEN BEFORE. Absent for a copy, which compares them with its source instead. */
-  readonly frozenPoints?: SelectContext
+  /** Reads the stored points that CREATE checks. Absent for a copy, which compares them with its source instead. */
+  readonly storedPoints?: SelectContext
 }
 
 /** Creating the same view again is no error. */
@@ -50,7 +49,10 @@ export async function planCreateView(statement: CreateView, context: ViewPlanCon
     const asked = frozenNs === null && keptRanges.length === 0 ? {} : { asked: { frozenNs, keptRanges } }
     const names = others.map(({ name }) => name)
     const command = { kind: 'create-view', database: database.name, definition, others: names, ...asked } as const
-    if (context.frozenPoints) await refuseSkippedPoints(command, context.frozenPoints)
+    if (context.storedPoints) {
+      await refuseOtherPoints(command, context.storedPoints)
+      await refuseSkippedPoints(command, context.storedPoints)
+    }
     return command
   } catch (cause) {
     if (!(cause instanceof HyperbyteError) || cause.code !== 'invalid') throw cause
@@ -81,16 +83,13 @@ function define(statement: CreateView, database: Database, createdNs: bigint): V
 
 /** Checks the names with the fields that the measurement has now. Each run checks them again. */
 async function checkColumns(
-  { statement, keepsNames, sourcePolicy }: ViewQuery,
+  view: ViewQuery,
   database: string,
   measurement: string,
   { catalog, pace }: ViewPlanContext,
 ): Promise<void> {
-  const table = { database, retentionPolicy: sourcePolicy, measurement }
-  const kinds = new ColumnKinds([tableColumns(catalog, table, ALL_TIME)])
-  const named = keepsNames ? withKeptNames(statement.fields) : statement.fields
-  const { fields } = await pace.run(expandWildcards(named, statement.dimensions, kinds))
-  checkDistinctNames((await pace.run(columnNames(fields))).map(keptName))
+  const columns = tableColumns(catalog, { database, retentionPolicy: view.sourcePolicy, measurement }, ALL_TIME)
+  checkDistinctNames(await pace.run(resultNames(view, columns)))
 }
 
 function refuse(reason: string | null): void {

@@ -1,0 +1,78 @@
+/**
+ * Tells the results of a view from other points in its measurement. A result has the time of a bucket's start, only tags that the
+ * view groups by, and only fields that the view computes. A view never changes or deletes any other value.
+ */
+
+import { isValid } from '../../domain/columns/column.js'
+import { HyperbyteError } from '../../domain/errors.js'
+import { ALL_TIME, intersection } from '../../domain/time-range.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { SelectStatement } from '../../influxql/ast.js'
+import { parseStatement } from '../../influxql/parse-query.js'
+import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
+import { hasNode, varRefsOf } from '../../influxql/walk-expr.js'
+import type { CreateView } from '../../metadata/materialized-view.js'
+import type { SeriesRows } from '../catalog.js'
+import { bucketStart } from '../operators/window.js'
+import { ColumnKinds, type SourceColumns, storedColumns } from '../plan/column-kinds.js'
+import { columnNames } from '../plan/column-names.js'
+import { expandWildcards } from '../plan/expand-wildcards.js'
+import { groupsWith } from '../rollups/rollup-points.js'
+import { selectAllOf } from '../rollups/summarise-points.js'
+import { seriesOf } from '../run-into.js'
+import { runSelect } from '../run-select.js'
+import type { SelectContext } from '../select-context.js'
+import { keptName, withKeptNames } from './keep-names.js'
+import { type ViewQuery, viewQueryOf } from './view-query.js'
+
+/** The fields that the view writes for a source with these columns. */
+export function* resultNames({ statement, keepsNames }: ViewQuery, source: SourceColumns): Steps<string[]> {
+  const named = keepsNames ? withKeptNames(statement.fields) : statement.fields
+  const { fields } = yield* expandWildcards(named, statement.dimensions, new ColumnKinds([source]))
+  return (yield* columnNames(fields)).map(keptName)
+}
+
+/** Whether the view can write a row with these tags at this time. top() and bottom() keep the times of their points, and can add tags. */
+export function placeTest(view: ViewQuery): (tags: SeriesRows['tags'], timeNs: bigint) => boolean {
+  const ranking = view.statement.fields.filter(({ expr }) =>
+    hasNode(expr, (node) => node.kind === 'call' && (node.name === 'top' || node.name === 'bottom')),
+  )
+  const added = new Set(ranking.flatMap(({ expr }) => varRefsOf(expr).map(({ name }) => name)))
+  return (tags, timeNs) =>
+    tags.every(([key, value]) => value === '' || view.groupsBy(key) || added.has(key)) &&
+    (ranking.length > 0 || bucketStart(view.window, timeNs) === timeNs)
+}
+
+/** Looks at the times that the new view will compute. The context must read stored points only. Throws `invalid`. */
+export async function refuseOtherPoints(
+  { database, definition, asked }: CreateView,
+  context: SelectContext,
+): Promise<void> {
+  const { catalog, pace } = context
+  const view = viewQueryOf(definition)
+  const isOwnPlace = placeTest(view)
+  const computed = { ...ALL_TIME, startNs: asked?.frozenNs ?? ALL_TIME.startNs }
+  for (const measurement of catalog.measurementsOf(database, view.sourcePolicy).filter(view.reads)) {
+    const source = { database, retentionPolicy: view.sourcePolicy, measurement }
+    const target = { database, retentionPolicy: view.targetPolicy, measurement: view.targetOf(measurement) }
+    const columns = storedColumns(catalog.fieldTypes(source, ALL_TIME), () => [])
+    const names = new Set(await pace.run(resultNames(view, columns)))
+    for (const group of [...groupsWith(catalog, source, computed)]) {
+      if (catalog.fieldTypes(target, group).size === 0) continue
+      const select = parseStatement(selectAllOf(target, intersection(group, computed))) as SelectStatement
+      for await (const frame of runSelect(select, context)) {
+        const [{ tags, timestamps, rowCount, fields }] = seriesOf(frame, target.measurement)
+        const others = fields.filter(({ name }) => !names.has(name))
+        for (let row = 0; row < rowCount; row++) {
+          const other = others.find(({ column }) => isValid(column.validity, row))
+          if (other === undefined && isOwnPlace(tags, timestamps[row])) continue
+          const found = other ? `the field ${quoteIdent(other.name)}` : 'a point with another time or other tags'
+          const table = `${quoteIdent(target.retentionPolicy)}.${quoteIdent(target.measurement)}`
+          const problem = `${table} has points that this view does not compute: ${found} at ${formatTime(timestamps[row])}`
+          const choice = view.keepsNames ? 'write INTO another retention policy' : 'give the view another name'
+          throw new HyperbyteError('invalid', `${problem}; ${choice}, or move or delete these points first`)
+        }
+      }
+    }
+  }
+}
