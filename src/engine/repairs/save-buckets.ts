@@ -1,6 +1,7 @@
 /**
  * Keeps a repair undoable when its raw points expire into a rollup. The copy has only some points of a bucket, so the bucket's old minimum
  * or area would be lost with the others. Just before they expire, this saves each changed bucket with and without the repair.
+ * It does so for a dropped rollup too, which CREATE ROLLUP can adopt again.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -19,7 +20,8 @@ import { bucketsAround, type Rollup } from '../query/rollups/rollup.js'
 import { addPoints } from '../query/rollups/summarise-points.js'
 import { asFloats, type Summary } from '../query/rollups/summary.js'
 import type { ViewState } from '../state/views/view-state.js'
-import { closedBefore, rollupsOf } from '../views/rollup-seams.js'
+import { closedBefore, dueBefore, rollupsOf } from '../views/rollup-seams.js'
+import { droppedRollupsOf } from './dropped-rollups.js'
 import {
   AS_REPAIR,
   journalTimes,
@@ -44,7 +46,7 @@ const CELL_COUNT_MAX = 100_000
 interface Debt {
   readonly repair: Repair
   readonly policy: string
-  readonly rollup: Rollup
+  readonly rollup: Pick<Rollup, 'name' | 'intervalNs'>
   readonly range: TimeRange
 }
 
@@ -67,7 +69,8 @@ export function holdsOfRepairs(state: ViewState): (group: ShardGroup) => boolean
 export async function saveBuckets(parts: RepairParts, pace: Pace): Promise<void> {
   const { state } = parts
   const { monotonicMs, agreement, log } = state.options
-  const closedNsOf = ({ repair, policy }: Debt): bigint => closedBefore(state, repair.database, policy)
+  const closedNsOf = ({ repair, policy }: Debt): bigint =>
+    later(closedBefore(state, repair.database, policy), dueBefore(state, repair.database, policy))
   const isDue = (debt: Debt): boolean => {
     const { repair, policy, range } = debt
     const isRepairing = repairsOf(state.meta).some(
@@ -119,7 +122,7 @@ function listDebts(state: ViewState): Debt[] {
   const debts: Debt[] = []
   for (const repair of repairsOf(state.meta).filter(isUndoable)) {
     for (const policy of new Set(repair.tables.map(({ retentionPolicy }) => retentionPolicy))) {
-      for (const rollup of state.policy(repair.database, policy) ? rollupsOf(state, repair.database, policy) : []) {
+      for (const rollup of state.policy(repair.database, policy) ? followersOf(state, repair, policy) : []) {
         const passedNs = later(rollup.seamNs, repair.saved?.get(rollup.name)?.passedNs ?? ALL_TIME.startNs)
         const [range] = subtractRanges(journalTimes(listJournals(state, repair, policy).values()), [
           { ...ALL_TIME, endNs: passedNs },
@@ -129,6 +132,15 @@ function listDebts(state: ViewState): Debt[] {
     }
   }
   return debts
+}
+
+/** The rollups of a policy, and the dropped ones that have buckets of the repaired measurements. */
+function followersOf(state: ViewState, repair: Repair, policy: string): (Debt['rollup'] & Pick<Rollup, 'seamNs'>)[] {
+  const { database } = repair
+  const dropped = [...listJournals(state, repair, policy).keys()]
+    .flatMap((measurement) => droppedRollupsOf(state, { database, retentionPolicy: policy, measurement }))
+    .map((rollup) => [rollup.name, { seamNs: ALL_TIME.startNs, ...rollup }] as const)
+  return [...rollupsOf(state, database, policy), ...new Map(dropped).values()]
 }
 
 /** Later repairs are taken out first, because they are undone first. Throws `invalid`. */

@@ -46,18 +46,21 @@ function completeSince(state: ViewState, database: string, target: RetentionPoli
 export function closedBefore(state: ViewState, database: string, policy: string): bigint {
   let closedNs = ALL_TIME.startNs
   for (const view of rollupViews(state, database, policy)) {
-    const source = state.policy(database, policy)!
-    const nowNs = state.trustedClock.nowNs(source.durationNs)
-    const groups = state.shardGroups.ofPolicy(database, policy)
-    const keptNs = keptSince(source, nowNs)
-    const next = firstAfter(groups, keptNs)
-    const expired = [groups[next - 1], groups[next - 2]].find((group) => group !== undefined && group.endNs <= keptNs)
-    closedNs = later(
-      closedNs,
-      seamAfter(view, later(boundsOf(state, view, nowNs).frozenNs, expired?.endNs ?? ALL_TIME.startNs)),
-    )
+    const nowNs = state.trustedClock.nowNs(state.policy(database, policy)!.durationNs)
+    const frozenNs = later(boundsOf(state, view, nowNs).frozenNs, dueBefore(state, database, policy))
+    closedNs = later(closedNs, seamAfter(view, frozenNs))
   }
   return closedNs
+}
+
+/** The end of the last shard group that is due to expire. */
+export function dueBefore(state: ViewState, database: string, policy: string): bigint {
+  const source = state.policy(database, policy)!
+  const groups = state.shardGroups.ofPolicy(database, policy)
+  const keptNs = keptSince(source, state.trustedClock.nowNs(source.durationNs))
+  const next = firstAfter(groups, keptNs)
+  const expired = [groups[next - 1], groups[next - 2]].find((group) => group !== undefined && group.endNs <= keptNs)
+  return expired?.endNs ?? ALL_TIME.startNs
 }
 
 /** A rollup whose policy is dropped has no effect. */
