@@ -43,8 +43,6 @@ export interface OptionRow<T> {
   readonly default: (machine: Machine) => T
   /** Text for the manual when the default depends on the machine. */
   readonly defaultText?: string
-  /** `config init` sets it. The default differs, because existing servers rely on it. */
-  readonly recommended?: T
   /** `start`: read once. `reload`: also read again on SIGHUP. */
   readonly scope: 'start' | 'reload'
   readonly flag?: string
@@ -296,11 +294,10 @@ export const OPTIONS = {
   }),
   'postgres.dialect': option<'postgresql' | 'duckdb'>({
     parser: choice(['postgresql', 'duckdb']),
-    default: 'duckdb',
-    recommended: 'postgresql',
+    default: 'postgresql',
     scope: 'start',
     flag: 'postgres-dialect',
-    text: 'SQL dialect of the listener. With postgresql, results match PostgreSQL. With duckdb, 7 / 2 is 3.5 and the time zone is UTC.',
+    text: 'SQL dialect of the listener. With postgresql, results match PostgreSQL. With duckdb, 7 / 2 is 3.5 and the time zone must be UTC.',
   }),
   'postgres.max-connections': option<number>({
     parser: integer({ min: 1, max: COUNT_MAX }),

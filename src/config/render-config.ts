@@ -55,11 +55,11 @@ export function renderDefaults(machine: Machine): string {
   )
 }
 
-/** Prints a file to start from. All options are explained. They are commented out, unless a new server should not keep the default. */
+/** Prints a file to start from. All options are explained, and commented out. */
 export function renderTemplate(machine: Machine): string {
   const options = renderSections(allEntries(), ({ key, row }) => {
-    const line = `${nameInSection(key)} = ${printValue(row, row.recommended ?? row.default(machine))}`
-    return `# ${row.text}\n# ${row.parser.describe}\n${row.recommended === undefined ? '# ' : ''}${line}\n`
+    const line = `${nameInSection(key)} = ${printValue(row, row.default(machine))}`
+    return `# ${row.text}\n# ${row.parser.describe}\n# ${line}\n`
   })
   return `${TEMPLATE_HEAD}\n${options}\n${TEMPLATE_PROFILE}`
 }

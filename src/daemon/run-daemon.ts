@@ -94,11 +94,6 @@ export async function runDaemon(config: LoadedConfig, options: DaemonOptions, pa
   const reloads: Reloads = new Set([(next) => log.setLevel(next['logging.level'])])
   const configurationText = renderConfig({ ...config, values }, { isOriginShown: true, areSecretsShown: false })
   for (const warning of config.warnings) log.warn(warning)
-  if (config.values['postgres.bind-address'] !== null && config.origins['postgres.dialect'].kind === 'default') {
-    log.warn(
-      'postgres.dialect is not set, so PostgreSQL clients get the dialect of DuckDB, where 7 / 2 is 3.5 and the time zone is UTC; set it to "postgresql", or to "duckdb" to keep that',
-    )
-  }
   const stopListening = listenForTrouble(log, options.reloadConfig, reloads)
   try {
     const isBannerShown = format === 'pretty' || options.demo !== undefined

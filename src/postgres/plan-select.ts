@@ -17,6 +17,7 @@ import {
   type TranslatedStatement,
   translateStatement,
 } from './postgresql-dialect/translate-statement.js'
+import { requireUtc } from './session-settings.js'
 import type { Select } from './statements/parse-statements.js'
 import { keywordOf, scanTokens, type Token } from './statements/scan-tokens.js'
 import type { ResultColumn, ResultType } from './values/types.js'
@@ -35,17 +36,21 @@ export interface SelectPlan {
 
 type Given = Omit<Surroundings, 'names'>
 
-/** Other statements, such as DESCRIBE and SHOW TABLES, are the same in both dialects. */
-const QUERY_START = /^(select|with|values|table|from)$/
+/** Other statements, such as DESCRIBE and SHOW TABLES, are the same in both dialects and in all time zones. */
+const QUERY_START = /^(select|with|values|table|from|summarize|pivot|unpivot)$/
 
 /** `given` may lack parameters, and their values, when the statement is only described. */
 export function planSelect(select: Select, given: Given): SelectPlan {
-  const tokens = given.facts.settings.dialect === 'postgresql' ? scanTokens(select.text) : []
+  const { dialect, zone } = given.facts.settings
+  // SET hyperbyte.dialect and RESET can leave this dialect with another zone.
+  if (dialect === 'duckdb') requireUtc(zone)
+  const tokens = dialect === 'postgresql' ? scanTokens(select.text) : []
   if (!QUERY_START.test(keywordOf(tokens[0])) && tokens[0]?.kind !== 'group') return planForDuckdb(select, given, [])
   try {
     return planForPostgresql(select, tokens, given)
   } catch (error) {
     if (!(error instanceof DuckdbSyntax)) throw locateError(error, select, false)
+    requireUtc(zone, error.message)
     return planForDuckdb(select, given, [
       `the statement has ${error.message}, so it runs in DuckDB's dialect and in UTC`,
     ])

@@ -1,6 +1,7 @@
 /**
- * The settings of a session, for SET, SHOW and ParameterStatus. `hyperbyte.dialect`, `TimeZone`, `search_path`, `statement_timeout` and
- * `consistency` have an effect. Those that describe the format of values are fixed. Others that clients set are kept for SHOW, and mean nothing here.
+ * The settings of a session, for SET, SHOW and ParameterStatus. `hyperbyte.dialect`, `hyperbyte.rollups`, `TimeZone`, `search_path`,
+ * `statement_timeout` and `consistency` have an effect. Those that describe the format of values are fixed. Others that clients
+ * set are kept for SHOW, and mean nothing here.
  */
 
 import type { Consistency } from '../engine/index.js'
@@ -44,9 +45,8 @@ const SYNONYMS: Readonly<Record<string, RegExp>> = {
   datestyle: /^iso\b/i,
 }
 
-const UTC_NAME = /^(etc\/)?(utc|gmt|z|zulu|[+-]?0+(:00)?)$/i
-
 const DEFAULTS = {
+  'hyperbyte.rollups': 'on',
   application_name: '',
   timezone: 'UTC',
   statement_timeout: '0',
@@ -100,7 +100,7 @@ export class SessionSettings {
   ) {
     this.#values = new Map(Object.entries({ ...DEFAULTS, ...own }))
     const pairs = [...given].map(([name, value]) => [name.toLowerCase(), value])
-    // The dialect decides whether an unknown time zone is an error.
+    // The dialect decides which time zones are allowed.
     for (const [name, value] of pairs.sort(
       ([a], [b]) => Number(b === 'hyperbyte.dialect') - Number(a === 'hyperbyte.dialect'),
     )) {
@@ -141,9 +141,7 @@ export class SessionSettings {
       if (next === undefined) values?.delete(name)
       else values?.set(copyOf(name), copyOf(next))
     }
-    // The zone is kept, and counts when the session changes its dialect.
-    const isIgnored = name === 'timezone' && this.dialect === 'duckdb' && value !== null && !UTC_NAME.test(value)
-    return isIgnored ? 'timezone is always UTC on this server, unless hyperbyte.dialect is postgresql' : null
+    return null
   }
 
   /** What SHOW would return after `set`. Throws as `set` does. */
@@ -172,7 +170,7 @@ export class SessionSettings {
   }
 
   get zone(): Zone {
-    return (this.dialect === 'postgresql' ? zoneOfSetting(this.#values.get('timezone')!) : null) ?? UTC
+    return zoneOfSetting(this.#values.get('timezone')!)!
   }
 
   /** The names in `search_path`. */
@@ -200,11 +198,15 @@ export class SessionSettings {
     if (name === 'hyperbyte.dialect' && !DIALECTS.some((dialect) => dialect === value.toLowerCase())) {
       throw statementError('invalidParameterValue', `hyperbyte.dialect is ${DIALECTS.join(' or ')}, not "${value}"`)
     }
-    if (name === 'timezone' && this.dialect === 'postgresql' && zoneOfSetting(value) === null) {
+    if (name === 'timezone' && zoneOfSetting(value) === null) {
       throw statementError(
         'invalidParameterValue',
         `invalid value for parameter "TimeZone": "${value}"; write a name such as Europe/Berlin`,
       )
+    }
+    if (name === 'timezone' && this.dialect === 'duckdb') requireUtc(zoneOfSetting(value)!)
+    if (name === 'hyperbyte.rollups' && !/^(on|off)$/i.test(value)) {
+      throw statementError('invalidParameterValue', `hyperbyte.rollups is on or off, not "${value}"`)
     }
     if (name === 'consistency' && !CONSISTENCIES.some((level) => level === value.toLowerCase())) {
       throw statementError('invalidParameterValue', `consistency is one of ${CONSISTENCIES.join(', ')}, not "${value}"`)
@@ -221,6 +223,14 @@ export class SessionSettings {
       throw statementError('featureNotSupported', 'a session cannot change its user: log in as that user')
     }
   }
+}
+
+/** `syntax`: what has made a statement run in DuckDB's dialect, although the session has PostgreSQL's. */
+export function requireUtc(zone: Zone, syntax?: string): void {
+  if (zone.kind === 'fixed' && zone.offsetSeconds === 0) return
+  const problem = `DuckDB's dialect computes only in UTC, and not in the time zone ${zone.name}`
+  const other = syntax === undefined ? 'hyperbyte.dialect to postgresql' : `write the statement without ${syntax}`
+  throw statementError('featureNotSupported', `${problem}; set TimeZone to UTC, or ${other}`)
 }
 
 /** A slice of a string would keep the whole query in memory. */

@@ -145,16 +145,29 @@ describe('the time zone', () => {
     expect(await textRows(client, 'SHOW TimeZone')).toEqual([['Europe/Berlin']])
   })
 
-  test("must exist, unless the dialect is DuckDB's", async () => {
+  test('must exist', async () => {
     expect(await stateOf(inZone('Mars/Olympus'))).toBe('22023')
     expect(await stateOf((await postgres.connect()).query("SET TimeZone = 'BST'"))).toBe('22023')
-    expect(await stateOf(postgres.connect({ options: '-c TimeZone=Mars/Olympus -c hyperbyte.dialect=duckdb' }))).toBe(
-      'no error',
-    )
+  })
+
+  test("must be UTC for each statement that runs in DuckDB's dialect", async () => {
+    const login = (zone: string) => postgres.connect({ options: `-c TimeZone=${zone} -c hyperbyte.dialect=duckdb` })
+    await expect(login('Europe/Berlin')).rejects.toThrow('set TimeZone to UTC, or hyperbyte.dialect to postgresql')
+    expect(await textRows(await login('Etc/UTC'), 'SELECT 7 / 2')).toEqual([['3.5']])
+    const client = await inZone('Europe/Berlin')
+    for (const text of ["SELECT COLUMNS('time') FROM net_io", 'SUMMARIZE net_io', "PIVOT net_io ON host IN ('a')"])
+      await expect(client.query(text), text).rejects.toThrow('not in the time zone Europe/Berlin')
+    expect(await stateOf(client.query('DESCRIBE net_io'))).toBe('no error')
+    await client.query('SET hyperbyte.dialect = duckdb')
+    expect(await stateOf(client.query('SELECT 1'))).toBe('0A000')
+    await client.query('SET TimeZone = UTC')
+    expect(await textRows(client, 'SELECT 7 / 2')).toEqual([['3.5']])
+    await client.query('RESET ALL')
+    expect(await textRows(client, 'SELECT 7 / 2')).toEqual([['3']])
   })
 
   test('and the dialect of one session never reach another', async () => {
-    const clients = await Promise.all(['Asia/Tokyo', 'UTC', 'Asia/Tokyo'].map(inZone))
+    const clients = await Promise.all(['Asia/Tokyo', 'UTC', 'UTC'].map(inZone))
     await clients[2].query('SET hyperbyte.dialect = duckdb')
     const ask = (index: number) => textRows(clients[index], 'SELECT hour(min(time)), 7 / 2 FROM net_io').then(String)
     for (let round = 0; round < 5; round++) {

@@ -11,7 +11,7 @@ import { givenOptions } from '../flags/config-flags.js'
 
 const ALLOWED_FLAGS = ['bind', 'postgres', 'postgres-dialect', 'insecure', 'log-format', 'log-level', 'json']
 /** A local PostgreSQL has port 5432, and further ones count up from there. */
-const DEFAULT_FLAGS = { postgres: '127.0.0.1:15432', 'postgres-dialect': 'postgresql', 'log-level': 'warn' }
+const DEFAULT_FLAGS = { postgres: '127.0.0.1:15432', 'log-level': 'warn' }
 
 /** `typed` has the flags of the command line, without those that a variable has set. */
 export function demoConfig(typed: Readonly<Record<string, unknown>>): LoadedConfig {

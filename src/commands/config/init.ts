@@ -9,8 +9,7 @@ import { readStartConfig } from '../../cli/flags/config-flags.js'
 
 export default class ConfigInit extends BaseCommand {
   static override summary = 'Write a configuration file to start from'
-  static override description =
-    `The file has every option with its explanation and its default, commented out with "#". It sets only postgres.dialect.
+  static override description = `The file has every option with its explanation and its default, commented out with "#".
 
 With --inherit it has the settings of \`serve --from-influxdb\` instead. Certificates and other files in InfluxDB's folders are copied
 into the folder "inherited" beside it, so that the server needs no file of InfluxDB.

@@ -36,7 +36,7 @@ export class SessionEngine {
       {
         session_authorization: startup.user,
         search_path: quoteUnlessPlain(policy),
-        'hyperbyte.dialect': context.settings.dialect ?? 'duckdb',
+        'hyperbyte.dialect': context.settings.dialect ?? 'postgresql',
       },
       startup.settings,
     )
@@ -125,6 +125,7 @@ export class SessionEngine {
       ...plan.request,
       database: this.#startup.database,
       consistency: this.settings.consistency,
+      isStoredOnly: this.settings.get('hyperbyte.rollups')?.toLowerCase() === 'off',
       retentionPolicy: schema,
       user: this.#identity.kind === 'user' ? this.#startup.user : '',
       limits: { ...settings.limits, timeoutMs: timeouts.length === 0 ? 0 : Math.min(...timeouts) },

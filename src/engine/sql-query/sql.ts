@@ -27,6 +27,8 @@ export interface SqlRequest
   /** One statement. A semicolon may follow it. */
   readonly text: string
   readonly parameters: readonly SqlParameter[]
+  /** `rollups=off`: the statement may compute from raw points, although a rollup has more of their times. */
+  readonly isStoredOnly?: boolean
   /** Null when authentication is off. */
   readonly authorizer: SqlAuthorizer | null
   /** Set when `text` is in another dialect. Returns DuckDB's SQL for it. The lists of queries show `text`. */

@@ -165,7 +165,8 @@ describe.each(DIALECTS)('in the dialect %s', (dialect) => {
 
   needs('javac', 'postgresql-jdbc').test('JDBC reads metadata, prepares statements and streams rows', async () => {
     const url = `jdbc:postgresql://127.0.0.1:${portOf(served)}/db?sslmode=verify-ca&sslrootcert=ca.pem&options=-c%20hyperbyte.dialect=${dialect}`
-    const options = ['-XX:TieredStopAtLevel=1', '-Duser.timezone=Asia/Tokyo', '-cp', JDBC_JAR]
+    const zone = dialect === 'duckdb' ? 'UTC' : 'Asia/Tokyo'
+    const options = ['-XX:TieredStopAtLevel=1', `-Duser.timezone=${zone}`, '-cp', JDBC_JAR]
     await expect(
       await run(dialect, 'java', ...options, clientFile('WithJdbc.java'), url, 'ann', 'secret'),
     ).toMatchFileSnapshot('../../golden/postgres/jdbc.txt')

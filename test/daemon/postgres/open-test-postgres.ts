@@ -55,6 +55,7 @@ export async function openTestPostgres(
     bindHost: '127.0.0.1',
     bindPort: 0,
     sessionCountMax: 100,
+    dialect: 'duckdb',
     certificate: null,
     isAuthEnabled: false,
     limits: httpSettings.limits,

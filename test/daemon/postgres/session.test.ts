@@ -173,9 +173,9 @@ test('the comment of a column tells a tag from a field', async () => {
   expect((await textRows(await postgres.connect(), text)).join(' ')).toBe('host,tag usage,field')
 })
 
-test('the time zone stays UTC, with a warning', async () => {
+test("DuckDB's dialect refuses another time zone than UTC", async () => {
   const client = await RawClient.logIn(postgres.port)
-  expect(await client.query("SET TIME ZONE 'utc'; SET TimeZone = 'Asia/Tokyo'")).toBe('C(SET) N(01000) C(SET) Z(I)')
+  expect(await client.query("SET TIME ZONE 'utc'; SET TimeZone = 'Asia/Tokyo'")).toBe('C(SET) E(0A000) Z(I)')
 })
 
 test('statement_timeout and the limits of the server end a statement', async () => {

@@ -134,7 +134,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     ).toEqual([])
   })
 
-  test('the default dialect gives other values', async () => {
+  test("DuckDB's dialect gives other values", async () => {
     const statements = generateStatements({ seed: 1, count: 300 }).filter(({ zone }) => zone === 'UTC')
     const findings = await compare(statements, await connectToOurs())
     expect(findings.map(({ message }) => message)).toContain('other values')
