@@ -28,7 +28,7 @@ export default class Export extends BaseCommand {
 For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is evaluated as a formula. A file holds 1,048,575 rows.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, but some rows or types are lost   4 server unreachable   5 not allowed
+  0 done   2 wrong flag   3 done, but rows or types are lost, or only in a rollup   4 server unreachable   5 not allowed
   6 no such database or measurement   7 the format cannot hold the data   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --start -7d --out ./telegraf --compress gzip --partition day',
@@ -121,8 +121,12 @@ EXIT CODES
       this.note(
         `exported ${formatCounted(totals.rowCount, 'row')}, ${formatCounted(totals.fileCount, 'file')}${skipped}, ${formatSeconds(seconds)}`,
       )
-      const { leftOutPolicies } = totals
-      if (leftOutPolicies.length > 0) {
+      const { leftOutPolicies, leftOutRollups } = totals
+      if (leftOutRollups.length > 0) {
+        const advice = '--all-policies exports all, and --rp with the default policy only its raw points'
+        this.trouble(`the export lacks older points, which are only in rollup ${leftOutRollups.join(', ')}; ${advice}`)
+        process.exitCode = exitCode('partial')
+      } else if (leftOutPolicies.length > 0) {
         const which = `${leftOutPolicies.length === 1 ? 'policy' : 'policies'} ${leftOutPolicies.join(', ')}`
         this.trouble(`only the default policy was exported, without the ${which}; --all-policies exports all`)
       }

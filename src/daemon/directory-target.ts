@@ -159,12 +159,11 @@ export class DirectoryTarget implements Target {
 
   async *#run(call: QueryCall): AsyncIterable<QueryEvent> {
     const { text, isSql, database, retentionPolicy, paramsJson, isStoredOnly = false } = call
-    const request = { database, retentionPolicy, ...this.#requestOf(call) }
+    const request = { database, retentionPolicy, isStoredOnly, ...this.#requestOf(call) }
     if (isSql !== true) {
       return yield* this.engine.query({
         params: parseBindParams(paramsJson),
         isReadOnlyContext: false,
-        isStoredOnly,
         ...request,
       })
     }

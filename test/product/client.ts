@@ -35,8 +35,10 @@ export async function ask(
   return answersOf(await post(`${url}/query?epoch=ns`, body), statements)
 }
 
-export async function askSql(url: string, db: string, statement: string): Promise<Answer> {
-  return answersOf(await post(`${url}/sql?db=${db}&epoch=ns`, statement), [statement])[0]
+export async function askSql(url: string, db: string, statement: string, isStoredOnly = false): Promise<Answer> {
+  return answersOf(await post(`${url}/sql?db=${db}&epoch=ns&rollups=${isStoredOnly ? 'off' : 'on'}`, statement), [
+    statement,
+  ])[0]
 }
 
 /** By PostgreSQL's OIDs: bool, int8, float8, and the numeric of an unsigned field. */
@@ -48,8 +50,14 @@ const READERS: Record<number, (text: string) => Value> = {
 }
 
 /** The session has a time zone with changes of clocks, which must not move a bound that has an offset. */
-export async function askPostgres(port: number, database: string, statement: string): Promise<Answer> {
-  const client = new pg.Client({ host: '127.0.0.1', port, database, user: 'ann', options: '-c TimeZone=Europe/Berlin' })
+export async function askPostgres(
+  port: number,
+  database: string,
+  statement: string,
+  isStoredOnly = false,
+): Promise<Answer> {
+  const options = `-c TimeZone=Europe/Berlin -c hyperbyte.rollups=${isStoredOnly ? 'off' : 'on'}`
+  const client = new pg.Client({ host: '127.0.0.1', port, database, user: 'ann', options })
   await client.connect()
   const text = statement.replace(/avg\(\w+\)/g, '$&::float8')
   const { rows } = await client

@@ -9,7 +9,7 @@ export interface Preview {
   readonly pointCount: number
   readonly conflictCount: number
   readonly sample: Sample
-  /** Null without WITH ROLLUPS. */
+  /** Null if the repair reaches no rollup. */
   readonly bucketCount: number | null
   readonly bucketSample: Sample
   readonly warnings: readonly string[]

@@ -54,7 +54,7 @@ async function askPreview(target: QueryTarget, call: QueryCall, repair: Repair):
     pointCount: Number(counts['points']),
     conflictCount: Number(counts['conflicts']),
     sample: sampleOf(rowsOf(series, 'sample')),
-    bucketCount: repair.hasRollups ? Number(counts['buckets']) : null,
+    bucketCount: 'buckets' in counts ? Number(counts['buckets']) : null,
     bucketSample: sampleOf(rowsOf(series, 'buckets')),
     warnings: messages.map((message) => message.text),
   }

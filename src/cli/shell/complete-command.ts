@@ -19,6 +19,7 @@ const META_WORDS = [
   'precision',
   'pretty',
   'quit',
+  'rollups',
   'settings',
   'timing',
   'use',
@@ -38,6 +39,8 @@ function afterMetaWord(statement: string): Candidates | null {
       return { words: PRECISIONS }
     case 'consistency':
       return { words: CONSISTENCIES }
+    case 'rollups':
+      return { words: ['on', 'off'] }
     case 'clear':
       return { words: ['database', 'retention policy'] }
     case 'chunk':

@@ -1,5 +1,5 @@
 /**
- * Parses one line of the shell. The commands are those of the `influx` shell, with `language`, `timing` and the format
+ * Parses one line of the shell. The commands are those of the `influx` shell, with `language`, `rollups`, `timing` and the format
  * `vertical` in addition. Any other text is a statement.
  */
 
@@ -26,6 +26,7 @@ export type MetaCommand =
   | { readonly kind: 'language'; readonly language: Language }
   | { readonly kind: 'format'; readonly format: ShellFormat }
   | { readonly kind: 'consistency'; readonly consistency: Consistency }
+  | { readonly kind: 'rollups'; readonly isStoredOnly: boolean }
   | { readonly kind: 'chunk-size'; readonly rowCount: number }
   | { readonly kind: 'clear'; readonly what: 'database' | 'retention-policy' }
   | { readonly kind: 'query'; readonly text: string; readonly isVertical: boolean }
@@ -86,6 +87,8 @@ export function parseMetaCommand(line: string, language: Language = 'influxql'):
         kind: 'consistency',
         consistency,
       }))
+    case 'rollups':
+      return choose('value', ['on', 'off'], argument, (value) => ({ kind: 'rollups', isStoredOnly: value === 'off' }))
     case 'chunk':
       return parseChunkSize(argument)
     case 'clear':

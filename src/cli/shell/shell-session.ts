@@ -119,6 +119,9 @@ export class ShellSession {
       case 'consistency':
         this.#change({ consistency: command.consistency })
         return
+      case 'rollups':
+        this.#change({ isStoredOnly: command.isStoredOnly })
+        return
       case 'chunk-size':
         this.#change({ chunkRowCount: command.rowCount })
         return await this.#say(`chunk size set to ${command.rowCount}\n`)
@@ -176,7 +179,7 @@ export class ShellSession {
   }
 
   #answers(text: string, precision: ShellSettings['precision'], signal: AbortSignal): AsyncIterable<QueryAnswer> {
-    const { database, retentionPolicy, isChunked, chunkRowCount } = this.settings
+    const { database, retentionPolicy, isChunked, chunkRowCount, isStoredOnly } = this.settings
     const isFlux = this.settings.language === 'flux'
     const call: QueryCall = {
       // The semicolon belongs to the shell, because Flux has none.
@@ -189,6 +192,7 @@ export class ShellSession {
       paramsJson: '',
       isPretty: false,
       chunkRowCount,
+      isStoredOnly,
       signal,
     }
     const { kind, name } = this.#target

@@ -19,6 +19,7 @@ export interface ShellSettings {
   /** 0 = the server's default. */
   readonly chunkRowCount: number
   readonly isTiming: boolean
+  readonly isStoredOnly: boolean
 }
 
 export const SHELL_DEFAULTS: ShellSettings = {
@@ -33,6 +34,7 @@ export const SHELL_DEFAULTS: ShellSettings = {
   isChunked: true,
   chunkRowCount: 0,
   isTiming: false,
+  isStoredOnly: false,
 }
 
 export interface ConnectionNames {
@@ -71,6 +73,7 @@ export const SHELL_HELP = `Usage:
         chunked               toggles chunked responses
         chunk size <size>     rows per chunk; 0 is the server's default
         consistency <level>   any, one, quorum or all
+        rollups <on|off>      with off, queries read only raw points, and no rollup in place of expired ones
         timing                toggles printing the time that a statement took
         history               shows the lines typed so far
         settings              shows all settings
@@ -81,7 +84,7 @@ export const SHELL_HELP = `Usage:
         show tag keys         show field keys          show retention policies
         To browse and chart the data without a query, run hyperbyte top --view data.
 
-        repair <measurement> <action> [where <condition>] [on conflict keep|replace] [with rollups]
+        repair <measurement> <action> [where <condition>] [on conflict keep|replace]
                               changes stored points, after a preview and a question. The actions are:
                               delete | drop <name> | set <name> = <value> | rename <name> to <name> |
                               cast <field> as <type> | move to <measurement>

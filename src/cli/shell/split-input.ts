@@ -32,7 +32,7 @@ export function withoutFluxComments(text: string): string {
 }
 
 const COMMANDS =
-  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*language\s+(sql|influxql|flux)\b/i
+  /^\s*(exit|quit|help|history|settings|chunked|chunk|pretty|timing|auth|connect|use|insert|precision|format|consistency|clear)\b|^\s*(language\s+(sql|influxql|flux)|rollups\s+(on|off))\b/i
 
 const STATEMENT = /^\s*(alter|create|delete|drop|explain|grant|kill|repair|revoke|select|set|show|undo)(\s|$)/i
 /** These contain the first word of another statement. */

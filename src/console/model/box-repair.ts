@@ -87,7 +87,7 @@ export async function previewBox(
   const condition = printCondition(boxed, field, isFloat)
   const statement = `REPAIR ${printSource(selection)} ${change.text}\nWHERE ${condition}`
   const points = (await read(condition)).map((point) => ({ ...point, after: change.apply(point.value) }))
-  const options = { database: selection.policy.database, onWarning, signal }
+  const options = { database: selection.policy.database, readsRollups: true, onWarning, signal }
   const [counts] = rowsOf(await runStatement(target, `EXPLAIN ${statement}`, options), 'repair')
   const changeCount = Number(counts['points'])
   const expectedCount = points.filter(({ value, after }) => after === null || !isEqual(value, after)).length
@@ -108,7 +108,8 @@ export async function repairBox(
 ): Promise<Outcome> {
   const preview = await previewBox(target, selection, box, correction)
   if (fingerprintOf(preview) !== fingerprintOf(shown)) return { kind: 'changed', preview }
-  const [row] = rowsOf(await runStatement(target, preview.statement, { database: selection.policy.database }), 'repair')
+  const options = { database: selection.policy.database, readsRollups: true }
+  const [row] = rowsOf(await runStatement(target, preview.statement, options), 'repair')
   return { kind: 'repaired', id: Number(row['id']), pointCount: Number(row['points']) }
 }
 

@@ -12,6 +12,7 @@ export interface Query {
   readonly language: Language
   /** Null on a server without a database. */
   readonly policy: Table['policy'] | null
+  readonly isStoredOnly?: boolean
 }
 
 /** By default, times are RFC 3339 with all their digits. */
@@ -31,7 +32,7 @@ interface RunOptions {
 
 const ROW_COUNT_MAX = 100_000
 
-export function callOf({ text, language, policy }: Query, signal?: AbortSignal): QueryCall {
+export function callOf({ text, language, policy, isStoredOnly = false }: Query, signal?: AbortSignal): QueryCall {
   return {
     text,
     isSql: language === 'sql',
@@ -41,6 +42,7 @@ export function callOf({ text, language, policy }: Query, signal?: AbortSignal):
     epoch: '',
     paramsJson: '',
     isPretty: false,
+    isStoredOnly,
     signal,
   }
 }

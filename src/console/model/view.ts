@@ -29,6 +29,8 @@ export interface View {
   readonly language: Language
   /** A typed query, which replaces the choice; '' = none. */
   readonly text: string
+  /** A typed query runs with `rollups=off`. */
+  readonly isStoredOnly: boolean
   readonly isLive: boolean
   readonly isUtc: boolean
 }
@@ -53,6 +55,7 @@ export function parseView(fragment: string): View {
     panel: oneOf('panel', ['query', 'series', 'repairs']),
     language: oneOf('language', Object.keys(LANGUAGES) as Language[]),
     text: text('q'),
+    isStoredOnly: text('rollups') === 'off',
     isLive: params.has('live'),
     isUtc: params.has('utc'),
   }
@@ -79,6 +82,7 @@ function pairsOf(view: View): [string, string][] {
     panel: view.panel,
     language: view.language,
     q: view.text,
+    ...(view.isStoredOnly && { rollups: 'off' }),
     ...(view.isLive && { live: '1' }),
     ...(view.isUtc && { utc: '1' }),
   }).concat(view.tags.map(([key, value]) => [`tag.${key}`, value]))

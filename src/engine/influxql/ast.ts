@@ -202,7 +202,7 @@ export interface RepairStatement {
   readonly condition: Expr | null
   readonly timeZone: string | null
   readonly onConflict: ConflictRule | null
-  /** WITH ROLLUPS. */
+  /** WITH ROLLUPS. From a client, it allows skipping split buckets. The stored text of each repair that changes buckets has it. */
   readonly hasRollups: boolean
 }
 

@@ -1,5 +1,5 @@
 /**
- * The actions of REPAIR … WITH ROLLUPS on the rows of a rollup. Each gives the buckets that the repaired raw points would have had, or
+ * The actions of REPAIR on the rows of a rollup. Each gives the buckets that the repaired raw points would have had, or
  * refuses. A linear function maps the minimum, maximum, first and last value to those of the result, and sum and area follow from its
  * coefficients.
  */
@@ -10,7 +10,7 @@ import { emptyColumn } from '../domain/columns/empty-column.js'
 import { type FieldType, isNumeric } from '../domain/field-type.js'
 import type { Assignment, ColumnName, Expr, RepairAction } from '../influxql/ast.js'
 import { foldLiterals } from '../influxql/fold-literals.js'
-import { printExpr, quoteIdent } from '../influxql/print-expr.js'
+import { formatTime, printExpr, quoteIdent } from '../influxql/print-expr.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
 import type { SeriesRows } from '../query/catalog.js'
 import type { Value } from '../query/operators/series-builder.js'
@@ -262,6 +262,6 @@ function refuseFrozen({ reach, sourcePolicy }: RepairPlan, rows: SeriesRows, mas
     rows,
     row,
     `rollup ${sourcePolicy} cannot follow: ${problem}`,
-    'leave out WITH ROLLUPS to repair only the raw points',
+    `repair only the raw points, with WHERE time >= '${formatTime(reach.endNs)}' or with rollups=off`,
   )
 }

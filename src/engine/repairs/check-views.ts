@@ -31,12 +31,8 @@ export function checkViews(state: ViewState, plan: RepairPlan, measurement: stri
   )
   if (passed !== undefined && plan.action.kind !== 'cast' && !isCarried) {
     const firstNs = passed.seamNs - earlier(shiftNs, 0n)
-    const clause = sourcePolicy === targetPolicy && shiftNs === 0n ? 'add WITH ROLLUPS, or ' : ''
     const problem = `${printSeam(passed)}, and ${shiftNs === 0n ? 'it would not follow this repair' : 'no point can move across that time'}`
-    throw new HyperbyteError(
-      'invalid',
-      `${problem}; ${clause}leave these times out with WHERE time >= '${formatTime(firstNs)}'`,
-    )
+    throw new HyperbyteError('invalid', `${problem}; leave these times out with WHERE time >= '${formatTime(firstNs)}'`)
   }
   for (const view of state.database(database)?.views ?? []) {
     // A CAST is the remedy for a view that fails on the type of its own rows.

@@ -45,7 +45,7 @@ export function compileColumnAction(plan: RepairPlan, types: GroupTypes): Action
   const raw = fields.find((name) => !types.has(name) && types.has(rollupField('count', name)))
   if (raw !== undefined) {
     const problem = `${plan.sourcePolicy} is a rollup, and stores ${quoteIdent(raw)} as ${quoteIdent(rollupField('count', raw))} and other fields`
-    throw new HyperbyteError('invalid', `${problem}; repair the raw policy, and add WITH ROLLUPS`)
+    throw new HyperbyteError('invalid', `${problem}; repair the raw policy`)
   }
   const areas = fields.flatMap((name) => parseRollupField(name) ?? []).map(({ field }) => rollupField('area', field))
   const stale = [...new Set(areas)].filter((name) => !fields.includes(name))

@@ -31,10 +31,7 @@ export function planStages(state: ViewState, plan: RepairPlan): Stage[] {
   const { database, sourcePolicy, targetPolicy, statement } = plan
   const isRollup = [sourcePolicy, targetPolicy].some((policy) => hasBuckets(state, plan, policy))
   if (isRollup && (statement.hasRollups || plan.shiftNs !== 0n)) {
-    throw new HyperbyteError(
-      'invalid',
-      'this repair names the retention policy of a rollup; name the raw policy, and add WITH ROLLUPS',
-    )
+    throw new HyperbyteError('invalid', 'this repair names the retention policy of a rollup; name the raw policy')
   }
   const rollups = statement.hasRollups ? settledRollups(state, database, sourcePolicy) : []
   const ofBuckets = rollups
@@ -77,7 +74,7 @@ function hasBuckets(state: ViewState, plan: RepairPlan, retentionPolicy: string)
 export async function findSkipped(
   reader: StateReader,
   definition: RepairDefinition,
-): Promise<{ skipped: RangeSet; warnings: string[] }> {
+): Promise<{ skipped: RangeSet; split: Record<'problem' | 'remedy', string> | null }> {
   const [raw, ...plans] = plansOf(definition)
   const rollups = rollupsOf(reader.state, raw.database, raw.sourcePolicy)
   const starts = new Map<bigint, SeriesRows | null>()
@@ -97,7 +94,7 @@ export async function findSkipped(
       for await (const [timeNs, rows] of bucketsWith(reader, plan, range, 'some')) starts.set(timeNs, rows)
     }
   }
-  if (starts.size === 0) return { skipped: rangeSetOf(beside), warnings: [] }
+  if (starts.size === 0) return { skipped: rangeSetOf(beside), split: null }
   const gridAt = (timeNs: bigint): TimeRange =>
     bucketsAround(
       { startNs: timeNs, endNs: timeNs + 1n },
@@ -112,11 +109,11 @@ export async function findSkipped(
     skipped.length > named.length
       ? `, and ${skipped.length - named.length} more up to ${formatTime(skipped.at(-1)!.endNs)}`
       : ''
-  const problem = `the condition covers only a part of some expired buckets, so these times stay unrepaired: ${named.join(', ')}${more}`
+  const problem = `the condition covers only a part of some expired buckets, at these times: ${named.join(', ')}${more}`
   const choice = 'If ALL points of the first bucket need this repair, also those that the condition leaves out, run'
   return {
     skipped: rangeSetOf([...skipped, ...beside]),
-    warnings: [`${problem}. ${choice} ${printForBucket(reader, raw, gridAt(firstNs), starts.get(firstNs)!)}`],
+    split: { problem, remedy: `${choice} ${printForBucket(reader, raw, gridAt(firstNs), starts.get(firstNs)!)}` },
   }
 }
 

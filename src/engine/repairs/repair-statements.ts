@@ -75,21 +75,36 @@ export class RepairStatements {
     if (repair !== undefined) await this.#jobs.dropCopy(repair)
   }
 
-  async #repair(statement: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
+  async #repair(written: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
     const { state, catalog } = this.#parts
-    const { isPreview, hasRollups } = statement
+    const { isPreview } = written
     this.#requireFiles()
-    const defined = defineRepair(statement, withRollups(catalog, { isStoredOnly: !hasRollups }), request)
-    const plan = new RepairPlan(defined.definition)
+    const isStoredOnly = request.isStoredOnly === true && !written.hasRollups
+    const names = withRollups(catalog, { isStoredOnly })
+    const define = (hasRollups: boolean) => defineRepair({ ...written, hasRollups }, names, request)
+    const asked = new RepairPlan(define(written.hasRollups).definition)
+    const rollups = () => (isStoredOnly ? [] : rollupsOf(state, asked.database, asked.sourcePolicy))
+    const needsSeams = written.hasRollups || rollups().length > 0
     const { lastId = 0 } = state.meta.repairs ?? {}
-    if (!isPreview) await this.#awaitTurn(plan.database, hasRollups, request)
+    if (!isPreview) await this.#awaitTurn(asked.database, needsSeams, request)
+    // The stored text says whether the job changes buckets.
+    const reachesBuckets = () => written.hasRollups || rollups().some(({ seamNs }) => asked.range.startNs < seamNs)
+    const hasRollups = reachesBuckets()
+    const defined = define(hasRollups)
+    const plan = new RepairPlan(defined.definition)
     this.#checkNotTwice(plan, 0)
     const reader = readerOf(this.#parts, pace)
     const stages = planStages(state, plan)
     const staged = { ...defined.definition, stages }
-    const { skipped, warnings: ofSkipped } = await findSkipped(reader, staged)
+    const { skipped, split } = await findSkipped(reader, staged)
+    if (split !== null && !written.hasRollups)
+      throw new HyperbyteError(
+        'invalid',
+        `${split.problem}; add WITH ROLLUPS to repair all other times. ${split.remedy}`,
+      )
+    if (split !== null) warnings.push(`${split.problem}; they stay unrepaired. ${split.remedy}`)
     const definition = skipped.length === 0 ? staged : { skipped, ...staged }
-    pushAll(warnings, [...defined.warnings, ...repairWarnings(plan, catalog, isPreview), ...ofSkipped])
+    pushAll(warnings, [...defined.warnings, ...repairWarnings(plan, catalog)])
     const previews: Preview[] = []
     const metadata = new MetadataGrowth()
     for (const each of plansOf(definition))
@@ -106,9 +121,9 @@ export class RepairStatements {
       return previewFrames(previews, hasRollups)
     }
     for (const { conflicts } of previews) conflicts.refuse()
-    const id = await this.#inTurn(plan.database, hasRollups, request, () => {
+    const id = await this.#inTurn(plan.database, needsSeams, request, () => {
       this.#checkNotTwice(plan, lastId)
-      if (!isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
+      if (hasRollups !== reachesBuckets() || !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
       return this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
     })
     return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]

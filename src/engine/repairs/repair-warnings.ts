@@ -1,17 +1,15 @@
 /** Names what a repair leaves as it is, although it has or reads the same measurements. */
 
 import { compileRegex } from '../domain/compile-regex.js'
-import { later } from '../domain/time-range.js'
 import type { Source } from '../influxql/ast.js'
 import { parseStatement } from '../influxql/parse-query.js'
 import { quoteIdent } from '../influxql/print-expr.js'
 import type { Database } from '../metadata/meta-state.js'
 import type { Catalog } from '../query/catalog.js'
-import { printSeam } from '../query/rollups/rollup.js'
 import { viewQueryOf } from '../query/views/view-query.js'
 import type { RepairPlan } from './repair-plan.js'
 
-export function repairWarnings(plan: RepairPlan, catalog: Catalog, isPreview: boolean): string[] {
+export function repairWarnings(plan: RepairPlan, catalog: Catalog): string[] {
   const { retentionPolicies, views = [] } = catalog.database(plan.database)!
   const measurements = catalog.measurementsOf(plan.database, plan.sourcePolicy).filter((name) => plan.isSource(name))
   const warnings: string[] = []
@@ -33,18 +31,6 @@ export function repairWarnings(plan: RepairPlan, catalog: Catalog, isPreview: bo
     if (view.rollup || view.sourcePolicy !== plan.sourcePolicy || !measurements.some(view.reads)) continue
     warnings.push(
       `the view ${quoteIdent(view.name)} reads these points; it follows them, but keeps its definition and its frozen buckets`,
-    )
-  }
-  const missed = catalog.rollupsOf(plan.database, plan.sourcePolicy).filter(({ name, seamNs }) => {
-    const [oldest] = catalog.shardGroups(plan.database, name)
-    return oldest !== undefined && later(oldest.startNs, plan.range.startNs) < seamNs
-  })
-  if (missed.length > 0 && !plan.statement.hasRollups) {
-    const remedy = isPreview
-      ? 'add WITH ROLLUPS'
-      : 'take it back with UNDO REPAIR and its id, and repeat it WITH ROLLUPS'
-    warnings.push(
-      `${missed.map(printSeam).join(', and ')}; this repair does not cover those times. To reach them, ${remedy}`,
     )
   }
   for (const owner of catalog.meta.databases.values()) {

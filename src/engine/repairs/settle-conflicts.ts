@@ -47,7 +47,7 @@ export class Conflicts {
     const rule = this.#rule
     if (this.#values.count > 0 && rule === null) return `${this.#values}; add ON CONFLICT KEEP or REPLACE`
     if (this.#values.count > 0 && rule === 'ADD')
-      return `${this.#values}; ADD is only for the buckets of rollups, so repair the raw points first, with ON CONFLICT KEEP or REPLACE`
+      return `${this.#values}; ADD is only for the buckets of rollups, so repair the raw points first with rollups=off, with ON CONFLICT KEEP or REPLACE`
     if (this.#buckets.count > 0 && rule === null)
       return `${this.#buckets}; expired buckets overlap in time. Add ON CONFLICT KEEP or REPLACE if they have the same timestamps, or ON CONFLICT ADD if they have separate points`
     if (this.#partial.count === 0 || rule === 'ADD') return null

@@ -155,7 +155,7 @@ async function restoreBuckets(job: WriteBack, rollup: Rollup): Promise<void> {
   if (counts.written > 0)
     job.context.warnings?.push(`${printSeam(rollup)}; ${counts.written} of its buckets have their old values again`)
   if (counts.refused === 0) return
-  const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points; correct them with another REPAIR … WITH ROLLUPS`
+  const problem = `${counts.refused} of its buckets stay repaired, because the copy has only some of their points; correct them with another REPAIR`
   throw new HyperbyteError('invalid', `${printSeam(rollup)}; ${problem}`)
 }
 

@@ -21,6 +21,7 @@ import {
 } from '../duckdb/user-statement.js'
 import { explainEnd, reasonOfEnd } from '../query/pace.js'
 import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
+import { adviceOn, requireListing, type Shortfall } from '../sql-query/behind-rollups.js'
 import { mayDeadlock, openBuffered } from '../sql-query/buffer-unions.js'
 import { foldCase } from '../sql-query/column-names.js'
 import { describeTable, requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
@@ -36,6 +37,7 @@ import {
   type TableReading,
 } from '../sql-query/open-tables.js'
 import { parseSql, positionOf, type TableRef } from '../sql-query/parse-sql.js'
+import { planStatement } from '../sql-query/plan-statement.js'
 import { readStatement, type StatementFacts } from '../sql-query/read-statement.js'
 import { checkSpliced, spliceRelations, withoutRelations } from '../sql-query/splice-relations.js'
 import {
@@ -236,8 +238,10 @@ export class SqlRunner implements SqlEngine {
     checkBoundLength(facts, parameters)
     const reading = await this.#readingOf(admitted)
     const text = await this.#splice(reading, parameters.length)
-    if (mayForceCast(reading.facts)) await refuseForcedCasts(duckdb, reading, emptyTables(catalog, reading))
+    const plan = () => planStatement(duckdb, reading, emptyTables(catalog, reading))
+    if (mayForceCast(reading.facts)) refuseForcedCasts(await plan())
     const selects = await openTables(this.#parts, reading, opened)
+    if (opened.shortfalls.length > 0) requireListing((await plan()).plan, reading.facts, opened.shortfalls[0])
     admitted.checkTypes()
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }
   }
@@ -296,14 +300,15 @@ class RunningStatement implements SqlResult {
 
   async start(open: (opened: OpenedTables) => Promise<StatementRows>): Promise<void> {
     const { ending, warnings } = this.#admitted.query
-    const notices = new Set<string>()
+    const shortfalls: Shortfall[] = []
     try {
-      this.#rows = await open({ relations: this.#relations, notices })
+      this.#rows = await open({ relations: this.#relations, shortfalls })
       if (ending.aborted) throw reasonOfEnd(ending)
     } catch (error) {
       throw await this.#fail(error)
     }
     this.columns = this.#rows.columns.map(renameColumn)
+    const notices = new Set(shortfalls.map(({ rollup }) => adviceOn(rollup)))
     this.warnings = [...warnings, ...Array.from(notices, (text) => ({ level: 'warning' as const, text }))]
     // A client that has stopped reading may never ask again.
     ending.addEventListener('abort', () => void this.#end(!this.#isClosed))

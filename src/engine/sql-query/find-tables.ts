@@ -13,10 +13,10 @@ import type { Catalog } from '../query/catalog.js'
 import { canReadAs, preferred, tableColumns } from '../query/plan/column-kinds.js'
 import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
 import type { TableColumn } from '../registry/column-list.js'
+import { adviceOn } from './behind-rollups.js'
 import { compareNames, foldCase, nameInOrder, TIME_NS_COLUMN } from './column-names.js'
 import { type Expression, positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
-import { printNotice } from './rollup-notice.js'
 import { type ListedTable, type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
 
 const SQL_TYPE_OF_FIELD = {
@@ -76,7 +76,7 @@ export function requireTable(catalog: Catalog, request: SqlRequest, use: Written
     return buckets !== null && catalog.fieldTypes(tableIn(each, { measurement: written, ...policy }), buckets).size > 0
   })
   if (rollup === undefined) throw noSuchTable(catalog, request, use)
-  const message = `table "${use.name.join('.')}" does not exist: ${printNotice(rollup)}`
+  const message = `table "${use.name.join('.')}" does not exist: ${adviceOn(rollup)}`
   throw new SqlError('invalid', '42P01', message, { position: positionOf(request.text, use.node) })
 }
 

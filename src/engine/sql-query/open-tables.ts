@@ -11,12 +11,12 @@ import { Pace, type QueryResources } from '../query/pace.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { TableColumn } from '../registry/column-list.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
+import { findExpired, type Shortfall } from './behind-rollups.js'
 import { foldCase } from './column-names.js'
 import { checkSpellings, columnsOf } from './find-tables.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
 import { needsNoRows, type RowDemand, readDemand } from './read-demand.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
-import { rollupNotice } from './rollup-notice.js'
 import { compileTable } from './splice-relations.js'
 import type { SqlRequest } from './sql.js'
 
@@ -40,7 +40,7 @@ export interface TableReading {
 /** What a statement gathers while its tables are opened. */
 export interface OpenedTables {
   readonly relations: OpenRelation[]
-  readonly notices: Set<string>
+  readonly shortfalls: Shortfall[]
 }
 
 /** Returns a SELECT for each table. Adds each relation to `opened` at once, so that the caller can release it after an error. */
@@ -84,8 +84,11 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
     query.progress.readRowCount = countRead(relation)
     checkLimit('max-select-point', query.progress.readRowCount, maxSelectPoint)
     selects.push(compileTable(relation, columns, facts))
-    const notice = await rollupNotice(table, ranges[i], { catalog, pace })
-    if (notice !== null) opened.notices.add(notice)
+    const rollup = request.isStoredOnly ? null : await findExpired({ table, range, series }, { catalog, pace })
+    if (rollup === null) continue
+    const recent = `SELECT * FROM (${selects[i]}) WHERE epoch_us(time) >= ${rollup.seamNs / 1000n}`
+    const isWhole = demand?.end === 'newest' && (await meetsDemand(parts.duckdb, recent, demand, reading))
+    if (!isWhole) opened.shortfalls.push({ use: facts.tables[i], rollup })
   }
   return selects
 }

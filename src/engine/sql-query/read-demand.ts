@@ -86,8 +86,13 @@ function rowsOfLimit(use: TableUse, query: QueryNode, parameters: readonly SqlPa
   const [taken, skipped] = [countOf(limit, parameters), offset === undefined ? 0 : countOf(offset, parameters)]
   if (taken === null || skipped === null || !items.every(isOfOneRow)) return null
   if (!orders.every(({ expression }) => isOfOneRow(expression))) return null
-  if (orders.length > 0 && !isTimeKey(use, orders[0].expression, items)) return null
+  if (!isOrderedByTime(use, query)) return null
   return { end: orders[0]?.type === 'DESCENDING' ? 'newest' : 'oldest', rowCount: taken + skipped }
+}
+
+/** True for a query without ORDER BY, too. */
+export function isOrderedByTime(use: TableUse, { modifiers = [], select_list: items = [] }: QueryNode): boolean {
+  return modifiers.every(({ orders = [] }) => orders.length === 0 || isTimeKey(use, orders[0].expression, items))
 }
 
 /** Whether an expression has one value for each row, which depends on no other row. */

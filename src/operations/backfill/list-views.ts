@@ -23,6 +23,19 @@ export async function listViews(target: Target, database: string): Promise<Plann
   return (await showViews(target, database)).map(({ name, query }) => ({ name: String(name), text: String(query) }))
 }
 
+export type Seam = Readonly<Record<'intervalNs' | 'seamNs', bigint>>
+
+/** By name, the rollups of a policy whose raw points have begun to expire. */
+export async function listSeams(target: Target, database: string, policy: string): Promise<Map<string, Seam>> {
+  const seams = new Map<string, Seam>()
+  for (const { name, query, frozen_before: frozen } of await showViews(target, database)) {
+    const { statement, sourcePolicy } = parseView({ name: String(name), text: String(query) })
+    if (statement.kind !== 'create-rollup' || sourcePolicy !== policy || !frozen) continue
+    seams.set(String(name), { intervalNs: statement.intervalNs, seamNs: parseTime(frozen) })
+  }
+  return seams
+}
+
 async function showViews(target: Target, database: string): Promise<AnswerRow[]> {
   // The statement would stand in InfluxDB's log, where a replay reports it.
   if (target instanceof HttpClient && !(await target.ping()).isHyperbyte) return []

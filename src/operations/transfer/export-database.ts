@@ -10,6 +10,8 @@ import { ClientError } from '../../client/client-error.js'
 import { type FieldTypes, listPolicies, type Policy } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { type FieldType, type PointColumns, pushAll, rangeAround, type TimeRange } from '../../engine/client.js'
+import { bucketsBeforeSeam } from '../../engine/index.js'
+import { listSeams, type Seam } from '../backfill/list-views.js'
 import { settledField, settleTypes } from '../backfill/settle-types.js'
 import type { ProgressSink } from '../progress.js'
 import { type ListedTable, listTables, shardRanges, tryShardGroups } from '../rows/list-tables.js'
@@ -65,6 +67,8 @@ export interface ExportTotals extends CellCounts {
   formulaCount: number
   /** Other policies with such measurements, which were left out because the default one was exported. */
   leftOutPolicies: readonly string[]
+  /** Those of them that are rollups, and have points of the window that have expired in the default policy. */
+  leftOutRollups: readonly string[]
 }
 
 interface TableFields extends ExportTable, ListedTable {
@@ -79,8 +83,8 @@ interface TableFields extends ExportTable, ListedTable {
 export async function exportDatabase(options: ExportOptions): Promise<ExportTotals> {
   const { signal } = options
   const counts = { rowCount: 0, fileCount: 0, skippedFileCount: 0, lostCount: 0, convertedCount: 0, brokenCount: 0 }
-  const { tables, leftOutPolicies } = await chooseTables(options)
-  const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, leftOutPolicies }
+  const { tables, ...leftOut } = await chooseTables(options)
+  const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, ...leftOut }
   if (options.directory === null && options.format === 'csv' && tables.length > 1) {
     throw new ClientError('rejected', `CSV has one header, and there are ${tables.length} measurements`, {
       hint: 'name one with --measurement, or a directory with --out',
@@ -151,7 +155,7 @@ function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions,
 
 async function chooseTables(
   options: ExportOptions,
-): Promise<{ readonly tables: readonly TableFields[]; readonly leftOutPolicies: readonly string[] }> {
+): Promise<{ readonly tables: readonly TableFields[] } & Pick<ExportTotals, 'leftOutPolicies' | 'leftOutRollups'>> {
   const { source, database, retentionPolicy, measurements } = options
   const policies = await listPolicies(source, database)
   const isChosen = ({ name, isDefault }: Policy): boolean =>
@@ -164,14 +168,30 @@ async function chooseTables(
   for (const policy of chosen) pushAll(tables, await tablesIn(policy))
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
+  const leftOutRollups: string[] = []
+  const seams = others.length === 0 ? null : await listSeams(source, database, chosen[0].name)
   for (const policy of others) {
-    if ((await tablesIn(policy)).length > 0) leftOutPolicies.push(policy.name)
+    const own = await tablesIn(policy)
+    if (own.length > 0) leftOutPolicies.push(policy.name)
+    const seam = seams?.get(policy.name)
+    if (seam !== undefined && (await hasExpired(own, seam, options))) leftOutRollups.push(policy.name)
   }
   const missing = measurements.find((name) => !tables.some(({ measurement }) => measurement === name))
-  if (missing === undefined) return { tables, leftOutPolicies }
+  if (missing === undefined) return { tables, leftOutPolicies, leftOutRollups }
   const hint =
     leftOutPolicies.length === 0 ? undefined : `add --all-policies: ${leftOutPolicies.join(', ')} may have it`
   throw new ClientError('missing', `measurement not found: ${missing}`, { ...(hint !== undefined && { hint }) })
+}
+
+/** Whether a rollup has buckets before its seam that overlap the window. */
+async function hasExpired(tables: readonly TableFields[], rollup: Seam, options: ExportOptions): Promise<boolean> {
+  const range = bucketsBeforeSeam(rollup, options.window)
+  if (range === null) return false
+  for (const table of tables) {
+    for (const reading of planReads(table, range, { ...options, where: '' }))
+      if ((await readSpans(reading)).length > 0) return true
+  }
+  return false
 }
 
 async function tablesOf(

@@ -75,6 +75,11 @@ export class RollupUnderTest {
     await runTurns(this.db)
   }
 
+  /** Runs the statement with `rollups=off`. */
+  async askRaw(text: string): Promise<void> {
+    await this.messages(text, { isStoredOnly: true })
+  }
+
   async totals(where = ''): Promise<string> {
     return (await this.db.ask(`SELECT count(v), sum(v) FROM cpu ${where}`)).join().replace(/.*?count/, 'count')
   }

@@ -49,7 +49,8 @@ test('buckets that overlap in part are refused, until ADD declares their points 
   }
   await expect(rollup.db.ask(`${JOIN} ON CONFLICT ADD WITH ROLLUPS`)).rejects.toThrow('repair the raw points first')
   await rollup.expectAsRaw(TOTALS)
-  await rollup.settle(`${JOIN} ON CONFLICT KEEP; ${JOIN} ON CONFLICT ADD WITH ROLLUPS`)
+  await rollup.askRaw(`${JOIN} ON CONFLICT KEEP`)
+  await rollup.settle(`${JOIN} ON CONFLICT ADD WITH ROLLUPS`)
   await rollup.db.ask(`${JOIN} ON CONFLICT KEEP`, 'all')
   await rollup.expectAsRaw('SELECT count(v), sum(v) FROM m GROUP BY *')
 })

@@ -52,11 +52,11 @@ test('a query that needs raw points fails, and names the rollup, the seam and wh
   )
 })
 
-test('a query that does not ask for the expired times gets the stored points and a warning', async () => {
+test('a query that only lists rows, or begins after the seam, gets the stored points and a warning', async () => {
   const rollup = await RollupUnderTest.open(MONTH)
   for (const text of [
     `v FROM cpu ${SINCE}`,
-    'max(v), host FROM cpu',
+    '* FROM (SELECT * FROM cpu) LIMIT 10',
     `difference(sum(v)) FROM cpu WHERE time >= ${SEAM_NS} GROUP BY time(20m)`,
   ]) {
     expect(await rollup.messages(`SELECT ${text}`)).toEqual([

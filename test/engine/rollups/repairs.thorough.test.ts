@@ -79,22 +79,21 @@ test('a running repair holds back expiry', async () => {
 test('a bucket that the condition splits stays in all rollups, until the statement of the warning repairs it once', async () => {
   const rollup = await RollupUnderTest.open(hourly('m v=1'), `${BOTH}; ${KEEP_A_WEEK}`)
   const [warning] = await rollup.messages(`REPAIR m SET v = v * 2 WHERE time >= ${day(30, 3)} WITH ROLLUPS`)
-  expect(warning).toContain('these times stay unrepaired: from 2023-10-15T00:00:00Z to 2023-10-16T00:00:00Z')
+  expect(warning).toContain('from 2023-10-15T00:00:00Z to 2023-10-16T00:00:00Z; they stay unrepaired')
   await rollup.settle(/REPAIR .*/.exec(warning)![0])
   for (const policy of ['autogen_1h', 'autogen_1d'])
     expect(await rollup.row(`SELECT sum(sum_v) FROM ${policy}.m`)).toBe('sum=1440')
 })
 
-test('a repair names the clause, and refuses what buckets cannot follow', async () => {
+test('a repair refuses what buckets cannot follow', async () => {
   const rollup = await RollupUnderTest.open(POINTS)
-  expect(await rollup.messages('EXPLAIN REPAIR m DROP id')).toEqual([expect.stringContaining('WITH ROLLUPS')])
   expect(await rollup.messages('EXPLAIN REPAIR m DELETE WHERE v = 29 WITH ROLLUPS')).toEqual([
     expect.stringContaining("WHERE id::tag = 'a' AND time >="),
   ])
   for (const action of ['SET v = v * v', 'SET v = v * n', 'CAST v AS string', 'RENAME n TO n::tag']) {
     await expect(rollup.db.ask(`REPAIR m ${action} WITH ROLLUPS`)).rejects.toThrow('rollup autogen_1h cannot follow')
   }
-  await expect(rollup.db.ask(`REPAIR autogen_1h.m SET v = 0.0 WHERE ${OLD}`)).rejects.toThrow('add WITH ROLLUPS')
+  await expect(rollup.db.ask(`REPAIR autogen_1h.m SET v = 0.0 WHERE ${OLD}`)).rejects.toThrow('repair the raw policy')
   await rollup.expectAsRaw(SUMMARY)
 })
 
@@ -102,26 +101,28 @@ test('a direct repair merges buckets by their arithmetic, and overlapping ones l
   const rollup = await RollupUnderTest.open(
     [hourly('m,id=a v=10'), hourly('m,id=b v=40', 1), hourly('m,id=a v=10', 2)].join('\n'),
   )
-  await rollup.settle(`REPAIR m SET id = 'a'; REPAIR autogen_1h.m SET id = 'a' WHERE ${OLD} ON CONFLICT ADD`)
+  await rollup.askRaw("REPAIR m SET id = 'a'")
+  await rollup.settle(`REPAIR autogen_1h.m SET id = 'a' WHERE ${OLD} ON CONFLICT ADD`)
   expect(await rollup.row(`SELECT count(v), mean(v), last(v) FROM m WHERE ${OLD}`)).toBe('count=1584 mean=20 last=10')
   await expect(rollup.db.ask(`SELECT integral(v) FROM m WHERE time >= ${day(90)}`)).rejects.toThrow('has no area')
 })
 
 test('a field that is renamed one value at a time takes its area and times along', async () => {
   const rollup = await RollupUnderTest.open(POINTS)
-  for (const database of ['db', 'all']) await rollup.db.ask('REPAIR m RENAME v TO w', database)
+  await rollup.askRaw('REPAIR m RENAME v TO w')
+  await rollup.db.ask('REPAIR m RENAME v TO w', 'all')
   for (const value of ['count', 'sum', 'min', 'max', 'first', 'last'])
     await rollup.db.ask(`REPAIR autogen_1h.m RENAME ${value}_v TO ${value}_w WHERE ${OLD}`)
   await rollup.expectAsRaw(SUMMARY)
 })
 
 test('a query fails on a bucket that contradicts itself', async () => {
-  const { db } = await RollupUnderTest.open(
+  const rollup = await RollupUnderTest.open(
     [hourly('grid w=-100'), hourly('grid w=-300', 1), hourly('text v="50"')].join('\n'),
   )
-  await db.ask(
-    'REPAIR text CAST v AS float; REPAIR autogen_1h.text CAST first_v AS float; REPAIR autogen_1h.text CAST last_v AS float',
-  )
+  const { db } = rollup
+  await rollup.askRaw('REPAIR text CAST v AS float')
+  await db.ask('REPAIR autogen_1h.text CAST first_v AS float; REPAIR autogen_1h.text CAST last_v AS float')
   await expect(db.ask('SELECT mean(v) FROM text')).rejects.toThrow('contradicts itself: it lacks sum_v')
   await db.ask(`REPAIR autogen_1h.grid SET sum_w = -sum_w WHERE ${OLD}`)
   await expect(db.ask('SELECT mean(w) FROM grid')).rejects.toThrow('sum_w / count_w is not between min_w and max_w')
@@ -132,7 +133,7 @@ test('a query fails on a bucket that contradicts itself', async () => {
 
 test('a rollup follows a CAST to float beside its frozen integers', async () => {
   const rollup = await RollupUnderTest.byDay(POINTS)
-  await rollup.db.ask('REPAIR m CAST n AS float; REPAIR m SET n = n + 0.5')
+  for (const action of ['CAST n AS float', 'SET n = n + 0.5']) await rollup.askRaw(`REPAIR m ${action}`)
   await rollup.settle('ALTER RETENTION POLICY autogen ON db DURATION 1d')
   expect(rollup.db.engine.views.list()).toMatchObject([{ error: null, frozenNs: day(1) }])
   expect(await rollup.row('SELECT count(n), min(n), max(n) FROM m')).toBe('count=24 min=1 max=9.5')
@@ -192,22 +193,31 @@ test('a rollup follows a repair before it is dropped, so the next one brings no 
 })
 
 test.each([
-  ['before', KEEP_A_WEEK, '', 'UNDO REPAIR 1'],
-  ['after', '', KEEP_A_WEEK, WRITE_BACK],
-])('an undo waits for a dropped rollup whose raw points expired %s the drop', async (_, before, after, remedy) => {
+  ['before', KEEP_A_WEEK, ''],
+  ['after', '', KEEP_A_WEEK],
+])('an undo waits for a dropped rollup whose raw points expired %s the drop', async (_, before, after) => {
   const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(1)}`, HOURLY)
   for (const step of ['REPAIR m SET v = v * 2', before, 'DROP MATERIALIZED VIEW autogen_1h ON db', after])
     await rollup.settle(step)
   await expect(rollup.db.ask('UNDO REPAIR 1')).rejects.toThrow('have expired into the dropped rollup autogen_1h')
   await rollup.settle(HOURLY)
   expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=22')
-  await rollup.settle(remedy)
+  await rollup.settle('UNDO REPAIR 1')
   expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=11')
+})
+
+test('an undo survives a rollup that is created and dropped after the repair', async () => {
+  const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=4 ${day(20) + MINUTE_NS}\nm v=1 ${day(1)}`, '')
+  const drop = 'DROP MATERIALIZED VIEW autogen_1h ON db'
+  for (const step of ['REPAIR m DELETE WHERE v = 10', HOURLY, drop, KEEP_A_WEEK, HOURLY]) await rollup.settle(step)
+  expect(await rollup.row('SELECT sum(v), max(v) FROM m')).toBe('sum=5 max=4')
+  await rollup.settle('UNDO REPAIR 1')
+  expect(await rollup.row('SELECT sum(v), max(v) FROM m')).toBe('sum=15 max=10')
 })
 
 test('a dropped rollup does not stop the undo of points that have not expired', async () => {
   const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(1)}`)
-  await rollup.settle('REPAIR m SET v = v * 2')
+  await rollup.settle(`REPAIR m SET v = v * 2 WHERE time >= ${day(2)}`)
   await rollup.settle(`DROP MATERIALIZED VIEW autogen_1h ON db; UNDO REPAIR 1; ${HOURLY}`)
   expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=11')
 })

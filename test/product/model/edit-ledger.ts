@@ -30,6 +30,7 @@ export type EditAction =
 export interface Edit extends Selection {
   readonly action: EditAction
   readonly onConflict: Choice
+  /** WITH ROLLUPS, which allows the repair to skip split buckets. */
   readonly hasRollups: boolean
 }
 
@@ -79,7 +80,7 @@ export function hasOpenConflict(ledger: Ledger, edit: Edit): boolean {
 type Split = [staying: Reading[], changed: Reading[]]
 
 function reachOf(ledger: Ledger, edit: Edit) {
-  const rollups = edit.hasRollups ? ledger.rollups : []
+  const { rollups } = ledger
   const bucketOf = (time: bigint): bigint => floorTo(time, ledger.interval)
   const skipped = new Set(rollups.flatMap((rollup) => splitTimes(rollup, edit)).map(bucketOf))
   const split = (readings: readonly Reading[]): Split => {
@@ -89,12 +90,17 @@ function reachOf(ledger: Ledger, edit: Edit) {
   return { rollups, split }
 }
 
+/** Whether a repair must be refused, because it may skip no bucket and its condition splits one. */
+export function isBadSplit({ rollups }: Ledger, edit: Edit): boolean {
+  return !edit.hasRollups && rollups.some((rollup) => splitTimes(rollup, edit).length > 0)
+}
+
 /** Whether a shift must be refused: it takes a value across a seam, or moves buckets by a part of their length. */
-export function isBadShift({ rollups, raw }: Ledger, edit: Edit): boolean {
+export function isBadShift({ rollups }: Ledger, edit: Edit): boolean {
   const { action } = edit
   if (action.kind !== 'shift') return false
   return rollups.some(({ kept, seam, interval }) =>
-    selected(edit.hasRollups ? kept : raw.readings, edit).some(({ time }) => {
+    selected(kept, edit).some(({ time }) => {
       const [was, is] = [time, time + action.by].map((each) => isInside({ end: seam }, each))
       return was !== is || (was && action.by % interval !== 0n)
     }),

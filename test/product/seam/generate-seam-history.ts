@@ -108,7 +108,7 @@ function selection(dice: Dice): Selection {
 }
 
 function edit(dice: Dice, interval: bigint): Edit {
-  const rules = { onConflict: dice.pick(['KEEP', 'REPLACE'] as const), hasRollups: dice.chance(0.85) }
+  const rules = { onConflict: dice.pick(['KEEP', 'REPLACE'] as const), hasRollups: dice.chance(0.5) }
   const [points, field, kind] = [selection(dice), dice.pick(FIELDS), dice.pick(ACTIONS)]
   const of = (action: EditAction, more: Partial<Selection> = {}): Edit => ({ ...rules, ...points, ...more, action })
   const values = { field, above: dice.maybe(0.3, () => LIMIT) }

@@ -1,7 +1,7 @@
 /** REPAIR in seam histories, and the ways to take one back. A refused statement must change nothing, which the next read checks. */
 
 import type { Selection } from '../model/edit-ledger.js'
-import { applyEdit, type Edit, hasOpenConflict, isBadShift, selected } from '../model/edit-ledger.js'
+import { applyEdit, type Edit, hasOpenConflict, isBadShift, isBadSplit, selected } from '../model/edit-ledger.js'
 import { type Difference, type Ledger, placeOf, type Reading, without } from '../model/ledger.js'
 import type { Run } from '../run.js'
 import { beginJob, interruptJob } from '../steps/interrupt-job.js'
@@ -66,7 +66,8 @@ export class SeamRepairs {
     // As the refusal advises.
     if (id === null)
       return isOpen && edit.onConflict !== 'ADD' && (await this.repair({ ...wish, onConflict: 'ADD' }, patience))
-    if (isOpen || isBadShift(ledger, edit)) throw new Error(`${printEdit(edit)}\nshould be refused`)
+    if (isOpen || isBadShift(ledger, edit) || isBadSplit(ledger, edit))
+      throw new Error(`${printEdit(edit)}\nshould be refused`)
     const differences = ledger.record(() => applyEdit(ledger, edit))
     this.#standing.set(id, edit)
     this.#stack.push({ id, edit, differences, isWrittenSince: false, mayBeRefused: false })
@@ -127,19 +128,19 @@ export class SeamRepairs {
 
   /** The words of the refusals that the docs allow. The ledger does not know where types differ. */
   #refusalsOf(edit: Edit): string[] {
-    const { raw, seam } = this.#ledger
-    const { action, measurement, start = seam - 1n, hasRollups } = edit
+    const { seam } = this.#ledger
+    const { action, start = seam - 1n, hasRollups } = edit
     const refusals = ['rename', 'move', 'shift'].includes(action.kind) ? ['field type conflict'] : []
     const isSame = (earlier: Edit): boolean => printEdit({ ...earlier, hasRollups }) === printEdit(edit)
     if (['scale', 'shift'].includes(action.kind) && [...this.#standing.values()].some(isSame))
       refusals.push('has done this')
     if (hasOpenConflict(this.#ledger, edit))
       refusals.push(edit.onConflict === 'ADD' ? 'ADD is only for' : 'expired buckets overlap')
+    if (isBadSplit(this.#ledger, edit)) refusals.push('covers only a part of some expired buckets')
     if (action.kind === 'shift')
       return start < seam || start + action.by < seam
         ? [...refusals, 'leave these times out', 'takes no point of this age']
         : refusals
-    const isFrozen = selected(raw.readings, { measurement, start: edit.start, end: seam }).length > 0
-    return isFrozen && !hasRollups ? [...refusals, 'would not follow'] : refusals
+    return refusals
   }
 }

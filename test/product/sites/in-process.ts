@@ -151,9 +151,9 @@ class InProcessSite implements Site {
     return this.#served!.engine.repairs.runTurn(new AbortController().signal)
   }
 
-  async askPostgres(statement: string): Promise<Answer> {
+  async askPostgres(statement: string, isStoredOnly?: boolean): Promise<Answer> {
     const listener = await openTestPostgres(this.#served!, { dialect: 'postgresql' })
-    return await askPostgres(listener.port, 'db', statement).finally(() => listener.close())
+    return await askPostgres(listener.port, 'db', statement, isStoredOnly).finally(() => listener.close())
   }
 
   errors(): readonly string[] {

@@ -49,7 +49,7 @@ export interface Site {
   /** Gives the repairs one turn. Returns whether they have more to do. */
   runRepairs?(): Promise<boolean>
   /** Runs a SELECT on the PostgreSQL listener, in PostgreSQL's dialect. */
-  askPostgres?(statement: string): Promise<Answer>
+  askPostgres?(statement: string, isStoredOnly?: boolean): Promise<Answer>
   /** The errors that the server has logged since its start. */
   errors?(): readonly string[]
   /** The broken invariants of the tables, and what safety checks have found. */

@@ -30,13 +30,31 @@ export async function askQuestions(run: Run, questions: readonly Question[]): Pr
     text: printSelect(question),
     expected: expectedOf(new Select(question, tablesWithPast, run.isInfluxd, rollup).answer()),
   }))
-  const statements = run.has('sql') ? fitted.slice(0, 2).flatMap((question) => answerSql(question, tables)) : []
+  const inSql = run.has('sql') ? fitted.slice(0, 2) : []
+  const statements = inSql.flatMap((question) =>
+    answerSql(question, tables).map((check, i) => ({ ...check, isStoredOnly: rollup !== null && i > 0 })),
+  )
   for (const url of run.site.urls) {
     await checkAll(url, 'db', selects)
-    for (const check of statements) compare(check, await askSql(url, 'db', check.text))
+    for (const check of statements) compare(check, await askSql(url, 'db', check.text, check.isStoredOnly))
+    for (const question of inSql) await checkRefusedTotals(url, question, run.model.db)
   }
   if (run.site.askPostgres !== undefined)
-    for (const check of statements.slice(0, 2)) compare(check, await run.site.askPostgres(check.text))
+    for (const check of statements.slice(0, 2))
+      compare(check, await run.site.askPostgres(check.text, check.isStoredOnly))
+}
+
+/** SQL must refuse totals of which some points have expired into the rollup. */
+async function checkRefusedTotals(
+  url: string,
+  question: Question,
+  { tables, tablesWithPast }: Database,
+): Promise<void> {
+  const [[stored, totals], [all]] = [tables, tablesWithPast].map((each) => answerSql(question, each))
+  const countOf = ({ expected }: Check): number => expected.get('')!.flat().length
+  if (stored === undefined || all === undefined || countOf(stored) === countOf(all)) return
+  const answer = await askSql(url, 'db', totals.text).catch((error: Error) => error.message)
+  if (!String(answer).includes('only rollup')) throw new Error(`${totals.text}\nshould be refused`)
 }
 
 /** Reads every point and name. */

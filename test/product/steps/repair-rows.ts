@@ -4,6 +4,7 @@ import { ask } from '../client.js'
 import type { RepairStep } from '../history.js'
 import type { Repair } from '../model/repair.js'
 import { RepairOutcome } from '../model/repair-outcome.js'
+import type { Rollup } from '../model/rollup.js'
 import { Table } from '../model/table.js'
 import { titleOf } from '../model/values.js'
 import { printRepair } from '../print-statement.js'
@@ -17,7 +18,9 @@ const KEPT_ROWS = 'keeps rows without raw points'
 /** Returns whether points have changed. */
 export async function repair(run: Run, step: RepairStep): Promise<boolean> {
   const { db } = run.model
-  const outcome = new RepairOutcome(step.repair, db)
+  const wish = afterExpiry(step.repair, db.rollup)
+  if (wish === null) return false
+  const outcome = new RepairOutcome(wish, db)
   if (!run.has('repairs') || outcome.isOpen) return false
   const text = printRepair(outcome.repair)
   const isRepeated = readsItsTarget(outcome.repair) && db.repairs.some((each) => each.text === text)
@@ -46,6 +49,14 @@ export async function repair(run: Run, step: RepairStep): Promise<boolean> {
   db.repairs = [...db.repairs, { id, text, policy: outcome.repair.policy, pointCount: outcome.changed.length, copy }]
   await checkRepairs(run.url, db)
   return outcome.changed.length > 0
+}
+
+/** The seam histories repair expired points. Returns null for a CAST, which takes no bound. */
+function afterExpiry(wish: Repair, rollup: Rollup | null): Repair | null {
+  if (!rollup?.hasExpired || wish.policy !== 'autogen') return wish
+  const { expiredEnd } = rollup
+  const { start = expiredEnd } = wish
+  return wish.action.kind === 'cast' ? null : { ...wish, start: start < expiredEnd ? expiredEnd : start }
 }
 
 function readsItsTarget({ action }: Repair): boolean {

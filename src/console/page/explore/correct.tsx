@@ -140,8 +140,7 @@ function Boxed({ policy, choice, box, onBox, onDone }: CorrectProps & { readonly
       {shown?.points.length === 0 && (
         <Notice kind="info">
           The box has no points. Draw it around the tip of a spike.
-          {hasRollup &&
-            ' Where the raw points have expired, the chart shows a rollup. To correct that, type a REPAIR with WITH ROLLUPS.'}
+          {hasRollup && ' Where the raw points have expired, the chart shows a rollup. To correct that, type a REPAIR.'}
         </Notice>
       )}
       {shown && shown.points.length > 0 && <Points preview={shown} field={choice.field.name} />}

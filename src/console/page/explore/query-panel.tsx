@@ -24,7 +24,7 @@ interface QueryPanelProps {
 
 export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
   const { session } = useServer()
-  const { language, tags, fn, span, shape } = useView()
+  const { language, tags, fn, span, shape, isStoredOnly } = useView()
   const { choice, typed, error } = answering
   // An edit lasts until the user chooses or runs something else. A refresh, which only moves the times, leaves it alone.
   const origin = JSON.stringify([language, typed || [subject?.field.name, tags, fn, span, shape]])
@@ -56,6 +56,16 @@ export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
           value={language}
           onChange={(language) => show({ language, text: '' })}
         />
+        {session.policies.some(({ database, is_rollup }) => is_rollup && database === policy.database) && (
+          <button
+            type="button"
+            title="Run the query with rollups=off"
+            aria-pressed={isStoredOnly}
+            onClick={() => show({ isStoredOnly: !isStoredOnly })}
+          >
+            Raw points only
+          </button>
+        )}
         <span className="spacer" />
         {(isEdited || typed !== '') && subject && (
           <button type="button" className="plain" onClick={reset}>

@@ -32,7 +32,7 @@ const LIVE_EVERY_MS = 2000
 export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaused: boolean): Answering {
   const { client, reloadSession } = useServer()
   const view = useView()
-  const { language, tags, span } = view
+  const { language, tags, span, isStoredOnly } = view
   const fn = subject && functionOf(view, subject.field)
   const choose = (): Choice | null =>
     subject && { ...subject, ...intervalsOf(span, client.nowMs()), tags, fn: fn!, isCombined: false }
@@ -48,12 +48,12 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
 
   const typed = once?.text ?? view.text
   const isHeld = once === null && typed !== '' && !onlyReads(typed, language)
-  const key = once?.id ?? (typed === '' ? subject && [subject, tags, fn, span] : [typed, language])
+  const key = once?.id ?? (typed === '' ? subject && [subject, tags, fn, span] : [typed, language, isStoredOnly])
   const load = useLoad(
     isHeld ? null : key,
     (signal) => {
       if (typed === '') return loadChoice(client, choose()!, signal)
-      const loading = loadTyped(client, { text: typed, language, policy }, signal)
+      const loading = loadTyped(client, { text: typed, language, policy, isStoredOnly }, signal)
       return once ? loading.finally(reloadSession) : loading
     },
     { keepsValue: true, refreshMs: view.isLive && once === null && !isPaused ? LIVE_EVERY_MS : 0 },

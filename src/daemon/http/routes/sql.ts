@@ -17,8 +17,13 @@ export async function serveSql(context: ServerContext, exchange: Exchange, ident
   const { engine } = context
   const authorizer = databaseAuthorizerOf(identity, engine.catalog)
   const isJson = answerFormatOf(exchange.req.headers.accept) === 'application/json'
-  await answerQuery(context, exchange, readSqlParameters, ({ params }, common) =>
-    sqlEventsOf(engine.sql, { parameters: params, authorizer, ...common }, isJson, context.settings.limits.maxRowLimit),
+  await answerQuery(context, exchange, readSqlParameters, ({ params, isStoredOnly }, common) =>
+    sqlEventsOf(
+      engine.sql,
+      { parameters: params, authorizer, isStoredOnly, ...common },
+      isJson,
+      context.settings.limits.maxRowLimit,
+    ),
   )
 }
 

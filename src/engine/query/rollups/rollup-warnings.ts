@@ -23,6 +23,6 @@ export function rollupWarnings(statement: Statement, catalog: Catalog): string[]
   return [
     `data older than ${formatDuration(durationNs)} will be only in rollup ${names.join(' and ')}. Queries of those times lose ` +
       'median, percentile, mode, stddev, distinct, top, bottom and sample, transformations of raw points such as derivative(v), ' +
-      'and conditions on fields that split a bucket. SQL and a SELECT without functions return only the raw points that are left',
+      'and conditions on fields that split a bucket. SQL can only list the raw points that are left, as a SELECT without functions does',
   ]
 }

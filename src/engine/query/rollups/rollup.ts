@@ -72,7 +72,10 @@ export function bucketsAround({ startNs, endNs }: TimeRange, intervalNs: bigint)
 }
 
 /** The buckets before the seam that overlap the range. Null when there are none. */
-export function bucketsBeforeSeam({ intervalNs, seamNs }: Rollup, { startNs, endNs }: TimeRange): TimeRange | null {
+export function bucketsBeforeSeam(
+  { intervalNs, seamNs }: Pick<Rollup, 'intervalNs' | 'seamNs'>,
+  { startNs, endNs }: TimeRange,
+): TimeRange | null {
   if (startNs >= seamNs || startNs >= endNs) return null
   const firstNs = floorToInterval(startNs, intervalNs)
   return {

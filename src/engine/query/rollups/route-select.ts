@@ -55,7 +55,7 @@ export async function routeSelect(
     const routes = await findRoutes(plan, context)
     if (routes.length > 0) seams = [...new Set(routes.map(({ rollup }) => printSeam(rollup)))].join(', and ')
     if (seams === '') return plan
-    const shortfall = await findShortfall(statement, routes, inspect, context.catalog)
+    const shortfall = await findShortfall(statement, plan, routes, inspect, context.catalog)
     if (shortfall !== null) {
       if (context.needsAllPoints) {
         const problem = plan.calls.length === 0 ? 'a script that reads single points needs raw points' : shortfall
@@ -113,14 +113,16 @@ function plansAround(inner: SelectPlan, root: SelectPlan): SelectPlan[] {
     .reverse()
 }
 
-/** Says why the statement gets only stored points. That is so where it does not ask for the times before the seam; elsewhere this throws. */
+/** Says why the statement gets only stored points. That is so if it only lists rows, or begins after the seam. Otherwise this throws. */
 async function findShortfall(
   { target }: SelectStatement,
+  root: SelectPlan,
   routes: readonly Route[],
   inspect: (route: Route) => Promise<string | null>,
   catalog: Catalog,
 ): Promise<string | null> {
   const isLookBack = routes.every(({ plan, rollup }) => plan.range.startNs >= rollup.seamNs)
+  const isListing = plansIn(root).every(({ calls }) => calls.length === 0)
   let shortfall: string | null = null
   for (const route of routes) {
     const { plan, rollup } = route
@@ -129,16 +131,7 @@ async function findShortfall(
     const needy =
       checkFunctions(route, catalog) ?? (isLookBack && isCut() ? 'the bucket before the range' : await inspect(route))
     if (needy === null) continue
-    const isRaw = plan.calls.length === 0 && !plan.isSubquery
-    const isExcused = isRaw || isLookBack || plan.range.startNs <= ALL_TIME.startNs
-    if (!isExcused) throw refusal(`${needy} needs raw points`, rollup)
-    if (target !== null) {
-      throw refusal(
-        `${needy} needs raw points`,
-        rollup,
-        'begin the range later, or copy the stored points with rollups=off',
-      )
-    }
+    if (target !== null || !(isListing || isLookBack)) throw refusal(`${needy} needs raw points`, rollup)
     shortfall ??= `${needy} needs raw points`
   }
   return shortfall
@@ -237,6 +230,7 @@ function withRoutes(plan: SelectPlan, routes: readonly Route[]): SelectPlan {
   return { rollups, ...plan, subqueries: plan.subqueries.map((inner) => withRoutes(inner, routes)) }
 }
 
-function refusal(problem: string, rollup: Rollup, ...advice: string[]): HyperbyteError {
-  return new HyperbyteError('invalid', [problem, printSeam(rollup), ...advice].join('; '))
+function refusal(problem: string, rollup: Rollup, advice?: string): HyperbyteError {
+  const general = `begin the range at '${formatTime(rollup.seamNs)}', or ask for raw points only with rollups=off`
+  return new HyperbyteError('invalid', `${problem}; ${printSeam(rollup)}; ${advice ?? general}`)
 }
