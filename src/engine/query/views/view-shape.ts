@@ -13,7 +13,7 @@ import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { hasNode, varRefsOf } from '../../influxql/walk-expr.js'
 import type { CreateView } from '../../metadata/materialized-view.js'
 import type { SeriesRows } from '../catalog.js'
-import { bucketStart } from '../operators/window.js'
+import { bucketStart, isCalendar, type Window } from '../operators/window.js'
 import { ColumnKinds, type SourceColumns, storedColumns } from '../plan/column-kinds.js'
 import { columnNames } from '../plan/column-names.js'
 import { expandWildcards } from '../plan/expand-wildcards.js'
@@ -24,6 +24,9 @@ import { runSelect } from '../run-select.js'
 import type { SelectContext } from '../select-context.js'
 import { keptName, withKeptNames } from './keep-names.js'
 import { type ViewQuery, viewQueryOf } from './view-query.js'
+
+/** Two days: more than a change of clocks and the offset of a bucket below a day. */
+const CHANGE_REACH_NS = 172_800_000_000_000n
 
 /** The fields that the view writes for a source with these columns. */
 export function* resultNames({ statement, keepsNames }: ViewQuery, source: SourceColumns): Steps<string[]> {
@@ -40,7 +43,16 @@ export function placeTest(view: ViewQuery): (tags: SeriesRows['tags'], timeNs: b
   const added = new Set(ranking.flatMap(({ expr }) => varRefsOf(expr).map(({ name }) => name)))
   return (tags, timeNs) =>
     tags.every(([key, value]) => value === '' || view.groupsBy(key) || added.has(key)) &&
-    (ranking.length > 0 || bucketStart(view.window, timeNs) === timeNs)
+    (ranking.length > 0 || isBucketStart(view.window, timeNs))
+}
+
+/** Around a change of clocks, a bucket can start by the zone's offset before the change, or by that after it. */
+function isBucketStart(window: Window, timeNs: bigint): boolean {
+  if (bucketStart(window, timeNs) === timeNs) return true
+  if (isCalendar(window) || window.zoneOffset === null) return false
+  return [timeNs - CHANGE_REACH_NS, timeNs + CHANGE_REACH_NS]
+    .map(window.zoneOffset)
+    .some((zoneNs) => bucketStart({ ...window, zoneOffset: () => zoneNs }, timeNs) === timeNs)
 }
 
 /** Looks at the times that the new view will compute. The context must read stored points only. Throws `invalid`. */
