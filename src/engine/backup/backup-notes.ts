@@ -40,6 +40,6 @@ export class BackupNotes {
     const { backups = [] } = this.#parts.meta()
     const [last] = backups
     if (last === undefined || this.#notes.some((note) => isOfSameSet(note, last))) return this.#notes
-    return backups.reduceRight(withNote, this.#notes)
+    return backups.reduceRight((notes, note) => withNote(notes, note), this.#notes)
   }
 }

@@ -16,6 +16,7 @@ import {
   JWT_TOLERANCE_MS,
   type MetaCommand,
   type MetaState,
+  RESTORING_LEVEL,
   type Subscription,
   type UserCommand,
 } from './meta-state.js'
@@ -87,7 +88,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       break
     }
     case 'note-backup':
-      return { ...state, backups: withNote(state.backups ?? [], command.note) }
+      return { ...state, backups: withNote(state.backups ?? [], command.note, (state.level ?? 0) >= RESTORING_LEVEL) }
     case 'raise-level': {
       const { level = FIRST_LEVEL, instance = command.instance } = state
       return { ...state, level: Math.max(level, command.level), instance }

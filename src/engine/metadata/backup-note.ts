@@ -22,10 +22,14 @@ const NOTE_COUNT_MAX = 20
 
 /**
  * The last backup that was made comes first, also when the clock was ahead during an earlier one. A second note for the
- * same set replaces the first.
+ * same set replaces the first. With `keepsPlaces`, frequent backups do not displace the last note of another repository.
  */
-export function withNote(notes: readonly BackupNote[], note: BackupNote): readonly BackupNote[] {
-  return [note, ...notes.filter((other) => !isOfSameSet(other, note))].slice(0, NOTE_COUNT_MAX)
+export function withNote(notes: readonly BackupNote[], note: BackupNote, keepsPlaces = true): readonly BackupNote[] {
+  const all = [note, ...notes.filter((other) => !isOfSameSet(other, note))]
+  if (all.length <= NOTE_COUNT_MAX) return all
+  const hasNewer = ({ repository, covers }: BackupNote, index: number): boolean =>
+    all.findIndex((other) => other.repository === repository && other.covers === covers) < index
+  return all.toSpliced(keepsPlaces ? all.findLastIndex(hasNewer) : -1, 1)
 }
 
 export function isOfSameSet(a: BackupNote, b: BackupNote): boolean {

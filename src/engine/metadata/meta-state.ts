@@ -173,7 +173,7 @@ export const FIRST_LEVEL = 3
 export const AGREED_TYPES_LEVEL = 5
 /** From this level on, all nodes know `endsScopes` and `isLoggedOut`. */
 export const ENDED_ACCESS_LEVEL = 11
-/** From this level on, all nodes know `mark-restoring`. */
+/** From this level on, all nodes know `mark-restoring`, and keep the last backup note of each repository. */
 export const RESTORING_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest'
+import { type BackupNote, withNote } from '../../../src/engine/metadata/backup-note.js'
+
+const noteOf = (id: number, repository: string) => ({ id: String(id), repository, covers: 'all' }) as BackupNote
+
+test('nightly backups do not displace the note of a monthly disk, unless an older node must get the same notes', () => {
+  const nightly = Array.from({ length: 30 }, (_, day) => noteOf(day + 1, '/backup'))
+  const idsWith = (keepsPlaces: boolean) =>
+    nightly.reduce((notes, note) => withNote(notes, note, keepsPlaces), [noteOf(0, '/usb')]).map(({ id }) => Number(id))
+  const newest = Array.from({ length: 19 }, (_, i) => 30 - i)
+  expect([idsWith(true), idsWith(false)]).toEqual([
+    [...newest, 0],
+    [...newest, 11],
+  ])
+})
