@@ -1,10 +1,14 @@
 /** A dropped rollup leaves its policy, and CREATE ROLLUP can adopt it again. Only its name and its fields show what it is. */
 
+import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import { parseRollupField, parseRollupName, type Rollup, tableIn } from '../query/rollups/rollup.js'
+import { bucketsAround, parseRollupField, parseRollupName, type Rollup, tableIn } from '../query/rollups/rollup.js'
+import { hasPoints } from '../query/rollups/rollup-points.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { rollupsOf } from '../views/rollup-seams.js'
+import type { StateReader } from './journals.js'
+import type { RepairPlan } from './repair-plan.js'
 
 export function holdsBuckets(state: ViewState, table: TableName): boolean {
   const values = [...state.fieldTypes(table, ALL_TIME).keys()].map((name) => parseRollupField(name)?.value)
@@ -19,4 +23,18 @@ export function droppedRollupsOf(state: ViewState, table: TableName): Pick<Rollu
     const isDropped = parsed?.sourcePolicy === table.retentionPolicy && !present.includes(name)
     return isDropped && holdsBuckets(state, tableIn({ name }, table)) ? { name, intervalNs: parsed.intervalNs } : []
   })
+}
+
+/** A dropped rollup would come back with unrepaired buckets, and could not follow an undo. Throws `invalid`. */
+export async function refuseDroppedRollups(reader: StateReader, plan: RepairPlan): Promise<void> {
+  const { database, sourcePolicy: retentionPolicy, range } = plan
+  for (const measurement of reader.state.measurementsOf(database, retentionPolicy)) {
+    const table = { database, retentionPolicy, measurement }
+    for (const rollup of plan.isSource(measurement) ? droppedRollupsOf(reader.state, table) : []) {
+      if (!(await hasPoints(tableIn(rollup, table), bucketsAround(range, rollup.intervalNs), reader))) continue
+      const problem = `the dropped rollup ${rollup.name} has buckets of these times, and would not follow this repair`
+      const remedy = 'create it again first, drop its retention policy, or repair only the raw points with rollups=off'
+      throw new HyperbyteError('invalid', `${problem}; ${remedy}`)
+    }
+  }
 }

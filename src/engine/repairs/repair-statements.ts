@@ -22,6 +22,7 @@ import { withRollups } from '../query/rollups/rollup-catalog.js'
 import { rollupsOf } from '../views/rollup-seams.js'
 import { defineRepair } from './define-repair.js'
 import { previewUndo, undoStages } from './define-undo.js'
+import { refuseDroppedRollups } from './dropped-rollups.js'
 import { durationsOf, readerOf } from './journals.js'
 import { MetadataGrowth } from './metadata-growth.js'
 import { findSkipped, planStages } from './plan-stages.js'
@@ -94,6 +95,7 @@ export class RepairStatements {
     const plan = new RepairPlan(defined.definition)
     this.#checkNotTwice(plan, 0)
     const reader = readerOf(this.#parts, pace)
+    if (!isStoredOnly) await refuseDroppedRollups(reader, plan)
     const stages = planStages(state, plan)
     const staged = { ...defined.definition, stages }
     const { skipped, split } = await findSkipped(reader, staged)

@@ -215,6 +215,16 @@ test('an undo survives a rollup that is created and dropped after the repair', a
   expect(await rollup.row('SELECT sum(v), max(v) FROM m')).toBe('sum=15 max=10')
 })
 
+test('a repair is refused while a dropped rollup has buckets of its times', async () => {
+  const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(2)}`)
+  await rollup.settle('DROP MATERIALIZED VIEW autogen_1h ON db')
+  await rollup.db.write(`m v=100 ${day(1)}`)
+  await expect(rollup.db.ask('REPAIR m SET v = v * 2')).rejects.toThrow('the dropped rollup autogen_1h has buckets')
+  await rollup.settle(`REPAIR m SET v = v / 100 WHERE time >= ${day(1)}; ${HOURLY}`)
+  await rollup.settle('REPAIR m SET v = v * 2')
+  expect(await rollup.row('SELECT sum(v) FROM m')).toBe('sum=24')
+})
+
 test('a dropped rollup does not stop the undo of points that have not expired', async () => {
   const rollup = await RollupUnderTest.byDay(`m v=10 ${day(20)}\nm v=1 ${day(1)}`)
   await rollup.settle(`REPAIR m SET v = v * 2 WHERE time >= ${day(2)}`)
