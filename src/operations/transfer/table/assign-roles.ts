@@ -86,14 +86,20 @@ function isRowNumber(names: readonly string[], index: number, rows: readonly (re
   )
 }
 
-/** Finds a column by its exact name, by its name in another case, or by the path of a nested value (`a.b` for `a_b`). */
+/**
+ * Finds a column by its exact name, by its name in another case, or by the path of a nested value (`a.b` for `a_b`).
+ * `v_1` is the second of the columns that are all called `v`.
+ */
 export function indexOfName(names: readonly string[], wanted: string): number {
   const exact = names.indexOf(wanted)
   if (exact !== -1) return exact
   const lower = wanted.toLowerCase()
   const alike = names.flatMap((name, index) => (name.toLowerCase() === lower ? [index] : []))
   if (alike.length === 1) return alike[0]
-  return names.indexOf(wanted.replaceAll('.', '_'))
+  const joined = names.indexOf(wanted.replaceAll('.', '_'))
+  const [, repeated, number] = /^(.*)_([1-9]\d*)$/.exec(wanted) ?? []
+  if (joined !== -1 || repeated === undefined) return joined
+  return names.flatMap((name, index) => (name === repeated ? [index] : []))[Number(number)] ?? -1
 }
 
 function timesOf(names: readonly string[], wanted: readonly string[]): readonly string[] {
