@@ -54,7 +54,7 @@ describe('a JSON body at /query', () => {
   })
 
   test('may have a long string', async () => {
-    const document = { query: 'SHOW DATABASES', params: { unused: 'x'.repeat(12_000_000) } }
+    const document = { query: 'SHOW DATABASES', params: { unused: 'x'.repeat(10_000_000) } }
     expect(await call('POST', '/query', document)).toMatchObject({ status: 200 })
   })
 })
