@@ -57,7 +57,7 @@ describe.each([
   })
 
   test('an error after the first rows fails the command, and leaves no file', async () => {
-    const script = `${from('long')} |> map(fn: (r) => ({r with _value: 1 / r._value}))`
+    const script = `${from('long')} |> filter(fn: (r) => 1 / r._value > -9)`
     const { exit, stdout, stderr } = await query(script, '--format', 'csv')
     expect([exit, stdout.length > 100_000, stderr]).toEqual([1, true, expect.stringContaining('by zero')])
     const out = path.join(folder, 'out.json')

@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, test } from 'vitest'
 import { isInfluxdInstalled } from '../conformance/influxd.js'
+import { INFLUXD_2 } from '../conformance/influxd-2.js'
 import { MINIO } from './local-minio.js'
 import { isLongTest } from './repetitions.js'
 
@@ -38,6 +39,7 @@ const CHECKS = {
   haproxy: exists('/usr/sbin/haproxy'),
   influx: runs('influx', '-version'),
   influxd: () => isInfluxdInstalled,
+  'InfluxDB 2': () => INFLUXD_2 !== '',
   javac: runs('which', 'javac'),
   man: runs('man', '--version'),
   minio: () => MINIO !== null,

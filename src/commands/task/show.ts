@@ -11,7 +11,7 @@ const COLUMNS = ['SCHEDULED', 'FINISHED', 'RESULT'].map((name) => ({ name, align
 
 export default class TaskShow extends BaseCommand {
   static override summary = 'Show the script and the last runs of a task'
-  static override description = `The server keeps the last ten runs.
+  static override description = `Shows the last ten runs. With --json, it shows all 100 that the server keeps.
 
 EXIT CODES
   0 done   4 server unreachable   5 not allowed   6 no such task`
@@ -29,11 +29,9 @@ EXIT CODES
       flux,
       runs: (await admin.runs(id)).map(runEntry),
     }))
-    const rows = task.runs.map(({ scheduled, finished, error }) => [
-      scheduled,
-      finished.replace(/\.\d+/, ''),
-      error ?? 'success',
-    ])
+    const rows = task.runs
+      .slice(0, 10)
+      .map(({ scheduled, finished, error }) => [scheduled, finished.replace(/\.\d+/, ''), error ?? 'success'])
     this.log(`${maskFor(process.stdout, task.flux.trimEnd())}\n\n${printTable(COLUMNS, rows, flags)}`)
     return { schema: 'hyperbyte.task.show/1', ...task }
   }

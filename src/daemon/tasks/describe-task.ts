@@ -45,10 +45,11 @@ export function describeOption({
   name,
   schedule,
 }: Pick<TaskDefinition, 'name' | 'schedule'>): Pick<TaskDocument, 'name' | 'every' | 'cron' | 'offset'> {
-  const { everyNs, everyMonths, cron, offsetNs } = schedule
+  const { everyNs, everyMonths, everyText, cron, offsetNs } = schedule
+  const every = everyText ?? (everyMonths > 0 ? `${everyMonths}mo` : formatDuration(everyNs))
   return {
     name,
-    ...(cron === '' ? { every: everyMonths > 0 ? `${everyMonths}mo` : formatDuration(everyNs) } : { cron }),
+    ...(cron === '' ? { every } : { cron }),
     ...(offsetNs !== 0n && { offset: formatDuration(offsetNs) }),
   }
 }

@@ -69,7 +69,9 @@ async function readScript({ tasks }: Engine, request: TaskRequest, before: TaskD
   if (changes.length === 0) return sent
   const changed = await define(await tasks.changeOption(base, Object.fromEntries(changes)))
   // 60m is 1h.
-  return isDeepStrictEqual(describeOption(changed), describeOption(base)) ? sent : changed
+  const meaningOf = ({ name, schedule }: typeof base) =>
+    describeOption({ name, schedule: { ...schedule, everyText: undefined } })
+  return isDeepStrictEqual(meaningOf(changed), meaningOf(base)) ? sent : changed
 }
 
 function scriptOf({ flux }: TaskRequest): string {

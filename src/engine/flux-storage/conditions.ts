@@ -19,6 +19,13 @@ type Test = Extract<Predicate, { column: string }>
 /** InfluxQL gives the last two another meaning. */
 const UNPUSHED_COLUMNS = ['_time', '_start', '_stop', '_name', 'time']
 
+const OWN_COLUMNS = ['_start', '_stop', '_time', '_value', '_field', '_measurement']
+
+/** The column of a tag. A tag with the name of one of Flux's own columns gets a suffix, as a second column of one name does in InfluxQL. */
+export function labelOf(tagKey: string): string {
+  return OWN_COLUMNS.includes(tagKey) ? `${tagKey}_1` : tagKey
+}
+
 export function isPushable(predicate: Predicate): boolean {
   return everyTest(predicate, (test) => {
     if (UNPUSHED_COLUMNS.includes(test.column.toLowerCase())) return false
@@ -34,7 +41,15 @@ export function mentions(predicate: Predicate, column: string): boolean {
   return !everyTest(predicate, (test) => test.column !== column)
 }
 
-function everyTest(predicate: Predicate, isFit: (test: Test) => boolean): boolean {
+/** In Flux, a missing tag is null, and fails every comparison. */
+export function byRulesOfFlux(predicate: Predicate): Predicate {
+  if ('operands' in predicate) return { kind: predicate.kind, operands: predicate.operands.map(byRulesOfFlux) }
+  if (predicate.kind === 'constant' || predicate.kind === 'exists') return predicate
+  if (predicate.column === '_value' || (predicate.kind === 'compare' && predicate.operator === '==')) return predicate
+  return { kind: 'and', operands: [{ kind: 'exists', column: predicate.column, isNegated: false }, predicate] }
+}
+
+export function everyTest(predicate: Predicate, isFit: (test: Test) => boolean): boolean {
   if (predicate.kind === 'constant') return true
   return 'operands' in predicate ? predicate.operands.every((each) => everyTest(each, isFit)) : isFit(predicate)
 }
@@ -48,7 +63,8 @@ export function conditionOf(predicate: Predicate, { measurement, field, tagKeys 
     if (test.column === '_measurement') return testText(test, measurement)
     if (test.column === '_field') return testText(test, field.name)
     if (test.column === '_value') return valueCondition(test, field)
-    return tagKeys.includes(test.column) ? tagCondition(test) : testText(test, '')
+    const key = tagKeys.find((each) => labelOf(each) === test.column)
+    return key === undefined ? testText(test, '') : tagCondition(test, key)
   })
 }
 
@@ -80,8 +96,8 @@ function testText(test: Test, text: string): boolean {
   return test.operator === '==' ? text !== '' && text === test.value : text !== test.value
 }
 
-function tagCondition(test: Test): Expr | boolean {
-  const lhs: Expr = { kind: 'varref', name: test.column, type: 'tag' }
+function tagCondition(test: Test, name: string): Expr | boolean {
+  const lhs: Expr = { kind: 'varref', name, type: 'tag' }
   if (test.kind === 'match') return match(lhs, test)
   if (test.kind === 'exists') return compare(lhs, test.isNegated ? '==' : '!=', { kind: 'string', value: '' })
   if (typeof test.value !== 'string' || (test.operator === '==' && test.value === '')) return false

@@ -12,6 +12,7 @@ import type { PushedFunction } from '../flux/storage-port.js'
 import type { Series } from '../query/operators/rows.js'
 import type { Pace } from '../query/pace.js'
 import type { Rollup } from '../query/rollups/rollup.js'
+import type { Selection } from './selection.js'
 import { collision, groupIdOf, type Labels } from './table-layout.js'
 
 /** One point for each window with values, or one for the whole range. */
@@ -43,7 +44,7 @@ const POINT_BYTES = 32
 export interface Fold {
   readonly function: PushedFunction
   readonly hasWindows: boolean
-  readonly groupColumns: readonly string[]
+  readonly selection: Selection
 }
 
 export function isSelector(name: PushedFunction): boolean {
@@ -65,7 +66,7 @@ export async function* foldGroups(
   const memory = pace.memory.open()
   try {
     for await (const part of parts) {
-      const id = groupIdOf(part.labels, fold.groupColumns)
+      const id = groupIdOf(part.labels, fold.selection)
       const known = groups.get(id)
       const heldBytes = known === undefined ? 0 : byteCountOf(known.points)
       const group = known ?? begin(part, fold)
@@ -88,7 +89,7 @@ function begin({ labels, points, intervalNs, rollup }: GroupPoints, fold: Fold):
   const names = [...labels.keys()]
   const group = { labels, points, intervalNs, rollup, isOwn: false }
   if (!isSelector(fold.function))
-    return { ...group, labelNames: new Set(names.filter((name) => fold.groupColumns.includes(name))) }
+    return { ...group, labelNames: new Set(names.filter((name) => fold.selection.groupColumns!.includes(name))) }
   return { ...group, labelNames: new Set(names), origins: new Array<Labels>(points.count).fill(labels) }
 }
 
@@ -150,10 +151,17 @@ function* merge(known: OpenGroup, part: GroupPoints, fold: Fold): Steps<void> {
   if (known.origins !== undefined) known.origins = origins
 }
 
-/** Within a window, the rows of a group are in the order of their series. Only a bare `first` or `last` chooses by time, as in InfluxDB. */
-function isBetter({ function: name, hasWindows }: Fold, a: Series, i: number, b: Series, j: number): boolean {
+/** The rows of a group are in the order of their series. Only InfluxDB's storage chooses a bare `first` or `last` by time. */
+function isBetter(
+  { function: name, hasWindows, selection }: Fold,
+  a: Series,
+  i: number,
+  b: Series,
+  j: number,
+): boolean {
   if (name === 'min') return b.column.values[j] < a.column.values[i]
   if (name === 'max') return b.column.values[j] > a.column.values[i]
-  if (name === 'first') return !hasWindows && b.times[j] < a.times[i]
-  return name === 'last' && (hasWindows || b.times[j] >= a.times[i])
+  const isByTime = !hasWindows && selection.rules === 'storage'
+  if (name === 'first') return isByTime && b.times[j] < a.times[i]
+  return name === 'last' && (!isByTime || b.times[j] >= a.times[i])
 }

@@ -5,6 +5,8 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
+import type { MemoryShare } from '../domain/work/memory-budget.js'
+import { sortListInSteps } from '../domain/work/sort-in-steps.js'
 import type { Steps } from '../domain/work/steps.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { Catalog } from '../query/catalog.js'
@@ -15,6 +17,10 @@ import { tableIn } from '../query/rollups/rollup.js'
 import type { ScanSnapshot, TableName } from '../query/scan.js'
 import type { SelectContext } from '../query/select-context.js'
 import { runsOf, type SelectedField } from './selection.js'
+import { compareSeries } from './series-order.js'
+
+/** The memory of a listed series. */
+const SERIES_BYTES = 300
 
 export class Moment {
   /** For the SELECTs of the source. */
@@ -23,7 +29,7 @@ export class Moment {
   readonly #snapshot: ScanSnapshot | undefined
   /** The tables whose later scans need the current index or rows, each with its series at the first scan. */
   readonly #exposed = new Map<TableName, Uint32Array | null>()
-  #listed: { readonly key: string; readonly groups: readonly TagSetGroup[] } | null = null
+  #listed: { readonly key: string; readonly series: readonly TagSetGroup[] } | null = null
 
   constructor(context: SelectContext) {
     const { catalog } = context
@@ -56,19 +62,27 @@ export class Moment {
     }
   }
 
-  /** Plans the scan of a SELECT of this field. Its groups ascend, and the next field may share them. Throws `unavailable`. */
-  *scanOf(plan: SelectPlan, field: SelectedField): Steps<TableScan | null> {
+  /** Lists the series of a SELECT of this field, in InfluxDB's order. The next field may share the list. Throws `unavailable`. */
+  *seriesOf(plan: SelectPlan, field: SelectedField, memory: MemoryShare): Steps<readonly TagSetGroup[]> {
     const { catalog, request } = this.context
-    // A plan finds its rollups by its own object for the table.
-    const table = plan.tables[0]?.[0] ?? field.table
     const key = [field.selectKey, ...plan.dimensions].join('\0')
-    const listed = this.#listed?.key === key ? this.#listed.groups : null
-    if (listed === null || !this.canPin) this.#requireSameSeries(field.table)
-    if (listed !== null) return scanOfGroups(plan, table, listed, catalog)
-    const scan = yield* planTableScan({ ...plan, isDescending: false }, table, catalog, request.limits)
-    if (scan === null) return null
-    this.#listed = { key, groups: scan.groups }
-    return plan.isDescending ? scanOfGroups(plan, table, scan.groups, catalog) : scan
+    if (this.#listed?.key === key) return this.#listed.series
+    this.#requireSameSeries(field.table)
+    const scan = yield* planTableScan({ ...plan, isDescending: false }, tableOf(plan, field), catalog, request.limits)
+    if (scan === null) return []
+    memory.take(scan.groups.length * SERIES_BYTES)
+    const isSorted = scan.groups.every(({ values }) => !values.includes(''))
+    const series = isSorted
+      ? scan.groups
+      : yield* sortListInSteps([...scan.groups], (a, b) => compareSeries(a.values, b.values))
+    this.#listed = { key, series }
+    return series
+  }
+
+  /** Plans the scan of some of these series. Throws `unavailable`. */
+  scanOf(plan: SelectPlan, field: SelectedField, series: readonly TagSetGroup[]): TableScan | null {
+    if (!this.canPin) this.#requireSameSeries(field.table)
+    return scanOfGroups(plan, tableOf(plan, field), series, this.context.catalog)
   }
 
   /** Idempotent. */
@@ -88,6 +102,11 @@ export class Moment {
         `series of ${table.measurement} were deleted while the script read them; try again`,
       )
   }
+}
+
+/** A plan finds its rollups by its own object for the table. */
+function tableOf(plan: SelectPlan, field: SelectedField): TableName {
+  return plan.tables[0]?.[0] ?? field.table
 }
 
 function rememberTypes(catalog: Catalog): Catalog['fieldTypes'] {

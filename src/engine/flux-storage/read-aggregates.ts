@@ -1,40 +1,46 @@
 /** Computes a pushed aggregate or selector as the calls of a SELECT, so that rollups, DuckDB and ClickHouse serve it. */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { MemoryShare } from '../domain/work/memory-budget.js'
 import type { Operation, Tolerance } from '../flux/storage-port.js'
 import type { Chunks } from '../flux/table.js'
 import { formatDuration } from '../influxql/duration.js'
 import { bucketCount } from '../query/operators/window.js'
+import type { TagSetGroup } from '../query/plan/group-series.js'
 import type { SelectPlan } from '../query/plan/select-plan.js'
 import { printSeam, type Rollup } from '../query/rollups/rollup.js'
 import { computeCalls, planRouted } from '../query/run-select.js'
+import { labelOf } from './conditions.js'
 import { byteCountOf, foldGroups, type GroupPoints, isSelector } from './fold-groups.js'
 import type { Read } from './read-points.js'
-import { runsOf, type SelectedField, selectOf } from './selection.js'
-import { labelsOf, TableMaker } from './table-layout.js'
+import { runsOf, type SelectedField, type Selection, selectOf } from './selection.js'
+import { membersOf, type Reader, readInOrder } from './series-order.js'
+import { type Layout, labelsOf, TableMaker } from './table-layout.js'
 import { timeDimensionOf, WindowGrid, windowOf } from './window-grid.js'
 
 export type Aggregate = Extract<Operation, { kind: 'aggregate' | 'window' }>
 
-/** One SELECT computes several fields, but their tables follow each other. So many points may wait for that. */
-const WAITING_POINTS_MAX = 500_000
+/** One SELECT computes several fields, up to so many points of each series. */
+const SERIES_POINTS_MAX = 100_000
 
 export async function* readAggregates(read: Read, aggregate: Aggregate, tolerance: Tolerance): Chunks {
   const { pace, request } = read.context
   const { groupColumns, range } = read.selection
   const hasWindows = aggregate.kind === 'window'
-  const totals = aggregate.function === 'mean' && groupColumns !== null ? 'group-means' : 'totals'
-  const kind = hasWindows || isSelector(aggregate.function) ? 'points' : totals
+  const kind = layoutOf(aggregate, read.selection)
   const parts = computeFields(read, aggregate, tolerance.allowsWiderWindows)
   const groups =
-    groupColumns === null ? parts : foldGroups(parts, { function: aggregate.function, hasWindows, groupColumns }, pace)
+    groupColumns === null
+      ? parts
+      : foldGroups(parts, { function: aggregate.function, hasWindows, selection: read.selection }, pace)
   const tables = new TableMaker(read.selection)
   const grids = new Map<bigint, WindowGrid>()
   const memory = pace.memory.open()
   try {
     for await (const group of groups) {
       const { labels, labelNames, points, origins, intervalNs } = group
-      const chunkOf = tables.open(labels, { kind, values: [{ name: '_value', type: points.column.type }], labelNames })
+      const values = [{ name: '_value', type: points.column.type }]
+      const chunkOf = tables.open(labels, { kind, values, labelNames, hasWindows })
       if (!hasWindows) {
         if (group.rollup !== undefined && !tolerance.allowsRoundedTimes) throw roundedTimeError(aggregate, group.rollup)
         yield chunkOf({ rowCount: 1, times: points.times, columns: [points.column], labels: origins?.[0] })
@@ -55,10 +61,24 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, toleranc
   }
 }
 
+/** Whether InfluxDB's storage computes it. It computes no mean of a group, and no windows of a group. */
+export function isInStorage(aggregate: Aggregate, { groupColumns, rules }: Selection): boolean {
+  if (rules === 'flux') return false
+  if (aggregate.kind === 'window') return aggregate.rules === 'storage' && groupColumns === null
+  return groupColumns === null || aggregate.function !== 'mean'
+}
+
+function layoutOf(aggregate: Aggregate, selection: Selection): Layout['kind'] {
+  if (isSelector(aggregate.function)) return 'points'
+  if (aggregate.kind === 'window') return isInStorage(aggregate, selection) ? 'points' : 'windows'
+  return isInStorage(aggregate, selection) ? 'totals' : 'summary'
+}
+
 interface Batch {
   readonly fields: readonly SelectedField[]
   readonly tagKeys: readonly string[]
   readonly plan: SelectPlan
+  readonly endsMeasurement: boolean
 }
 
 const plannedBatches = new WeakMap<Read, readonly Batch[]>()
@@ -74,16 +94,24 @@ async function* planBatches(read: Read, aggregate: Aggregate): AsyncGenerator<Ba
   const { selection, context } = read
   const window = aggregate.kind === 'window' ? aggregate : undefined
   const groupColumns = isSelector(aggregate.function) ? null : selection.groupColumns
-  for (const fields of batchFields(read, aggregate)) {
-    const tagKeys = fields[0].tagKeys.filter((key) => groupColumns?.includes(key) ?? true)
+  const batches = [...batchFields(read, aggregate)]
+  for (const [index, fields] of batches.entries()) {
+    const tagKeys = fields[0].tagKeys.filter((key) => groupColumns?.includes(labelOf(key)) ?? true)
     const clauses = {
       function: aggregate.function,
       tagKeys,
       time: window && timeDimensionOf(window),
       timeZone: window?.zone,
     }
-    yield { fields, tagKeys, plan: await planRouted(selectOf(fields, selection.range, clauses), context) }
+    const plan = await planRouted(selectOf(fields, selection.range, clauses), context)
+    yield { fields, tagKeys, plan, endsMeasurement: batches[index + 1]?.[0].table !== fields[0].table }
   }
+}
+
+/** The results of one SELECT for one series. */
+interface SeriesParts {
+  readonly values: readonly string[]
+  readonly parts: readonly GroupPoints[]
 }
 
 async function* computeFields(
@@ -91,45 +119,56 @@ async function* computeFields(
   aggregate: Aggregate,
   allowsWiderWindows: boolean,
 ): AsyncGenerator<GroupPoints> {
-  const { context, moment } = read
-  const window = aggregate.kind === 'window' ? aggregate : undefined
-  const memory = context.pace.memory.open()
+  const { pace } = read.context
+  const memory = pace.memory.open()
+  // The sum of a group does not depend on the order of its series.
+  const isOrdered = read.selection.groupColumns === null || isSelector(aggregate.function)
+  const partBytes = ({ parts }: SeriesParts) => parts.reduce((sum, { points }) => sum + byteCountOf(points), 0)
+  let readers: Reader<SeriesParts>[] = []
   try {
-    for await (const { fields, tagKeys, plan } of plannedBatches.get(read) ?? planBatches(read, aggregate)) {
-      const intervalNs = plan.window !== null && 'intervalNs' in plan.window ? plan.window.intervalNs : 0n
-      if (window !== undefined && intervalNs !== window.everyNs && !allowsWiderWindows) {
-        const [asked, possible] = [window.everyNs, intervalNs].map(formatDuration)
-        throw new HyperbyteError(
-          'invalid',
-          `windows of ${asked} need raw points, but only a rollup has a part of this range; use every: ${possible}`,
-        )
-      }
-      const waiting = fields.map((): GroupPoints[] => [])
-      const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
-      const rollup = scan !== null && isLoneSelector(aggregate) ? plan.rollups?.get(scan.request.table) : undefined
-      for await (const { values, series } of scan === null ? [] : await computeCalls(plan, [scan], context)) {
-        for (const [call, points] of series.entries()) {
-          if (points.count === 0) continue
-          const isRounded = rollup !== undefined && points.times[0] < rollup.seamNs
-          const part = {
-            labels: labelsOf(fields[call], tagKeys, values),
-            points,
-            intervalNs,
-            rollup: isRounded ? rollup : undefined,
-          }
-          if (call === 0) yield part
-          else {
-            memory.take(byteCountOf(points))
-            waiting[call].push(part)
-          }
-        }
-      }
-      for (const parts of waiting) yield* parts
+    for await (const batch of plannedBatches.get(read) ?? planBatches(read, aggregate)) {
+      readers.push(await readerOf(read, aggregate, batch, allowsWiderWindows, memory))
+      if (isOrdered && !batch.endsMeasurement) continue
+      for await (const { parts } of readInOrder(membersOf(readers), partBytes, pace)) yield* parts
+      readers = []
       memory.release()
     }
   } finally {
     memory.release()
   }
+}
+
+async function readerOf(
+  { context, moment }: Read,
+  aggregate: Aggregate,
+  { fields, tagKeys, plan }: Batch,
+  allowsWiderWindows: boolean,
+  memory: MemoryShare,
+): Promise<Reader<SeriesParts>> {
+  const intervalNs = plan.window !== null && 'intervalNs' in plan.window ? plan.window.intervalNs : 0n
+  if (aggregate.kind === 'window' && intervalNs !== aggregate.everyNs && !allowsWiderWindows) {
+    const [asked, possible] = [aggregate.everyNs, intervalNs].map(formatDuration)
+    throw new HyperbyteError(
+      'invalid',
+      `windows of ${asked} need raw points, but only a rollup has a part of this range; use every: ${possible}`,
+    )
+  }
+  async function* read(some: readonly TagSetGroup[]): AsyncGenerator<SeriesParts> {
+    const scan = moment.scanOf(plan, fields[0], some)
+    if (scan === null) return
+    const rollup = isLoneSelector(aggregate) ? plan.rollups?.get(scan.request.table) : undefined
+    for await (const { values, series } of await computeCalls(plan, [scan], context)) {
+      const parts: GroupPoints[] = []
+      for (const [call, points] of series.entries()) {
+        if (points.count === 0) continue
+        const isRounded = rollup !== undefined && points.times[0] < rollup.seamNs
+        const labels = labelsOf(fields[call], tagKeys, values)
+        parts.push({ labels, points, intervalNs, rollup: isRounded ? rollup : undefined })
+      }
+      yield { values, parts }
+    }
+  }
+  return { read, series: await context.pace.run(moment.seriesOf(plan, fields[0], memory)) }
 }
 
 function isLoneSelector(aggregate: Aggregate): boolean {
@@ -145,18 +184,12 @@ function roundedTimeError(aggregate: Aggregate, rollup: Rollup): HyperbyteError 
 }
 
 /** A selector gives the time of its point only if it is the one call of its SELECT. */
-function* batchFields(
-  { selection: { range }, fields, context }: Read,
-  aggregate: Aggregate,
-): Generator<SelectedField[]> {
+function* batchFields({ selection: { range }, fields }: Read, aggregate: Aggregate): Generator<SelectedField[]> {
   const isAlone = isLoneSelector(aggregate)
   const windowCount =
     aggregate.kind === 'window' ? Number(bucketCount(windowOf(aggregate), range.startNs, range.endNs - 1n)) : 1
+  const size = Math.ceil(SERIES_POINTS_MAX / (windowCount + 100))
   for (const run of runsOf(fields, (field) => (isAlone ? field : field.selectKey))) {
-    const { database, measurement } = run[0].table
-    const seriesCount = run.length === 1 ? 1 : context.catalog.seriesIndex(database).ordinalsOf(measurement).length
-    // A table costs as much as twenty of its points.
-    const size = 1 + Math.floor(WAITING_POINTS_MAX / (seriesCount * (windowCount + 20)))
     for (let from = 0; from < run.length; from += size) yield run.slice(from, from + size)
   }
 }

@@ -1,15 +1,20 @@
-/** Lists the measurements, fields, tag keys or values of a tag that have points in the range. It makes no table for a series. */
+/**
+ * Lists the measurements, fields, tag keys or values of a tag. It makes no table for a series.
+ * As InfluxDB's index does, a list mostly covers whole shard groups, so that a dashboard still offers a host that has gone silent.
+ */
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
+import { ALL_TIME, intersects, rangeAround, type TimeRange } from '../domain/time-range.js'
 import { sortListInSteps } from '../domain/work/sort-in-steps.js'
 import { eachInSteps, mapInSteps, PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { Chunks, Table } from '../flux/table.js'
 import { cellBytes } from '../flux/tables/cells.js'
+import type { Catalog } from '../query/catalog.js'
 import { planRouted, runCalls } from '../query/run-select.js'
 import { seriesInTime } from '../query/show/series-in-time.js'
-import { mentions } from './conditions.js'
+import { everyTest, labelOf, mentions } from './conditions.js'
 import type { Read } from './read-points.js'
-import { runsOf, type SelectedField, selectOf } from './selection.js'
+import { runsOf, type SelectedField, type Selection, selectOf } from './selection.js'
 
 const OWN_KEYS = ['_start', '_stop', '_field', '_measurement']
 /** An entry of the set, and one of the sorted list. */
@@ -20,31 +25,56 @@ const SERIES_PER_VALUE_MIN = 4
 /** Gets a key column, and a value that it has. */
 type Visit = (column: string, value: string) => void
 
-/** `column` is null for the names of the key columns. Without names there is no table. */
+/** The times whose series count for a list. `column` is null for the names of the key columns. */
+export function listedRange(selection: Selection, column: string | null, catalog: Catalog): TimeRange {
+  const { database, retentionPolicy, range } = selection
+  if (!isFromIndex(selection, column)) return range
+  if (column === '_measurement') return ALL_TIME
+  // InfluxDB includes the end of the range.
+  const touched = { startNs: range.startNs, endNs: range.endNs + 1n }
+  return catalog
+    .shardGroups(database, retentionPolicy)
+    .filter((group) => intersects(group, touched))
+    .reduce(rangeAround, range)
+}
+
+/** The index does not know the fields of a series. */
+function isFromIndex({ predicate, rules }: Selection, column: string | null): boolean {
+  if (rules === 'flux') return false
+  return everyTest(predicate, (test) =>
+    column === '_field' ? test.column === '_measurement' : test.column !== '_field' && test.column !== '_value',
+  )
+}
+
+/** The selection must have the `listedRange`. */
 export async function* readNames(read: Read, column: string | null): Chunks {
   const { pace } = read.context
   const { predicate } = read.selection
   const isByField = column === '_field' || mentions(predicate, '_field') || mentions(predicate, '_value')
+  const listsMissing = !isFromIndex(read.selection, column)
   const names = new Set<string>()
   const memory = pace.memory.open()
   const visit: Visit = (key, value) => {
     const name = column === null ? key : value
-    const isListed = value !== '' && (column === null || key === column)
+    const isListed = column === null ? value !== '' : key === column && (value !== '' || listsMissing)
     if (!isListed || names.has(name)) return
     memory.take(NAME_BYTES + cellBytes(name))
     names.add(name)
   }
   try {
     for (const run of runsOf(read.fields, ({ selectKey }) => selectKey)) {
-      const tagKeys = run[0].tagKeys.filter((key) => column === null || key === column)
+      const tagKeys = run[0].tagKeys.filter((key) => column === null || labelOf(key) === column)
       const lacksTag = column !== null && !OWN_KEYS.includes(column) && tagKeys.length === 0
-      if (!lacksTag) await (isByField ? visitFields : visitSeries)(read, run, tagKeys, visit)
+      const visitOwn: Visit = lacksTag ? () => visit(column, '') : visit
+      if (!lacksTag || listsMissing) await (isByField ? visitFields : visitSeries)(read, run, tagKeys, visitOwn)
       if (pace.isPauseDue) await pace.pause()
     }
+    if (column === null && names.size > 0) names.add('_field').add('_measurement')
     let list = await pace.run(sortNames([...names]))
-    if (column === null && list.length > 0) list = [...OWN_KEYS, ...list.filter((name) => !OWN_KEYS.includes(name))]
+    const isInStorage = read.selection.rules === 'storage'
+    if (column === null && (list.length > 0 || isInStorage)) list = ['_start', '_stop', ...list]
     const table: Table = { schema: [{ name: '_value', type: 'string', isKey: false }], key: [null] }
-    for (let from = 0; from < list.length; from += PIECE_ROWS) {
+    for (let from = 0; from < Math.max(list.length, Number(isInStorage)); from += PIECE_ROWS) {
       const values = list.slice(from, from + PIECE_ROWS)
       yield { table, rowCount: values.length, columns: [{ type: 'string', values, validity: null }] }
     }
@@ -70,7 +100,7 @@ async function visitFields(read: Read, fields: readonly SelectedField[], tagKeys
     if (present.length === 0) continue
     visit('_measurement', name)
     for (const field of present) visit('_field', field.name)
-    for (const [index, key] of tagKeys.entries()) visit(key, values[index])
+    for (const [index, key] of tagKeys.entries()) visit(labelOf(key), values[index])
   }
 }
 
@@ -101,8 +131,10 @@ async function visitSeries(
   for (const [place, key] of tagKeys.entries()) {
     // The index has the values of all series in order, which saves the sort.
     if (series.length === index.ordinalsOf(measurement).length)
-      await pace.run(mapInSteps(await pace.run(index.tagValues(measurement, key)), (value) => visit(key, value)))
-    else await pace.run(eachInSteps(series, (ordinal) => visit(key, readers[place](ordinal))))
+      await pace.run(
+        mapInSteps(await pace.run(index.tagValues(measurement, key)), (value) => visit(labelOf(key), value)),
+      )
+    else await pace.run(eachInSteps(series, (ordinal) => visit(labelOf(key), readers[place](ordinal))))
   }
 }
 

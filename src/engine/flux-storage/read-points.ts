@@ -7,15 +7,14 @@ import { sortListInSteps } from '../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, pieceRows } from '../domain/work/steps.js'
 import type { Chunks } from '../flux/table.js'
 import { type Rows, rowPieces } from '../query/operators/rows.js'
-import type { TagSetGroup } from '../query/plan/group-series.js'
-import type { SelectPlan } from '../query/plan/select-plan.js'
-import { scanOfGroups, type TableScan } from '../query/plan/table-scan.js'
+import { compareValues, type TagSetGroup } from '../query/plan/group-series.js'
 import { computeCalls, planRouted } from '../query/run-select.js'
 import { byteCountOf, type GroupPiece, tablePieces } from '../query/select/group-pieces.js'
 import { reverseGroups } from '../query/select/selected-pieces.js'
 import type { SelectContext } from '../query/select-context.js'
 import type { Moment } from './moment.js'
 import { runsOf, type SelectedField, type Selection, selectOf } from './selection.js'
+import { type Member, membersOf, type Reader, readInOrder } from './series-order.js'
 import { collision, groupIdOf, labelsOf, TableMaker } from './table-layout.js'
 
 export interface Read {
@@ -27,96 +26,112 @@ export interface Read {
 
 type ChunkOf = ReturnType<TableMaker['open']>
 
-/** `limit` counts for each table; 0 = none. */
-export async function* readPoints(read: Read, limit: number): Chunks {
-  const tables = new TableMaker(read.selection)
-  for (const field of read.fields) {
-    const { plan, scan } = await planPoints(read, [field], limit)
-    let chunkOf: ChunkOf | null = null
-    for await (const { values, rows, isLast } of piecesOf(plan, scan, read.context)) {
-      chunkOf ??= tables.open(labelsOf(field, field.tagKeys, values), {
-        kind: 'points',
-        values: [{ name: '_value', type: field.type }],
-      })
-      for (const piece of rowPieces(rows, PIECE_ROWS)) yield chunkOf(piece)
-      if (isLast) chunkOf = null
-    }
-  }
-}
-
-async function planPoints({ selection, context, moment }: Read, fields: readonly SelectedField[], limit = 0) {
-  const { range, newestCount } = selection
-  const clauses = newestCount > 0 ? { limit: newestCount, isDescending: true } : { limit }
-  const plan = await planRouted(selectOf(fields, range, clauses), context)
-  const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
-  return { plan, scan }
-}
-
-/** The rows of each series ascend. */
-function piecesOf(plan: SelectPlan, scan: TableScan | null, context: SelectContext): AsyncIterable<GroupPiece> | [] {
-  if (scan === null) return []
-  const pieces = tablePieces(plan.refs, scan, context)
-  return plan.isDescending ? reverseGroups(pieces) : pieces
-}
-
-interface Member {
+interface FieldPiece extends GroupPiece {
   readonly field: SelectedField
-  readonly plan: SelectPlan
-  readonly series: TagSetGroup
 }
 
-/** The memory of a listed series. */
-const MEMBER_BYTES = 400
+/** An entry in the list of a group. */
+const MEMBER_BYTES = 64
 /** One element of an array. */
 const LISTED_FIELD_BYTES = 8
 
-/** It holds no rows: it sorts the series by their groups, and reads them in that order. */
+/** `limit` counts for each table; 0 = none. */
+export async function* readPoints(read: Read, limit: number): Chunks {
+  const { pace } = read.context
+  const tables = new TableMaker(read.selection)
+  const memory = pace.memory.open()
+  try {
+    for (const fields of runsOf(read.fields, ({ table }) => table)) {
+      const readers: Reader<FieldPiece>[] = []
+      for (const field of fields) readers.push(await readerOf(read, [field], memory, limit))
+      let chunkOf: ChunkOf | null = null
+      for await (const { field, values, rows, isLast } of readInOrder(membersOf(readers), pieceBytes, pace)) {
+        chunkOf ??= tables.open(labelsOf(field, field.tagKeys, values), {
+          kind: 'points',
+          values: [{ name: '_value', type: field.type }],
+        })
+        for (const piece of rowPieces(rows, PIECE_ROWS)) yield chunkOf(piece)
+        if (isLast) chunkOf = null
+      }
+      memory.release()
+    }
+  } finally {
+    memory.release()
+  }
+}
+
+/** The rows of each series ascend. */
+async function readerOf(
+  { selection, context, moment }: Read,
+  fields: readonly SelectedField[],
+  memory: MemoryShare,
+  limit = 0,
+) {
+  const { range, newestCount } = selection
+  const [field] = fields
+  const clauses = newestCount > 0 ? { limit: limit || newestCount, isDescending: true } : { limit }
+  const plan = await planRouted(selectOf(fields, range, clauses), context)
+  async function* read(series: readonly TagSetGroup[]): AsyncGenerator<FieldPiece> {
+    const scan = moment.scanOf(plan, field, series)
+    if (scan === null) return
+    const pieces = tablePieces(plan.refs, scan, context)
+    for await (const piece of plan.isDescending ? reverseGroups(pieces) : pieces) yield { field, ...piece }
+  }
+  return { plan, field, read, series: await context.pace.run(moment.seriesOf(plan, field, memory)) }
+}
+
+function pieceBytes({ rows }: FieldPiece): number {
+  const [column] = rows.columns
+  return byteCountOf(rows) + (column.type === 'string' ? column.values.reduce((sum, text) => sum + text.length, 0) : 0)
+}
+
+/** It sorts the series by their groups, and reads them in that order. */
 export async function* readGroups(read: Read): Chunks {
   const { selection, context } = read
+  const { pace } = context
   const tables = new TableMaker(selection)
-  const memory = context.pace.memory.open()
+  const memory = pace.memory.open()
   try {
-    const groups = new Map<string, { labelNames: Set<string>; members: Member[] }>()
-    for (const field of read.fields) {
-      const { plan, scan } = await planPoints(read, [field])
-      for (const series of scan?.groups ?? []) {
+    const groups = new Map<string, { labelNames: Set<string>; members: Member<FieldPiece>[] }>()
+    const isEven = read.fields.every(({ tagKeys }) => `${tagKeys}` === `${read.fields[0].tagKeys}`)
+    for (const fields of runsOf(read.fields, ({ table }) => table)) {
+      const fieldOf = new Map<Reader<FieldPiece>, SelectedField>()
+      for (const field of fields) {
+        const reader = await readerOf(read, [field], memory)
+        // A series without points must give its group no columns.
+        if (!isEven || reader.series.some(({ values }) => values.includes(''))) {
+          const present = new Set<readonly string[]>()
+          for await (const { values } of (await readerOf(read, [field], memory, 1)).read(reader.series))
+            present.add(values)
+          reader.series = reader.series.filter(({ values }) => present.has(values))
+        }
+        fieldOf.set(reader, field)
+      }
+      for (const member of membersOf([...fieldOf.keys()])) {
         memory.take(MEMBER_BYTES)
-        const labels = labelsOf(field, field.tagKeys, series.values)
-        const id = groupIdOf(labels, selection.groupColumns!)
+        const field = fieldOf.get(member.reader)!
+        const labels = labelsOf(field, field.tagKeys, member.series.values)
+        const id = groupIdOf(labels, selection)
         const group = groups.get(id) ?? groups.set(id, { labelNames: new Set(), members: [] }).get(id)!
-        group.members.push({ field, plan, series })
+        group.members.push(member)
         for (const name of labels.keys()) group.labelNames.add(name)
-        if (context.pace.isPauseDue) await context.pace.pause()
+        if (pace.isPauseDue) await pace.pause()
       }
     }
-    const ids = await context.pace.run(sortListInSteps([...groups.keys()], compareBytewise))
+    const ids = await pace.run(sortListInSteps([...groups.keys()], compareBytewise))
+    const members = ids.flatMap((id) => groups.get(id)!.members)
     let open: { id: string; type: SelectedField['type']; chunkOf: ChunkOf } | undefined
-    for (const run of runsOf(
-      ids.flatMap((id) => groups.get(id)!.members),
-      ({ field }) => field,
-    )) {
-      const [{ field, plan }] = run
+    for await (const { field, values, rows } of readInOrder(members.values(), pieceBytes, pace)) {
       const { type } = field
-      const scan = scanOfGroups(
-        plan,
-        field.table,
-        run.map(({ series }) => series),
-        context.catalog,
-      )
-      for await (const { values, rows } of piecesOf(plan, scan, context)) {
-        const labels = labelsOf(field, field.tagKeys, values)
-        const id = groupIdOf(labels, selection.groupColumns!)
-        if (open?.id !== id) {
-          const { labelNames } = groups.get(id)!
-          open = {
-            id,
-            type,
-            chunkOf: tables.open(labels, { kind: 'points', values: [{ name: '_value', type }], labelNames }),
-          }
-        }
-        if (open.type !== type) throw collision(open.type, type)
-        for (const piece of rowPieces(rows, PIECE_ROWS)) yield open.chunkOf({ labels, ...piece })
+      const labels = labelsOf(field, field.tagKeys, values)
+      const id = groupIdOf(labels, selection)
+      if (open?.id !== id) {
+        const { labelNames } = groups.get(id)!
+        const chunkOf = tables.open(labels, { kind: 'points', values: [{ name: '_value', type }], labelNames })
+        open = { id, type, chunkOf }
       }
+      if (open.type !== type) throw collision(open.type, type)
+      for (const piece of rowPieces(rows, PIECE_ROWS)) yield open.chunkOf({ labels, ...piece })
     }
   } finally {
     memory.release()
@@ -130,7 +145,12 @@ export async function* readPivot(read: Read): Chunks {
   const listMemory = read.context.pace.memory.open()
   try {
     for (const fields of runsOf(read.fields, ({ table }) => table)) {
-      const { plan, scan } = await planPoints(read, fields)
+      const reader = await readerOf(read, fields, listMemory)
+      const { plan } = reader
+      // Flux sorts the tables of a pivot by their keys.
+      const series = await read.context.pace.run(
+        sortListInSteps([...reader.series], (a, b) => compareValues(a.values, b.values)),
+      )
       // The newest rows need not have every field of their series.
       const known = plan.isDescending ? await fieldsOfSeries(read, fields, listMemory) : null
       const refs = new Map(plan.refs.map(({ name }, index) => [name, index]))
@@ -138,7 +158,7 @@ export async function* readPivot(read: Read): Chunks {
       const seen = new Set<SelectedField>()
       const waiting: Rows[] = []
       let chunkOf: ChunkOf | null = null
-      for await (const { values, rows, isLast } of piecesOf(plan, scan, read.context)) {
+      for await (const { values, rows, isLast } of reader.read(series)) {
         waiting.push(rows)
         for (const field of known?.get(values.join('\0')) ?? []) seen.add(field)
         for (const field of fields)
@@ -177,7 +197,7 @@ async function fieldsOfSeries(
   const known = new Map<string, readonly SelectedField[]>()
   if (fields.length === 1) return known
   const plan = await planRouted(selectOf(fields, selection.range, { function: 'last' }), context)
-  const scan = await context.pace.run(moment.scanOf(plan, fields[0]))
+  const scan = moment.scanOf(plan, fields[0], await context.pace.run(moment.seriesOf(plan, fields[0], memory)))
   for await (const { values, series } of scan === null ? [] : await computeCalls(plan, [scan], context)) {
     memory.take(MEMBER_BYTES + LISTED_FIELD_BYTES * fields.length)
     known.set(

@@ -4,7 +4,7 @@ import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import type { FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
-import type { Predicate } from '../flux/storage-port.js'
+import type { Predicate, Rules } from '../flux/storage-port.js'
 import type { Expr, SelectStatement } from '../influxql/ast.js'
 import { printExpr } from '../influxql/print-expr.js'
 import { withTime } from '../influxql/split-time.js'
@@ -20,6 +20,8 @@ export interface Selection {
   readonly predicate: Predicate
   /** The columns of the group key besides the bounds, in the script's order. Null: each series and field has its own table. */
   readonly groupColumns: readonly string[] | null
+  /** Those of `group`, or else of the last operation. */
+  readonly rules: Rules
   /** Only so many last rows of each series are needed; 0 = all. */
   readonly newestCount: number
 }
@@ -37,7 +39,7 @@ export interface SelectedField extends ScanField {
   readonly mixesSigns: boolean
 }
 
-/** Returns them in the order of their tables: by measurement, and then by name. */
+/** Returns them by measurement, and then by name. */
 export function* selectFields(selection: Selection, catalog: Catalog): Steps<SelectedField[]> {
   const { database, retentionPolicy, range, predicate } = selection
   const fields: SelectedField[] = []
@@ -118,7 +120,7 @@ export function selectOf(fields: readonly SelectedField[], range: TimeRange, cla
       },
     ],
     condition: withTime(condition, bounds),
-    dimensions: [...tagKeys.map((name): Expr => ({ kind: 'varref', name, type: null })), ...(time ? [time] : [])],
+    dimensions: [...tagKeys.map((name): Expr => ({ kind: 'varref', name, type: 'tag' })), ...(time ? [time] : [])],
     fill: time === undefined ? null : { kind: 'none' },
     sortFields: clauses.isDescending ? [{ name: 'time', isAscending: false }] : [],
     limit,

@@ -16,13 +16,14 @@ import { tableBytes } from '../flux/tables/schemas.js'
 import type { Bucket } from '../metadata/buckets/find-bucket.js'
 import type { Catalog } from '../query/catalog.js'
 import type { SelectContext } from '../query/select-context.js'
-import { isPushable, mentions } from './conditions.js'
+import { byRulesOfFlux, isPushable, mentions } from './conditions.js'
 import { describeOperation } from './describe-operation.js'
+import { isSelector } from './fold-groups.js'
 import { mixedTypesError, resolveTypes } from './mixed-types.js'
 import { Moment } from './moment.js'
-import { type Aggregate, planAggregates, readAggregates } from './read-aggregates.js'
+import { type Aggregate, isInStorage, planAggregates, readAggregates } from './read-aggregates.js'
 import { readKeys } from './read-keys.js'
-import { readNames } from './read-names.js'
+import { listedRange, readNames } from './read-names.js'
 import { type Read, readGroups, readPivot, readPoints } from './read-points.js'
 import { runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
 import { groupIdOf, labelsOf } from './table-layout.js'
@@ -55,18 +56,31 @@ export class StoredSource implements Source {
   readonly #bucket: Bucket
   readonly #context: SourceContext
   readonly #operations: readonly Operation[]
+  /** So many operations follow the rules of storage. */
+  readonly #storageCount: number
   /** After `prepare`: the moment of all reads, or else their rows. */
   #prepared: Read | null = null
   #held: readonly Chunk[] | null = null
 
-  constructor(bucket: Bucket, context: SourceContext, operations: readonly Operation[] = []) {
+  constructor(bucket: Bucket, context: SourceContext, operations: readonly Operation[] = [], storageCount = 0) {
     this.#bucket = bucket
     this.#context = context
     this.#operations = operations
+    this.#storageCount = storageCount
   }
 
   get isSortedByTime(): boolean {
     return ['range', 'filter', 'pivot'].includes(this.#operations.at(-1)?.kind ?? '')
+  }
+
+  get isInStorage(): boolean {
+    return this.#storageCount === this.#operations.length && ['range', 'filter'].includes(this.#last?.kind)
+  }
+
+  get needsSort(): boolean {
+    const last = this.#last
+    if (last === undefined || !isAggregate(last) || (last.kind === 'window' && !isSelector(last.function))) return false
+    return !isInStorage(last, this.#selection()!)
   }
 
   /** The operation that decides the layout of the tables. */
@@ -75,9 +89,16 @@ export class StoredSource implements Source {
   }
 
   pushDown(operation: Operation): Source | null {
-    return this.#accepts(operation)
-      ? new StoredSource(this.#bucket, this.#context, [...this.#operations, operation])
-      : null
+    if (!this.#accepts(operation)) return null
+    const isOfFlux =
+      this.#storageCount < this.#operations.length || (operation.kind === 'filter' && operation.rules === 'flux')
+    const operations = [...this.#operations, operation]
+    return new StoredSource(this.#bucket, this.#context, operations, this.#storageCount + Number(!isOfFlux))
+  }
+
+  forkedAt(fork: Source): Source {
+    const storageCount = Math.min(this.#storageCount, (fork as StoredSource).#operations.length)
+    return new StoredSource(this.#bucket, this.#context, this.#operations, storageCount)
   }
 
   describe(): string[] {
@@ -178,17 +199,25 @@ export class StoredSource implements Source {
     const operations = this.#operations
     const range = operations.find((each) => each.kind === 'range')?.range
     if (range === undefined) return null
-    return {
+    const groupIndex = operations.findIndex((each) => each.kind === 'group')
+    const last = this.#last
+    const selection: Selection = {
       database: this.#bucket.database.name,
       retentionPolicy: this.#bucket.policy.name,
       range,
       predicate: {
         kind: 'and',
-        operands: operations.flatMap((each) => (each.kind === 'filter' ? each.predicate : [])),
+        operands: operations.flatMap((each, i) => {
+          if (each.kind !== 'filter') return []
+          return i < this.#storageCount ? each.predicate : byRulesOfFlux(each.predicate)
+        }),
       },
       groupColumns: operations.find((each) => each.kind === 'group')?.columns ?? null,
+      rules: this.#storageCount > (groupIndex < 0 ? operations.indexOf(last) : groupIndex) ? 'storage' : 'flux',
       newestCount: operations.find((each) => each.kind === 'newest')?.count ?? 0,
     }
+    if (last.kind !== 'names') return selection
+    return { ...selection, range: listedRange(selection, last.column, this.#context.catalog) }
   }
 }
 
@@ -201,11 +230,8 @@ function reachesRollup({ database, retentionPolicy, range }: Selection, catalog:
 }
 
 /** Whether SELECTs give the operation's result for these fields. Where they do not, the step of the language also words the error. */
-function canPushDown(
-  operation: Operation,
-  { predicate, groupColumns }: Selection,
-  list: () => readonly SelectedField[],
-): boolean {
+function canPushDown(operation: Operation, selection: Selection, list: () => readonly SelectedField[]): boolean {
+  const { predicate, groupColumns } = selection
   if (operation.kind === 'pivot') {
     const isColumn = ({ name, tagKeys, selectKey }: SelectedField, _: number, [first]: SelectedField[]): boolean =>
       selectKey === first.selectKey && !name.startsWith('_') && !tagKeys.includes(name)
@@ -215,7 +241,7 @@ function canPushDown(
   const fields = list()
   if (fields.some(({ type }) => type === 'string' || type === 'boolean')) return false
   if (operation.function !== 'mean' || groupColumns === null) return true
-  return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), groupColumns))).size === fields.length
+  return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), selection))).size === fields.length
 }
 
 function readLast(read: Read, last: LayoutOperation, tolerance: Tolerance): Chunks {

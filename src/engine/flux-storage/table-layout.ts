@@ -4,7 +4,9 @@ import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import { type Column, type ColumnType, setValid, validityWordCount } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Chunk, Schema, Table, TableColumn } from '../flux/table.js'
+import { constantColumn } from '../flux/tables/cells.js'
 import { constantStrings } from '../query/operators/column-slice.js'
+import { labelOf } from './conditions.js'
 import type { SelectedField, Selection } from './selection.js'
 
 export type Labels = ReadonlyMap<string, string>
@@ -21,22 +23,25 @@ export interface LabelledRows {
 
 export interface Layout {
   /**
-   * The order of the columns after the bounds, as in InfluxDB. Its storage cannot compute the mean of a group, so that has Flux's order.
+   * The order of the columns, as in InfluxDB. Its storage makes `totals`, and Flux makes `summary` and `windows`.
    *
-   *   points       _time, _value, labels
-   *   totals       _value, the key's labels
-   *   group-means  the key's labels, _value
-   *   pivot        _time, labels, fields
+   *   points     bounds, _time, _value, labels
+   *   totals     bounds, _value, the key's labels
+   *   summary    key, _value
+   *   windows    _time, key, _value
+   *   pivot      bounds, _time, labels, fields
    */
-  readonly kind: 'points' | 'totals' | 'group-means' | 'pivot'
+  readonly kind: 'points' | 'totals' | 'summary' | 'windows' | 'pivot'
+  /** Windows put the bounds into the key. */
+  readonly hasWindows?: boolean
   readonly values: readonly { readonly name: string; readonly type: ColumnType }[]
   /** Absent: those of the first series. */
   readonly labelNames?: Iterable<string> | undefined
 }
 
-const OWN_COLUMNS = ['_start', '_stop', '_time', '_value', '_field', '_measurement']
+const BOUNDS = ['_start', '_stop']
 
-/** `values` are those of `tagKeys`; '' means that the series lacks the tag. */
+/** Returns them in bytewise order. `values` are those of `tagKeys`; '' means that the series lacks the tag. */
 export function labelsOf(
   { name, table }: SelectedField,
   tagKeys: readonly string[],
@@ -44,22 +49,18 @@ export function labelsOf(
 ): Map<string, string> {
   const labels = new Map<string, string>().set('_field', name).set('_measurement', table.measurement)
   for (const [index, key] of tagKeys.entries()) {
-    if (values[index] === '') continue
-    if (OWN_COLUMNS.includes(key)) {
-      const text = `${table.measurement} has a tag ${key}, and Flux has a column of that name; give it another with REPAIR … RENAME`
-      throw new HyperbyteError('invalid', text)
-    }
-    labels.set(key, values[index])
+    if (values[index] !== '') labels.set(labelOf(key), values[index])
   }
-  return labels
+  // Capitals sort before the underscore.
+  return tagKeys[0] < '_n' ? new Map([...labels].sort(([a], [b]) => compareBytewise(a, b))) : labels
 }
 
-/** Sorts as the group keys do. */
-export function groupIdOf(labels: Labels, groupColumns: readonly string[]): string {
-  return groupColumns
-    .toSorted()
-    .map((name) => labels.get(name) ?? '')
-    .join('\0')
+/** Sorts as the groups do. InfluxDB's storage puts a missing tag last. Flux leaves it out of the key, and compares as `compareTuples`. */
+export function groupIdOf(labels: Labels, { groupColumns, rules }: Selection): string {
+  if (rules === 'storage') return groupColumns!.map((name) => labels.get(name) ?? '\u{10ffff}').join('\0')
+  const idOf = (name: string, i: number) =>
+    labels.has(name) ? `${String.fromCharCode(0x7fff - i)}${labels.get(name)}\0` : ''
+  return groupColumns!.toSorted().map(idOf).join('')
 }
 
 export function collision(type: ColumnType, other: ColumnType): HyperbyteError {
@@ -76,58 +77,76 @@ export class TableMaker {
 
   /** Begins the table of a series, or of its group. Returns the function that makes its chunks. */
   open(first: Labels, layout: Layout): (rows: LabelledRows) => Chunk {
-    const { startNs, endNs } = this.#selection.range
+    const { range, groupColumns, rules } = this.#selection
     const schema = this.#schemaOf([...(layout.labelNames ?? first.keys())], layout)
-    const key = schema.map(({ name, isKey }, index) =>
-      isKey ? ([startNs, endNs][index] ?? first.get(name) ?? '') : null,
-    )
-    const table: Table = { schema, key }
+    const cellOf = (name: string) =>
+      name === '_start' ? range.startNs : name === '_stop' ? range.endNs : (first.get(name) ?? '')
+    const key = schema.map(({ name, isKey }) => (isKey ? cellOf(name) : null))
+    const hasOwnKey = groupColumns !== null && rules === 'storage' && layout.kind === 'points'
+    const groupKey = hasOwnKey ? this.#keyOf([]).map((each) => ({ value: cellOf(each.name), ...each })) : undefined
+    const table: Table = { schema, key, groupKey }
     const firstValue = schema.findIndex(({ name }) => name === layout.values[0]?.name)
     return ({ rowCount, times, columns, labels = first }) => ({
       table,
       rowCount,
       columns: schema.map(({ name, isKey, type }, index): Column | null => {
         if (isKey) return null
-        if (type === 'time') return { type, values: times, validity: null }
-        return columns[index - firstValue] ?? labelColumn(name, labels, rowCount)
+        if (name === '_time') return { type: 'time', values: times, validity: null }
+        if (type === 'time') return constantColumn(type, cellOf(name), rowCount)
+        return columns[index - firstValue] ?? labelColumn(name, labels, rowCount, rules === 'storage' ? '' : null)
       }),
     })
   }
 
-  #schemaOf(names: string[], { kind, values }: Layout): Schema {
+  /** Flux's own `group` lists the labels of its first series, and then each new one. */
+  #schemaOf(names: string[], { kind, values, hasWindows }: Layout): Schema {
     const id = `${kind}\0${names.join('\0')}\0\0${values.map(({ name, type }) => `${type} ${name}`).join('\0')}`
     const known = this.#schemas.get(id)
     if (known !== undefined) return known
-    const { groupColumns } = this.#selection
-    const time = (name: string, isKey: boolean): TableColumn => ({ name, type: 'time', isKey })
-    const labels = names
-      .sort(compareBytewise)
-      .map((name): TableColumn => ({ name, type: 'string', isKey: groupColumns?.includes(name) ?? true }))
+    const { groupColumns, rules } = this.#selection
+    if (rules === 'storage') names.sort(compareBytewise)
+    const key = this.#keyOf(names)
+    const isKey = (name: string) => key.some((each) => each.name === name)
+    const bounds = BOUNDS.map((name) => columnOf(name, hasWindows === true || isKey(name)))
+    const labels = names.map((name) => columnOf(name, groupColumns === null || isKey(name)))
     const own = values.map(({ name, type }) => ({ name, type, isKey: false }))
-    // The total of a group has each column that the script names, also a tag that its series lack.
-    const keyLabels =
-      groupColumns === null
-        ? labels
-        : [...new Set(groupColumns)]
-            .filter((name) => name !== '_start' && name !== '_stop')
-            .map((name): TableColumn => ({ name, type: 'string', isKey: true }))
-    const rest = {
-      points: [time('_time', false), ...own, ...labels],
-      totals: [...own, ...keyLabels],
-      'group-means': [...keyLabels, ...own],
-      pivot: [time('_time', false), ...labels, ...own],
-    }
-    const schema = [time('_start', true), time('_stop', true), ...rest[kind]]
+    const time = columnOf('_time', false)
+    const schema = {
+      points: [...bounds, time, ...own, ...labels],
+      totals: [...bounds, ...own, ...key.slice(BOUNDS.length)],
+      summary: [...key, ...own],
+      windows: [time, ...key, ...bounds.filter(({ name }) => !isKey(name)), ...own],
+      pivot: [...bounds, time, ...labels, ...own],
+    }[kind]
     this.#schemas.set(id, schema)
     return schema
   }
+
+  /** A group of InfluxDB's storage has the bounds and each column that the script names, also a tag that its series lack. */
+  #keyOf(labelNames: readonly string[]): TableColumn[] {
+    const { groupColumns, rules } = this.#selection
+    const isNamed = groupColumns !== null && rules === 'storage'
+    return [...new Set([...BOUNDS, ...(isNamed ? groupColumns : labelNames)])]
+      .filter((name) => isNamed || (groupColumns?.includes(name) ?? true))
+      .map((name) => columnOf(name, true))
+  }
 }
 
-function labelColumn(name: string, labels: NonNullable<LabelledRows['labels']>, rowCount: number): Column {
-  if (!Array.isArray(labels)) return constantStrings(labels.get(name) ?? null, rowCount)
+function columnOf(name: string, isKey: boolean): TableColumn {
+  return { name, type: name === '_time' || BOUNDS.includes(name) ? 'time' : 'string', isKey }
+}
+
+/** `missing` is the cell of a series without this label. An empty window has no series. */
+function labelColumn(
+  name: string,
+  labels: NonNullable<LabelledRows['labels']>,
+  rowCount: number,
+  missing: '' | null,
+): Column {
+  if (!Array.isArray(labels)) return constantStrings(labels.get(name) ?? missing, rowCount)
   const validity = new Uint32Array(validityWordCount(rowCount))
   const values = labels.map((ofRow, row) => {
-    if (ofRow?.has(name)) setValid(validity, row)
+    if (ofRow !== undefined && (missing !== null || ofRow.has(name))) setValid(validity, row)
     return ofRow?.get(name) ?? ''
   })
   return { type: 'string', values, validity }

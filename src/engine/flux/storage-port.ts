@@ -1,6 +1,9 @@
 /**
  * All that the language knows of stored data. `from()` returns a source. While the script is evaluated, each following transformation offers itself
  * to that source (pushdown), and becomes a transformation of its own only if the source declines.
+ *
+ * InfluxDB's storage gives other results than Flux's transformations: it takes a missing tag for "", and has its own keys and columns.
+ * We push down more than InfluxDB. So a source follows the *rules of storage* as far as InfluxDB would push, and from there the *rules of Flux*.
  */
 
 import type { ColumnType } from '../domain/columns/column.js'
@@ -33,8 +36,14 @@ export interface FluxStorage {
 export interface Source {
   /** The times of each table ascend, and lie inside the range. */
   readonly isSortedByTime?: boolean
+  /** InfluxDB's storage would do all its operations, and could still compute windows. */
+  readonly isInStorage?: boolean
+  /** In InfluxDB, a transformation does the last operation, and sorts the tables by their keys. */
+  readonly needsSort?: boolean
   /** Returns the source whose tables are the result of the operation, or null. */
   pushDown(operation: Operation): Source | null
+  /** Several steps read `fork`, from which this source was made. InfluxDB pushes down nothing after that. */
+  forkedAt?(fork: Source): Source
   /**
    * Called for the sources of all results before the first one is read, and so before `to` stores its rows. No later read returns what
    * the script itself stores. A source may be prepared several times.
@@ -56,10 +65,12 @@ export interface Tolerance {
 
 export type PushedFunction = 'count' | 'sum' | 'mean' | 'min' | 'max' | 'first' | 'last'
 
+export type Rules = 'storage' | 'flux'
+
 /** Functions are offered only with their default columns, and `filter` only if it drops empty tables. */
 export type Operation =
   | { readonly kind: 'range'; readonly range: TimeRange }
-  | { readonly kind: 'filter'; readonly predicate: Predicate }
+  | { readonly kind: 'filter'; readonly predicate: Predicate; readonly rules: Rules }
   /** With the mode `by`. */
   | { readonly kind: 'group'; readonly columns: readonly string[] }
   | { readonly kind: 'aggregate'; readonly function: PushedFunction }
@@ -79,6 +90,7 @@ export type Operation =
 export interface WindowAggregate {
   readonly kind: 'window'
   readonly function: PushedFunction
+  readonly rules: Rules
   /** One of these two is 0. */
   readonly everyNs: bigint
   readonly everyMonths: number

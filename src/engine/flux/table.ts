@@ -14,6 +14,11 @@ export interface TableColumn {
   readonly isKey: boolean
 }
 
+/** A column of a table, with its value if it is in the key. */
+export interface KeyedColumn extends TableColumn {
+  readonly value: Cell
+}
+
 /** Tables with equal columns should share this array, because transformations prepare their work once for each. */
 export type Schema = readonly TableColumn[]
 
@@ -21,6 +26,8 @@ export interface Table {
   readonly schema: Schema
   /** The value of each key column, at its index in the schema. The other entries are null. */
   readonly key: readonly Cell[]
+  /** The key of a group from InfluxDB's storage has the script's columns in the script's order, also a tag that the table lacks. */
+  readonly groupKey?: readonly KeyedColumn[]
 }
 
 /** Nobody may change its arrays. They can be longer than `rowCount`, which is at most `PIECE_ROWS`. */

@@ -15,7 +15,7 @@ export function checkDimensions(dimensions: readonly Expr[]): bigint {
   for (const dimension of dimensions) {
     switch (dimension.kind) {
       case 'varref':
-        if (dimension.name.toLowerCase() !== 'time') break
+        if (dimension.name.toLowerCase() !== 'time' || dimension.type === 'tag') break
         throw invalid('time() is a function and expects at least one argument')
       case 'call':
         intervalNs = checkTimeCall(dimension, intervalNs)

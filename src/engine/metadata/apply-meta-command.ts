@@ -14,6 +14,7 @@ import {
   type GrantedPrivilege,
   hasAdmin,
   JWT_TOLERANCE_MS,
+  KEPT_RUNS_LEVEL,
   type MetaCommand,
   type MetaState,
   RESTORING_LEVEL,
@@ -122,7 +123,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
     case 'request-task-run':
     case 'run-task': {
       const { tasks: before = [], ...rest } = state
-      const tasks = withTaskCommand(before, command)
+      const tasks = withTaskCommand(before, command, (state.level ?? KEPT_RUNS_LEVEL) >= KEPT_RUNS_LEVEL ? 100 : 10)
       return tasks.length === 0 ? rest : { tasks, ...rest }
     }
     case 'create-continuous-query':

@@ -175,6 +175,8 @@ export const AGREED_TYPES_LEVEL = 5
 export const ENDED_ACCESS_LEVEL = 11
 /** From this level on, all nodes know `mark-restoring`, and keep the last backup note of each repository. */
 export const RESTORING_LEVEL = 11
+/** From this level on, a task keeps 100 runs instead of 10. */
+export const KEPT_RUNS_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000

@@ -6,7 +6,6 @@ import { earlier } from '../domain/time-range.js'
 /** Each node applies these limits to an agreed change, so other values need a new level. */
 const TASK_COUNT_MAX = 1000
 const TASKS_CHARACTERS_MAX = 4 * 2 ** 20
-const RUN_COUNT_MAX = 10
 const REQUESTED_COUNT_MAX = 5000
 
 export interface Task {
@@ -39,6 +38,8 @@ export interface TaskDefinition {
 export interface TaskSchedule {
   readonly everyNs: bigint
   readonly everyMonths: number
+  /** The interval as the script spells it. */
+  readonly everyText?: string | undefined
   readonly cron: string
   readonly offsetNs: bigint
   /** The day of the month and the weekday of `cron` must both match. Otherwise one is enough. */
@@ -97,12 +98,12 @@ export type TaskCommand = { readonly id: string } & (
   | { readonly kind: 'run-task'; readonly run: TaskRun; readonly position: TaskPosition | null }
 )
 
-/** Throws `conflict` or `invalid`. A command for a task that is gone changes nothing. */
-export function withTaskCommand(tasks: readonly Task[], command: TaskCommand): readonly Task[] {
+/** Throws `conflict` or `invalid`. A command for a task that is gone changes nothing. A task keeps `runCountMax` runs. */
+export function withTaskCommand(tasks: readonly Task[], command: TaskCommand, runCountMax: number): readonly Task[] {
   const after =
     command.kind === 'create-task'
       ? [...tasks, newTask(tasks, command)]
-      : tasks.flatMap((task) => (task.id === command.id ? changed(task, command) : task))
+      : tasks.flatMap((task) => (task.id === command.id ? changed(task, command, runCountMax) : task))
   const length = after.reduce((sum, { definition: { flux, description } }) => sum + flux.length + description.length, 0)
   if (after.length > TASK_COUNT_MAX || length > TASKS_CHARACTERS_MAX)
     throw new HyperbyteError(
@@ -130,7 +131,7 @@ function newTask(tasks: readonly Task[], { id, definition, completedNs }: TaskCo
   }
 }
 
-function changed(task: Task, command: Exclude<TaskCommand, { kind: 'create-task' }>): Task | [] {
+function changed(task: Task, command: Exclude<TaskCommand, { kind: 'create-task' }>, runCountMax: number): Task | [] {
   switch (command.kind) {
     case 'drop-task':
       return []
@@ -139,7 +140,7 @@ function changed(task: Task, command: Exclude<TaskCommand, { kind: 'create-task'
     case 'request-task-run':
       return { ...task, progress: withRequest(task.progress, command.run) }
     case 'run-task':
-      return { ...task, progress: withRun(task.progress, command.run, command.position) }
+      return { ...task, progress: withRun(task.progress, command, runCountMax) }
   }
 }
 
@@ -164,7 +165,11 @@ function withRequest(progress: TaskProgress, run: RequestedRun): TaskProgress {
   return { ...progress, requested: [...requested, run] }
 }
 
-function withRun(before: TaskProgress, run: TaskRun, position: TaskPosition | null): TaskProgress {
+function withRun(
+  before: TaskProgress,
+  { run, position }: TaskCommand & { kind: 'run-task' },
+  runCountMax: number,
+): TaskProgress {
   const { requested = [], ...progress } = before
   // A run can end while another node cancels it. The first record counts.
   if (progress.runs.some(({ id, isCanceled }) => id === run.id && (isCanceled || run.isCanceled))) return before
@@ -178,6 +183,6 @@ function withRun(before: TaskProgress, run: TaskRun, position: TaskPosition | nu
     ...position,
     ...outcome,
     ...(left.length > 0 && { requested: left }),
-    runs: [run, ...progress.runs].slice(0, RUN_COUNT_MAX),
+    runs: [run, ...progress.runs].slice(0, runCountMax),
   }
 }

@@ -22,6 +22,7 @@ export function readDefinition(flux: string, nowNs: bigint, followsVersion2: boo
   const schedule = {
     everyNs: every?.ns ?? 0n,
     everyMonths: every?.months ?? 0,
+    ...(written && { everyText: written.text }),
     cron: cron ?? '',
     offsetNs: offset?.ns ?? 0n,
     ...(cron && followsVersion2 && { needsBothDays: true as const }),

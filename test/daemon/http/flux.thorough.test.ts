@@ -136,7 +136,7 @@ test('to() is logged as a change, and buckets() lists only what the client may r
 })
 
 test('an error after the first byte is the last table', async () => {
-  const query = `${ALL.replace('cpu', 'long')} |> map(fn: (r) => ({r with _value: 1 / r._value}))`
+  const query = `${ALL.replace('cpu', 'long')} |> filter(fn: (r) => 1 / r._value > -9)`
   const { status, text } = await post(JSON.stringify({ query }))
   expect([status, text.slice(-300)]).toEqual([200, expect.stringMatching(/,error,reference\r\n.*zero/)])
 })

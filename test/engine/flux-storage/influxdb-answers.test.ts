@@ -60,7 +60,7 @@ test.each([
   [`${of('temp')} |> ${only('room')} |> map(fn: (r) => ({v: 1}))`, []],
   [
     `${of('rain|temp')} |> group(columns: ["site"]) |> count() |> map(fn: (r) => ({name: "<\${r.site}>", n: r._value}))`,
-    [' | n=4i name=<>; n=2i name=<roof>'],
+    [' | n=2i name=<roof>; n=4i name=<>'],
   ],
 ])('%s', async (script, tables) => {
   expect(await ask(script)).toEqual(tables)
@@ -120,7 +120,7 @@ test.each([
   [`${LAMP} |> ${only('_time')}`, `_time=${MARCH}; _time=${MAY}`],
   [
     `import "influxdata/influxdb" influxdb.cardinality(bucket: "db", start: 0, stop: 2025-01-01, predicate: (r) => r._measurement == "state")`,
-    '_value=3i',
+    '_value=2i',
   ],
   [`${of('switch')} |> toString() |> ${only('_value')} |> sort()`, '_value=true; _value=yes'],
 ])('beside a series with two types: %s', async (script, rows) => {

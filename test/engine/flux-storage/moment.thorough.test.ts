@@ -101,15 +101,22 @@ async function readAround(steps: string, change: string, isFlushed = false) {
 }
 
 test.each(
-  ['yield()', 'last()', 'group(columns: ["_field", "s"])'].flatMap((steps) =>
+  ['yield()', 'last()', 'group(columns: ["s", "_field"])', 'filter(fn: (r) => r._value > 0)'].flatMap((steps) =>
     ['DROP MEASUREMENT m', "DROP SERIES WHERE s = 'a'", 'm,s=a f=8,g=9 1'].map((change) => [steps, change]),
   ),
 )('a slow reader of %s gets all fields from before %s', async (steps, change) => {
-  for (const isFlushed of [false, true]) expect(await readAround(steps, change, isFlushed)).toEqual([1, 3, 2, 4])
+  for (const isFlushed of [false, true]) expect(await readAround(steps, change, isFlushed)).toEqual([1, 2, 3, 4])
 })
 
-test('a read fails if a later field needs the index, and series have left it', async () => {
-  await expect(readAround('filter(fn: (r) => r._value > 0)', 'DROP MEASUREMENT m')).rejects.toThrow(
-    'series of m were deleted while the script read them',
-  )
+test('a later branch fails if it needs the index, and series have left it', async () => {
+  const db = await openWith('m,s=a f=1,g=2 1\nm,s=b f=3,g=4 1')
+  const script = `data = ${from('r._value > 0')}
+    data |> spread() |> yield(name: "a")
+    data |> to(bucket: "db") |> yield(name: "b")`
+  const read = async () => {
+    let isDropped = false
+    for await (const { kind } of db.engine.flux.run(fluxRequestOf(script)))
+      if (kind === 'chunk' && !isDropped) isDropped = Boolean(await db.ask('DROP MEASUREMENT m'))
+  }
+  await expect(read()).rejects.toThrow('series of m were deleted while the script read them')
 })

@@ -81,7 +81,7 @@ const last = fc.oneof(
     'top(n: 4)',
   ),
   pick(
-    'keys() |> keep(columns: ["_value"]) |> distinct() |> sort()',
+    'keys() |> keep(columns: ["_value"]) |> distinct() |> sort() |> filter(fn: (r) => r._value !~ /^_st/)',
     'keys()',
     'distinct(column: "dc")',
     'keep(columns: ["dc", "_field"]) |> distinct(column: "dc")',
@@ -114,8 +114,8 @@ test.each([
     last,
     async ([from, to], tests, ofSeries, columns, end) => {
       const head = `import "timezone"\nfrom(bucket: "db") |> range(start: ${START_S + from}, stop: ${START_S + to})`
-      // Only storage chooses the first and last row of a group by time.
-      const isGrouped = columns !== '' && !/^(first|last)/.test(end)
+      // Only storage chooses the first and last row of a group by time, and has a missing tag in the key.
+      const isGrouped = columns !== '' && !/^(first|last|keys)/.test(end)
       const steps = [
         ...[...tests, ofSeries].map((condition) => `filter(fn: (r) => ${condition})`),
         ...(isGrouped ? [`group(columns: ["_start", "_stop", ${columns}])`] : []),

@@ -61,7 +61,10 @@ describe('on stored points', () => {
       'import "influxdata/influxdb/schema"\nschema.measurements(bucket: "db") |> filter(fn: (r) => r._value =~ /^m/)',
       [' | _value=m; _value=mixed'],
     ],
-    ['import "influxdata/influxdb/schema"\nschema.measurements(bucket: "db", start: -30d)', []],
+    [
+      'import "influxdata/influxdb/schema"\nschema.measurements(bucket: "db", start: -30d) |> count()',
+      [' | _value=6i'],
+    ],
     [`${of('m')} |> keep(columns: ["x"]) |> group() |> distinct(column: "x")`, [' | _value=1']],
     ['buckets() |> keep(columns: ["name"])', [' | name=db; name=db/autogen']],
   ])('%s', async (script, tables) => {
@@ -70,7 +73,6 @@ describe('on stored points', () => {
 
   test.each([
     [of('mixed'), 'the field v of mixed is both float and string'],
-    [of('odd'), 'odd has a tag _stop'],
     ['from(bucket: "db")', 'unbounded read'],
     ['from(bucket: "db/none") |> range(start: 0)', 'could not find bucket "db/none"'],
     [`${of('m')} |> aggregateWindow(every: 1s, fn: sum)`, 'max-select-buckets'],

@@ -11,8 +11,8 @@ const print = ({ kind, operands, column, operator, value, regex, isNegated }) =>
 
 test.each([
   ['r["a"] == v.x or 1.5 < r._value', '(a == y or _value > 1.5)', false],
-  ['contains(value: r.a, set: ["b", v.x]) and not exists r.c', '((a == b or a == y) and not c exists)', false],
-  ['"b" != r.a', '(a exists and a != b)', false],
+  ['contains(value: r.a, set: ["b", v.x]) and not exists r.c', 'not c exists,(a == b or a == y)', false],
+  ['"b" != r.a', 'a != b', false],
   ['if v.x == "all" then true else is(r: r, text: v.x)', 'a == y', false],
   ['r.a !~ /b/ and r._value * 2.0 > 1.0', 'not a match b', true],
   ['r.a == "b" or r._time > now()', '', true],
@@ -62,7 +62,7 @@ test.each([
   ['raw |> pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "a")', ''],
   ['raw |> filter(fn: (r) => true, onEmpty: "keep")', ''],
   ['raw |> v1.fieldsAsCols() |> limit(n: 1)', 'pivot,limit'],
-  ['schema.tagValues(bucket: "b", tag: "host")', 'filter,names'],
+  ['schema.tagValues(bucket: "b", tag: "host")', 'names'],
   ['raw |> keep(columns: ["host"]) |> distinct(column: "host")', 'keys'],
   ['raw |> keep(columns: ["_time"]) |> distinct(column: "_time")', ''],
   ['raw |> window(every: 1m) |> mean()', 'window'],

@@ -1,12 +1,13 @@
 /** Applies a script's function to the rows of chunks: with vectors if it can, and else row by row. */
 
+import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import type { Column, ColumnType } from '../../domain/columns/column.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
 import { fail } from '../script-error.js'
-import type { Cell, Chunk, Table } from '../table.js'
+import type { Cell, Chunk, KeyedColumn, Table } from '../table.js'
 import { columnOf, constantColumn, isColumnType } from '../tables/cells.js'
 import { CELL_BYTES, cellAt } from '../tables/chunks.js'
-import { dataColumn, indexOf, isInKey, type KeyedColumn, keyColumn, tableOf } from '../tables/schemas.js'
+import { dataColumn, indexOf, isInKey, keyColumn, tableOf } from '../tables/schemas.js'
 import type { Memory, Work } from '../work.js'
 import { MeteredEvaluation } from './evaluation.js'
 import {
@@ -60,12 +61,12 @@ export class RowFunction {
    * Returns the records as rows. Columns of the key of `keyed` stay in the key if they are constant. A property that is a null without a
    * type makes no column, and the rows are then not `isComplete`.
    */
-  *map(inputs: Inputs, keyed: Table): Work<{ rows: Chunk; isComplete: boolean }> {
+  *map(inputs: Inputs, keyed: Table, isSorted = false): Work<{ rows: Chunk; isComplete: boolean }> {
     const [{ rowCount }] = Object.values(inputs)
     const properties = requireRecord(yield* this.#apply(inputs, rowCount))
     const keyedColumns: KeyedColumn[] = []
     const columns: (Column | null)[] = []
-    for (const [name, value] of properties) {
+    for (const [name, value] of isSorted ? [...properties].sort(([a], [b]) => compareBytewise(a, b)) : properties) {
       const isKey = value.type !== 'vector' && isInKey(keyed, name)
       if (typeOf(value) === 'null' && !isKey) continue
       const type = typeOf(value) === 'null' ? keyed.schema[indexOf(keyed, name)].type : requireColumnType(name, value)

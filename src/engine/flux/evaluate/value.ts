@@ -67,7 +67,7 @@ export interface Package {
   readonly members: Properties
 }
 
-/** See `null-logic.ts`. */
+/** See `vectorized-map.ts`. */
 export type NullLogic = 'false' | 'unknown'
 
 export interface ScriptContext {

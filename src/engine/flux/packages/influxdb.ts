@@ -1,6 +1,6 @@
 /** The packages below `influxdata/influxdb`. Those that list names spell out steps that storage answers from its index. */
 
-import { builtin, composed, evaluateText, pure, streamValue } from '../declare/functions.js'
+import { builtin, composed, evaluateText, pure } from '../declare/functions.js'
 import { bound, callback, moment, or, string, tables } from '../declare/parameters.js'
 import { cellOfValue, scalar, type Value } from '../evaluate/value.js'
 import { BUCKET, bucketOf, buckets, from } from '../transformations/from.js'
@@ -16,28 +16,17 @@ const FILTERED = { bucket: string, predicate, ...RANGE }
 const OF_MEASUREMENT = { bucket: string, measurement: string, ...RANGE }
 
 const IN_MEASUREMENT = '(r) => r._measurement == measurement'
-const SORTED_LIST = 'keep(columns: ["_value"]) |> distinct() |> sort()'
 const series = (fn: string) => `from(bucket: bucket) |> range(start: start, stop: stop) |> filter(fn: ${fn})`
-const keysWhere = (fn: string) => `${series(fn)} |> keys() |> ${SORTED_LIST}`
+const keysWhere = (fn: string) => `${series(fn)} |> keys() |> keep(columns: ["_value"]) |> distinct()`
 const valuesWhere = (tag: string, fn: string) =>
-  `${series(fn)} |> keep(columns: [${tag}]) |> group() |> distinct(column: ${tag}) |> sortNames()`
-
-/** Only the library calls it. A list from storage is sorted already, and has no empty name. */
-export const sortNames = builtin('Sorts a list of names.', { tables }, ({ tables }, evaluation) =>
-  tables.source === null
-    ? evaluateText(
-        'tables |> sort() |> filter(fn: (r) => string(v: r._value) != "")',
-        [['tables', streamValue(tables)]],
-        evaluation,
-      )
-    : streamValue(tables),
-)
+  `${series(fn)} |> keep(columns: [${tag}]) |> group() |> distinct(column: ${tag})`
 
 const CARDINALITY = `union(tables: [
     array.from(rows: [{_value: 0}]),
     (if isId then from(bucketID: bucket) else from(bucket: bucket))
-      |> range(start: start, stop: stop) |> filter(fn: predicate) |> onlyKeys() |> limit(n: 1) |> map(fn: (r) => ({_value: 1})),
-  ]) |> sum() |> map(fn: (r) => ({_start: start, _stop: stop, _value: r._value})) |> group(columns: ["_start", "_stop"])`
+      |> range(start: start, stop: stop) |> filter(fn: predicate) |> onlyKeys()
+      |> drop(columns: ["_field", "_value"]) |> limit(n: 1) |> map(fn: (r) => ({_value: 1})),
+  ]) |> sum()`
 
 export const INFLUXDB = {
   from,
@@ -45,7 +34,7 @@ export const INFLUXDB = {
   wideTo,
   buckets,
   cardinality: builtin(
-    'Counts the pairs of series and field that have points in the range.',
+    'Counts the series that have points in the range.',
     { ...BUCKET, start: bound, stop, predicate },
     (args, evaluation) => {
       const variables: Record<string, Value> = {

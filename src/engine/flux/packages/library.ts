@@ -42,7 +42,7 @@ import { BITWISE } from './bitwise.js'
 import { ARRAY, ARRAY_CASTS, CSV, DICT } from './collections.js'
 import { BOUNDARIES, DATE, TIMEZONE } from './date.js'
 import { GENERATE } from './generate.js'
-import { INFLUXDB, LAST_SUCCESS_OPTION, SCHEMA, sortNames, TASKS } from './influxdb.js'
+import { INFLUXDB, LAST_SUCCESS_OPTION, SCHEMA, TASKS } from './influxdb.js'
 import { MATH } from './math.js'
 import { MONITOR, WRITE_OPTION } from './monitor.js'
 import { REGEXP } from './regexp.js'
@@ -152,7 +152,7 @@ const IMPORTS = {
   table: 'experimental/table',
 }
 
-export const LIBRARY_SCOPE = new Scope<Value>(null).define('onlyKeys', onlyKeys).define('sortNames', sortNames)
+export const LIBRARY_SCOPE = new Scope<Value>(null).define('onlyKeys', onlyKeys)
 for (const [name, value] of PRELUDE) LIBRARY_SCOPE.define(name, value)
 for (const [name, path] of Object.entries(IMPORTS))
   LIBRARY_SCOPE.define(name, { type: 'package', raw: requirePackage(path) })

@@ -34,7 +34,7 @@ export async function* runScript(script: Script, context: ScriptContext): AsyncG
   let execution: Execution | undefined
   try {
     const results = await perform(evaluateProgram(program, evaluation), pace)
-    execution = new Execution(results.values(), pace)
+    execution = new Execution([...results.values()], pace)
     evaluation.state.graph.readDepth++
     await execution.prepare()
     for (const [name, stream] of results) {

@@ -7,11 +7,13 @@
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import type { Pace } from '../../query/pace.js'
 import { locate } from '../script-error.js'
+import type { Source } from '../storage-port.js'
 import type { Chunk, Chunks, Table } from '../table.js'
 import { chunkBytes, piecesOf } from '../tables/chunks.js'
 import { tableBytes } from '../tables/schemas.js'
 import { Memory } from '../work.js'
-import { countReaders } from './graph.js'
+import { countReaders, sourcesOf } from './graph.js'
+import { sortTables } from './sort-tables.js'
 import { isChunk, type Operator, type Output, type Stream } from './stream.js'
 import { ANY_USE, inputUse, toleranceOf, type Use } from './use.js'
 
@@ -19,26 +21,31 @@ export class Execution {
   readonly #pace: Pace
   readonly #memory: Memory
   readonly #readerCounts: Map<Stream, number>
+  readonly #sources: ReadonlyMap<Stream, Source>
   readonly #held = new Map<Stream, { readonly chunks: Chunk[]; readonly share: MemoryShare }>()
 
-  constructor(roots: Iterable<Stream>, pace: Pace) {
+  constructor(roots: readonly Stream[], pace: Pace) {
     this.#pace = pace
     this.#memory = new Memory(pace.memory)
     this.#readerCounts = countReaders(roots)
+    this.#sources = sourcesOf(roots)
   }
 
   /** Call it before the first `read`. */
   async prepare(): Promise<void> {
-    const reads = [...this.#readerCounts].filter(([{ source }]) => source !== null)
-    for (const [{ source }, readerCount] of reads)
-      await source!.prepare?.({ isOnlyRead: reads.length === 1 && readerCount === 1 })
+    for (const [stream, source] of this.#sources)
+      await source.prepare?.({ isOnlyRead: this.#sources.size === 1 && this.#readerCounts.get(stream) === 1 })
   }
 
   read(stream: Stream, use: Use): Chunks {
-    if (stream.source !== null) return stream.source.read(toleranceOf(use))
+    const source = this.#sources.get(stream)
+    if (source !== undefined) {
+      const chunks = source.read(toleranceOf(use))
+      return source.needsSort ? sortTables(chunks, this.#pace) : chunks
+    }
     return this.#readerCounts.get(stream)! > 1 || this.#held.has(stream)
       ? this.#readShared(stream)
-      : this.#run(stream, use)
+      : this.#runSorted(stream, use)
   }
 
   close(): void {
@@ -49,7 +56,7 @@ export class Execution {
     let held = this.#held.get(stream)
     if (held === undefined) {
       held = { chunks: [], share: this.#memory.open() }
-      for await (const chunk of this.#run(stream, ANY_USE)) {
+      for await (const chunk of this.#runSorted(stream, ANY_USE)) {
         held.share.take(chunkBytes(chunk) + tableBytes(chunk.table))
         held.chunks.push(chunk)
       }
@@ -61,6 +68,12 @@ export class Execution {
     if (readerCount > 0) return
     this.#held.delete(stream)
     held.share.release()
+  }
+
+  #runSorted(stream: Stream, use: Use): Chunks {
+    const { order } = stream.transformation!
+    const isSorted = stream.inputs.length > 0 && (order === undefined || (order === 'late' && !use.takesUnsorted))
+    return isSorted ? sortTables(this.#run(stream, use), this.#pace) : this.#run(stream, use)
   }
 
   /** Passes an empty chunk on only if its table gets no rows. */

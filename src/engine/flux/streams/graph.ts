@@ -25,7 +25,7 @@ export class Graph {
   /** Returns null if the stream is no source, or declines. */
   pushDown(input: Stream, operation: Operation, bounds = input.bounds): Stream | null {
     const source = input.source?.pushDown(operation) ?? null
-    return source && this.#count({ ...input, source, bounds, depth: input.depth + 1 })
+    return source && this.#count({ ...input, origin: input, operation, source, bounds, depth: input.depth + 1 })
   }
 
   addTransformation(inputs: readonly Stream[], transformation: Transformation, site: Site): Stream {
@@ -103,13 +103,29 @@ export class Graph {
 }
 
 /** Returns each stream that the roots depend on, and how often it is read. */
-export function countReaders(roots: Iterable<Stream>): Map<Stream, number> {
+export function countReaders(
+  roots: Iterable<Stream>,
+  inputsOf = (stream: Stream) => stream.inputs,
+): Map<Stream, number> {
   const counts = new Map<Stream, number>()
   const visit = (stream: Stream): void => {
     const count = counts.get(stream) ?? 0
     counts.set(stream, count + 1)
-    if (count === 0) stream.inputs.forEach(visit)
+    if (count === 0) inputsOf(stream).forEach(visit)
   }
   for (const root of roots) visit(root)
   return counts
+}
+
+/** Returns the source of each stream that reads storage. Only the whole graph tells where a script has used a stream twice. */
+export function sourcesOf(roots: readonly Stream[]): Map<Stream, Source> {
+  const useCounts = countReaders(roots, ({ origin, inputs }) => (origin === undefined ? inputs : [origin]))
+  const sources = new Map<Stream, Source>()
+  for (const stream of countReaders(roots).keys()) {
+    let { source } = stream
+    for (let at = stream.origin; at !== undefined; at = at.origin)
+      if (useCounts.get(at)! > 1) source = source!.forkedAt?.(at.source!) ?? source
+    if (source !== null) sources.set(stream, source)
+  }
+  return sources
 }

@@ -5,9 +5,14 @@ import type { Chunk, Table } from '../table.js'
 import { chunkBytes } from '../tables/chunks.js'
 import { Regrouper } from '../tables/regrouper.js'
 import { concatenate } from '../tables/whole-table.js'
-import { isChunk, type Operator, type OperatorFactory, type Output } from './stream.js'
+import { isChunk, type Operator, type OperatorFactory, type Output, type Transformation } from './stream.js'
 
 export const passOn: OperatorFactory = () => ({ add: (chunk) => [chunk] })
+
+/** For a transformation whose tables follow its input. */
+export function keepingOrder(start: OperatorFactory): Transformation {
+  return { start, order: 'kept' }
+}
 
 /** For a transformation without inputs. */
 export function generating(generate: (memory: MemoryShare) => Output): OperatorFactory {

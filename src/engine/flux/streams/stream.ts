@@ -43,6 +43,11 @@ export interface Transformation {
   /** Two of its tables may differ only in their bounds. */
   readonly mixesBounds?: boolean
   readonly reduction?: Reduction
+  /**
+   * By default, its tables are sorted by key, and with `kept` they follow the input. With `own` it needs no sort, and takes the tables of a
+   * `late` transformation unsorted. Those are sorted for any other reader.
+   */
+  readonly order?: 'kept' | 'late' | 'own' | undefined
 }
 
 /** The methods of `Graph` that a rewrite may call. */
@@ -98,6 +103,10 @@ export interface Stream {
   /** Exactly one of these two is null. */
   readonly source: Source | null
   readonly transformation: Transformation | null
+  /** The source from which a pushdown or `yield` has made this one. */
+  readonly origin?: Stream
+  /** The operation of that pushdown. */
+  readonly operation?: Operation | undefined
   readonly bounds: TimeRange | null
   readonly mixesBounds: boolean
   readonly depth: number

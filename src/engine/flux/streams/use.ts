@@ -7,19 +7,22 @@ export interface Use {
   /** The columns with which they calculate. Null if one of them counts, combines or stores rows. */
   readonly columns: readonly string[] | null
   readonly needsTimes: boolean
+  /** See `Transformation.order`. */
+  readonly takesUnsorted?: boolean
 }
 
 export const ONLY_SHOWN: Use = { columns: [], needsTimes: false }
 export const ANY_USE: Use = { columns: null, needsTimes: true }
 
 /** The use of a transformation's input, from that of its output. */
-export function inputUse(transformation: Transformation, { columns, needsTimes }: Use): Use {
-  const { keepsRows, movesColumns, calculatesWith = [], times } = transformation
+export function inputUse(transformation: Transformation, { columns, needsTimes, takesUnsorted }: Use): Use {
+  const { keepsRows, movesColumns, calculatesWith = [], times, order } = transformation
   // After `rename`, a calculation with any column may be one with `_value`.
   const isTraced = columns !== null && keepsRows && !(movesColumns && columns.length > 0)
   return {
     columns: isTraced ? [...new Set([...columns, ...calculatesWith])] : null,
     needsTimes: times === undefined || (times === 'passed' && needsTimes),
+    takesUnsorted: order === 'own' || (order !== undefined && takesUnsorted === true),
   }
 }
 

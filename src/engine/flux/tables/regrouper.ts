@@ -10,7 +10,7 @@ import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { type Pieces, pieceRows } from '../../domain/work/steps.js'
 import { ScriptError } from '../script-error.js'
-import type { Cell, Chunk, Schema, Table, TableColumn } from '../table.js'
+import type { Cell, Chunk, KeyedColumn, Schema, Table, TableColumn } from '../table.js'
 import { isYieldDue, type Memory } from '../work.js'
 import { CellIndex, tupleId } from './cell-index.js'
 import { columnOf } from './cells.js'
@@ -20,7 +20,6 @@ import {
   dataColumn,
   haveSameColumns,
   indexOf,
-  type KeyedColumn,
   keyColumn,
   keyedColumnsOf,
   keyTuple,

@@ -4,7 +4,7 @@ import type { ColumnType } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { requireWithin } from '../limits.js'
 import { didYouMean, fail } from '../script-error.js'
-import type { Cell, Schema, Table, TableColumn } from '../table.js'
+import type { Cell, KeyedColumn, Schema, Table, TableColumn } from '../table.js'
 import { tupleId } from './cell-index.js'
 import { COLUMN_TYPES, cellBytes, compareCells, typeName } from './cells.js'
 
@@ -12,11 +12,6 @@ import { COLUMN_TYPES, cellBytes, compareCells, typeName } from './cells.js'
 const TABLE_BYTES = 128
 /** The object that describes one column, without its name and its value. */
 const SCHEMA_ENTRY_BYTES = 48
-
-/** A column of a table, with its value if it is in the key. */
-export interface KeyedColumn extends TableColumn {
-  readonly value: Cell
-}
 
 /** Wider schemas get an index. */
 const SEARCHED_COLUMNS_MAX = 24
@@ -74,8 +69,8 @@ export function keyedColumnsOf({ schema, key }: Table): KeyedColumn[] {
   return schema.map(({ name, type, isKey }, index) => ({ name, type, isKey, value: key[index] }))
 }
 
-export function keyOf(table: Table): KeyedColumn[] {
-  return keyedColumnsOf(table).filter(({ isKey }) => isKey)
+export function keyOf(table: Table): readonly KeyedColumn[] {
+  return table.groupKey ?? keyedColumnsOf(table).filter(({ isKey }) => isKey)
 }
 
 export function tableOf(keyedColumns: readonly KeyedColumn[]): Table {
@@ -93,6 +88,13 @@ export function withKeyedColumns(table: Table, changed: readonly KeyedColumn[]):
     keyedColumns[index < 0 ? keyedColumns.length : index] = keyedColumn
   }
   return tableOf(keyedColumns)
+}
+
+/** Puts the bounds into the key. Those that it lacks become its last columns. */
+export function withBounds(table: Table, range: TimeRange): Table {
+  const bounds = boundColumns(range)
+  const groupKey = keyedColumnsOf(withKeyedColumns(tableOf(keyOf(table)), bounds))
+  return { groupKey, ...withKeyedColumns(table, bounds) }
 }
 
 /** Returns the table, with the columns of `other` that it lacks. */
@@ -128,8 +130,10 @@ export function keyId(table: Table): string {
   return tupleId(keyTuple(keyedColumnsOf(table)))
 }
 
+/** Compares results of `keyTuple`. As in Flux, the key with the greater name comes first. */
 export function compareTuples(a: readonly Cell[], b: readonly Cell[]): number {
-  for (let i = 0; i < a.length && i < b.length; i++) if (a[i] !== b[i]) return compareCells(a[i], b[i])
+  for (let i = 0; i < a.length && i < b.length; i++)
+    if (a[i] !== b[i]) return i % 3 === 0 ? compareCells(b[i], a[i]) : compareCells(a[i], b[i])
   return a.length - b.length
 }
 

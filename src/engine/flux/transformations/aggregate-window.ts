@@ -17,7 +17,16 @@ import type { Reducer, Reduction, Stream, Transformation } from '../streams/stre
 import type { Cell } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
-import { boundColumns, dataColumn, isInKey, requireColumn, withKeyedColumns } from '../tables/schemas.js'
+import {
+  dataColumn,
+  indexOf,
+  isInKey,
+  keyedColumnsOf,
+  requireColumn,
+  tableOf,
+  withBounds,
+  withKeyedColumns,
+} from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
 import { bindReduction } from './aggregates.js'
 import { afterGroup, formOf } from './rewrites.js'
@@ -92,7 +101,8 @@ function canFuse(reduction: Reduction, windows: Windows, input: Stream): boolean
 function fuseWindows(plan: WindowPlan, input: Stream): Transformation {
   const reduce = reduceWindows(plan)
   const start = merging(perTable(reduce), (table) => input.mixesBounds || isInKey(table, '_time'))
-  const fused = { start, pushdown: windowPushdown(plan), mixesBounds: false }
+  const order = isSumLike(plan.reduction) ? 'own' : undefined
+  const fused: Transformation = { start, order, pushdown: windowPushdown(plan), mixesBounds: false }
   const { column, resultType } = plan.reduction
   const isKeyedByTime = formOf(input, 'group')?.columns?.includes('_time') ?? true
   // A selector's stamped rows could not compete again, and the other two may need `merging`.
@@ -106,9 +116,13 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
   const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
   return (table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
-    const { output: reduced, create, rowOf } = bindReduction(reduction, withKeyedColumns(table, boundColumns(bounds)))
-    const output = withKeyedColumns(reduced, [dataColumn('_time', 'time')])
-    const places = [...output.schema.keys()].filter((place) => !output.schema[place].isKey)
+    const { output: reduced, create, rowOf } = bindReduction(reduction, withBounds(table, bounds))
+    const time = dataColumn('_time', 'time')
+    const others = keyedColumnsOf(reduced).filter(({ name }) => name !== '_time')
+    const output = isSumLike(reduction) ? tableOf([time, ...others]) : withKeyedColumns(reduced, [time])
+    const places = output.schema.flatMap(({ name, isKey }) =>
+      isKey ? [] : name === '_time' ? -1 : indexOf(reduced, name),
+    )
     const reducers = new Map<bigint, Reducer>()
     const reducerAt = (index: bigint): Reducer => {
       if (reducers.has(index)) return reducers.get(index)!
@@ -132,9 +146,7 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
           const cells = rowOf(reducers.get(index) ?? create())
           const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
           if (cells !== null || createEmpty)
-            rows.push(
-              places.map((place) => (output.schema[place].name === '_time' ? timeNs : (cells?.[place] ?? null))),
-            )
+            rows.push(places.map((place) => (place < 0 ? timeNs : (cells?.[place] ?? null))))
           yield rows.length >= pieceRows(places.length) ? chunkOf(output, rows.splice(0)) : null
         }
         if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)

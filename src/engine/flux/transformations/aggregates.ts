@@ -108,7 +108,7 @@ function reducing(reduction: Reduction): Transformation {
   const times = column === '_time' ? undefined : selectsRows ? 'passed' : 'dropped'
   const neededColumns = selectsRows ? null : [column]
   const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
-  const pushWindows = afterWindow(reduction)
+  const pushWindows = afterWindow(reduction, { start: perTable(reduce), times })
   return {
     start: perTable(reduce),
     reduction,

@@ -3,7 +3,7 @@
 import { composed, transformation } from '../declare/functions.js'
 import { column, columns, count, flag, int, or, positive, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
-import { perChunk, perTable, perWholeTable } from '../streams/operators.js'
+import { keepingOrder, perChunk, perTable, perWholeTable } from '../streams/operators.js'
 import { passesTimesUnless } from '../streams/use.js'
 import type { Chunk } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
@@ -24,6 +24,7 @@ const ranking = (end: 'top' | 'bottom', reducer: string) =>
 export const ROW_CHOICES = {
   sort: transformation('Sorts each table. Nulls come first.', { columns, desc: flag }, ({ columns, desc }) => ({
     keepsRows: true,
+    order: 'kept',
     times: passesTimesUnless(columns),
     form: { kind: 'sort', order: { columns, isDescending: desc } },
     start: perWholeTable(function* (rows, memory) {
@@ -43,10 +44,11 @@ export const ROW_CHOICES = {
         },
       }
     })
-    if (n === 0) return start
+    if (n === 0) return keepingOrder(start)
     const pushdown = { kind: 'limit', count: n + offset } as const
     return {
       start,
+      order: 'kept',
       times: 'passed',
       rewrite: afterSort(n + offset, start),
       ...(offset === 0 ? { pushdown } : { narrowing: pushdown }),

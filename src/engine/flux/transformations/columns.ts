@@ -5,7 +5,7 @@ import { any, bool, callback, column, flag, optional, record, string, strings } 
 import { RowFunction, requireColumnType } from '../evaluate/row-function.js'
 import { type Callable, cellOfValue, type Properties, type ScriptState, scalar, type Value } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
-import { merging, perChunk, perTable } from '../streams/operators.js'
+import { keepingOrder, merging, perChunk, perTable } from '../streams/operators.js'
 import type { OperatorFactory, Transformation } from '../streams/stream.js'
 import { passesTimesUnless } from '../streams/use.js'
 import type { Cell, Chunk, Table } from '../table.js'
@@ -99,10 +99,8 @@ export const COLUMN_FUNCTIONS = {
         const next = (cell: Cell) => (usePrevious ? (filler = cell ?? filler) : (cell ?? filler))
         return scanRows(table, [{ name, type, next }])
       })
-      return keepingRows(
-        merging(fill, (table) => isInKey(table, name)),
-        passesTimesUnless([name]),
-      )
+      const start = merging(fill, (table) => isInKey(table, name))
+      return { order: 'kept', ...keepingRows(start, passesTimesUnless([name])) }
     },
   ),
 }
@@ -110,7 +108,7 @@ export const COLUMN_FUNCTIONS = {
 export const setColumns = transformation('Sets a column for each property.', { o: record }, ({ o }) => setting(o))
 
 export const fillTables = transformation('Gives each empty table one row of nulls.', {}, () =>
-  perChunk((table) => (chunk) => (chunk.rowCount > 0 ? chunk : chunkOf(table, [[]]))),
+  keepingOrder(perChunk((table) => (chunk) => (chunk.rowCount > 0 ? chunk : chunkOf(table, [[]])))),
 )
 
 function requireOne(columns: unknown, fn: unknown): void {

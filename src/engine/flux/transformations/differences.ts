@@ -2,7 +2,7 @@
 
 import { composed, transformation } from '../declare/functions.js'
 import { columns, flag, tables, timeColumn, unit } from '../declare/parameters.js'
-import { perTable } from '../streams/operators.js'
+import { keepingOrder, perTable } from '../streams/operators.js'
 import type { Table, TableColumn } from '../table.js'
 import { isNumeric, NUMERIC_TYPES } from '../tables/cells.js'
 import { indexOf, requireColumn } from '../tables/schemas.js'
@@ -37,40 +37,44 @@ export const DIFFERENCES = {
     'The rate of change. Of rows with the same time, the first counts.',
     { unit, ...COUNTER, timeColumn },
     (args) =>
-      perTable((table) => {
-        const timeIndex = requireColumn(table, args.timeColumn, ['time'])
-        let beforeNs: bigint | null = null
-        let timeNs: bigint | null = null
-        const scans = numericColumns(table, args.columns).map(({ name }): Scan => {
-          let last: { value: Numeric; timeNs: bigint } | null = null
-          const next = (value: Numeric | null) => {
-            if (value === null || timeNs === beforeNs) return null
-            const before = last
-            last = { value, timeNs: timeNs! }
-            if (before === null) return null
-            const units = Number(last.timeNs - before.timeNs) / Number(args.unit)
-            if (args.nonNegative && value < before.value) return args.initialZero ? 0 : null
-            return Number(minus(value, before.value)) / units
-          }
-          return { name, type: 'float', next }
-        })
-        return scanRows(table, scans, (chunk, row) => {
-          beforeNs = timeNs
-          timeNs = timeAt(chunk, timeIndex, row)
-          requireAscending(beforeNs, timeNs)
-          return beforeNs !== null && timeNs !== beforeNs
-        })
-      }),
+      keepingOrder(
+        perTable((table) => {
+          const timeIndex = requireColumn(table, args.timeColumn, ['time'])
+          let beforeNs: bigint | null = null
+          let timeNs: bigint | null = null
+          const scans = numericColumns(table, args.columns).map(({ name }): Scan => {
+            let last: { value: Numeric; timeNs: bigint } | null = null
+            const next = (value: Numeric | null) => {
+              if (value === null || timeNs === beforeNs) return null
+              const before = last
+              last = { value, timeNs: timeNs! }
+              if (before === null) return null
+              const units = Number(last.timeNs - before.timeNs) / Number(args.unit)
+              if (args.nonNegative && value < before.value) return args.initialZero ? 0 : null
+              return Number(minus(value, before.value)) / units
+            }
+            return { name, type: 'float', next }
+          })
+          return scanRows(table, scans, (chunk, row) => {
+            beforeNs = timeNs
+            timeNs = timeAt(chunk, timeIndex, row)
+            requireAscending(beforeNs, timeNs)
+            return beforeNs !== null && timeNs !== beforeNs
+          })
+        }),
+      ),
   ),
   cumulativeSum: transformation('The running sum.', { columns }, ({ columns }) =>
-    perTable((table) => {
-      const names = columns.filter((name) => isNumeric(table.schema[indexOf(table, name)]?.type))
-      const scans = numericColumns(table, names).map(({ name, type }): Scan => {
-        let sum: Numeric = type === 'float' ? 0 : 0n
-        return { name, type, next: (value: Numeric | null) => (sum = value === null ? sum : plus(sum, value)) }
-      })
-      return scanRows(table, scans)
-    }),
+    keepingOrder(
+      perTable((table) => {
+        const names = columns.filter((name) => isNumeric(table.schema[indexOf(table, name)]?.type))
+        const scans = numericColumns(table, names).map(({ name, type }): Scan => {
+          let sum: Numeric = type === 'float' ? 0 : 0n
+          return { name, type, next: (value: Numeric | null) => (sum = value === null ? sum : plus(sum, value)) }
+        })
+        return scanRows(table, scans)
+      }),
+    ),
   ),
   increase: composed(
     'The growth of a counter since the first row, across its resets.',

@@ -5,8 +5,9 @@ import { callback, choice, tables } from '../declare/parameters.js'
 import { closureOf } from '../evaluate/evaluate.js'
 import { RowFunction } from '../evaluate/row-function.js'
 import type { Callable, Evaluation } from '../evaluate/value.js'
+import type { Predicate } from '../storage-port.js'
 import type { OperatorFactory, Stream } from '../streams/stream.js'
-import { conjunctsOf } from '../syntax/ast.js'
+import { conjunctsOf, type Expression, isName, propertyOf } from '../syntax/ast.js'
 import { keepRows } from '../tables/chunks.js'
 import type { Work } from '../work.js'
 import { timesInFilter } from './column-uses.js'
@@ -28,7 +29,7 @@ export const filter = builtin(
         },
       }
     }
-    return streamValue(evaluation.addTransformation([input], { start, times: timesInFilter(rest) }))
+    return streamValue(evaluation.addTransformation([input], { start, order: 'kept', times: timesInFilter(rest) }))
   },
 )
 
@@ -39,17 +40,23 @@ function* pushDown(input: Stream, fn: Callable, evaluation: Evaluation): Work<[S
   const scope = yield* translator.enter(fn, new Map())
   if (scope === null) return [input, fn]
   const { node, scope: outer } = fn.closure!
-  const conjuncts = conjunctsOf(node.result)
-  const predicates = yield* translator.translateAll(conjuncts, scope)
-  const operands = predicates.filter((predicate) => predicate !== null)
-  const together =
-    operands.length > 1 ? graph.pushDown(input, { kind: 'filter', predicate: { kind: 'and', operands } }) : null
+  if (isName(node.result, 'true')) return [input, null]
+  const isPlain = node.body.length === 0 && node.parameters.size === 1
   const left = []
-  for (const [i, predicate] of predicates.entries()) {
-    const pushed = predicate && (together ?? graph.pushDown(input, { kind: 'filter', predicate }))
-    if (pushed === null) left.push(conjuncts[i])
-    else input = pushed
-    yield null
+  for (const rules of ['storage', 'flux'] as const) {
+    const conjuncts = conjunctsOf(node.result).filter(
+      (each) => (isPlain && isOfStorage(each)) === (rules === 'storage'),
+    )
+    const predicates = yield* translator.translateAll(conjuncts, scope)
+    const operands = predicates.filter((predicate) => predicate !== null)
+    const offer = (predicate: Predicate) => graph.pushDown(input, { kind: 'filter', predicate, rules })
+    const together = operands.length > 1 ? offer({ kind: 'and', operands }) : null
+    for (const [i, predicate] of predicates.entries()) {
+      const pushed = predicate && (together ?? offer(predicate))
+      if (pushed === null) left.push(conjuncts[i])
+      else input = pushed
+      yield null
+    }
   }
   return [
     input,
@@ -57,4 +64,21 @@ function* pushDown(input: Stream, fn: Callable, evaluation: Evaluation): Work<[S
       ? null
       : closureOf({ ...node, result: { kind: 'logical', operator: 'and', operands: left, at: node.result.at } }, outer),
   ]
+}
+
+/** Whether InfluxDB pushes this condition down: `r.column OPERATOR literal`, `exists` of a tag, and their `and` and `or`. */
+function isOfStorage(node: Expression): boolean {
+  if (node.kind === 'logical') return node.operands.every(isOfStorage)
+  if (node.kind === 'unary') {
+    if (node.operator === 'not') return node.operand.kind === 'unary' && isOfStorage(node.operand)
+    return node.operator === 'exists' && (propertyOf(node.operand, 'r') ?? '_value') !== '_value'
+  }
+  if (node.kind !== 'binary' || propertyOf(node.left, 'r') === null) return false
+  const { operator, right } = node
+  return isLiteral(right) && !(operator === '==' && right.kind === 'literal' && right.value.raw === '')
+}
+
+/** InfluxDB has replaced variables by their values. A negative number is an operation. */
+function isLiteral(node: Expression): boolean {
+  return node.kind === 'literal' || node.kind === 'name' || (node.kind === 'member' && isLiteral(node.object))
 }

@@ -25,7 +25,7 @@ export const from = builtin(
 export const onlyKeys = builtin(
   'Tells storage that only the group keys are needed.',
   { tables },
-  ({ tables }, { state }) => streamValue(state.graph.pushDown(tables, { kind: 'keys', needsFields: true }) ?? tables),
+  ({ tables }, { state }) => streamValue(state.graph.pushDown(tables, { kind: 'keys', needsFields: false }) ?? tables),
 )
 
 export const buckets = listing('The buckets that the user may read.', 'buckets', ({ name }) => name, {

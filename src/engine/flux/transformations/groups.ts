@@ -4,9 +4,10 @@ import { builtin, streamValue, transformation } from '../declare/functions.js'
 import { choice, listOf, named, oneOf, or, stream, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { merging, passOn } from '../streams/operators.js'
-import type { OperatorFactory } from '../streams/stream.js'
+import type { OperatorFactory, Transformation } from '../streams/stream.js'
 import type { TableColumn } from '../table.js'
 import { Regrouper } from '../tables/regrouper.js'
+import { replacingGroup } from './rewrites.js'
 
 export const GROUPS = {
   group: transformation(
@@ -15,13 +16,15 @@ export const GROUPS = {
     ({ columns, mode }) => {
       const names = new Set(columns)
       const isKey = ({ name }: TableColumn) => names.has(name) === (mode === 'by')
-      return {
+      const group: Transformation = {
         start: regrouping(isKey),
+        order: 'own',
         form: { kind: 'group', columns: mode === 'by' ? columns : null, isKey },
         pushdown: mode === 'by' ? { kind: 'group', columns } : null,
         keepsRows: true,
         times: names.has('_time') === (mode === 'by') ? undefined : 'passed',
       }
+      return { rewrite: replacingGroup(group), ...group }
     },
   ),
   union: builtin(
@@ -41,8 +44,8 @@ export const GROUPS = {
       // A source stays one, so that later transformations can still be pushed down.
       const result =
         tables.source === null
-          ? evaluation.addTransformation([tables], { start: passOn, keepsRows: true, times: 'passed' })
-          : { ...tables }
+          ? evaluation.addTransformation([tables], { start: passOn, order: 'kept', keepsRows: true, times: 'passed' })
+          : { ...tables, origin: tables, operation: undefined }
       evaluation.state.graph.addResult(result, name)
       return streamValue(result)
     },

@@ -3,7 +3,7 @@
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { composed, transformation } from '../declare/functions.js'
 import { column, columns, positive, tables } from '../declare/parameters.js'
-import { perTable } from '../streams/operators.js'
+import { keepingOrder, perTable } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'
 import { requireColumn } from '../tables/schemas.js'
 import { numericColumns } from './differences.js'
@@ -30,7 +30,9 @@ const ofColumns = (text: string, create: Create) =>
 const smoothed = (copy: string) => `duplicate(column: "_value", as: "${copy}") |> exponentialMovingAverage(n: n)`
 
 export const INDICATORS = {
-  movingAverage: ofValue('The mean of the last `n` rows.', movingAverage),
+  movingAverage: transformation('The mean of the last `n` rows.', { n: positive }, ({ n }) =>
+    keepingOrder(indicating(['_value'], n, movingAverage)),
+  ),
   exponentialMovingAverage: ofValue('The exponential moving average (EMA).', (n) => exponentialAverage(n)),
   doubleEMA: composed(
     'The double EMA.',

@@ -2,7 +2,6 @@
 
 import { composed, transformation } from '../declare/functions.js'
 import { callback, flag, record, tables } from '../declare/parameters.js'
-import { nullLogicOfMap } from '../evaluate/null-logic.js'
 import { RowFunction, requireColumnType, requireRecord, rowRecord } from '../evaluate/row-function.js'
 import {
   type Callable,
@@ -13,6 +12,7 @@ import {
   type ScriptState,
   typeOf,
 } from '../evaluate/value.js'
+import { isVectorized } from '../evaluate/vectorized-map.js'
 import { fail } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'
@@ -34,7 +34,13 @@ export const MAPS = {
   map: transformation(
     'Replaces each row by a record. The deprecated `mergeKey` has no effect.',
     { fn: callback('r'), mergeKey: flag },
-    ({ fn }, state) => ({ start: mapping(fn, state), keepsRows: true, times: timesInMap(fn), ...columnUsesOf(fn) }),
+    ({ fn }, state) => ({
+      start: mapping(fn, state),
+      order: 'late',
+      keepsRows: true,
+      times: timesInMap(fn),
+      ...columnUsesOf(fn),
+    }),
   ),
   reduce: transformation(
     'Folds each table into one row.',
@@ -53,15 +59,16 @@ export const MAPS = {
 /** Streams as long as the keys cannot change, and the first chunk of each table shows all columns. Otherwise it regroups. */
 function mapping(fn: Callable, state: ScriptState): OperatorFactory {
   const assigned = assignedNames(fn)
+  const isSorted = !isVectorized(fn)
   return (memory) => {
-    const rowFunction = new RowFunction(fn, state, memory, nullLogicOfMap(fn))
+    const rowFunction = new RowFunction(fn, state, memory, isSorted ? 'false' : 'unknown')
     const regrouper = new Regrouper(memory)
     let isStreaming = true
     let current: { readonly input: Table; readonly output: Table } | undefined
     return {
       *add(r) {
         if (r.rowCount === 0) return
-        const { rows, isComplete } = yield* rowFunction.map({ r }, r.table)
+        const { rows, isComplete } = yield* rowFunction.map({ r }, r.table, isSorted)
         if (current?.input !== r.table) {
           current = { input: r.table, output: rows.table }
           // `({r with host: "a"})` can give two tables one key, and so can any function without `r with`.

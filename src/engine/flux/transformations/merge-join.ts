@@ -20,6 +20,7 @@ import { cellAt, chunkOf, conform } from '../tables/chunks.js'
 import {
   dataColumn,
   indexOf,
+  keyedColumnsOf,
   keyId,
   keyOf,
   requireColumn,
@@ -199,7 +200,7 @@ function gatherRows({ table, columns }: Chunk, rows: Int32Array): Chunk {
 }
 
 function withKeyOf(table: Table, rows: Chunk): Chunk {
-  const key = keyOf(table)
+  const key = keyedColumnsOf(table).filter(({ isKey }) => isKey)
   for (const { name, value } of key) {
     const index = indexOf(rows.table, name)
     for (let row = 0; row < (rows.columns[index] ? rows.rowCount : 1); row++) {

@@ -11,7 +11,7 @@ import { fail } from '../script-error.js'
 import { merging } from '../streams/operators.js'
 import type { OperatorFactory } from '../streams/stream.js'
 import { passesTimesUnless } from '../streams/use.js'
-import type { Cell, Chunk } from '../table.js'
+import type { Cell, Chunk, KeyedColumn } from '../table.js'
 import { CellIndex, tupleId } from '../tables/cell-index.js'
 import { cellBytes, constantColumn, formatCell } from '../tables/cells.js'
 import { cellAt, conform, keepRows, rowId } from '../tables/chunks.js'
@@ -19,7 +19,6 @@ import { ColumnBuilder } from '../tables/column-builder.js'
 import {
   compareTuples,
   dataColumn,
-  type KeyedColumn,
   keyColumn,
   keyedColumnsOf,
   keyOf,

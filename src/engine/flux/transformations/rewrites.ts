@@ -26,7 +26,15 @@ export function afterGroup(fold: Fold, more: Omit<Transformation, 'start'> = {})
     const group = formOf(input, 'group')
     if (group === null) return null
     const narrowing = group.columns?.length === 0 ? (more.narrowing ?? null) : null
-    return graph.fuse(input, { ...more, narrowing, start: folding(group.isKey, fold) }, site)
+    return graph.fuse(input, { ...more, narrowing, order: 'own', start: folding(group.isKey, fold) }, site)
+  }
+}
+
+/** As in Flux, only the last of several groups in a row counts. */
+export function replacingGroup(group: Transformation): Rewrite {
+  return (input, graph, site) => {
+    const before = input.operation?.kind === 'group' ? input.origin : formOf(input, 'group') && input.inputs[0]
+    return before ? graph.addTransformation([before], group, site) : null
   }
 }
 
@@ -38,8 +46,12 @@ export function afterSort(count: number, cut: OperatorFactory): Rewrite {
     const fold = firstRows(order, count)
     const narrowing = narrowingOf(order, count)
     const rewrite = afterGroup(fold, { narrowing, times: input.transformation!.times, fusedSites: [input.site] })
-    const first = graph.fuse(input, { start: perTable(fold.start), times: 'passed', narrowing, rewrite }, site)
-    return graph.addTransformation([first], { start: cut, times: 'passed' }, site)
+    const first = graph.fuse(
+      input,
+      { start: perTable(fold.start), order: 'kept', times: 'passed', narrowing, rewrite },
+      site,
+    )
+    return graph.addTransformation([first], { start: cut, order: 'kept', times: 'passed' }, site)
   }
 }
 
@@ -47,17 +59,26 @@ function narrowingOf({ columns, isDescending }: RowOrder, count: number): Operat
   return columns[0] === '_time' ? { kind: isDescending ? 'newest' : 'limit', count } : null
 }
 
-/** Storage computes `window |> mean` as it does `aggregateWindow`. It does not for a selector, whose row keeps its own time here. */
-export function afterWindow(reduction: Reduction): Rewrite {
+/**
+ * Storage computes `window |> mean` as it does `aggregateWindow`. It does not for a selector, whose row keeps its own time here.
+ * Where InfluxDB's storage computes the windows, they come series by series.
+ */
+export function afterWindow(reduction: Reduction, reduce: Transformation): Rewrite {
   return (input, graph, site) => {
     const window = formOf(input, 'window')
-    if (window === null || !isSumLike(reduction)) return null
-    const operation = windowPushdown({ ...window, reduction, timeSource: '_start' })
-    const pushed = operation && graph.pushDown(input.inputs[0], operation)
-    const isGrouped = input.inputs[0].source?.isSortedByTime !== true
-    return (
-      pushed && graph.addTransformation([pushed], { start: splitWindows(window, isGrouped), mixesBounds: true }, site)
-    )
+    const operation = window && windowPushdown({ ...window, reduction, timeSource: '_start' })
+    if (!window || !operation) return null
+    const [points] = input.inputs
+    const order = operation.rules === 'storage' && points.source?.isInStorage ? 'kept' : undefined
+    if (isSumLike(reduction)) {
+      const pushed = graph.pushDown(points, operation)
+      return (
+        pushed && graph.addTransformation([pushed], { start: splitWindows(window), order, mixesBounds: true }, site)
+      )
+    }
+    if (order === undefined) return null
+    const windows = graph.addTransformation([points], { ...input.transformation!, order }, input.site)
+    return graph.addTransformation([windows], { order, ...reduce }, site)
   }
 }
 

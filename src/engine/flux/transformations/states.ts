@@ -3,7 +3,7 @@
 import { composed, transformation } from '../declare/functions.js'
 import { callback, named, optional, tables, time, timeColumn, unit } from '../declare/parameters.js'
 import { RowFunction } from '../evaluate/row-function.js'
-import { perTable } from '../streams/operators.js'
+import { keepingOrder, perTable } from '../streams/operators.js'
 import type { Chunk, Table } from '../table.js'
 import { cellAt } from '../tables/chunks.js'
 import { requireColumn } from '../tables/schemas.js'
@@ -30,22 +30,23 @@ export const STATES = {
   stateTracking: transformation(
     '`stateCount` and `stateDuration` in one step.',
     { fn, countColumn: named(''), durationColumn: named(''), durationUnit: unit, timeColumn },
-    (args, state) => (memory) => {
-      const predicate = new RowFunction(args.fn, state, memory)
-      return perTable((table) => {
-        let holds: (row: number) => boolean
-        const scans = []
-        if (args.countColumn !== '') scans.push(countScan(args.countColumn, (row) => holds(row)))
-        if (args.durationColumn !== '') scans.push(durationScan(table, args, (row) => holds(row)))
-        const operator = scanRows(table, scans)
-        return {
-          *add(chunk) {
-            holds = yield* predicate.test(chunk)
-            yield* operator.add(chunk, 0)
-          },
-        }
-      })(memory)
-    },
+    (args, state) =>
+      keepingOrder((memory) => {
+        const predicate = new RowFunction(args.fn, state, memory)
+        return perTable((table) => {
+          let holds: (row: number) => boolean
+          const scans = []
+          if (args.countColumn !== '') scans.push(countScan(args.countColumn, (row) => holds(row)))
+          if (args.durationColumn !== '') scans.push(durationScan(table, args, (row) => holds(row)))
+          const operator = scanRows(table, scans)
+          return {
+            *add(chunk) {
+              holds = yield* predicate.test(chunk)
+              yield* operator.add(chunk, 0)
+            },
+          }
+        })(memory)
+      }),
   ),
   stateCount: composed(
     'For how many rows `fn` has held, or -1.',

@@ -93,6 +93,7 @@ export const TIMES = {
       // Months move January 30 and 31 to the same day.
       return {
         start: duration.months === 0 ? shift : merging(shift),
+        order: 'late',
         keepsRows: true,
         times: 'passed',
         bounds: bounds && { startNs: next(bounds.startNs)!, endNs: next(bounds.endNs)! },

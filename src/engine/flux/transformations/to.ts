@@ -13,7 +13,7 @@ import { childrenOf, type Expression, propertyOf } from '../syntax/ast.js'
 import type { Chunk } from '../table.js'
 import { cellOf, columnOf } from '../tables/cells.js'
 import { cellAt, chunkBytes, columnAt, partitionRows } from '../tables/chunks.js'
-import { indexOf, isInKey, keyOf, requireColumn, tableBytes, tableOf } from '../tables/schemas.js'
+import { indexOf, isInKey, requireColumn, tableBytes, tableOf } from '../tables/schemas.js'
 import type { Memory, Work } from '../work.js'
 import { BUCKET, bucketOf } from './from.js'
 
@@ -65,9 +65,7 @@ export const wideTo = writing(
       if (!isInKey(chunk.table, '_measurement')) fail('the group key must contain _measurement')
       if (isInKey(chunk.table, '_field')) fail('the group key contains _field; pivot the fields first, or use to()')
       const isData = ({ name }: { name: string }) => !['_measurement', '_time', '_start', '_stop'].includes(name)
-      const tagColumns = keyOf(chunk.table)
-        .filter(isData)
-        .map(({ name }) => name)
+      const tagColumns = chunk.table.schema.filter((column) => column.isKey && isData(column)).map(({ name }) => name)
       return seriesOf(chunk, {
         timeColumn: '_time',
         measurementColumn: '_measurement',
@@ -112,7 +110,7 @@ function addWrite(
       end: flush,
     }
   }
-  const stream = evaluation.addTransformation([args.tables], { start })
+  const stream = evaluation.addTransformation([args.tables], { start, order: 'kept' })
   graph.addWrite(stream)
   return streamValue(stream)
 }

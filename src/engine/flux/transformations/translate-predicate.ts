@@ -99,11 +99,7 @@ export class PredicateTranslator {
     }
     if (!(operator in MIRRORED)) return null
     const written = operator as Comparison['operator']
-    const comparison = compare(column, isMirrored ? MIRRORED[written] : written, value)
-    // Storage takes a missing tag for "". Flux does that only with the literal on the right.
-    const needsTag = isMirrored && written === '!=' && column !== '_value'
-    if (comparison === null || !needsTag) return comparison
-    return { kind: 'and', operands: [{ kind: 'exists', column, isNegated: false }, comparison] }
+    return compare(column, isMirrored ? MIRRORED[written] : written, value)
   }
 
   *#call({ callee, piped, properties }: NodeOf<'call'>, scope: Names): Translation {

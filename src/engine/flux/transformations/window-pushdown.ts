@@ -7,7 +7,7 @@ import type { WindowAggregate } from '../storage-port.js'
 import { perTable } from '../streams/operators.js'
 import type { OperatorFactory, Reduction } from '../streams/stream.js'
 import { cellAt } from '../tables/chunks.js'
-import { dataColumn, indexOf, keyOf, tableOf } from '../tables/schemas.js'
+import { indexOf, keyedColumnsOf, tableOf } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
 import { cutWindow, isTiling } from './window.js'
 
@@ -34,6 +34,7 @@ export function windowPushdown({ windows, reduction, createEmpty, timeSource }: 
   return {
     kind: 'window',
     function: reduction.pushed,
+    rules: location.zone === null && location.offsetNs === 0n && offset.ns >= 0n ? 'storage' : 'flux',
     everyNs: every.ns,
     everyMonths: every.months,
     offsetNs: offset.ns - location.offsetNs,
@@ -46,16 +47,13 @@ export function windowPushdown({ windows, reduction, createEmpty, timeSource }: 
 
 /**
  * Each row has the start of its window as `_time`, and becomes a table with the bounds of that window.
- * As in InfluxDB, `_value` follows the bounds in the table of one series, and comes last in that of a group.
+ * The other columns keep their order.
  */
-export function splitWindows(
-  { windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>,
-  isGrouped: boolean,
-): OperatorFactory {
+export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>): OperatorFactory {
   return perTable((table) => {
     const [timeIndex, valueIndex] = [indexOf(table, '_time'), indexOf(table, '_value')]
-    const place = isGrouped ? keyOf(table).length : indexOf(table, '_stop') + 1
-    const output = tableOf(keyOf(table).toSpliced(place, 0, dataColumn('_value', table.schema[valueIndex].type)))
+    const output = tableOf(keyedColumnsOf(table).toSpliced(timeIndex, 1))
+    const place = indexOf(output, '_value')
     const [startIndex, stopIndex] = [indexOf(output, '_start'), indexOf(output, '_stop')]
     const noColumns: (Column | null)[] = output.schema.map(() => null)
     let next: { readonly index: bigint; readonly startNs: bigint } | undefined

@@ -1,6 +1,6 @@
 /**
- * Flux has two rules for a null on the left of `and` and `or`. Usually it counts as false. But Flux vectorizes a simple function of
- * `map`, and there a null is unknown, as in SQL.
+ * Flux vectorizes a simple function of `map`, and that changes its result. Its columns are not sorted, and a null on the left of `and` and
+ * `or` is unknown, as in SQL. Usually that null counts as false.
  *
  *                     usually   in a simple `map`
  *   null and true     false     null
@@ -9,15 +9,15 @@
  */
 
 import { childrenOf, type Expression, isName } from '../syntax/ast.js'
-import type { Callable, NullLogic } from './value.js'
+import type { Callable } from './value.js'
 
 const OPERATIONS: readonly Expression['kind'][] = ['literal', 'member', 'unary', 'binary', 'logical', 'if']
 
 /** A function is simple if it only returns a record of operations on `r` and literals, and calls nothing but `float`. */
-export function nullLogicOfMap({ closure }: Callable): NullLogic {
-  if (closure === undefined || closure.node.body.length > 0) return 'false'
+export function isVectorized({ closure }: Callable): boolean {
+  if (closure === undefined || closure.node.body.length > 0) return false
   const { result } = closure.node
-  return result.kind === 'record' && childrenOf(result).every(isSimple) ? 'unknown' : 'false'
+  return result.kind === 'record' && childrenOf(result).every(isSimple)
 }
 
 function isSimple(node: Expression): boolean {
