@@ -121,14 +121,12 @@ EXIT CODES
       this.note(
         `exported ${formatCounted(totals.rowCount, 'row')}, ${formatCounted(totals.fileCount, 'file')}${skipped}, ${formatSeconds(seconds)}`,
       )
-      const { leftOutPolicies, leftOutRollups } = totals
-      if (leftOutRollups.length > 0) {
-        const advice = '--all-policies exports all, and --rp with the default policy only its raw points'
-        this.trouble(`the export lacks older points, which are only in rollup ${leftOutRollups.join(', ')}; ${advice}`)
+      if (totals.leftOutPolicies.length > 0) {
+        const advice = '--all-policies exports all, and --rp one policy'
+        this.trouble(
+          `only the default policy was exported, without the points of ${totals.leftOutPolicies.join(', ')}; ${advice}`,
+        )
         process.exitCode = exitCode('partial')
-      } else if (leftOutPolicies.length > 0) {
-        const which = `${leftOutPolicies.length === 1 ? 'policy' : 'policies'} ${leftOutPolicies.join(', ')}`
-        this.trouble(`only the default policy was exported, without the ${which}; --all-policies exports all`)
       }
       if (totals.lostCount > 0) {
         this.trouble(`${totals.lostCount} rows have a name that line protocol cannot represent`)

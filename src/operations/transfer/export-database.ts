@@ -65,10 +65,8 @@ export interface ExportTotals extends CellCounts {
   brokenCount: number
   /** Cells of CSV that a spreadsheet may compute. */
   formulaCount: number
-  /** Other policies with such measurements, which were left out because the default one was exported. */
+  /** Other policies with such measurements, which were left out because the default one was exported. A rollup counts only with expired points. */
   leftOutPolicies: readonly string[]
-  /** Those of them that are rollups, and have points of the window that have expired in the default policy. */
-  leftOutRollups: readonly string[]
 }
 
 interface TableFields extends ExportTable, ListedTable {
@@ -155,7 +153,7 @@ function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions,
 
 async function chooseTables(
   options: ExportOptions,
-): Promise<{ readonly tables: readonly TableFields[] } & Pick<ExportTotals, 'leftOutPolicies' | 'leftOutRollups'>> {
+): Promise<{ readonly tables: readonly TableFields[] } & Pick<ExportTotals, 'leftOutPolicies'>> {
   const { source, database, retentionPolicy, measurements } = options
   const policies = await listPolicies(source, database)
   const isChosen = ({ name, isDefault }: Policy): boolean =>
@@ -168,16 +166,14 @@ async function chooseTables(
   for (const policy of chosen) pushAll(tables, await tablesIn(policy))
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
-  const leftOutRollups: string[] = []
   const seams = others.length === 0 ? null : await listSeams(source, database, chosen[0].name)
   for (const policy of others) {
     const own = await tablesIn(policy)
-    if (own.length > 0) leftOutPolicies.push(policy.name)
     const seam = seams?.get(policy.name)
-    if (seam !== undefined && (await hasExpired(own, seam, options))) leftOutRollups.push(policy.name)
+    if (seam === undefined ? own.length > 0 : await hasExpired(own, seam, options)) leftOutPolicies.push(policy.name)
   }
   const missing = measurements.find((name) => !tables.some(({ measurement }) => measurement === name))
-  if (missing === undefined) return { tables, leftOutPolicies, leftOutRollups }
+  if (missing === undefined) return { tables, leftOutPolicies }
   const hint =
     leftOutPolicies.length === 0 ? undefined : `add --all-policies: ${leftOutPolicies.join(', ')} may have it`
   throw new ClientError('missing', `measurement not found: ${missing}`, { ...(hint !== undefined && { hint }) })

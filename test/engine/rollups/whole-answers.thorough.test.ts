@@ -40,6 +40,16 @@ test.each([
   expect(await rollup.messages(`SELECT ${text} ${text.includes('WHERE') ? 'AND' : 'WHERE'} ${AFTER_SEAM}`)).toEqual([])
 })
 
+test('a transformation after the seam does without the bucket before its range, but never takes a part of it', async () => {
+  const rollup = await RollupUnderTest.open(METER)
+  const ask = (hours: string, interval: string) =>
+    rollup.db.ask(
+      `SELECT difference(median(wh)) FROM meter WHERE time >= '2023-11-06T${hours}:00:00Z' GROUP BY time(${interval}) LIMIT 1`,
+    )
+  expect(await ask('00', '2h')).toEqual([`meter | time=${SEAM_NS + 120n * MINUTE_NS} difference=0`])
+  await expect(ask('01', '2h, 1h')).rejects.toThrow('needs raw points')
+})
+
 test.each(['postgresql', 'duckdb'])(
   'SQL in the dialect %s computes nothing from a part of the points',
   async (dialect) => {
@@ -131,7 +141,7 @@ test('an export exits with code 3 if it lacks points that only a rollup has', as
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const run = (...flags: string[]) =>
     runHere(['export', '--host', httpUrl, '-d', 'db', '--out', mkdtempSync(path.join(folder, 'out-')), ...flags])
-  expect(await run()).toMatchObject({ exit: 3, stderr: expect.stringContaining('only in rollup autogen_1h') })
+  expect(await run()).toMatchObject({ exit: 3, stderr: expect.stringContaining('without the points of autogen_1h') })
   for (const flags of [
     ['--all-policies'],
     ['--rp', 'autogen'],

@@ -110,6 +110,8 @@ test('the copy of a member ends with the values that win by stamp, and without r
 test('a late record from before a drop does not give the copy its old field type', async () => {
   const members = await TestMembers.open(2, () => FEED)
   const [one, copy] = [members.at(1), await openCopy()]
+  await members.at(2).write('cpu v=0.5 1')
+  await members.bring(1, 2)
   members.late.add(2)
   await one.ask('DROP MEASUREMENT cpu')
   await members.at(2).write('cpu v=1.5 1')

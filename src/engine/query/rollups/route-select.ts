@@ -11,7 +11,7 @@ import { checkSelect } from '../../influxql/check-select.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { formatTime } from '../../influxql/print-expr.js'
 import type { Catalog } from '../catalog.js'
-import { isCalendar } from '../operators/window.js'
+import { bucketStart, isCalendar } from '../operators/window.js'
 import { planSelect } from '../plan/plan-select.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { SelectContext } from '../select-context.js'
@@ -131,7 +131,9 @@ async function findShortfall(
     const needy =
       checkFunctions(route, catalog) ?? (isLookBack && isCut() ? 'the bucket before the range' : await inspect(route))
     if (needy === null) continue
-    if (target !== null || !(isListing || isLookBack)) throw refusal(`${needy} needs raw points`, rollup)
+    // A transformation can do without the bucket before its range, but a part of that bucket would give a wrong value.
+    const isWhole = plan.window === null || bucketStart(plan.window, rollup.seamNs) === rollup.seamNs
+    if (target !== null || !(isListing || (isLookBack && isWhole))) throw refusal(`${needy} needs raw points`, rollup)
     shortfall ??= `${needy} needs raw points`
   }
   return shortfall
