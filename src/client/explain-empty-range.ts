@@ -3,7 +3,7 @@
  * none has a condition on fields, which would read them all.
  */
 
-import { formatTime, printExpr, quoteName, quoteText, varRefsOf } from '../engine/client.js'
+import { formatTime, printExpr, quoteName, quoteText, SECOND_NS, varRefsOf } from '../engine/client.js'
 import type { Expr, SelectStatement } from '../engine/index.js'
 import type { AnswerSeries } from './query-answer.js'
 import { formatSeconds } from './text/format-number.js'
@@ -18,7 +18,6 @@ export interface Schema {
   readonly run: (text: string) => Promise<readonly AnswerSeries[]>
 }
 
-const SECOND_NS = 1_000_000_000n
 const YEAR_NS = 365n * 86_400n * SECOND_NS
 const IN_1970 = `time >= 0 AND time < ${YEAR_NS}`
 /** Clocks differ a little. */

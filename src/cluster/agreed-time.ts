@@ -4,12 +4,12 @@
  */
 
 import type { ClusterNodeView } from '../client/documents/cluster-documents.js'
+import { NS_PER_MS } from '../engine/client.js'
 import type { Condition } from './condition.js'
 import { majorityOf } from './raft/majority.js'
 import type { NodeId } from './raft/messages.js'
 
 const CHANGES_MS_MAX = 3000
-const NS_PER_MS = 1_000_000n
 
 export interface AgreedTimeParts {
   readonly voters: readonly NodeId[]

@@ -9,7 +9,7 @@ import type {
   NodeServer,
   RaftEntryDocument,
 } from '../client/documents/cluster-documents.js'
-import { HyperbyteError, type Replica, readDiskSpace } from '../engine/index.js'
+import { DAY_MS, HyperbyteError, type Replica, readDiskSpace } from '../engine/index.js'
 import { type ClusterFacts, describeCluster, describeReaders } from './node/describe-cluster.js'
 import { describeEntry } from './node/describe-entries.js'
 import { sourcesOf } from './node/pull-plan.js'
@@ -18,7 +18,6 @@ import type { RaftRunner } from './run-raft.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'
 
-const DAY_MS = 86_400_000
 const ELECTION_COUNT_MAX = 100
 const DIFFERENCE_COUNT_MAX = 20
 /** How long a dashboard waits for a peer, and for one that has not answered its last request. */

@@ -1,6 +1,6 @@
 /** Defines how far a node must catch up before each kind of operation, and the errors if it cannot. catch-up.ts does the waiting. */
 
-import { type CatchUpScope, HyperbyteError, type RemovalBounds, type Replica } from '../engine/index.js'
+import { type CatchUpScope, HyperbyteError, NS_PER_MS, type RemovalBounds, type Replica } from '../engine/index.js'
 import type { CatchUp, CatchUpGoal, CatchUpOutcome } from './catch-up.js'
 import { noLeaderError } from './cluster-changes.js'
 import type { Condition } from './condition.js'
@@ -12,7 +12,6 @@ import type { Members, NodeId } from './raft/messages.js'
 const COPY_MS_MAX = 60_000
 const SPREAD_MS_MAX = 4000
 const RETRY_MS = 100
-const NS_PER_MS = 1_000_000n
 
 export interface ProofParts {
   readonly id: NodeId

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import pLimit, { type LimitFunction } from 'p-limit'
-import { HyperbyteError, type Replica } from '../engine/index.js'
+import { HyperbyteError, NS_PER_MS, type Replica } from '../engine/index.js'
 import type { Condition } from './condition.js'
 import { sourcesOf } from './node/pull-plan.js'
 import { CONTACT_MS, nodesNeeded } from './node/write-acks.js'
@@ -26,7 +26,6 @@ const CUT_RETRY_MS = 1000
 const SILENCE_MS_MAX = 5000
 /** If the Raft entries that some records need take longer than this to apply, the records are requested again. */
 const SCHEMA_MS_MAX = 2000
-const NS_PER_MS = 1_000_000n
 
 export interface PullParts {
   readonly id: NodeId

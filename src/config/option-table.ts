@@ -4,6 +4,7 @@
  * keeps InfluxDB's name.
  */
 
+import { DAY_MS, HOUR_MS } from '../engine/client.js'
 import {
   addressList,
   boolean,
@@ -56,8 +57,6 @@ export interface OptionRow<T> {
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 const TIB = 2 ** 40
-const HOUR_MS = 3_600_000
-const DAY_MS = 24 * HOUR_MS
 const COUNT_MAX = 2 ** 31 - 1
 
 /** Defaults that the plan of a backfill warns of. */

@@ -7,9 +7,8 @@ import {
   type ServerCertificate,
   warningOfEnd,
 } from '../config/read-certificate.js'
+import { DAY_MS } from '../engine/client.js'
 import type { EngineLog } from '../engine/index.js'
-
-const DAY_MS = 86_400_000
 
 export class CertificateRenewal {
   #certificate: ServerCertificate

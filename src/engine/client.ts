@@ -57,3 +57,5 @@ export { type ObjectFault, type ObjectStore, ObjectStoreError } from './tier/tie
 export async function loadParser() {
   return (await import('./influxql/parse-query.js')).parseQuery
 }
+export { INT64_MAX } from './domain/integer-limits.js'
+export { DAY_MS, DAY_NS, HOUR_MS, HOUR_NS, MINUTE_MS, NS_PER_MS, SECOND_NS, WEEK_NS } from './domain/time-units.js'

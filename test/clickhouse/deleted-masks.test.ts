@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { deleteWhere } from '../../src/engine/clickhouse/delete-values.js'
 import { DeletedMasks } from '../../src/engine/clickhouse/deleted-masks.js'
-import { DAY_NS } from '../../src/engine/clickhouse/schema.js'
 import { Servers } from '../../src/engine/clickhouse/servers.js'
+import { DAY_NS } from '../../src/engine/domain/time-units.js'
 import type { HttpPost } from '../../src/engine/index.js'
 import { TestDatabase } from './test-database.js'
 

@@ -67,7 +67,7 @@ test('rollups=off, export, backfill and debug diff see the stored points', async
   expect(await count('off')).toContain(`,${rawCount}]]}]}]}`)
   expect(await count('never')).toMatch(/^400 .*use on or off/)
 
-  const lines = await command('export', '--host', source.url, '-d', 'db', '--format', 'line')
+  const lines = await command('export', '--host', source.url, '-d', 'db', '--rp', 'autogen', '--format', 'line')
   expect(lines.match(/^cpu,host=a v=/gm)).toHaveLength(rawCount)
 
   const ends = ['--source', source.url, '--to', copy.url, '--state', 'state']

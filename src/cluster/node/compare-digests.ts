@@ -1,6 +1,7 @@
 /** Compares digests to find where nodes differ. The majority's digest counts as correct. */
 
 import {
+  DAY_NS,
   type DayDigest,
   type DayDigests,
   type DigestScope,
@@ -86,8 +87,6 @@ export function nodesInTheRight({ digests }: Difference, voters: readonly NodeId
 function keyOf(day: TableShard & { readonly startNs: bigint }): string {
   return `${tableShardKey(day)} ${day.startNs}`
 }
-
-export const DAY_NS = 86_400_000_000_000n
 
 export function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], dayNs: bigint): boolean {
   return startNs < dayNs + DAY_NS && dayNs < endNs

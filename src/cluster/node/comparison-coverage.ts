@@ -3,9 +3,9 @@
 import type { ComparisonCoverage } from '../../client/documents/cluster-documents.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { floorToInterval } from '../../engine/client.js'
-import { type DayDigest, type DayDigests, groupBy } from '../../engine/index.js'
+import { DAY_NS, type DayDigest, type DayDigests, groupBy } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
-import { DAY_NS, overlapsDay } from './compare-digests.js'
+import { overlapsDay } from './compare-digests.js'
 
 /** For each node, so that the list names all affected nodes. */
 const LISTED_FAILURES_MAX = 20

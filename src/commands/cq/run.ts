@@ -14,6 +14,7 @@ import { formatCounted } from '../../cli/progress/format-quantity.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { resumeCommand } from '../../cli/resume-command.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
+import { HOUR_MS } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { type PastRunTotals, runPast } from '../../operations/continuous/run-past.js'
 import { Interruption } from '../../operations/interruption.js'
@@ -21,7 +22,6 @@ import { Interruption } from '../../operations/interruption.js'
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
 const durationFlag = Flags.custom<number>({ parse: parseDurationFlag, helpValue: 'DURATION' })
 
-const HOUR_MS = 3_600_000
 const SLICE_MS_DEFAULT = 24 * HOUR_MS
 
 const nowNs = (): bigint => BigInt(Date.now()) * 1_000_000n

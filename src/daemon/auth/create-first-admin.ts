@@ -6,14 +6,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConfigValues } from '../../config/option-table.js'
 import { quoteName, quoteText } from '../../engine/client.js'
-import { type Engine, type EngineLog, HyperbyteError, hasAdmin } from '../../engine/index.js'
+import { type Engine, type EngineLog, HyperbyteError, hasAdmin, NO_LIMITS } from '../../engine/index.js'
 import { notifyStarted } from '../notify-systemd.js'
 import type { StopSignals } from '../stop-signals.js'
 import { createSystemClock } from '../system-clock.js'
 import { authorizerOf } from './query-authorizer.js'
 
 const RETRY_MS = 250
-const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 /** Resolves when the server has an admin, or after a stop signal. A node waits until it has joined and its cluster has a leader. */
 export async function createFirstAdmin(

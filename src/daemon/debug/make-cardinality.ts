@@ -1,10 +1,9 @@
 /** Counts series by measurement, tag and value, and tells which clients created them. */
 
 import type { DebugCardinality, DebugDocuments, DebugParams } from '../../client/documents/debug-documents.js'
+import { DAY_MS } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
 import { type DocumentContext, numberParam } from './document-context.js'
-
-const DAY_MS = 86_400_000
 
 export function makeCardinality(
   { engine, startedAtMs, nowNs }: DocumentContext,

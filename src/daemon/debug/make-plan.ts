@@ -9,11 +9,9 @@ import type {
 } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, STORE_SECTIONS } from '../../client/sections/sections.js'
-import { formatTime, HyperbyteError, loadFlux, type QueryRequest } from '../../engine/index.js'
+import { formatTime, HyperbyteError, loadFlux, NO_LIMITS, type QueryRequest } from '../../engine/index.js'
 import type { DocumentContext } from './document-context.js'
 import { toFile, toTable } from './table-documents.js'
-
-const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 export async function makePlan(context: DocumentContext, params: DebugParams): Promise<DebugDocuments['plan']> {
   if (params['language'] === 'flux') return await makeFluxPlan(context, params)

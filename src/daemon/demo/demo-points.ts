@@ -3,11 +3,9 @@
  * time, so live points continue the history. The daily rhythms follow UTC. Pure.
  */
 
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../engine/client.js'
 import type { PointColumns, TagSet } from '../../engine/index.js'
 
-const MINUTE_MS = 60_000
-const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
 const HISTORY_DAY_COUNT = 30
 const SPIKE_AGE_MS = 5 * HOUR_MS
 const SILENCE_MS = 3 * HOUR_MS

@@ -6,6 +6,7 @@
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { WEEK_NS } from '../../engine/client.js'
 import type { Engine, PointColumns } from '../../engine/index.js'
 import type { DaemonLog } from '../open-log.js'
 import type { RunningService } from '../services/repeat-turns.js'
@@ -13,7 +14,6 @@ import type { StopSignals } from '../stop-signals.js'
 import { demoPoints, historyOf } from './demo-points.js'
 
 const DATABASE = 'demo'
-const WEEK_NS = 604_800_000_000_000n
 const POLICY = { name: 'autogen', durationNs: 0n, shardGroupDurationNs: WEEK_NS, replication: 1 }
 const STEP_MS = 1000
 /** A machine that has slept for longer leaves a gap. */

@@ -3,9 +3,8 @@
  * because a new database would hide a typing error in a client's configuration.
  */
 
-import { type Engine, HyperbyteError, type RetentionPolicy } from '../../engine/index.js'
+import { type Engine, HyperbyteError, type RetentionPolicy, WEEK_NS } from '../../engine/index.js'
 
-const WEEK_NS = 604_800_000_000_000n
 const POLICY: Omit<RetentionPolicy, 'name'> = { durationNs: 0n, shardGroupDurationNs: WEEK_NS, replication: 1 }
 
 export async function createOnWrite(engine: Engine, database: string, policyName = 'autogen'): Promise<void> {

@@ -3,6 +3,8 @@
  * forecasts only after six hours, because the first minutes say nothing about the following days.
  */
 
+import { DAY_MS } from '../../engine/client.js'
+
 export interface GrowthReading {
   readonly atMs: number
   /** Used bytes of the file system, by all programs. */
@@ -19,7 +21,6 @@ export interface Growth {
 export const READING_INTERVAL_MS = 5 * 60_000
 /** The server forecasts only when it has watched its disk for so long. */
 const FORECAST_SPAN_SECONDS_MIN = 6 * 3600
-const DAY_MS = 86_400_000
 /** Two readings. */
 const SPAN_MS_MIN = 2 * READING_INTERVAL_MS
 

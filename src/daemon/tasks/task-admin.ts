@@ -1,7 +1,14 @@
 /** Lists, changes and starts the tasks of an engine for one client. A task that the client may not use counts as missing. */
 
 import type { RunDocument, TaskAdmin, TaskDocument } from '../../client/documents/task-documents.js'
-import { type Engine, HyperbyteError, type MetaState, type Task, type TaskContext } from '../../engine/index.js'
+import {
+  type Engine,
+  HyperbyteError,
+  type MetaState,
+  SECOND_NS,
+  type Task,
+  type TaskContext,
+} from '../../engine/index.js'
 import type { Identity } from '../auth/identity.js'
 import { may } from '../auth/may.js'
 import { parseRfc3339 } from '../http/parse-rfc3339.js'
@@ -9,8 +16,6 @@ import { hasPermission } from '../http/v2/permissions.js'
 import { describeOpenRun, describeRun, describeTask } from './describe-task.js'
 import { readChange, readNewTask } from './read-task-request.js'
 import { mayUse } from './task-owner.js'
-
-const SECOND_NS = 1_000_000_000n
 
 /** With the parts that only the routes need. */
 export interface ServedTasks extends TaskAdmin {

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
+import { DAY_NS } from '../domain/time-units.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import { printLayout, type ShardLayout } from './shard-layout.js'
 import { stringLiteral } from './sql-text.js'
@@ -15,8 +16,6 @@ export const TYPE_NUMBERS = { float: 1, integer: 2, unsigned: 3, string: 4, bool
 
 /** By their numbers, from 1 on. */
 export const FIELD_TYPES = Object.keys(TYPE_NUMBERS) as FieldType[]
-
-export const DAY_NS = 86_400_000_000_000n
 
 /** The first shard has the tables `names` and `meta`. */
 export const FIRST_SHARD = 1

@@ -1,5 +1,6 @@
 /** Literals of ClickHouse's SQL. Users' strings become hexadecimal digits, and floats their bits, so neither needs escaping or rounding. */
 
+import { INT64_MAX, INT64_MIN } from '../domain/integer-limits.js'
 import type { TimeRange } from '../domain/time-range.js'
 
 export function stringLiteral(text: string): string {
@@ -14,9 +15,6 @@ export function isIn(column: string, values: Iterable<bigint | number>): string 
   const list = [...values].join(',')
   return list === '' ? 'false' : `${column} IN (${list})`
 }
-
-const INT64_MIN = -(2n ** 63n)
-const INT64_MAX = 2n ** 63n - 1n
 
 /** The first and the last shard group reach beyond the times that a point can have. */
 export function clampTime(timeNs: bigint): bigint {

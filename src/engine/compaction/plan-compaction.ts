@@ -14,6 +14,7 @@
  */
 
 import { isStampField } from '../domain/stamp-field.js'
+import { DAY_MS } from '../domain/time-units.js'
 import { coversSpan, type Tombstone } from '../domain/tombstone.js'
 import { type FileEntry, isShared, rowsIn } from '../registry/file-entry.js'
 
@@ -40,7 +41,6 @@ const ROWS_PER_SERIES = 4096
 /** Files follow each other when their spans of time add up to little more than the span of all. */
 const SPAN_SUM_MAX = 1.1
 
-const DAY_MS = 86_400_000
 /** A cold file is merged with so many files, or with others that have this share of its size. */
 export const COLD_FILES_MIN = 8
 const COLD_SHARE_MIN = 0.1

@@ -15,7 +15,13 @@ export const NANOSECONDS_PER = {
   h: 3_600_000_000_000n,
   d: 86_400_000_000_000n,
   w: 604_800_000_000_000n,
-} as const
+}
+
+export const { ms: NS_PER_MS, s: SECOND_NS, m: MINUTE_NS, h: HOUR_NS, d: DAY_NS, w: WEEK_NS } = NANOSECONDS_PER
+
+export const MINUTE_MS = 60_000
+export const HOUR_MS = 3_600_000
+export const DAY_MS = 86_400_000
 
 export function secondsPer(unit: TimeUnit): number {
   return Number(NANOSECONDS_PER[unit]) / 1e9

@@ -4,8 +4,8 @@
  * 1972 some did not: such a change counts from the next quarter on.
  */
 
-const NS_PER_MS = 1_000_000n
-const NS_PER_SECOND = 1_000_000_000n
+import { NS_PER_MS, SECOND_NS } from './time-units.js'
+
 const QUARTER_MS = 900_000
 // A year of daily buckets asks about 1,500 times.
 const CACHE_ENTRIES_MAX = 20_000
@@ -31,7 +31,7 @@ export function zoneOffsetOf(zone: string): ZoneOffset {
     const quarter = Math.floor(Number(timeNs / NS_PER_MS) / QUARTER_MS)
     let offsetNs = offsets.get(quarter)
     if (offsetNs === undefined) {
-      offsetNs = BigInt(offsetSeconds(format, quarter * QUARTER_MS)) * NS_PER_SECOND
+      offsetNs = BigInt(offsetSeconds(format, quarter * QUARTER_MS)) * SECOND_NS
       if (offsets.size >= CACHE_ENTRIES_MAX) offsets.clear()
       offsets.set(quarter, offsetNs)
     }

@@ -3,10 +3,9 @@
  * durations. Only GROUP BY time and RESAMPLE take them.
  */
 
+import { DAY_NS } from '../domain/time-units.js'
 import type { Interval, Months } from './ast.js'
 import { formatDuration, parseDuration } from './duration.js'
-
-const DAY_NS = 86_400_000_000_000n
 
 /** 292 years, like the longest duration. */
 const MONTH_COUNT_MAX = 292 * 12

@@ -3,6 +3,7 @@
  * subscriptions, data.
  */
 
+import { UINT64_MAX } from '../domain/integer-limits.js'
 import type { Interval, Privilege, RetentionPolicyOptions, SelectStatement, Source, Statement } from './ast.js'
 import { parseDuration } from './duration.js'
 import { groupByInterval } from './group-by-interval.js'
@@ -275,8 +276,6 @@ function parseNameOn(cursor: TokenCursor): { name: string; database: string } {
   cursor.expect('ON')
   return { name, database: parseIdent(cursor) }
 }
-
-const UINT64_MAX = 2n ** 64n - 1n
 
 function parseId(cursor: TokenCursor): bigint {
   const token = cursor.expect('INTEGER', 'integer')

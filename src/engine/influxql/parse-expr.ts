@@ -4,6 +4,7 @@
  * up to a limit.
  */
 
+import { INT64_MAX, UINT64_MAX } from '../domain/integer-limits.js'
 import type { BinaryOperator, CastType, Expr } from './ast.js'
 import { parseDuration } from './duration.js'
 import { integerOf } from './integer-literal.js'
@@ -14,9 +15,6 @@ import { checkRegex } from './regex-source.js'
 import { NOT } from './resolve-not.js'
 import { isOperator, precedenceOf, type Token } from './token.js'
 import type { TokenCursor } from './token-cursor.js'
-
-export const INT64_MAX = 2n ** 63n - 1n
-const UINT64_MAX = 2n ** 64n - 1n
 
 const SLASH = 47
 const DOLLAR = 36

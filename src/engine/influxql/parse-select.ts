@@ -3,6 +3,7 @@
  * SLIMIT, SOFFSET.
  */
 
+import { INT64_MAX } from '../domain/integer-limits.js'
 import type {
   BinaryOperator,
   Expr,
@@ -15,7 +16,7 @@ import type {
 } from './ast.js'
 import { integerOf } from './integer-literal.js'
 import { parseError } from './parse-error.js'
-import { INT64_MAX, parseExpr, parseIdent, parseRegex, parseSegments } from './parse-expr.js'
+import { parseExpr, parseIdent, parseRegex, parseSegments } from './parse-expr.js'
 import { printExpr } from './print-expr.js'
 import { resolveNot } from './resolve-not.js'
 import { zoneOf } from './time-zone.js'

@@ -5,6 +5,7 @@
  * A loop prints chains of operators, which can be 100,000 operators long.
  */
 
+import { SECOND_NS } from '../domain/time-units.js'
 import type { Expr } from './ast.js'
 import { formatDuration } from './duration.js'
 import { formatInterval } from './months.js'
@@ -127,8 +128,6 @@ function escapeOf(char: string): string {
 export function printRegex(source: string): string {
   return `/${source.replaceAll('/', '\\/')}/`
 }
-
-const SECOND_NS = 1_000_000_000n
 
 /** Prints a time as RFC 3339 in UTC, with as many decimals as it has. */
 export function formatTime(ns: bigint): string {

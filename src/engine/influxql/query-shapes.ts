@@ -9,10 +9,10 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { INT64_MAX } from '../domain/integer-limits.js'
 import type { Expr, SelectStatement, Statement } from './ast.js'
 import type { BindValues } from './bind-value.js'
 import { parseDuration } from './duration.js'
-import { INT64_MAX } from './parse-expr.js'
 import { parseQuery } from './parse-query.js'
 
 /** The panels of some dozen dashboards. */

@@ -5,6 +5,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { floorToInterval, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
+import { MINUTE_NS } from '../domain/time-units.js'
 import type { BinaryOperator, Expr } from './ast.js'
 import { type FoldContext, foldLiterals } from './fold-literals.js'
 import { GO_TYPE_NAMES } from './go-type-names.js'
@@ -144,8 +145,6 @@ function checkedTime(time: TimeLiteral): bigint {
   if (ns <= TIMESTAMP_NS_MIN) throw new HyperbyteError('invalid', `time ${wholeSeconds(time)} underflows time literal`)
   return ns
 }
-
-const MINUTE_NS = 60_000_000_000n
 
 /** `2300-01-01T00:00:00-05:00`, in the zone of the literal. */
 function wholeSeconds({ ns, offsetNs }: TimeLiteral): string {

@@ -3,9 +3,8 @@
  * an optional minus sign. The time grows only linearly with its length.
  */
 
-const INT64_MIN = -(2n ** 63n)
-const INT64_MAX = 2n ** 63n - 1n
-const UINT64_MAX = 2n ** 64n - 1n
+import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../domain/integer-limits.js'
+
 const UINT64_DIGITS_MAX = 20
 
 export function parseInt64(text: string): bigint | null {

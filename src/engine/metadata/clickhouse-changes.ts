@@ -1,6 +1,7 @@
 /** Applies the commands that change `ClickHouseState`, and makes the IDs of policies. */
 
 import { HyperbyteError } from '../domain/errors.js'
+import { WEEK_NS } from '../domain/time-units.js'
 import type { ClickHouseState } from './clickhouse-state.js'
 import type { MetaCommand, MetaState, RetentionPolicy } from './meta-state.js'
 import { withClaims } from './partition-claims.js'
@@ -48,8 +49,6 @@ export function nextClickHouseState(
       return next
   }
 }
-
-const WEEK_NS = 604_800_000_000_000n
 
 /** `random` has eight bytes. The id is odd when the shard groups are weeks or longer: ClickHouse then makes a partition for each week. */
 export function makePolicyId({ shardGroupDurationNs }: RetentionPolicy, random: Uint8Array): bigint {

@@ -1,6 +1,7 @@
 /** Reads field values, for both forms of MessagePack bodies: points and columns. */
 
 import type { FieldType } from '../domain/field-type.js'
+import { INT64_MAX, INT64_MIN } from '../domain/integer-limits.js'
 import type { FieldValue } from '../domain/points/batch-writer.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
 
@@ -17,9 +18,6 @@ export interface TypedValue {
   readonly type: FieldType
   readonly value: FieldValue
 }
-
-const INT64_MIN = -(2n ** 63n)
-const INT64_MAX = 2n ** 63n - 1n
 
 /** Reads a plain value, whose encoding gives the type, or `{<Type>: value}`. Returns null for nil. */
 export function readTypedValue(reader: MessagePackReader): TypedValue | null {

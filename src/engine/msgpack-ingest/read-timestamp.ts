@@ -4,9 +4,9 @@
  */
 
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
+import { SECOND_NS } from '../domain/time-units.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
 
-const NS_PER_SECOND = 1_000_000_000n
 const EXTENSION_TIMESTAMP = -1
 const EXTENSION_INFLUXDB_TIME = 5
 
@@ -25,18 +25,18 @@ export function checkTimestamp(timeNs: bigint): bigint {
 function readInstant(reader: MessagePackReader): bigint {
   const { type, data } = reader.readExtension()
   if (type === EXTENSION_INFLUXDB_TIME && data.length === 12) {
-    return data.readBigInt64BE(0) * NS_PER_SECOND + BigInt(data.readUInt32BE(8))
+    return data.readBigInt64BE(0) * SECOND_NS + BigInt(data.readUInt32BE(8))
   }
   if (type === EXTENSION_TIMESTAMP) {
     switch (data.length) {
       case 4:
-        return BigInt(data.readUInt32BE(0)) * NS_PER_SECOND
+        return BigInt(data.readUInt32BE(0)) * SECOND_NS
       case 8: {
         const packed = data.readBigUInt64BE(0)
-        return (packed & 0x3ffffffffn) * NS_PER_SECOND + (packed >> 34n)
+        return (packed & 0x3ffffffffn) * SECOND_NS + (packed >> 34n)
       }
       case 12:
-        return data.readBigInt64BE(4) * NS_PER_SECOND + BigInt(data.readUInt32BE(0))
+        return data.readBigInt64BE(4) * SECOND_NS + BigInt(data.readUInt32BE(0))
     }
   }
   throw new MessagePackFault(`extension of type ${type} with ${data.length} bytes is not a timestamp`)

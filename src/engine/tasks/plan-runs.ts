@@ -3,12 +3,12 @@
 import { Cron } from 'croner'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, floorToInterval } from '../domain/time-range.js'
+import { NS_PER_MS } from '../domain/time-units.js'
 import { horizonOf, type TaskPosition, type TaskSchedule } from '../metadata/tasks.js'
 import { bucketEnd } from '../query/operators/window.js'
 
 export const CATCH_UP_COUNT_MAX = 1000
 
-const NS_PER_MS = 1_000_000n
 /** As in InfluxDB, intervals count from the year 1, so weeks begin on Monday. */
 const YEAR_ONE_NS = -62_135_596_800_000_000_000n
 

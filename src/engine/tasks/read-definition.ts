@@ -2,11 +2,11 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
+import { SECOND_NS } from '../domain/time-units.js'
 import { compileScript, readTaskOption } from '../flux/index.js'
 import type { TaskDefinition } from '../metadata/tasks.js'
 import { nextTimeOf } from './plan-runs.js'
 
-const SECOND_NS = 1_000_000_000n
 const CHARACTERS_MAX = 2 ** 18
 
 export type ScriptDefinition = Pick<TaskDefinition, 'flux' | 'name' | 'schedule'>

@@ -7,6 +7,7 @@
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersects } from '../domain/time-range.js'
+import { MINUTE_NS } from '../domain/time-units.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import type { ContinuousRun, FailedRange } from '../metadata/continuous-run.js'
 import type { ContinuousQuery } from '../metadata/meta-state.js'
@@ -33,7 +34,6 @@ export interface ContinuousQueriesParts {
   readonly saveRun: (run: ContinuousRun) => Promise<void>
 }
 
-const MINUTE_NS = 60_000_000_000n
 /** An error may quote names and values of any length, and every run stores it. */
 export const ERROR_CHARACTERS_MAX = 500
 

@@ -5,14 +5,13 @@
  */
 
 import { pushAll } from '../domain/collections/push-all.js'
+import { NS_PER_MS } from '../domain/time-units.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { FeedState } from '../state/feed/feed-history.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { RollupExpiry } from './rollup-expiry.js'
-
-const NS_PER_MS = 1_000_000n
 
 /** A shard group that would have expired, had the clock not jumped. */
 export interface HeldShardGroup {

@@ -20,7 +20,7 @@ import type { ViewState } from '../state/views/view-state.js'
 import type { ViewParts } from './run-step.js'
 
 /** Network time corrects a slow clock well within this time. */
-const HOUR_NS = 3_600_000_000_000n
+const CORRECTION_NS = 3_600_000_000_000n
 
 export function isFloorAhead({ options }: ViewState, { progress }: PlacedView): boolean {
   return progress.floorNs > options.nowNs()
@@ -35,7 +35,7 @@ export async function planRewind(
   const { state } = parts
   const { database, definition, progress } = view
   const nowNs = state.options.nowNs()
-  const jumpedNs = state.trustedClock.jumpedNs(HOUR_NS)
+  const jumpedNs = state.trustedClock.jumpedNs(CORRECTION_NS)
   const isBehind = jumpedNs < -TOLERANCE_NS
   const isCompleteAhead = !isBehind && progress.completeNs > nowNs + TOLERANCE_NS
   // A clock that may be behind thaws only buckets that their age freezes again after its correction.

@@ -14,7 +14,7 @@ import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { toDuration, toDurationMs } from '../../client/text/parse-go-duration.js'
 import { ALL_TIME } from '../../engine/client.js'
-import { printStatement } from '../../engine/index.js'
+import { NS_PER_MS, printStatement } from '../../engine/index.js'
 import { printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
@@ -24,7 +24,6 @@ import { listViews, missingViews, readHistory, type View, viewsOf } from './list
 import type { StateDirectory } from './state-directory.js'
 
 const INFINITE = '0s'
-const NS_PER_MS = 1_000_000n
 
 export interface LeftOutView {
   readonly database: string

@@ -4,6 +4,7 @@
  * and continuous queries. For a small share of the time it counts values, to find points that came even later.
  */
 
+import { NS_PER_MS } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { sleepUnlessAborted } from '../rate-limiter.js'
@@ -12,8 +13,6 @@ import { rangesOf } from './backfill-plan.js'
 import { type CopiedCounts, copyMissing, type MissingOptions } from './copy-missing.js'
 import { copyRange } from './copy-slice.js'
 import type { Journal } from './journal.js'
-
-const NS_PER_MS = 1_000_000n
 
 /** One database that is followed. */
 export interface Followed {

@@ -15,7 +15,7 @@
  * A set that lacks files may not push out a whole one, so the rules are applied to whole sets alone as well.
  */
 
-import { groupBy } from '../../engine/client.js'
+import { DAY_MS, groupBy } from '../../engine/client.js'
 import { inOrderMade, type MadeSet } from './made-order.js'
 
 export interface RetentionRules {
@@ -44,7 +44,6 @@ export interface RetentionPlan {
 
 export const NO_RULES: RetentionRules = { last: null, daily: null, weekly: null, monthly: null, withinMs: null }
 
-const DAY_MS = 86_400_000
 /** Nightly backups leave no gap, whatever the rules keep of them. */
 const GAP_MS_MIN = 1.5 * DAY_MS
 /** The first of January 1970 was a Thursday. */

@@ -9,7 +9,7 @@ import { listPolicies } from '../../client/list-schema.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
-import { earlier, later } from '../../engine/client.js'
+import { earlier, later, NS_PER_MS } from '../../engine/client.js'
 import type { PastQuery, TimeRange } from '../../engine/index.js'
 
 export interface PastRunRequest {
@@ -44,7 +44,6 @@ interface Floor {
 }
 
 const SLICE_COUNT_MAX = 1_000_000
-const NS_PER_MS = 1_000_000n
 
 /** Widens the range to whole buckets, and ends it before the bucket that is still open. */
 export async function planPastRun(request: PastRunRequest): Promise<PastRunPlan> {

@@ -9,10 +9,10 @@ import type { SourceFile } from './source-file.js'
 export const INTERNAL = '_internal'
 
 /** InfluxDB's default for an endless policy. */
-const WEEK_NS = 7n * 86_400n * 10n ** 9n
+const ENDLESS_SHARD_NS = 7n * 86_400n * 10n ** 9n
 const ENDLESS_POLICY = {
   durationNs: 0n,
-  shardDurationNs: WEEK_NS,
+  shardDurationNs: ENDLESS_SHARD_NS,
   isGuessed: true,
   subscriptions: [],
   shards: [],

@@ -16,6 +16,7 @@ import {
   fileEntryOf,
   isValid,
   later,
+  NO_LIMITS,
   type PointColumns,
   rowsIn,
   type ScanRequest,
@@ -53,8 +54,6 @@ interface SliceScan {
   readonly series: Uint32Array
   readonly range: TimeRange
 }
-
-const NO_LIMITS = { maxSelectPoint: 0, maxSelectSeries: 0, maxSelectBuckets: 0, maxRowLimit: 0, timeoutMs: 0 }
 
 /** Names the slice in the notes about finished ones. */
 export function keyOf({ database, retentionPolicy, measurement, startNs }: Slice): string {

@@ -3,14 +3,13 @@
 import { parseDurationMs } from '../../client/text/parse-duration-ms.js'
 import {
   ALL_TIME,
+  DAY_NS,
   floorToInterval,
   intersection,
   rangeSetOf,
   subtractRangeSet,
   type TimeRange,
 } from '../../engine/client.js'
-
-const DAY_NS = 86_400_000_000_000n
 
 /** The day that the time is in, UTC. */
 export function dayOf(timeNs: bigint): TimeRange {

@@ -3,6 +3,8 @@
  * computes it. Pure.
  */
 
+import { DAY_MS } from '../../engine/client.js'
+
 /** A `bigint` is an integer, a `number` a float; null is an empty cell. */
 export type Cell = string | number | bigint | boolean | { readonly timeNs: bigint } | null
 
@@ -27,7 +29,6 @@ export const CELL_STYLES =
 const INTEGER_MAX = 999_999_999_999_999
 /** Excel has no subnormal numbers, and none from 1e308 on. */
 const [FLOAT_MIN, FLOAT_END] = [2 ** -1022, 1e308]
-const DAY_MS = 86_400_000
 /** A date is the number of days since this one. Excel takes 1900 for a leap year, so that holds only from March 1900 on. */
 const DAY_ZERO_MS = Date.UTC(1899, 11, 30)
 const DATE_MS_MIN = Date.UTC(1900, 2, 1)

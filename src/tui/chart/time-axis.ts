@@ -1,5 +1,7 @@
 /** The horizontal axis: ticks at round times, far enough apart for their labels. The times are local ones, counted as if they were UTC. */
 
+import { DAY_MS, MINUTE_MS } from '../../engine/client.js'
+
 export interface TimeTick {
   readonly timeMs: number
   readonly label: string
@@ -10,8 +12,6 @@ export interface TimeSpan {
   readonly endMs: number
 }
 
-const MINUTE_MS = 60_000
-const DAY_MS = 1440 * MINUTE_MS
 const MONTH_MS = 30 * DAY_MS
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 

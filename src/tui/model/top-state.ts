@@ -5,6 +5,7 @@
 
 import type { ColumnList, MeasurementList, ServerSample } from '../../client/documents/server-sample.js'
 import type { NewestOfSeries } from '../../client/newest-of-series.js'
+import { DAY_MS } from '../../engine/client.js'
 import type { ChartData } from '../chart/chart-data.js'
 import type { ChartStyle } from '../text/sparkline.js'
 import type { AttentionItem, Health } from './attention.js'
@@ -15,7 +16,6 @@ import type { ViewId } from './view-id.js'
 
 export const REFRESHES_MS = [500, 1000, 2000, 5000, 10_000] as const
 
-const DAY_MS = 86_400_000
 /** The ranges of a field's chart, in the order in which `w` chooses them. */
 export const DATA_RANGES_MS = {
   '24h': DAY_MS,

@@ -14,6 +14,7 @@ import {
   HyperbyteError,
   type MetaState,
   type NamedBucket,
+  SECOND_NS,
 } from '../../../engine/index.js'
 import { readHashes } from '../../../operations/backfill/carry-hashes.js'
 import { NO_RENAMES, type Renames } from '../../../operations/backup/selection.js'
@@ -49,7 +50,6 @@ interface Placement {
 
 const BUCKETS = '/api/v2/buckets'
 const NONE = 'NO PRIVILEGES'
-const SECOND_NS = 1_000_000_000n
 
 export async function refuseExisting(sources: readonly Source[], { client, newName }: RestoreJob): Promise<void> {
   for (const bucket of sources.flatMap(({ buckets }) => buckets)) {

@@ -2,6 +2,7 @@
 
 import uPlot from 'uplot'
 import type { AnswerValue } from '../../../client/query-answer.js'
+import { DAY_MS } from '../../../engine/client.js'
 import { type Bounds, printClock } from '../../model/time-span.js'
 import { findSilences, type Trace, type Traces } from '../../model/traces.js'
 
@@ -16,7 +17,6 @@ const COLOUR_COUNT = 10
 const FONT = '12px system-ui, sans-serif'
 /** The mode of `uPlot.join` in which a gap of one series goes on across the times of the others. */
 const NULL_EXPAND = 2
-const DAY_MS = 86_400_000
 /** A line with so few points gets a dot for each. So does each end of a silence, or a lone point would be invisible. */
 const DOTTED_COUNT_MAX = 60
 export const STATE_ROW_PIXELS = 46

@@ -5,6 +5,7 @@
 
 import {
   type Column,
+  DAY_NS,
   isValid,
   type SeriesFrame,
   type SqlChunk,
@@ -18,7 +19,6 @@ import {
 type Numerics = Extract<SqlVector, { type: 'numeric' }>
 
 const NO_ROWS: Column = { type: 'string', values: [], validity: null }
-const DAY_NS = 86_400_000_000_000n
 
 /** The bits of a set of column types. */
 const INTEGER = 1

@@ -1,11 +1,11 @@
 /** Writes MessagePack values into a ByteWriter, in the forms that InfluxDB's encoder chooses. */
 
+import { SECOND_NS } from '../../../engine/client.js'
 import { type ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { BOOLEAN, type ColumnView, FLOAT, fillRows, INTEGER, LIST, STRING, UNSIGNED } from './column-view.js'
 
 const NIL = 0xc0
 const TIME_EXTENSION = 5
-const NS_PER_SECOND = 1_000_000_000n
 
 export function writeMapHead(writer: ByteWriter, count: number): void {
   writeHead(writer, count, 0x80, 0xde)
@@ -142,10 +142,10 @@ function writeUint64(writer: ByteWriter, low: number, high: number): void {
 function writeTime(writer: ByteWriter, low: number, high: number): void {
   const { bytes } = writer
   const ns = (BigInt(high) << 32n) | BigInt(low)
-  let seconds = ns / NS_PER_SECOND
-  let nanos = ns % NS_PER_SECOND
+  let seconds = ns / SECOND_NS
+  let nanos = ns % SECOND_NS
   if (nanos < 0n) {
-    nanos += NS_PER_SECOND
+    nanos += SECOND_NS
     seconds -= 1n
   }
   bytes[writer.length++] = 0xc7

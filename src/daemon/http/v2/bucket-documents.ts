@@ -8,11 +8,11 @@ import {
   type MetaState,
   type NamedBucket,
   ORGANIZATION_ID,
+  SECOND_NS,
 } from '../../../engine/index.js'
 import { type Call, metaOf, Refused, stringIn } from './resource-route.js'
 
 export const BUCKETS_PATH = '/api/v2/buckets'
-export const SECOND_NS = 1_000_000_000n
 /** A duration has 63 bits of nanoseconds. */
 const SECONDS_MAX = 9_223_372_036
 

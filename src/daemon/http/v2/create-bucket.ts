@@ -9,11 +9,12 @@ import {
   type NamedBucket,
   placeOf,
   planBucket,
+  SECOND_NS,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
 import { randomId } from '../../auth/token-value.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { type BucketRequest, describeBucket, parseBucketRequest, SECOND_NS } from './bucket-documents.js'
+import { type BucketRequest, describeBucket, parseBucketRequest } from './bucket-documents.js'
 import { setDescription } from './change-bucket.js'
 import { type Call, denied, metaOf, type Reply } from './resource-route.js'
 import { runChange } from './run-change.js'

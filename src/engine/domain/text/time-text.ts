@@ -4,6 +4,7 @@
  * int64 works, 1677 to 2262. With a time zone, a function gives the offset, which is printed as `+01:00`.
  */
 
+import { DAY_NS } from '../time-units.js'
 import { writeTwoDigits } from './write-number.js'
 
 /** `"1677-09-21T00:12:43.145224194+01:00"` is 37 with its quotes. */
@@ -11,7 +12,6 @@ export const TIME_BYTES_MAX = 40
 
 const TWO_TO_32 = 4294967296
 const NS_PER_SECOND = 1e9
-const DAY_NS = 86_400_000_000_000n
 const DAY_NS_NUMBER = 86_400_000_000_000
 
 /** A UTC offset of a time zone, and the span of time in which it applies, half-open. */

@@ -3,6 +3,7 @@
  * which the manual shows as it is.
  */
 
+import { SECOND_NS } from '../../domain/time-units.js'
 import { checkArguments, type Formal, type Signature } from '../evaluate/check-arguments.js'
 import {
   type Callable,
@@ -18,7 +19,7 @@ import type { Stream } from '../streams/stream.js'
 import type { Expression } from '../syntax/ast.js'
 import { typeName } from '../tables/cells.js'
 import { addDuration, clampTime, locationOf } from '../time/calendar.js'
-import { approximateNs, type Duration, SECOND_NS } from '../time/duration.js'
+import { approximateNs, type Duration } from '../time/duration.js'
 
 export interface Parameter<T> extends Formal {
   /** The type, as the manual shows it. */

@@ -1,5 +1,6 @@
 /** The packages for dates, calendar boundaries and time zones. */
 
+import { DAY_MS } from '../../domain/time-units.js'
 import { builtin, composed, pure } from '../declare/functions.js'
 import { duration, flag, int, int64, location, moment, or, string } from '../declare/parameters.js'
 import { recordFrom, scalar } from '../evaluate/value.js'
@@ -7,7 +8,6 @@ import { addDuration, clampTime, dateOf, fractionOf, locationOf, toLocal, trunca
 import { NO_DURATION, scaleDuration } from '../time/duration.js'
 import { VALUE_FUNCTIONS } from './value-functions.js'
 
-const DAY_MS = 86_400_000
 const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ')
 const MONTHS = 'January February March April May June July August September October November December'.split(' ')
 

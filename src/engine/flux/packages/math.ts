@@ -1,10 +1,10 @@
 /** The package `math`, with the special cases of Go's. A null argument gives null. */
 
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import { builtin, pure } from '../declare/functions.js'
 import { between, float, int, uint64 } from '../declare/parameters.js'
 import { power } from '../evaluate/apply-operator.js'
 import { recordFrom, scalar, type Value } from '../evaluate/value.js'
-import { INT64_MAX } from '../time/duration.js'
 import { besselJ, besselY, erf, erfc, erfinv, gamma, logGamma } from './special-functions.js'
 
 const INFINITY = Number.POSITIVE_INFINITY

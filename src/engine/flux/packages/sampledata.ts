@@ -1,6 +1,7 @@
 /** The package `sampledata`: the two short series that the examples in Flux's manual use. */
 
 import type { ColumnType } from '../../domain/columns/column.js'
+import { SECOND_NS } from '../../domain/time-units.js'
 import { builtin, composed, streamValue } from '../declare/functions.js'
 import { flag } from '../declare/parameters.js'
 import { scalar } from '../evaluate/value.js'
@@ -9,7 +10,6 @@ import type { Cell } from '../table.js'
 import { chunkOf } from '../tables/chunks.js'
 import { dataColumn, keyColumn, tableOf } from '../tables/schemas.js'
 import { parseTime } from '../time/calendar.js'
-import { SECOND_NS } from '../time/duration.js'
 
 const TEXT = 'Two tables with six rows each.'
 const ROW_COUNT = 6

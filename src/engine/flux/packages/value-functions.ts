@@ -1,5 +1,6 @@
 /** The functions of values that need no import, and the smallest packages. */
 
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import { builtin, composed, pure } from '../declare/functions.js'
 import { any, array, oneOf, optional, piped, record, refined, string } from '../declare/parameters.js'
 import { convert } from '../evaluate/convert.js'
@@ -15,7 +16,7 @@ import {
 } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { COLUMN_TYPES, isNumeric, typeName } from '../tables/cells.js'
-import { INT64_MAX, NO_DURATION } from '../time/duration.js'
+import { NO_DURATION } from '../time/duration.js'
 import { display, encodeJson } from './format-value.js'
 
 const cast = (type: BasicType) =>

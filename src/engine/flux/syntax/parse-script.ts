@@ -1,9 +1,10 @@
 /** A recursive descent parser for Flux. It stops at the first error. Line breaks mean nothing: a statement ends where it cannot continue. */
 
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import { requireWithin } from '../limits.js'
 import { fail, locate } from '../script-error.js'
 import { parseTime } from '../time/calendar.js'
-import { INT64_MAX, parseDuration } from '../time/duration.js'
+import { parseDuration } from '../time/duration.js'
 import {
   BINARY_LEVELS,
   type BinaryOperator,

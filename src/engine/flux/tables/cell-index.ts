@@ -4,10 +4,10 @@
  */
 
 import { createHash } from 'node:crypto'
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { requireWithin } from '../limits.js'
 import type { Cell } from '../table.js'
-import { INT64_MAX } from '../time/duration.js'
 import { cellBytes } from './cells.js'
 
 /** An entry of a hash map, without its key. */

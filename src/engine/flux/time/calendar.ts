@@ -1,9 +1,11 @@
 /** Times as text, and arithmetic on the local clock of a location. A local time counts nanoseconds as if that clock showed UTC. */
 
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import { floorToInterval } from '../../domain/time-range.js'
+import { DAY_NS, NS_PER_MS, SECOND_NS } from '../../domain/time-units.js'
 import { type ZoneOffset, zoneOffsetOf } from '../../domain/zone-offset.js'
 import { fail } from '../script-error.js'
-import { DAY_NS, type Duration, INT64_MAX, SECOND_NS } from './duration.js'
+import type { Duration } from './duration.js'
 
 export interface Location {
   /** Null for UTC. */
@@ -13,7 +15,6 @@ export interface Location {
 
 export const UTC: Location = { zone: null, offsetNs: 0n }
 
-const MS_NS = 1_000_000n
 const TIME = /^(\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d:\d\d)(?:\.(\d*))?(?:Z|([+-])(\d\d):(\d\d)))?$/
 
 /** Parses RFC 3339, or a date. Times before 1677 and after 2262 become the first and the last time. */
@@ -24,7 +25,7 @@ export function parseTime(text: string): bigint | null {
   const date = new Date(`${day}T${clock}Z`)
   if (date.getUTCDate() !== Number(day.slice(8)) || Number(hours) > 23 || Number(minutes) > 59) return null
   const offsetMs = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -60_000 : 60_000)
-  return clampTime(BigInt(date.getTime() - offsetMs) * MS_NS + BigInt(fraction.slice(0, 9).padEnd(9, '0')))
+  return clampTime(BigInt(date.getTime() - offsetMs) * NS_PER_MS + BigInt(fraction.slice(0, 9).padEnd(9, '0')))
 }
 
 export function clampTime(timeNs: bigint): bigint {
@@ -39,7 +40,7 @@ export function formatFullTime(timeNs: bigint): string {
 
 /** Without trailing zeros. */
 export function formatShortTime(timeNs: bigint): string {
-  if (timeNs % SECOND_NS === 0n) return `${new Date(Number(timeNs / MS_NS)).toISOString().slice(0, 19)}Z`
+  if (timeNs % SECOND_NS === 0n) return `${new Date(Number(timeNs / NS_PER_MS)).toISOString().slice(0, 19)}Z`
   return formatFullTime(timeNs).replace(/\.?0*Z$/, 'Z')
 }
 
@@ -48,7 +49,7 @@ export function fractionOf(timeNs: bigint): bigint {
 }
 
 export function dateOf(timeNs: bigint): Date {
-  return new Date(Number(floorToInterval(timeNs, MS_NS) / MS_NS))
+  return new Date(Number(floorToInterval(timeNs, NS_PER_MS) / NS_PER_MS))
 }
 
 export function locationOf(name: string, offsetNs: bigint): Location {
@@ -88,7 +89,7 @@ export function addToClock(localNs: bigint, { months, ns }: Duration): bigint {
   const date = dateOf(localNs)
   const month = monthNumber(date) + months
   const dayMs = Math.min(Date.UTC(1970, month, date.getUTCDate()), Date.UTC(1970, month + 1, 0))
-  return BigInt(dayMs) * MS_NS + localNs - floorToInterval(localNs, DAY_NS) + ns
+  return BigInt(dayMs) * NS_PER_MS + localNs - floorToInterval(localNs, DAY_NS) + ns
 }
 
 export function addDuration(timeNs: bigint, duration: Duration, location = UTC): bigint {

@@ -1,6 +1,6 @@
 /** Durations and their text. Months have no fixed length, so a duration counts them apart from nanoseconds. */
 
-import { NANOSECONDS_PER, printInUnits, type TimeUnit } from '../../domain/time-units.js'
+import { NANOSECONDS_PER, printInUnits, SECOND_NS, type TimeUnit } from '../../domain/time-units.js'
 import { fail } from '../script-error.js'
 
 /** Both parts have the same sign. */
@@ -9,9 +9,6 @@ export interface Duration {
   readonly ns: bigint
 }
 
-export const SECOND_NS = 1_000_000_000n
-export const DAY_NS = 86_400n * SECOND_NS
-export const INT64_MAX = 2n ** 63n - 1n
 export const NO_DURATION: Duration = { months: 0, ns: 0n }
 
 /** A twelfth of 365.25 days. */

@@ -1,5 +1,6 @@
 /** `window` makes a table for each window. The windows are cut to the bounds of the stream, which `range` has set. */
 
+import { INT64_MAX } from '../../domain/integer-limits.js'
 import { intersection, isInside, later, type TimeRange } from '../../domain/time-range.js'
 import { transformation } from '../declare/functions.js'
 import { duration, flag, location, named, or, timeColumn } from '../declare/parameters.js'
@@ -11,7 +12,7 @@ import type { Stream, Transformation } from '../streams/stream.js'
 import type { Chunk, Table } from '../table.js'
 import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
 import { boundColumns, requireColumn, withKeyedColumns } from '../tables/schemas.js'
-import { approximateNs, INT64_MAX } from '../time/duration.js'
+import { approximateNs } from '../time/duration.js'
 import { type WindowShape, Windows } from '../time/windows.js'
 
 export interface Windowing {

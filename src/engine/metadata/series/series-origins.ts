@@ -4,6 +4,8 @@
  * lookups for each of its measurements.
  */
 
+import { HOUR_MS } from '../../domain/time-units.js'
+
 export interface MeasurementOrigins {
   /**
    * New series in the last 24 hours, or since the database was opened. A series that was dropped and came again counts
@@ -41,7 +43,6 @@ interface Origin {
 
 type Writer = { -readonly [Key in keyof SeriesWriter]: SeriesWriter[Key] }
 
-const HOUR_MS = 3_600_000
 /** The current hour and 24 complete ones. */
 const HOUR_COUNT_MAX = 25
 const WRITER_COUNT_MAX = 16

@@ -4,10 +4,9 @@
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import { DAY_NS, HOUR_NS } from '../../domain/time-units.js'
 import type { RetentionPolicy } from '../../metadata/meta-state.js'
 
-const HOUR_NS = 3_600_000_000_000n
-const DAY_NS = 24n * HOUR_NS
 const DURATION_NS_MIN = HOUR_NS
 
 /** The actual duration of a shard group. With `askedNs` 0, the duration of the policy decides it. */

@@ -8,6 +8,7 @@
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { DAY_NS } from '../../domain/time-units.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { ZoneOffset } from '../../domain/zone-offset.js'
 import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
@@ -16,7 +17,6 @@ import { bucketStart, type FixedWindow, isCalendar, type Window, zoneShift } fro
 
 /** A time zone keeps the same offset for longer than this. */
 const ZONE_STRIDE_NS = 12n * 3_600_000_000_000n
-const DAY_NS = 86_400_000_000_000n
 const STRIDES_PER_STEP = 1024
 
 /** The starts of consecutive buckets in the order of the query, and the positions of a series' points among them. */

@@ -5,6 +5,7 @@
  */
 
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { DAY_NS, NS_PER_MS } from '../../domain/time-units.js'
 import type { ZoneOffset } from '../../domain/zone-offset.js'
 
 export interface CalendarWindow {
@@ -16,9 +17,6 @@ export interface CalendarWindow {
   /** null = UTC. */
   readonly zoneOffset: ZoneOffset | null
 }
-
-const NS_PER_MS = 1_000_000n
-const DAY_NS = 86_400_000_000_000n
 
 /** A month this far from 1970 is beyond all timestamps, whatever the offset is. */
 const MONTH_MAX = 1000 * 12

@@ -7,10 +7,9 @@
  */
 
 import { floorToInterval, TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { DAY_NS } from '../../domain/time-units.js'
 import type { ZoneOffset } from '../../domain/zone-offset.js'
 import { bucketNumber, type CalendarWindow, numberedStart } from './calendar-window.js'
-
-const DAY_NS = 86_400_000_000_000n
 
 export type Window = FixedWindow | CalendarWindow
 

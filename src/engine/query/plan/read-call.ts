@@ -4,6 +4,7 @@
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import { SECOND_NS } from '../../domain/time-units.js'
 import type { Expr } from '../../influxql/ast.js'
 import { type Call, type VarRef, walkExpr } from '../../influxql/walk-expr.js'
 import { isReduceFunction } from '../operators/reduce.js'
@@ -33,8 +34,6 @@ export interface ReadReduce {
 
 /** The length of a GROUP BY time bucket: nanoseconds, `calendar` for months and years, or null without buckets. */
 export type BucketLength = bigint | 'calendar' | null
-
-const SECOND_NS = 1_000_000_000n
 
 /** The unit of a function that is written without one. Null = the GROUP BY interval, or a second without it. */
 const NEIGHBOUR_UNITS: Readonly<Record<NeighbourFunction, bigint | null>> = {

@@ -2,6 +2,7 @@
 
 import { isNumeric } from '../../domain/field-type.js'
 import { intersection, intersects, isInside, type TimeRange } from '../../domain/time-range.js'
+import { DAY_NS } from '../../domain/time-units.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { type VarRef, varRefsOf } from '../../influxql/walk-expr.js'
@@ -23,7 +24,6 @@ export interface Route {
   readonly isMerged: boolean
 }
 
-const DAY_NS = 86_400_000_000_000n
 /** The values of these keep their scale in a wider bucket. */
 const WIDENED: ReadonlySet<string> = new Set(['mean', 'min', 'max', 'first', 'last'])
 

@@ -8,6 +8,7 @@
 import { HyperbyteError } from '../../domain/errors.js'
 import { rangeSetOf, subtractRanges } from '../../domain/range-set.js'
 import { ALL_TIME, earlier, floorToInterval, intersection, later, type TimeRange } from '../../domain/time-range.js'
+import { DAY_NS, SECOND_NS } from '../../domain/time-units.js'
 import type { CreateRollup, SelectStatement } from '../../influxql/ast.js'
 import { formatDuration } from '../../influxql/duration.js'
 import { parseStatement } from '../../influxql/parse-query.js'
@@ -40,9 +41,6 @@ import {
 } from './rollup.js'
 import { firstTime } from './rollup-points.js'
 import { selectAllOf } from './summarise-points.js'
-
-const SECOND_NS = 1_000_000_000n
-const DAY_NS = 86_400n * SECOND_NS
 
 export interface NewRollup {
   readonly database: Database

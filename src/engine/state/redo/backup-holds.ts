@@ -1,5 +1,7 @@
 /** Says from which records on backup repositories need this node's WAL. Pure. */
 
+import { HOUR_NS } from '../../domain/time-units.js'
+
 export interface BackupHold {
   /** The id of the repository. */
   readonly repository: string
@@ -10,7 +12,6 @@ export interface BackupHold {
   readonly timeNs: bigint
 }
 
-const HOUR_NS = 3_600_000_000_000n
 /** One nightly backup may fail. */
 export const HOLD_NS = 48n * HOUR_NS
 /** The end of an archive is remembered for longer, so that an alert on its age goes on. */

@@ -1,6 +1,7 @@
 /** Describes a destructive change as a statement, so that an operator can find the moment before it. */
 
 import { ALL_TIME } from '../../domain/time-range.js'
+import { HOUR_NS } from '../../domain/time-units.js'
 import type { Statement } from '../../influxql/ast.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { printStatement } from '../../influxql/print-statement.js'
@@ -10,7 +11,6 @@ import { hasCopies } from '../../metadata/repair-changes.js'
 import type { Destruction } from './redo-note.js'
 
 const STATEMENT_CHARACTERS_MAX = 1000
-const HOUR_NS = 3_600_000_000_000n
 const ROW_REMOVALS: ReadonlySet<Statement['kind']> = new Set([
   'delete',
   'drop-series',

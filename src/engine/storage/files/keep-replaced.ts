@@ -7,10 +7,10 @@ import { copyFile, link, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { makeDirectory } from '../../domain/disk/make-directory.js'
 import { syncPath } from '../../domain/disk/sync-path.js'
+import { DAY_MS } from '../../domain/time-units.js'
 import { dataFolderOf } from './data-folder.js'
 
 const KEPT_DAYS = 7
-const DAY_MS = 86_400_000
 
 /** `names` are relative to `data`. They go into a folder for the day. If this fails, the files must not be replaced. */
 export async function keepReplaced(dataDir: string, names: readonly string[], nowMs: number): Promise<void> {

@@ -7,6 +7,7 @@ import { bySequence } from '../../compaction/plan-compaction.js'
 import { addToGroup } from '../../domain/collections/group-by.js'
 import { tableShardKey } from '../../domain/table-shard.js'
 import { floorToInterval, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
+import { DAY_NS } from '../../domain/time-units.js'
 import type { Tombstone } from '../../domain/tombstone.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
 import { type FileEntry, tablesIn } from '../../registry/file-entry.js'
@@ -17,7 +18,6 @@ import type { FileGroup } from '../../storage/tables.js'
 import { clipSpan } from '../../storage/time-span.js'
 import { type DigestScope, shortHash } from './digest-tree.js'
 
-const DAY_NS = 86_400_000_000_000n
 /** Longer shard groups have longer days. */
 const DAYS_PER_GROUP_MAX = 400n
 

@@ -3,10 +3,9 @@
  * give it different types must not share a group in the target. Pure.
  */
 
-import { upsert } from '../../../engine/client.js'
+import { HOUR_NS, upsert } from '../../../engine/client.js'
 import type { ShardSurvey } from '../../influx-files/shard.js'
 
-const HOUR_NS = 3_600_000_000_000n
 const DURATIONS_NS = [168n, 24n, 12n, 6n, 4n, 3n, 2n, 1n].map((hours) => hours * HOUR_NS)
 /** Shard groups are counted from the year 1. */
 const YEAR_ONE_NS = -62_135_596_800n * 10n ** 9n

@@ -1,7 +1,7 @@
 /** Gives each bucket a database and a policy: on version 1, those of its DBRP mapping, or those that its name gives. */
 
 import { upsert } from '../../../engine/client.js'
-import { placeOfBucket, type StoredMapping } from '../../../engine/index.js'
+import { placeOfBucket, type StoredMapping, WEEK_NS } from '../../../engine/index.js'
 import { BackupError } from '../../backup/backup-error.js'
 import type { InfluxDatabase, InfluxPolicy } from '../influx-files.js'
 import { listSome } from '../join-meta.js'
@@ -18,7 +18,6 @@ export type PlacedBucket = Catalog['buckets'][number] & {
 
 /** `_tasks` and `_monitoring`. */
 const SYSTEM_TYPE = 1
-const WEEK_NS = 604_800_000_000_000n
 
 /** The IDs of all organizations, or of the one with this name or ID. */
 export function chooseOrganizations({ organizations }: Catalog, wanted: string | undefined): string[] {

@@ -4,7 +4,7 @@
  */
 
 import { NANOSECONDS_PER } from '../../../../engine/client.js'
-import { type FieldType, SQL_TYPE } from '../../../../engine/index.js'
+import { type FieldType, INT64_MAX, SQL_TYPE } from '../../../../engine/index.js'
 import type { TimeFormat } from '../values/read-time.js'
 import type { ParquetColumn } from './parquet-columns.js'
 
@@ -67,8 +67,6 @@ export function roundedSql(column: ParquetColumn): string {
 export function fitsIntegerSql({ type, value }: ParquetColumn): string {
   return /^DECIMAL\(\d+,0\)$/.test(type) ? `count(${value}) = count(TRY_CAST(${value} AS BIGINT))` : 'false'
 }
-
-const INT64_MAX = 2n ** 63n - 1n
 
 /**
  * The time in nanoseconds; NULL when the value is no time, or one beyond 64 bits (after 2262). Returns null when the

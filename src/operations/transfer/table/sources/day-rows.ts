@@ -7,6 +7,7 @@
  *                                        2024-03-13 12:00;1,5
  */
 
+import { HOUR_NS } from '../../../../engine/client.js'
 import type { Cell, RowBlock, TableSource } from '../cell.js'
 import { isNoValue, KIND, kindOf } from '../values/read-number.js'
 import { parseTime, startOfPeriod } from '../values/read-time.js'
@@ -16,8 +17,6 @@ interface DayPart {
   readonly index: number
   readonly clock: string
 }
-
-const HOUR_NS = 3_600_000_000_000n
 
 /** `below`: the next row. */
 export function isDayHeading(row: readonly Cell[], below: readonly Cell[]): boolean {

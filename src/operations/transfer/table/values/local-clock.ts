@@ -1,11 +1,8 @@
 /** Converts local times of a zone to UTC. When clocks are set back, they show an hour twice. */
 
-import { zoneOffsetOf } from '../../../../engine/index.js'
+import { DAY_NS, HOUR_NS, zoneOffsetOf } from '../../../../engine/index.js'
 import { fixedOffsetNs } from './parse-zone.js'
 import { type LocalToUtc, UTC } from './read-time.js'
-
-const DAY_NS = 86_400_000_000_000n
-const HOUR_NS = 3_600_000_000_000n
 
 /** The offset of the zone at each moment. Node 20 does not take an offset as a zone. */
 export function offsetsOf(zone: string): (ns: bigint) => bigint {

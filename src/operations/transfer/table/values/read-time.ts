@@ -3,7 +3,7 @@
  * the order of day and month, the unit of numbers and the time zone over the whole column, and passes them here.
  */
 
-import { NANOSECONDS_PER } from '../../../../engine/client.js'
+import { DAY_MS, INT64_MAX, NANOSECONDS_PER, NS_PER_MS, SECOND_NS } from '../../../../engine/client.js'
 import type { Cell, TimeUnit } from '../cell.js'
 
 /** `ymd`: the year comes first, or the month has a name. */
@@ -41,10 +41,6 @@ export interface WrittenDate {
   readonly sign: string
 }
 
-const INT64_MAX = 2n ** 63n - 1n
-const NS_PER_MS = 1_000_000n
-const NS_PER_SECOND = 1_000_000_000n
-export const DAY_MS = 86_400_000
 const MS_MAX = Number(INT64_MAX / NS_PER_MS)
 
 /** Nanoseconds since 1970; null when the cell is no time, or one beyond 64 bits (before 1677, after 2262). */
@@ -119,7 +115,7 @@ function textToNs(text: string, order: DateOrder, toUtc: LocalToUtc): bigint | n
   const dayMs = dayToMs(date.isYearShort ? wholeYear(year) : year, month, day)
   if (dayMs === null) return null
   const localNs = BigInt(dayMs) * NS_PER_MS + (clockNs ?? 0n)
-  return offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(offsetMinutes) * 60n * NS_PER_SECOND
+  return offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(offsetMinutes) * 60n * SECOND_NS
 }
 
 let knownDay = ''
@@ -281,7 +277,7 @@ function parseClock(text: string): { clockNs: bigint; offsetMinutes: number | nu
   const isEndOfDay = hour === 24 && Number(minutes) === 0 && Number(seconds) === 0
   // A leap second is written as 60.
   if ((hour > 23 && !isEndOfDay) || Number(minutes) > 59 || Number(seconds) > 60) return null
-  const whole = BigInt(hour * 3600 + Number(minutes) * 60 + Number(seconds)) * NS_PER_SECOND
+  const whole = BigInt(hour * 3600 + Number(minutes) * 60 + Number(seconds)) * SECOND_NS
   const offset = Number(offsetHours) * 60 + Number(offsetRest)
   return {
     clockNs: whole + BigInt(fraction.slice(0, 9).padEnd(9, '0')),
@@ -367,8 +363,7 @@ export function compileTimePattern(pattern: string): TimePattern | null {
     const clock = parseClock(`${H || 0}:${M.padStart(2, '0')}:${S.padStart(2, '0')}.${f} ${p}${z}`)
     if (dayMs === null || clock === null) return null
     const localNs = BigInt(dayMs) * NS_PER_MS + clock.clockNs
-    const ns =
-      clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * NS_PER_SECOND
-    return ns === null ? null : ns + BigInt(K) * 3600n * NS_PER_SECOND
+    const ns = clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * SECOND_NS
+    return ns === null ? null : ns + BigInt(K) * 3600n * SECOND_NS
   }
 }

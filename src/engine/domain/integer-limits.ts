@@ -1,0 +1,5 @@
+/** The ranges of the field types integer and unsigned. */
+
+export const INT64_MIN = -(2n ** 63n)
+export const INT64_MAX = 2n ** 63n - 1n
+export const UINT64_MAX = 2n ** 64n - 1n
