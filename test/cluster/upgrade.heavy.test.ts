@@ -169,7 +169,8 @@ const COPIES = [
 test.for(RELEASED_BIN === undefined ? [] : COPIES)(
   'a new node copies the files of %s, which the other version reads and merges',
   async ([, bin, newBin]) => {
-    const cluster = await TestCluster.start({}, undefined, { bin })
+    const cluster = await TestCluster.start({}, undefined, { bin: RELEASED_BIN })
+    for (const node of bin === undefined ? [1, 2] : []) await restart(cluster, node)
     await cluster.ask(1, 'CREATE DATABASE db')
     const line = (_: unknown, i: number) =>
       `m,h=${i % 2} v=${Math.sqrt(i)},d=${i % 9},ok=${i % 3 === 0},s="s${i % 5}"${i % 3 ? '' : `,n=${i * i}i,u="u${i}"`} ${i}`
@@ -180,6 +181,12 @@ test.for(RELEASED_BIN === undefined ? [] : COPIES)(
         await cluster.ask(node, 'SELECT sum(n) FROM m'),
       ])
     const expected = await read(2)
+    if (bin === undefined) {
+      // Without a node of the release, the cluster would raise its protocol, and refuse the new node. Node 1 keeps its files.
+      await cluster.waitForReady(1, '?queries')
+      await expectSuccess('debug', 'compact', '--host', cluster.urlOf(1), '--yes', '--wait')
+      await restart(cluster, 1, RELEASED_BIN)
+    }
     await cluster.remove(await cluster.idOf(3), 1)
     await cluster.stop(3, 'SIGKILL')
     await cluster.emptyDirectoryOf(3)
