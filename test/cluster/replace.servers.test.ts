@@ -38,4 +38,8 @@ test('a replace loses no point that any node has acknowledged, and refuses while
   expect((await restore('--if-exists', 'replace')).stderr).toContain('has not paused its writes')
   expect(await cluster.write(2, 'm v=1 -2')).toBe('204')
   await cluster.waitForCount(1, acknowledgedCount + 2)
+
+  // A new database needs only the nodes that are up.
+  const copied = await restore('--database', 'db', '--to-database', 'copy')
+  expect([copied.exit, copied.stdout], copied.stderr).toEqual([0, expect.stringContaining('wrote 1 row into copy')])
 })
