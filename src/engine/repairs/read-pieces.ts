@@ -1,5 +1,6 @@
 /** Reads the rows that a repair looks at, in pieces of bounded size. A piece has all series for a range of time. The newest comes first. */
 
+import { setValid } from '../domain/columns/column.js'
 import { rangeAt } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
 import { later, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
@@ -8,7 +9,7 @@ import type { Expr } from '../influxql/ast.js'
 import { varRefsOf } from '../influxql/walk-expr.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { Catalog, SeriesRows } from '../query/catalog.js'
-import { compileRowCondition } from '../query/operators/row-condition.js'
+import { compileRowCondition, findPassing } from '../query/operators/row-condition.js'
 import type { Pace } from '../query/pace.js'
 import { settleCasts } from '../query/plan/settle-casts.js'
 import type { Coverage } from '../query/rollups/bucket-condition.js'
@@ -40,7 +41,7 @@ export interface Source {
   /** The series that can match, with the condition that remains for their fields. */
   readonly matching: readonly ScanPart[]
   /** The rows of one of its series that the action applies to. */
-  readonly matchesOf: (rows: StoredRows) => Mask
+  readonly matchesOf: (rows: StoredRows) => Steps<Mask>
   /** Its rows are read as if they were later by this much. */
   readonly shiftNs?: bigint
 }
@@ -79,10 +80,11 @@ export function* openSource(
     tagCondition === null ? index.ordinalsOf(measurement).slice() : yield* seriesMeant(index, measurement, tagCondition)
   const filters = new Map<number, Expr | null>()
   for (const part of matching) for (const ordinal of part.series) filters.set(ordinal, part.filter)
-  const matchesOf = (rows: StoredRows): Mask => {
+  function* matchesOf(rows: StoredRows): Steps<Mask> {
     const filter = filters.get(rows.ordinal)
     if (filter === undefined) return noRows(rows.rowCount)
-    const mask = plan.kind === 'buckets' ? coveredBuckets(plan, rows, filter, coverage) : matchingPoints(rows, filter)
+    const mask =
+      plan.kind === 'buckets' ? coveredBuckets(plan, rows, filter, coverage) : yield* matchingPoints(rows, filter)
     return plan.skipped.length === 0
       ? mask
       : rowsWhere(mask, (row) => rangeAt(plan.skipped, rows.timestamps[row]) === null)
@@ -101,7 +103,7 @@ export function* openSource(
 export function wholeSource(catalog: Catalog, table: TableName, range: TimeRange, chosen?: Uint32Array): Source {
   const types = new Map(Array.from(catalog.fieldTypes(table, range), ([name, [type]]) => [name, type]))
   const series = chosen ?? catalog.seriesIndex(table.database).ordinalsOf(table.measurement).slice()
-  return { table, types, series, matching: [{ series, filter: null }], matchesOf: ({ rowCount }) => allRows(rowCount) }
+  return { table, types, series, matching: [{ series, filter: null }], matchesOf: (rows) => matchingPoints(rows, null) }
 }
 
 export function shiftRows<Rows extends SeriesRows>(rows: Rows, shiftNs: bigint): Rows {
@@ -208,7 +210,7 @@ async function readPiece(reader: Reader, sources: readonly Source[], range: Time
     for await (const part of readSeries(reader, table, series, fieldsOf(types), shiftRange(range, -shiftNs))) {
       size += sizeOf(part)
       if (size > sizeMax) return null
-      rows.push({ source, matches: source.matchesOf(part), ...shiftRows(part, shiftNs) })
+      rows.push({ source, matches: await reader.pace.run(source.matchesOf(part)), ...shiftRows(part, shiftNs) })
     }
   }
   return { rows, size }
@@ -256,12 +258,12 @@ export function sizeOf({ rowCount, fields }: SeriesRows): number {
   return size
 }
 
-function matchingPoints(rows: SeriesRows, filter: Expr | null): Mask {
+function* matchingPoints(rows: SeriesRows, filter: Expr | null): Steps<Mask> {
   if (filter === null) return allRows(rows.rowCount)
-  return rowsWhere(
-    allRows(rows.rowCount),
-    compileRowCondition(filter, ({ name }) => columnOf(rows, name) ?? null, 'missing'),
-  )
+  const passes = compileRowCondition(filter, ({ name }) => columnOf(rows, name) ?? null, 'missing')
+  const mask = noRows(rows.rowCount)
+  for (const row of yield* findPassing(rows.rowCount, passes)) setValid(mask, row)
+  return mask
 }
 
 export function fieldsOf(types: GroupTypes): ScanField[] {

@@ -172,7 +172,9 @@ async function readTargets(context: RepairContext, piece: Piece, landings: reado
             ? rows
             : except(
                 rows,
-                rowsWhere(landing.source.matchesOf(rows), (row) => isInside(unmoved, rows.timestamps[row])),
+                rowsWhere(await context.pace.run(landing.source.matchesOf(rows)), (row) =>
+                  isInside(unmoved, rows.timestamps[row]),
+                ),
               )
         const fields = staying.fields.filter(({ name, column }) => arriving.has(keyOf(name, column.type)))
         const part = atTimes(shiftRows({ ...staying, fields }, -shiftNs), times.get(landing)!)
