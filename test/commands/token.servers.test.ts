@@ -202,9 +202,11 @@ test('a revocation survives a crash, and a restore to a later moment', async () 
   await ok('token revoke lost')
   const later = await ok('token create later --allow append:db')
   await ok('backup --repo repo --log', backup)
-  expect((await run('restore --repo repo --into before')).stderr).toMatch(/restored these tokens.*nightly, lost\n/)
+  expect((await run('restore --repo repo --set latest --into before')).stderr).toMatch(
+    /restored these tokens.*nightly, lost\n/,
+  )
   expect(JSON.parse(await ok('restore --repo repo --into part -d db --at latest --json')).tokens).toEqual([])
-  const merged = await run(`restore --repo repo --host ${server.url} --if-exists merge --json`)
+  const merged = await run(`restore --repo repo --set latest --host ${server.url} --if-exists merge --json`)
   expect(JSON.parse(merged.stdout).left_out).toEqual([expect.stringMatching(/^token lost: /)])
   await ok('restore --repo repo --into after --at latest')
   for (const name of ['data', 'after']) {
