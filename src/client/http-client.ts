@@ -244,12 +244,21 @@ export class HttpClient implements Target {
   }
 
   async #write(
-    { database, retentionPolicy, precision, body, isCompressed, isRestore }: WriteCall & { isRestore?: boolean },
+    {
+      database,
+      retentionPolicy,
+      precision,
+      body,
+      isCompressed,
+      isRestore,
+      isCopy,
+    }: WriteCall & { isRestore?: boolean },
     contentType: string | null,
   ): Promise<void> {
     const search = new URLSearchParams({ db: database, precision })
     if (retentionPolicy !== '') search.set('rp', retentionPolicy)
     if (isRestore) search.set('restore', 'true')
+    if (isCopy) search.set('copy', 'true')
     const headers: Record<string, string> = { 'content-type': contentType ?? 'text/plain; charset=utf-8' }
     if (isCompressed) headers['content-encoding'] = 'gzip'
     const answer = await this.#call({
@@ -351,7 +360,9 @@ export class HttpClient implements Target {
   async writeColumns({ columns, ...call }: ColumnWriteCall): Promise<number> {
     const isColumnar = (await this.#learnOwnVersion()) !== null && IS_COLUMNAR_POSSIBLE
     const place = { precision: 'ns', ...call }
-    const text = isColumnar && isColumnarWorthwhile(columns) ? null : encodeBody(columns)
+    // No line can have the tag `time`.
+    const hasTimeTag = () => columns.some(({ series }) => series.some((tags) => tags.some(([key]) => key === 'time')))
+    const text = isColumnar && (isColumnarWorthwhile(columns) || hasTimeTag()) ? null : encodeBody(columns)
     if (text === null || (isColumnar && text.unspelledCount > 0)) {
       await this.#write({ ...place, body: encodeColumnarMsgpack(columns.map(groupBySeries)) }, COLUMNAR_TYPE)
       return 0

@@ -62,6 +62,8 @@ export interface ColumnWriteCall {
   readonly isCompressed: boolean
   /** The rows come from a backup: the target's limits of series do not apply. A server grants that only to an admin. */
   readonly isRestore?: boolean
+  /** See `WriteCall`. */
+  readonly isCopy?: boolean
 }
 
 export interface QueryCall {
@@ -95,4 +97,6 @@ export interface WriteCall {
   readonly precision: string
   readonly body: Uint8Array
   readonly isCompressed: boolean
+  /** The points are stored elsewhere already, so they keep reserved tag keys. */
+  readonly isCopy?: boolean
 }

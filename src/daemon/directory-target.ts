@@ -84,12 +84,13 @@ export class DirectoryTarget implements Target {
     return text
   }
 
-  async write({ database, retentionPolicy, precision, body, isCompressed }: WriteCall): Promise<void> {
+  async write({ database, retentionPolicy, precision, body, isCompressed, isCopy = false }: WriteCall): Promise<void> {
     const { message } = await this.engine.write({
       database,
       retentionPolicy,
       precision: precision as Precision,
       format: 'line-protocol',
+      isCopy,
       body: isCompressed ? gunzipSync(body) : body,
       nowNs: this.#nowNs(),
     })
@@ -112,9 +113,8 @@ export class DirectoryTarget implements Target {
     }
   }
 
-  async writeColumns({ database, retentionPolicy, columns, isRestore = false }: ColumnWriteCall): Promise<number> {
-    const nowNs = this.#nowNs()
-    const { message } = await this.engine.writeColumns({ database, retentionPolicy, columns, nowNs, isRestore })
+  async writeColumns({ isCompressed: _, ...call }: ColumnWriteCall): Promise<number> {
+    const { message } = await this.engine.writeColumns({ nowNs: this.#nowNs(), ...call })
     this.#refuse(message)
     return 0
   }

@@ -58,6 +58,7 @@ function changesOf(before: MetaState): string[] {
     '/api/v2/delete includes the time of stop in every bucket.',
     'New tasks follow InfluxDB in cron, lastSuccess and pauses. Present ones keep their rules.',
     'The right to write a bucket also allows a change of its retention.',
+    'Tokens and logins of /api/v2 get the rights of InfluxDB 2.9, and no new series may have the tag _field or _measurement.',
     ...naming('These names of buckets keep working, but are no longer listed', unlisted),
     ...naming(
       'Clients of 1.x also find buckets as',

@@ -26,6 +26,7 @@ export interface ColumnWriterOptions {
   readonly isCompressed: boolean
   /** See `ColumnWriteCall`. */
   readonly isRestore?: boolean
+  readonly isCopy?: boolean
   readonly refusals: RefusalHandler
   /** Called before each request. It ends the writing by throwing. */
   readonly confirm?: (() => Promise<void>) | undefined
@@ -84,7 +85,7 @@ export class ColumnWriter {
 
   async #write(columns: readonly PointColumns[]): Promise<void> {
     const { target, database, retentionPolicy, isCompressed, isRestore = false, refusals, signal } = this.#options
-    const call = { database, retentionPolicy, columns, isCompressed, isRestore }
+    const call = { database, retentionPolicy, columns, isCompressed, isRestore, isCopy: this.#options.isCopy ?? false }
     try {
       const unspelledCount = await retryBusy(async () => {
         await this.#options.confirm?.()

@@ -16,8 +16,8 @@ export interface RejectRowsOptions extends Omit<ColumnWriterOptions, 'refusals'>
 }
 
 export function rejectRows(options: RejectRowsOptions): RefusalHandler {
-  const { target, database, retentionPolicy, isCompressed, rejected, signal } = options
-  const place = { database, retentionPolicy, precision: 'ns', isCompressed }
+  const { target, database, retentionPolicy, isCompressed, isCopy = false, rejected, signal } = options
+  const place = { database, retentionPolicy, precision: 'ns', isCompressed, isCopy }
   const onUnspelled = (rowCount: number): void => {
     rejected.addCount('a name that line protocol cannot represent', rowCount)
   }

@@ -13,7 +13,13 @@ import {
   withoutConflicts,
 } from '../../operations/backfill/backfill-plan.js'
 import { readHashes } from '../../operations/backfill/carry-hashes.js'
-import { carryPolicies, carryTheRest, missingUsers, type NewUser } from '../../operations/backfill/carry-metadata.js'
+import {
+  type CarryOptions,
+  carryPolicies,
+  carryTheRest,
+  missingUsers,
+  type NewUser,
+} from '../../operations/backfill/carry-metadata.js'
 import { type LeftOutView, ViewCarrier } from '../../operations/backfill/carry-views.js'
 import { copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
 import { copyShards } from '../../operations/backfill/files/copy-shards.js'
@@ -250,18 +256,21 @@ export class DatabaseCopy implements Followed {
       database: this.#settings.targetDatabase,
       areUsersCarried: flags.users,
       makePassword,
-      ...(flags.users && { passwordHashOf: await this.#readPasswordHashes(target) }),
+      ...(flags.users && { loginOf: await this.#readLogins(target) }),
       onKeptPassword,
       onWarning: onNotCarried,
     })
     if (users.length > 0) onNewUsers(users)
   }
 
-  async #readPasswordHashes(target: Target): Promise<(user: string) => string | undefined> {
+  async #readLogins(target: Target): Promise<NonNullable<CarryOptions['loginOf']>> {
     const { source } = this.#options
-    if (source.kind === 'files') return (user) => source.passwordHashOf(user)
+    if (source.kind === 'files') return (user) => source.loginOf(user)
     const hashes = new Map(
-      (await readHashes(source.client, target)).users.map((each) => [each.name, each.password_hash]),
+      (await readHashes(source.client, target)).users.map((each) => [
+        each.name,
+        { passwordHash: each.password_hash, isLegacy: each.legacy },
+      ]),
     )
     return (user) => hashes.get(user)
   }

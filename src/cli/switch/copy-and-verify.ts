@@ -152,7 +152,7 @@ async function copyMetadata(
   const refusals = new Set<string>()
   const options = {
     areUsersCarried: true,
-    passwordHashOf: (user: string) => source.passwordHashOf(user),
+    loginOf: (user: string) => source.loginOf(user),
     makePassword: randomUUID,
     onWarning: (text: string) => refusals.add(text),
   }

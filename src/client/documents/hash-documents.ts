@@ -14,7 +14,8 @@ export interface HashedToken extends TokenDetails {
 }
 
 export interface Hashes {
-  readonly users: readonly { readonly name: string; readonly password_hash: string }[]
+  /** `legacy` marks a login for 1.x. */
+  readonly users: readonly { readonly name: string; readonly password_hash: string; readonly legacy?: true }[]
   /** Without expired ones. */
   readonly tokens: readonly HashedToken[]
 }

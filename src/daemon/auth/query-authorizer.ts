@@ -18,6 +18,7 @@ import {
 } from '../../engine/index.js'
 import { currentIdentity, type Identity, nameOf } from './identity.js'
 import { may } from './may.js'
+import { followsVersion2, mayOnBucket, privilegesOfVersion2 } from './rights-of-version-2.js'
 
 /** null when everything is allowed. */
 export function authorizerOf(identity: Identity, users: { readonly meta: MetaState }): QueryAuthorizer | null {
@@ -47,7 +48,9 @@ export function databaseAuthorizerOf(identity: Identity, users: { readonly meta:
   return {
     checkLogin: current,
     mayRead: (database, policy) => may(current(), 'read', database, users.meta, policy),
-    mayWrite: (database, policy) => may(current(), 'write', database, users.meta, policy),
+    mayWrite: (database, retentionPolicy = '') =>
+      mayOnBucket(current(), 'to', { database, retentionPolicy }, users.meta) ??
+      may(current(), 'write', database, users.meta, retentionPolicy),
   }
 }
 
@@ -88,7 +91,10 @@ function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): 
         )
       }
     },
-    isDatabaseVisible: (database) => may(identity, 'see', database, users.meta),
+    isDatabaseVisible: (database) =>
+      followsVersion2(identity, users.meta) && !may(identity, 'admin')
+        ? mayReadMapped(identity, database, users.meta)
+        : may(identity, 'see', database, users.meta),
     mayRead: (database, policy) => may(identity, 'read', database, users.meta, policy),
   }
 }
@@ -99,7 +105,7 @@ function missingPrivilege(
   defaults: BucketPlace,
   meta: MetaState,
 ): string | null {
-  for (const needed of requiredPrivileges(statement)) {
+  for (const needed of (followsVersion2(identity, meta) ? privilegesOfVersion2 : requiredPrivileges)(statement)) {
     if (needed.kind === 'admin') return 'admin privilege'
     const database = needed.database || defaults.database || (needed.fallback ?? '')
     const { retentionPolicy } = needed

@@ -135,11 +135,12 @@ export class Exchange {
     if (status === 429 || status === 503 || status === 504) extraHeaders.push('Retry-After', String(this.retrySeconds))
     const isPretty = this.params.get('pretty') === 'true'
     // Clients of Flux accept CSV, but read an error as JSON.
-    const isV2 =
-      isV2Path(this.path) && (format === 'application/json' || this.isVersion2 || this.path === `${V2_PATH}query`)
+    const isV2 = this.isVersion2
+      ? isV2Path(this.path) || this.path === '/write' || this.path === '/query'
+      : isV2Path(this.path) && (format === 'application/json' || this.path === `${V2_PATH}query`)
     const code = errorCodeOf(this.path, status)
     const { contentType, body } = isV2
-      ? encodeError('application/json', text, isPretty, { code, message: text })
+      ? encodeError('application/json', text, isPretty, { code, message: this.errorDetails?.message ?? text })
       : encodeError(format, text, isPretty, this.errorDetails)
     const isPlatformError = isV2 && this.isVersion2
     if (isPlatformError) extraHeaders.push('X-Platform-Error-Code', code)

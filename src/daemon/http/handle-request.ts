@@ -7,6 +7,7 @@ import { HyperbyteError, hasAdminLogin, isVersion2, SERVER_PAUSE } from '../../e
 import { PAGE_REFUSAL, type PageAccess, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../auth/identity.js'
 import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
+import { isLoginOfVersion1 } from '../auth/rights-of-version-2.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
 import { Exchange } from './exchange.js'
@@ -20,7 +21,7 @@ import { findRoute, type Route } from './route-table.js'
 import { serveFrontPage, wantsFrontPage } from './routes/front-page.js'
 import { isAuthenticating, type ServerContext } from './server-context.js'
 import { STATUS_OF_ERROR } from './status-of-error.js'
-import { describeMissingRoute, V2_PATH } from './v2-error.js'
+import { describeMissingRoute, isV2Path, V2_PATH } from './v2-error.js'
 
 export function handleRequest(
   context: ServerContext,
@@ -152,7 +153,9 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
   exchange.user = nameOf(identity)
   exchange.isToken = identity.kind === 'token'
-  if (may(identity, action)) await serveKnown(context, exchange, route, identity)
+  if (isV2Path(exchange.path) && isLoginOfVersion1(identity, context.engine.catalog.meta))
+    refuseUnread(exchange, 401, 'a login for 1.x works at /write and /query; this route needs a token')
+  else if (may(identity, action)) await serveKnown(context, exchange, route, identity)
   else refuseUnread(exchange, 403, describeRefusal(exchange, route, action))
 }
 

@@ -1,4 +1,4 @@
-/** The errors of `/api/v2`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. On version 2, a conflict has the status 422. */
+/** The errors of `/api/v2`, and on version 2 also those of `/write` and `/query`. Clients of InfluxDB 2.x read `code` and `message`, and those of 1.8 read `error`. On version 2, a conflict has the status 422. */
 
 export const V2_PATH = '/api/v2/'
 

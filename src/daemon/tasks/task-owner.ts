@@ -17,7 +17,7 @@ import {
 } from '../../engine/index.js'
 import { currentIdentity, type Identity, type Login } from '../auth/identity.js'
 import { may } from '../auth/may.js'
-import { hasPermission } from '../http/v2/permissions.js'
+import { hasPermission } from '../auth/rights-of-version-2.js'
 
 export function ownerOf(identity: Identity): TaskOwner | null {
   if (identity.kind === 'token') return tokenAsOwner(identity.token)

@@ -1,5 +1,6 @@
 /** Checks a series key as a line spells it, and turns it into the canonical key. */
 
+import { describeReservedKey } from '../metadata/series/reserved-tag-keys.js'
 import { encodeSeriesKey } from '../metadata/series/series-key.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import { BACKSLASH, COMMA } from './bytes.js'
@@ -16,8 +17,7 @@ export function checkKey(body: Buffer, { keyStart, keyEnd, measurementEnd, tags 
   }
   const isTime = (start: number, end: number) => end - start === 4 && decodeBytes(body, start, end) === 'time'
   if (!tags.some((tag) => isTime(tag.keyStart, tag.keyEnd))) return null
-  const measurement = unescapeName(decodeBytes(body, keyStart, measurementEnd))
-  return `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`
+  return describeReservedKey('time', unescapeName(decodeBytes(body, keyStart, measurementEnd)))
 }
 
 export function canonicalKey(body: Buffer, spans: KeySpans): Uint8Array {

@@ -53,7 +53,7 @@ export class MessagePackColumnParser implements PointParser {
     this.#unitNs = NANOSECONDS_PER[precision]
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
-    this.#series = new SeriesResolver(this.#reader, table, this.#drops)
+    this.#series = new SeriesResolver(this.#reader, table)
   }
 
   parseSlice(byteCount: number): boolean {
@@ -113,10 +113,6 @@ export class MessagePackColumnParser implements PointParser {
     })
     if (rowCount === 0) return
     const series = this.#series.resolve(measurementSpan, parts.get('tags') ?? null)
-    if (series < 0) {
-      this.#drops.addCount(rowCount - 1)
-      return
-    }
     const measurement = this.#table.measurementOf(series)
     const storable = columns.filter(({ name }) => name !== 'time')
     if (storable.length === 0) {

@@ -51,7 +51,7 @@ export class MessagePackPointParser implements PointParser {
     this.#unitNs = NANOSECONDS_PER[precision]
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
-    this.#series = new SeriesResolver(this.#reader, table, this.#drops)
+    this.#series = new SeriesResolver(this.#reader, table)
   }
 
   parseSlice(byteCount: number): boolean {
@@ -135,7 +135,6 @@ export class MessagePackPointParser implements PointParser {
   #store(measurementSpan: Span, { tags, fields, timeNs }: PointParts): void {
     if (fields.length === 0) throw new MessagePackFault('missing fields')
     const series = this.#series.resolve(measurementSpan, tags)
-    if (series < 0) return
     const measurement = this.#table.measurementOf(series)
     const storable = fields.filter(({ name }) => name !== 'time')
     if (storable.length === 0) {

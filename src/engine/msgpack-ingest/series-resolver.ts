@@ -5,7 +5,6 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { TAG_COUNT_MAX, TOO_MANY_TAGS } from '../domain/points/field-limit.js'
-import type { PointDrops } from '../domain/points/point-drops.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { Tag } from '../metadata/series/series-table.js'
@@ -27,17 +26,15 @@ export function skipToSpan(reader: MessagePackReader): Span {
 export class SeriesResolver {
   readonly #reader: MessagePackReader
   readonly #table: MemorySeriesTable
-  readonly #drops: PointDrops
   /** Ordinals by the encoded bytes of measurement and tags. */
   readonly #ordinals = new Map<string, number>()
 
-  constructor(reader: MessagePackReader, table: MemorySeriesTable, drops: PointDrops) {
+  constructor(reader: MessagePackReader, table: MemorySeriesTable) {
     this.#reader = reader
     this.#table = table
-    this.#drops = drops
   }
 
-  /** Returns the ordinal. Returns -1 when the series may not be stored, and counts the point. Leaves the reader where it is. */
+  /** Returns the ordinal. Leaves the reader where it is. */
   resolve(measurement: Span, tags: Span | null): number {
     const reader = this.#reader
     // Each encoding includes its length, so two different pairs of encodings never give the same text.
@@ -51,7 +48,7 @@ export class SeriesResolver {
     if (name === '') throw new MessagePackFault('missing measurement')
     const series = this.#admit(name, tags === null ? [] : this.#readTags(tags))
     reader.seek(position)
-    if (series >= 0) this.#ordinals.set(spelling, series)
+    this.#ordinals.set(spelling, series)
     return series
   }
 
@@ -72,10 +69,6 @@ export class SeriesResolver {
   }
 
   #admit(measurement: string, tags: readonly Tag[]): number {
-    if (tags.some(([key]) => key === 'time')) {
-      this.#drops.add('key', `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`)
-      return -1
-    }
     const key = encodeKey(measurement, tags)
     if (key.length > SERIES_KEY_BYTES_MAX) {
       throw new MessagePackFault(`max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`)

@@ -20,6 +20,8 @@ export interface WriteRequest {
   readonly client?: string
   /** The points come from a backup: no limit of series applies, and no `PAST LIMIT` or `FUTURE LIMIT`. */
   readonly isRestore?: boolean
+  /** See `PointOrder`. */
+  readonly isCopy?: boolean
   /** Absent: that of the cluster. A single node has none. */
   readonly consistency?: AskedConsistency | undefined
 }
@@ -34,6 +36,7 @@ export interface ColumnWriteRequest {
   readonly nowNs: bigint
   readonly client?: string
   readonly isRestore?: boolean
+  readonly isCopy?: boolean
 }
 
 export interface WriteOutcome {
@@ -52,6 +55,8 @@ export interface PointOrder {
   readonly client?: string
   /** Neither the limits of series nor the write limits of the policy apply. */
   readonly isRestore?: boolean
+  /** The points are stored elsewhere already, so they keep reserved tag keys, as in a restore. */
+  readonly isCopy?: boolean
   /** The duration of the policy does not apply. */
   readonly isAnyAge?: boolean
   /** A repair writes its copy or its result. It passes its own lock, and feeds no subscription. */

@@ -16,6 +16,7 @@ import { hasTimeComparison } from '../influxql/split-time.js'
 import { isArithmetic } from '../influxql/token.js'
 import { hasCall, hasNode, type VarRef, varRefsOf } from '../influxql/walk-expr.js'
 import { COPIES_DATABASE, type RepairDefinition } from '../metadata/repair.js'
+import { describeReservedKey, reservedTagKeys } from '../metadata/series/reserved-tag-keys.js'
 import type { Catalog, QueryRequest } from '../query/catalog.js'
 import { ColumnKinds, tableColumns } from '../query/plan/column-kinds.js'
 import { resolveSources } from '../query/plan/resolve-sources.js'
@@ -62,6 +63,14 @@ export function defineRepair(written: RepairStatement, catalog: Catalog, request
   }
   checkAction(action, source, isTag)
   const created = action.kind === 'set' ? targetsOf(action) : action.kind === 'rename' ? [action.to] : []
+  const staysTag = action.kind === 'rename' && isTag(action.from)
+  const reserved = created.find(
+    (each) =>
+      reservedTagKeys(catalog.meta).includes(each.name) &&
+      !(action.kind === 'set' && tagKeys.has(each.name)) &&
+      (isTag(each) || (staysTag && each.type === null)),
+  )
+  if (reserved !== undefined) throw invalid(describeReservedKey(reserved.name, source.name || printMeasurement(source)))
   const isKnown = ({ name, type }: VarRef): boolean =>
     type === 'tag' ? tagKeys.has(name) : names.has(name) && (type === null || names.get(name) !== 'tag')
   const unknown = namesOf({ action, condition }).filter(

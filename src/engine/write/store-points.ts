@@ -17,8 +17,9 @@ import {
   checkWholeBatch,
   type WritePolicy,
 } from '../metadata/check-batch.js'
-import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
+import type { Database, MetaState, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
+import { reservedTagKeys } from '../metadata/series/reserved-tag-keys.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
 import type { TrustedClock } from '../state/clock/trusted-clock.js'
@@ -34,6 +35,7 @@ const PROOF_COUNT_MAX = 6
 const LOCK_WAIT_MS_MAX = 10_000
 
 export interface WritePath {
+  readonly catalog: { readonly meta: MetaState }
   database(name: string): Database | undefined
   runtime(database: string): DatabaseRuntime
   readonly turns: EventLoopTurns
@@ -94,7 +96,10 @@ async function checkAndStore(
   let claimedTypes: ClaimLookup | undefined
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
-    const limited = order.isRestore ? { batch: points.batch, refusals: [] } : runtime.limits.check(points.batch)
+    const reservedKeys = order.isCopy || order.isView ? [] : reservedTagKeys(path.catalog.meta)
+    const limited = order.isRestore
+      ? { batch: points.batch, refusals: [] }
+      : runtime.limits.check(points.batch, reservedKeys)
     const rules = rulesOf(path, runtime, withoutLiftedLimits(policy, order), order)
     const checked = checkWithinMemory(runtime, { claimedTypes, ...rules }, limited.batch, order)
     const storedCount = checked.batch.rowCount
@@ -172,7 +177,7 @@ export async function storeIfPlain(
   order: PointOrder,
 ): Promise<boolean> {
   const policy = currentPolicy(path, runtime, order.retentionPolicy)
-  if (runtime.limits.check(batch).batch !== batch) return false
+  if (runtime.limits.check(batch, reservedTagKeys(path.catalog.meta)).batch !== batch) return false
   const rules = rulesOf(path, runtime, policy, order)
   const checked = checkWholeBatch(runtime.fieldTypes, rules, batch, order.nowNs)
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false

@@ -18,12 +18,15 @@ import { carryDefinitions, type Definitions } from '../metadata/carry-definition
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, hasPrivilege, type PlannedUser } from './backfill-plan.js'
+import { markLogin } from './mark-login.js'
 
 export interface CarryOptions {
   readonly database: string
   readonly areUsersCarried: boolean
-  /** The hash of a user's password. A running InfluxDB does not give it out. */
-  readonly passwordHashOf?: (user: string) => string | undefined
+  /** A running InfluxDB does not give out the hash of a password. */
+  readonly loginOf?: (
+    user: string,
+  ) => { readonly passwordHash: string; readonly isLegacy?: true | undefined } | undefined
   /** Called for each user who was created with their hash. */
   readonly onKeptPassword?: (user: string) => void
   /** Makes the passwords of new users without a hash. */
@@ -134,23 +137,25 @@ export async function carryUsers(
   plan: Pick<BackfillPlan, 'users'>,
   options: CarryOptions,
 ): Promise<NewUser[]> {
-  const { database, onWarning, makePassword, passwordHashOf, onKeptPassword } = options
+  const { database, onWarning, makePassword, loginOf, onKeptPassword } = options
   const users: NewUser[] = []
   const existing = new Set(await listUsers(target))
   // The first user of a server has to be an admin.
   for (const user of plan.users.toSorted((a, b) => Number(b.isAdmin) - Number(a.isAdmin))) {
     const { name } = user
     if (!existing.has(name)) {
-      const hash = passwordHashOf?.(name)
-      if (hash === undefined) {
+      const login = loginOf?.(name)
+      if (login === undefined) {
         const password = makePassword()
         const create = () => createUser(target, user, `PASSWORD ${quoteText(password)}`)
         if (!(await warnIfRefused(`user ${name}`, onWarning, create))) continue
         users.push({ name, password })
       } else {
-        const create = () => createUser(target, user, `PASSWORD HASH ${quoteText(hash)}`)
+        const create = () => createUser(target, user, `PASSWORD HASH ${quoteText(login.passwordHash)}`)
         if (!(await warnIfRefused(`user ${name}`, onWarning, create, explainRefusedHash))) continue
         onKeptPassword?.(name)
+        if (login.isLegacy)
+          await warnIfRefused(`the mark of the login ${name}`, onWarning, () => markLogin(target, name))
       }
     }
     await warnIfRefused(`a privilege of user ${name}`, onWarning, () => grantRights(target, user, database))

@@ -12,7 +12,8 @@ export class TargetSink implements SliceSink {
   readonly #rejected: RejectedLines
 
   constructor(options: RejectRowsOptions) {
-    this.#writer = new ColumnWriter({ ...options, refusals: rejectRows(options) })
+    const copy = { ...options, isCopy: true }
+    this.#writer = new ColumnWriter({ ...copy, refusals: rejectRows(copy) })
     this.#rejected = options.rejected
   }
 

@@ -95,7 +95,7 @@ class PointWriter {
     const { target, isCompressed } = this.#options
     for (const { place, lines } of this.#pending.values()) {
       await this.#views.check(place.database, place.retentionPolicy, lines)
-      const call = { precision: 'ns', isCompressed, ...place }
+      const call = { precision: 'ns', isCompressed, isCopy: true, ...place }
       await this.#write(place, lines, (some) => target.write({ body: encodeRaw(`${some.join('\n')}\n`), ...call }))
     }
     this.#pending.clear()
@@ -108,7 +108,7 @@ class PointWriter {
     await this.#views.check(database, retentionPolicy, [series])
     const title = `# the point of ${JSON.stringify(series)} at ${timeNs}`
     await this.#write(point, [title], async () => {
-      const call = { database, retentionPolicy, columns: [columnsOf(point)], isCompressed: false }
+      const call = { database, retentionPolicy, columns: [columnsOf(point)], isCompressed: false, isCopy: true }
       if ((await target.writeColumns(call)) === 0) return
       throw new ClientError('partial', `partial write: line protocol cannot hold ${title.slice(2)} dropped=1`)
     })

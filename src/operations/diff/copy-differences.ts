@@ -38,7 +38,7 @@ export async function copyDifferences(
     if (obstacle !== null) continue
     const retentionPolicy = table.policy
     const database = toDatabase ?? table.database
-    const place = { target: to, database, retentionPolicy, isCompressed: true }
+    const place = { target: to, database, retentionPolicy, isCompressed: true, isCopy: true }
     const writer = new ColumnWriter({ ...place, refusals: rejectRows({ ...place, rejected, signal }), signal })
     const ranges = await reader.rangesOf(table, fields, range)
     const onProgress = (_fraction: number, count: number): void => {

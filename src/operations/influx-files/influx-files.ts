@@ -87,6 +87,8 @@ export interface InfluxUser {
   /** bcrypt. */
   readonly passwordHash: string
   readonly isAdmin: boolean
+  /** A login for clients of 1.x in InfluxDB 2.x. */
+  readonly isLegacy?: true
   /** By database. */
   readonly privileges: ReadonlyMap<string, 'READ' | 'WRITE' | 'ALL PRIVILEGES'>
 }

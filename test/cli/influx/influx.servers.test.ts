@@ -243,7 +243,7 @@ test('auth', async () => {
   expect(rows[0]).toEqual(['ID', 'Description', 'Token', 'User Name', 'User ID', 'Permissions'])
   expect(rows[1].slice(1, 4)).toEqual(["ada's Token", TOKEN, 'ada'])
   expect(await json(`auth list -i ${made.id}`)).toEqual({ ...made, token: '' })
-  expect(await json(`auth list -t ${made.token} --http-debug`)).toEqual([made])
+  expect(await json(`auth list -t ${made.token} --http-debug`)).toEqual([])
   expect(await json(`bucket list -t ${made.token}`)).toMatchObject([{ name: 'guarded' }])
   await fails(`auth create --all-access -t ${made.token}`, '401 Unauthorized')
   await fails('auth create --read-bucket guarded', 'invalid bucket ID')

@@ -136,14 +136,13 @@ test('every faulty body is told where it is wrong', () => {
 
 test('what may not be stored is dropped with the reason line protocol gives', () => {
   const points = [
-    { measurement: 'm', tags: { time: 'x' }, fields: { v: 1 } },
     { measurement: 'm', fields: { time: 1 } },
     { measurement: 'm', fields: { time: 1, v: 2 } },
   ]
   expect(parsePoints(encode(points))).toMatchObject({
     rowCount: 1,
-    droppedCount: 2,
-    dropReason: 'invalid tag key: input tag "time" on measurement "m" is invalid',
+    droppedCount: 1,
+    dropReason: 'invalid field name: input field "time" on measurement "m" is invalid',
   })
 })
 

@@ -15,7 +15,7 @@ async function carry(target: Target, hashes: Record<string, string | undefined>)
     database: 'db',
     areUsersCarried: true,
     makePassword: () => 'made',
-    passwordHashOf: (name) => hashes[name],
+    loginOf: (name) => (hashes[name] === undefined ? undefined : { passwordHash: hashes[name] }),
     onKeptPassword: (name) => kept.push(name),
     onWarning: (text) => warnings.push(text),
   })

@@ -1,6 +1,7 @@
 /** `influx auth`: tokens. */
 
 import { RESOURCE_TYPES } from '../../../client/documents/token-documents.js'
+import { ORGANIZATION_ID } from '../../../engine/client.js'
 import {
   ACTIONS,
   type Authorization,
@@ -47,10 +48,8 @@ export const commands: Commands = {
       const isForAll = flags['all-access'] || flags.operator
       if (isForAll && chosen.length > 0)
         throw failure('cannot compose other permissions with --all-access or --operator')
-      const permissions = isForAll
-        ? ACTIONS.flatMap((action) => RESOURCE_TYPES.map((type) => ({ action, resource: { type } })))
-        : chosen
       const userID = flags.user ? (await findUser(server, { id: '', name: flags.user })).id : undefined
+      const permissions = flags.operator ? onTypes(RESOURCE_TYPES) : isForAll ? await allAccess(server, userID) : chosen
       const body = { description: flags.description, userID, permissions }
       await printTokens(
         flags,
@@ -95,6 +94,20 @@ function setStatus(status: 'active' | 'inactive') {
       await printTokens(flags, await server.ask(what, `PATCH authorizations/${id}`, { body: { status } }))
     },
   })
+}
+
+function onTypes(types: readonly string[]): Permission[] {
+  return ACTIONS.flatMap((action) => types.map((type) => ({ action, resource: { type } })))
+}
+
+/** Unlike an operator's token, it cannot change the organization or other users. */
+async function allAccess(server: Server, userId: string | undefined): Promise<Permission[]> {
+  const id = userId ?? (await server.ask<{ id: string }>('could not find the user', 'GET me')).id
+  return [
+    ...onTypes(RESOURCE_TYPES.filter((type) => type !== 'orgs' && type !== 'users')),
+    { action: 'read', resource: { type: 'orgs', id: ORGANIZATION_ID } },
+    ...ACTIONS.map((action) => ({ action, resource: { type: 'users', id } })),
+  ]
 }
 
 function onKinds(isGiven: (flag: string) => boolean): Permission[] {

@@ -13,9 +13,10 @@ export async function serveHashes({ engine, settings }: ServerContext, exchange:
   const { users } = engine.catalog.meta
   const hashes: Hashes = {
     // InfluxQL cannot make a user inactive, so the copy of one gets a hash that no password matches.
-    users: Array.from(users.values(), ({ name, passwordHash, isInactive }) => ({
+    users: Array.from(users.values(), ({ name, passwordHash, isInactive, legacy }) => ({
       name,
       password_hash: isInactive ? DECOY_HASH : passwordHash,
+      ...(legacy && { legacy: true as const }),
     })),
     tokens: hashedTokensOf(engine.catalog.meta),
   }

@@ -1,6 +1,6 @@
 /**
  * Reads the parameters of `/query` from the places that clients use: the URL, a form body (which wins), a multipart
- * form with `q` as a field or a file, or a JSON body. An empty parameter counts as absent.
+ * form with `q` as a field or a file, or a JSON body. On version 2, the body may also be the statement. An empty parameter counts as absent.
  */
 
 import {
@@ -39,7 +39,10 @@ export function readQueryParameters(exchange: Exchange, body: Uint8Array): Query
   const parameters = readParameters(exchange, body, parseBindParams)
   // Clients of InfluxDB send any body beside `q`.
   if (parameters.text !== '') return parameters
-  const document = parseJsonQuery(Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8'))
+  const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8')
+  if (exchange.isVersion2 && /^application\/vnd\.influxql\s*(;|$)/i.test(exchange.req.headers['content-type'] ?? ''))
+    return { ...parameters, text: text.trim() }
+  const document = parseJsonQuery(text)
   if (document?.query === undefined) return parameters
   return { ...parameters, text: document.query.trim(), params: bindParamsOf(document.params) ?? parameters.params }
 }

@@ -32,7 +32,7 @@ export interface WriteTarget {
   readonly database: string
   readonly retentionPolicy: string
   readonly precision: Precision
-  /** Refused points get the status of InfluxDB 2.x. */
+  /** On version 1, points beyond the retention get the status of InfluxDB 2.x. */
   readonly isOfVersion2?: boolean
 }
 
@@ -60,6 +60,8 @@ const V2_PRECISIONS: ReadonlyMap<string, Precision> = new Map<string, Precision>
   ['s', 's'],
 ])
 
+const FAILURE = 'failure writing points to database: '
+
 /** Undefined: that of the cluster. */
 const CONSISTENCY_LEVELS: ReadonlyMap<string, AskedConsistency | undefined> = new Map([
   ['', undefined],
@@ -71,7 +73,7 @@ const CONSISTENCY_LEVELS: ReadonlyMap<string, AskedConsistency | undefined> = ne
 
 export function readV1Target(exchange: Exchange, meta: MetaState): TargetOutcome {
   const precisionText = exchange.param('precision')
-  const precision = V1_PRECISIONS.get(precisionText)
+  const precision = V1_PRECISIONS.get(isVersion2(meta) && precisionText === 'us' ? 'u' : precisionText)
   if (precision === undefined) {
     return refuse(400, `invalid precision ${JSON.stringify(precisionText)} (use n, u, ms, s, m or h)`)
   }
@@ -202,14 +204,15 @@ async function writeBody(
   const format = formatOf(exchange.req.headers['content-type'])
   const consistency = CONSISTENCY_LEVELS.get(level)
   try {
-    const outcome = await write({ format, body, nowNs: context.nowNs(), consistency, ...target })
+    const isCopy = exchange.param('copy') === 'true'
+    const outcome = await write({ format, body, isCopy, nowNs: context.nowNs(), consistency, ...target })
     counts.pointCount += outcome.writtenCount
     counts.rejectedPointCount += outcome.rejectedCount
     exchange.storedPointCount = outcome.writtenCount
     exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
-    else if (isOfVersion2 && isUnprocessable(exchange))
-      exchange.error(422, `failure writing points to database: ${outcome.message}`)
+    else if (exchange.isVersion2) refuseOnVersion2(exchange, outcome.message, outcome.writtenCount)
+    else if (isOfVersion2 && exchange.refusal?.cause === 'retention') exchange.error(422, FAILURE + outcome.message)
     else exchange.error(400, outcome.message)
   } catch (error) {
     counts.failedWriteCount++
@@ -217,9 +220,12 @@ async function writeBody(
   }
 }
 
-/** InfluxDB 2.x responds with 400 only to a line that it cannot parse. Version 1 follows it for points beyond the retention. */
-function isUnprocessable({ refusal, isVersion2 }: Exchange): boolean {
-  return isVersion2 ? refusal?.cause !== 'syntax' : refusal?.cause === 'retention'
+/** InfluxDB 2.x responds with 400 only to a line that it cannot parse, and then stores nothing. So the message says what is stored here. */
+function refuseOnVersion2(exchange: Exchange, text: string, storedCount: number): void {
+  const isSyntax = exchange.refusal?.cause === 'syntax'
+  const stored = storedCount === 0 ? '' : `; the other points were stored (${storedCount})`
+  exchange.errorDetails = { message: (isSyntax ? '' : FAILURE) + text + stored }
+  exchange.error(isSyntax ? 400 : 422, text)
 }
 
 /** Only our own content types select another format. With any other type the body is line protocol. */
@@ -261,7 +267,7 @@ function answerWriteError(exchange: Exchange, target: WriteTarget, error: unknow
     exchange.error(500, 'write failed')
     return
   }
-  const status = STATUS_OF_ERROR[error.code]
+  const status = exchange.isVersion2 && error.code === 'retention-policy-not-found' ? 404 : STATUS_OF_ERROR[error.code]
   exchange.refusal = refusalOfError(error)
   exchange.error(status, error.code === 'database-not-found' ? databaseNotFound(target.database) : error.message)
 }

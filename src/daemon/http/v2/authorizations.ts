@@ -1,6 +1,7 @@
 /**
  * `/api/v2/authorizations`: our tokens, as InfluxDB 2.x shows them. An admin manages all of them. A token with a permission on
- * authorizations manages those that have no more rights than it has, and any token sees itself.
+ * authorizations manages those that have no more rights than it has, and any token sees itself. On version 2, a token of 2.x
+ * also needs the permission for their user.
  */
 
 import { RESOURCE_TYPES, tokenNameOf } from '../../../client/documents/token-documents.js'
@@ -17,6 +18,7 @@ import {
   withMainName,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { hasPermission, mayOnResource } from '../../auth/rights-of-version-2.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
 import { randomId } from '../../auth/token-value.js'
 import { waitForNodes } from '../routes/tokens.js'
@@ -24,7 +26,6 @@ import { logChangeByRoute } from '../statement-log.js'
 import { applyBucketChange } from './change-bucket.js'
 import {
   describePermission,
-  hasPermission,
   isWithin,
   type Permission,
   parsePermissions,
@@ -38,10 +39,11 @@ import {
   metaOf,
   notFound,
   type Reply,
+  requirePermission,
   resourceRoute,
   stringIn,
 } from './resource-route.js'
-import { userIdOf, userOf } from './user-ids.js'
+import { permissionOnUser, userIdOf, userOf } from './user-ids.js'
 import { requireBucket } from './visible-buckets.js'
 
 const PATH = '/api/v2/authorizations'
@@ -122,9 +124,15 @@ async function create(call: Call): Promise<Reply> {
   const { context, exchange, identity, body } = call
   const permissions = parsePermissions(body['permissions'])
   const rights = toRights(permissions)
-  if (!mayManage(call, 'write', rights))
-    throw denied(call, 'creating a token needs an admin, or a token with the same rights that may write authorizations')
   const user = chooseUser(call)
+  if (!mayManage(call, 'write', { user, ...rights }))
+    throw denied(
+      call,
+      'creating a token needs an admin, or a token with the same rights that may write authorizations and the user',
+    )
+  const ownId = userIdOf(userOf(identity, metaOf(call)) ?? { name: '' })
+  for (const text of rights.permissions)
+    requirePermission(call, text.replace(/(?<=:orgs\/).+/, 'own').replace(ownId, 'own'))
   // A scope matches only the ID of an alias.
   for (const bucket of requireWholeDatabases(call, permissions))
     if (bucket.policy.alias === undefined) await applyBucketChange(call, bucket, { kind: 'none' })
@@ -192,16 +200,19 @@ function requireToken(call: Call, action: 'read' | 'write'): Token {
 }
 
 function mayManage(
-  { identity }: Call,
+  call: Call,
   action: 'read' | 'write',
-  other: Pick<Token, 'scopes' | 'permissions'> & { readonly name?: string },
+  other: Pick<Token, 'scopes' | 'permissions'> & { readonly name?: string; readonly user?: string | undefined },
 ): boolean {
+  const [{ identity }, meta] = [call, metaOf(call)]
+  const mayOnUser = mayOnResource(identity, permissionOnUser(action, other.user, identity, meta), meta)
+  if (mayOnUser === false) return false
   if (may(identity, 'admin')) return true
   if (identity.kind !== 'token') return false
   const { token } = identity
+  if (action === 'read' && other.name === token.name) return true
   return (
-    (action === 'read' && other.name === token.name) ||
-    (hasPermission(token, `${action}:authorizations`) && isWithin(other, token))
+    hasPermission(token, `${action}:authorizations`) && ((mayOnUser && action === 'read') || isWithin(other, token))
   )
 }
 

@@ -14,6 +14,7 @@ export const serveBuckets = resourceRoute(BUCKETS_PATH, {
   GET: list,
   POST: createBucket,
   'GET /ID': (call) => ({ document: describeBucket(requireBucket(call, call.id), metaOf(call)) }),
+  'GET /ID/labels': listLabels,
   'PATCH /ID': changeBucket,
   'DELETE /ID': dropBucket,
 })
@@ -31,6 +32,12 @@ function list(call: Call): Reply {
     limitDefault: isVersion2(meta) ? undefined : LIMIT_DEFAULT_OF_VERSION_1,
   })
   return { document: { links, buckets: items.map((bucket) => describeBucket(bucket, meta)) } }
+}
+
+/** A bucket has no labels here, but clients read them to clone it. */
+function listLabels(call: Call): Reply {
+  requireBucket(call, call.id)
+  return { document: { links: { self: '/api/v2/labels' }, labels: [] } }
 }
 
 /** Version 2 sorts by name. On version 1, the entries `db/rp` come first, where clients of 1.x page through them. */

@@ -1,6 +1,6 @@
 /**
  * `PATCH` and `DELETE /api/v2/buckets/ID`. On version 1, each change needs the privileges of the InfluxQL statement that it stands for.
- * On version 2, the right to write a bucket is enough for all but a rename.
+ * On version 2, the right to write a bucket is enough for all but a rename, which a token of 2.x may do if it also reads the bucket.
  */
 
 import { quoteName } from '../../../engine/client.js'
@@ -18,14 +18,15 @@ import {
   placeOf,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { mayOnBucket } from '../../auth/rights-of-version-2.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { describeBucket, hasNameAsId, parseBucketRequest } from './bucket-documents.js'
 import { type Call, denied, metaOf, Refused, type Reply } from './resource-route.js'
 import { runChange } from './run-change.js'
-import { requireBucket } from './visible-buckets.js'
+import { hasAnyRight, requireBucket } from './visible-buckets.js'
 
 export async function changeBucket(given: Call): Promise<Reply> {
-  const bucket = requireBucket(given, given.id)
+  const bucket = requireBucket(given, given.id, hasAnyRight)
   const meta = metaOf(given)
   const { name, description, everySeconds, shardSeconds } = parseBucketRequest(given)
   const isRename = name !== '' && name !== bucket.name
@@ -56,7 +57,7 @@ export async function changeBucket(given: Call): Promise<Reply> {
 }
 
 export async function dropBucket(given: Call): Promise<undefined> {
-  const bucket = requireBucket(given, given.id)
+  const bucket = requireBucket(given, given.id, hasAnyRight)
   const { name, database, policy } = bucket
   const meta = metaOf(given)
   if (policy.alias !== undefined && !isAlias(bucket)) {
@@ -100,8 +101,13 @@ async function rename(call: Call, bucket: NamedBucket, name: string): Promise<vo
   const meta = metaOf(call)
   if (hasNameAsId(bucket, meta))
     throw new HyperbyteError('invalid', 'a bucket cannot be renamed if its ID is DATABASE/POLICY')
-  if (!may(identity, isVersion2(meta) ? 'manage-buckets' : 'admin'))
-    throw denied(call, 'renaming a bucket needs an admin')
+  if (
+    !(
+      mayOnBucket(identity, 'rename', placeOf(bucket), meta) ??
+      may(identity, isVersion2(meta) ? 'manage-buckets' : 'admin')
+    )
+  )
+    throw denied(call, 'renaming a bucket needs an admin, or a token of 2.x that reads and writes it')
   if (isVersion2(meta)) checkBucketName(name, meta, bucket.policy)
   logChangeByRoute(context, exchange, `rename bucket ${quoteName(bucket.name)} to ${quoteName(name)}`)
   await applyBucketChange(call, bucket, { kind: 'rename', name })

@@ -1,6 +1,6 @@
 /**
  * Turns a request to `/api/v2/delete` into a DELETE statement. The predicate is that of InfluxDB 2: `tag="x"` or
- * `tag!="x"`, joined by AND. A word or a number needs no quotes. The tag `_measurement` is the name of the measurement.
+ * `tag!="x"`, joined by AND, in any parentheses. A word, a number or a duration needs no quotes. The tag `_measurement` is the name of the measurement.
  * A comparison sees only the tags that a series has. So `tag=""` matches nothing, whereas in InfluxQL it matches all without the tag.
  */
 
@@ -20,7 +20,7 @@ export interface DeleteOrder {
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
 const COMPARISON =
-  /\s*(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=|<>)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|\d+(?:\.\d+)?)(?=\s|$))\s*/uy
+  /([\s(]*)(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=|<>)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+|[a-zµ][a-zµ\d]*)?)(?=[\s)]|$))([\s)]*)/uy
 /** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
 const NO_TAGS = new Set([
   '_name',
@@ -73,18 +73,21 @@ function isSameTime(a: string, b: string): boolean {
 function comparisonsOf(predicate: string): [tag: string, operator: string, value: string][] {
   const comparisons: [string, string, string][] = []
   if (predicate === '') return comparisons
-  for (let at = 0; ; ) {
+  for (let at = 0, depth = 0; ; ) {
     COMPARISON.lastIndex = at
     const match = COMPARISON.exec(predicate)
     if (match === null) throw badPredicate(predicate, at)
-    const [, name, quotedName, operator, value, otherValue, word] = match
+    const [, opened, name, quotedName, operator, value, otherValue, word, closed] = match
+    depth += opened.split('(').length - closed.split(')').length
     comparisons.push([
       name ?? plainOf(quotedName),
       operator,
       word === undefined ? plainOf(value ?? otherValue) : valueOfWord(word),
     ])
     AND.lastIndex = COMPARISON.lastIndex
-    if (AND.lastIndex === predicate.length) return comparisons
+    const isLast = AND.lastIndex === predicate.length
+    if (depth < 0 || (isLast && depth > 0)) throw invalid('the parentheses of the predicate do not match')
+    if (isLast) return comparisons
     if (!AND.test(predicate)) throw badPredicate(predicate, COMPARISON.lastIndex)
     at = AND.lastIndex
   }

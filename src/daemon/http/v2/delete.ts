@@ -1,12 +1,13 @@
 /**
  * `/api/v2/delete`, which InfluxDB has since 1.10: deletes the points of a bucket between two times, with the
  * privileges and errors of a DELETE. A bucket `db/rp` means that policy alone; InfluxDB 1.10 also deletes from the others.
- * On version 2, every name means one policy.
+ * On version 2, every name means one policy, and a token of 2.x needs only the right to write it.
  */
 
 import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError, isVersion2 } from '../../../engine/index.js'
-import type { Identity } from '../../auth/identity.js'
+import { currentIdentity, type Identity } from '../../auth/identity.js'
+import { mayOnBucket } from '../../auth/rights-of-version-2.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonObject } from '../read-json-body.js'
 import { readQueryBody } from '../read-query-body.js'
@@ -38,8 +39,10 @@ export async function serveDelete(context: ServerContext, exchange: Exchange, id
   // The name may have passed to another bucket while the body arrived.
   if (!isDeepStrictEqual(readBucket(exchange, catalog.meta), bucket))
     throw new HyperbyteError('conflict', 'the bucket was renamed or deleted during this request')
+  const current = currentIdentity(identity, catalog.meta)
+  const isGranted = current !== null && mayOnBucket(current, 'delete-points', bucket, catalog.meta)
   await runChange(
-    { context, exchange, identity },
+    { context, exchange, identity: isGranted ? { kind: 'unrestricted' } : identity },
     {
       text: deleteStatement({ retentionPolicy, includesStop: bucket.isOfVersion2, ...orderOf(body) }),
       database,

@@ -13,6 +13,7 @@ import {
   type Privilege,
   type User,
 } from '../../../engine/index.js'
+import { mayOnResource } from '../../auth/rights-of-version-2.js'
 import { requireWholeDatabases } from './authorizations.js'
 import { describePermission, type Permission, parsePermissions } from './permissions.js'
 import { type Call, isInactiveIn, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
@@ -26,7 +27,7 @@ export const serveLegacyLogins = resourceRoute(PATH, {
   POST: create,
   'GET /ID': (call) => ({ document: describe(requireLogin(call), metaOf(call)) }),
   'PATCH /ID': async (call) => ({
-    document: describe(await changeUser(call, requireLogin(call), stringIn(call, 'description')), metaOf(call)),
+    document: describe(await changeUser(call, requireLogin(call, true), stringIn(call, 'description')), metaOf(call)),
   }),
   'DELETE /ID': (call) => dropUser(call, requireLogin(call)),
   'POST /ID/password': (call) => changePassword(call, requireLogin(call)),
@@ -60,15 +61,18 @@ async function create(call: Call): Promise<Reply> {
   return { status: 201, document: describe(user, metaOf(call)) }
 }
 
-/** Any user with a grant can log in as clients of 1.x do. */
-function listLogins(call: Call): User[] {
-  return [...metaOf(requireAdmin(call)).users.values()].filter(
-    ({ legacy, isAdmin, grants }) => legacy !== undefined || (!isAdmin && grants.size > 0),
+/** Any user with a grant can log in as clients of 1.x do. A copy marks its user as a login before the first grant. */
+function listLogins(call: Call, needsNoGrant = false): User[] {
+  const meta = metaOf(requireAdmin(call))
+  const hasUsers = mayOnResource(call.identity, 'write:users', meta) ?? true
+  return [...meta.users.values()].filter(
+    ({ legacy, isAdmin, grants }) =>
+      legacy !== undefined || (hasUsers && !isAdmin && (needsNoGrant || grants.size > 0)),
   )
 }
 
-function requireLogin(call: Call): User {
-  const user = listLogins(call).find((each) => userIdOf(each) === call.id)
+function requireLogin(call: Call, needsNoGrant = false): User {
+  const user = listLogins(call, needsNoGrant).find((each) => userIdOf(each) === call.id)
   if (user === undefined) throw notFound('authorization not found')
   return user
 }

@@ -12,10 +12,12 @@ import {
   mappingsIn,
   type NamedBucket,
   ORGANIZATION_ID,
+  placeOf,
   type StoredMapping,
   withMainName,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { mayOnBucket } from '../../auth/rights-of-version-2.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { applyBucketChange } from './change-bucket.js'
 import {
@@ -28,7 +30,7 @@ import {
   resourceRoute,
   stringIn,
 } from './resource-route.js'
-import { isVisible, requireBucket } from './visible-buckets.js'
+import { hasAnyRight, isVisible, requireBucket } from './visible-buckets.js'
 
 export const MAPPINGS_PATH = '/api/v2/dbrps'
 
@@ -67,8 +69,9 @@ async function create(call: Call): Promise<Reply> {
   }
   // Scripts repeat their set-up, and some clients confirm the name that their bucket has anyway.
   const same = own.find((each) => each.retentionPolicy === retentionPolicy && (each.isDefault || !isDefault))
-  if (same !== undefined && !(same.isVirtual && may(call.identity, 'admin')))
+  if (same !== undefined && !(same.isVirtual && mayChange(call, 'map', bucket)))
     return { status: 201, document: describe(call, same) }
+  requireRight(call, 'map', bucket)
   // As in InfluxDB, the first stored mapping is the default. But a stored database keeps its own.
   const isFirst = siblings.every(({ isVirtual }) => isVirtual) && !meta.databases.has(database)
   const mapping = {
@@ -83,6 +86,7 @@ async function create(call: Call): Promise<Reply> {
 /** A virtual mapping becomes a stored one, with an ID of its own. */
 async function change(call: Call): Promise<Reply> {
   const before = requireMapping(call)
+  requireRight(call, 'map', before.bucket)
   const isDefault = booleanIn(call, 'default') ?? before.isDefault
   const mapping = {
     id: before.isVirtual ? nextId(call, before.database) : before.id,
@@ -106,18 +110,17 @@ async function change(call: Call): Promise<Reply> {
 
 /** As in InfluxDB, deleting a mapping that is missing or virtual changes nothing. */
 async function remove(call: Call): Promise<Reply> {
-  requireAdmin(call)
-  const mapping = listVisible(call, '').find(({ id }) => id === call.id)
+  const mapping = listMappings(metaOf(call)).find(({ id, bucket }) => id === call.id && hasAnyRight(call, bucket))
+  requireRight(call, 'unmap', mapping?.bucket)
   if (mapping === undefined || mapping.isVirtual) return
   logChangeByRoute(call.context, call.exchange, `delete mapping ${printName(mapping)}`)
   await applyBucketChange(call, mapping.bucket, { kind: 'unmap', id: mapping.id })
 }
 
 async function store(call: Call, bucket: NamedBucket, mapping: StoredMapping) {
-  requireAdmin(call)
   logChangeByRoute(call.context, call.exchange, `map ${printName(mapping)} to bucket ${quoteName(bucket.name)}`)
   await applyBucketChange(call, bucket, { kind: 'map', mapping })
-  return describe(call, requireMapping({ ...call, id: mapping.id }))
+  return describe(call, requireMapping({ ...call, identity: { kind: 'unrestricted' }, id: mapping.id }))
 }
 
 /** As in InfluxDB, an ID is a time and 22 further bits. It stays above the others of its database when the clock steps back. */
@@ -128,10 +131,15 @@ function nextId(call: Call, database: string): string {
   return BigInt.asUintN(64, next).toString(16).padStart(16, '0')
 }
 
-function requireAdmin(call: Call): void {
+function mayChange(call: Call, operation: 'map' | 'unmap', bucket: NamedBucket | undefined): boolean {
+  return (bucket && mayOnBucket(call.identity, operation, placeOf(bucket), metaOf(call))) ?? may(call.identity, 'admin')
+}
+
+function requireRight(call: Call, operation: 'map' | 'unmap', bucket: NamedBucket | undefined): void {
   if (!isVersion2(metaOf(call)))
     throw new HyperbyteError('invalid', `a bucket has only its stored names; ${NEEDS_VERSION_2}`)
-  if (!may(call.identity, 'admin')) throw denied(call, 'only an admin can change mappings')
+  if (!mayChange(call, operation, bucket))
+    throw denied(call, 'changing a mapping needs an admin, or a token of 2.x that reads and writes its bucket')
 }
 
 function requireMapping(call: Call): Mapping {

@@ -2,8 +2,19 @@
 
 import { isVersion2, ORGANIZATION_ID, organizationOf } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { mayOnResource } from '../../auth/rights-of-version-2.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { type Call, denied, metaOf, notFound, Refused, type Reply, resourceRoute, stringIn } from './resource-route.js'
+import {
+  type Call,
+  denied,
+  metaOf,
+  notFound,
+  Refused,
+  type Reply,
+  requirePermission,
+  resourceRoute,
+  stringIn,
+} from './resource-route.js'
 import { describeUser, requireAdmin, visibleUsers } from './users.js'
 
 export const ORGANIZATIONS_PATH = '/api/v2/orgs'
@@ -11,7 +22,10 @@ export const ORGANIZATIONS_PATH = '/api/v2/orgs'
 export const serveOrganizations = resourceRoute(ORGANIZATIONS_PATH, {
   GET: list,
   POST: refuseSecond,
-  'GET /ID': (call) => ({ document: describeOrganization(organizationOf(metaOf(call))) }),
+  'GET /ID': (call) => {
+    requirePermission(call, 'read:orgs/own')
+    return { document: describeOrganization(organizationOf(metaOf(call))) }
+  },
   'PATCH /ID': rename,
   'DELETE /ID': refuseSecond,
   'GET /ID/members': (call) => ({ document: { links: { self: call.exchange.path }, users: listMembers(call) } }),
@@ -32,7 +46,8 @@ export function describeOrganization(name: string) {
 function list(call: Call): Reply {
   const { exchange } = call
   const isFirstPage = ['', '0'].includes(exchange.param('offset'))
-  const orgs = isFirstPage ? [describeOrganization(exchange.param('org') || organizationOf(metaOf(call)))] : []
+  const isListed = isFirstPage && (mayOnResource(call.identity, 'read:orgs/own', metaOf(call)) ?? true)
+  const orgs = isListed ? [describeOrganization(exchange.param('org') || organizationOf(metaOf(call)))] : []
   return { document: { links: { self: exchange.path }, orgs } }
 }
 
@@ -40,6 +55,7 @@ async function rename(call: Call): Promise<Reply> {
   const { context, exchange, identity } = call
   const meta = metaOf(call)
   const name = stringIn(call, 'name') || organizationOf(meta)
+  requirePermission(call, 'write:orgs/own')
   if (!may(identity, 'admin')) throw denied(call, 'only an admin can rename the organization')
   if (!isVersion2(meta))
     throw new Refused(405, 'the organization gets a name with hyperbyte influxdb-version 2 --org NAME')
@@ -54,6 +70,7 @@ function listMembers(call: Call) {
 
 /** Clients send this after they create a user. Each user is a member already, and gets no privilege by that. */
 function confirmMember(call: Call): Reply {
+  requirePermission(call, 'write:orgs/own')
   const member = listMembers(requireAdmin(call)).find(({ id }) => id === stringIn(call, 'id'))
   if (member === undefined) throw notFound('user not found')
   return { status: 201, document: member }

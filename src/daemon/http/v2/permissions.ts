@@ -15,6 +15,7 @@ import {
   organizationOf,
   type Token,
 } from '../../../engine/index.js'
+import { hasPermission } from '../../auth/rights-of-version-2.js'
 
 type Action = 'read' | 'write'
 
@@ -94,11 +95,6 @@ export function isWithin(rights: Rights, limit: Rights): boolean {
       (held) => held === scope || (bucketOfScope(scope) !== null && held === `${scope.split('-')[0]}-all`),
     )
   return rights.scopes.every(hasScope) && (rights.permissions ?? []).every((text) => hasPermission(limit, text))
-}
-
-/** `text` is like `read:telegrafs/ID`, which `read:telegrafs` covers too. */
-export function hasPermission({ permissions = [] }: Rights, text: string): boolean {
-  return permissions.includes(text) || permissions.includes(text.split('/')[0])
 }
 
 function invalid(text: string): HyperbyteError {

@@ -6,6 +6,7 @@
 import { decodeIfValid } from '../../../client/address-login.js'
 import { HyperbyteError, isVersion2, type MetaState } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
+import { mayOnResource } from '../../auth/rights-of-version-2.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonBody } from '../read-json-body.js'
 import { readQueryBody } from '../read-query-body.js'
@@ -89,6 +90,12 @@ export function metaOf({ context }: Pick<Call, 'context'>): MetaState {
 /** InfluxDB 2.x responds with 401 to a known client that lacks a permission on a resource. */
 export function denied(call: Pick<Call, 'context'>, text: string): Refused {
   return new Refused(isVersion2(metaOf(call)) ? 401 : 403, text)
+}
+
+/** Refuses a token of 2.x that lacks the permission. Other clients pass. */
+export function requirePermission(call: Call, permission: string): void {
+  if (mayOnResource(call.identity, permission, metaOf(call)) === false)
+    throw denied(call, `this needs a token with the permission ${permission.replace('/own', '')}`)
 }
 
 export function notFound(text: string): Refused {

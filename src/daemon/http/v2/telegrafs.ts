@@ -5,9 +5,9 @@
 
 import { HyperbyteError, ORGANIZATION_ID, type TelegrafConfig } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { hasPermission } from '../../auth/rights-of-version-2.js'
 import { randomId } from '../../auth/token-value.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { hasPermission } from './permissions.js'
 import { type Call, denied, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
 
 type Action = 'read' | 'write'

@@ -1,8 +1,9 @@
-/** `/api/v2/users` and `/api/v2/me`: our users, as InfluxDB 2.x shows them. An admin manages all of them, and each other client sees its own. */
+/** `/api/v2/users` and `/api/v2/me`: our users, as InfluxDB 2.x shows them. An admin manages all of them, and each other client sees its own. A token of 2.x also needs the permission for the user. */
 
 import { quoteName, quoteText } from '../../../engine/client.js'
 import { DECOY_HASH, HyperbyteError, JWT_TOLERANCE_MS, type MetaCommand, type User } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
+import { mayOnResource } from '../../auth/rights-of-version-2.js'
 import { waitForNodes } from '../routes/tokens.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { tokenIdOf } from './authorizations.js'
@@ -15,22 +16,23 @@ import {
   notFound,
   Refused,
   type Reply,
+  requirePermission,
   resourceRoute,
   stringIn,
 } from './resource-route.js'
 import { runChange } from './run-change.js'
-import { userIdOf, userOf } from './user-ids.js'
+import { permissionOnUser, userIdOf, userOf } from './user-ids.js'
 
 const PATH = '/api/v2/users'
 
 export const serveUsers = resourceRoute(PATH, {
   GET: list,
   POST: create,
-  'GET /ID': (call) => ({ document: describeUser(findLegacyLogin(call) ?? requireUser(call)) }),
+  'GET /ID': (call) => ({ document: describeUser(findLegacyLogin(call) ?? requireUser(call, 'read')) }),
   'PATCH /ID': change,
-  'DELETE /ID': (call) => dropUser(call, requireUser(requireAdmin(call))),
-  'POST /ID/password': (call) => changePassword(call, requireUser(call)),
-  'PUT /ID/password': (call) => changePassword(call, requireUser(call)),
+  'DELETE /ID': (call) => dropUser(call, requireUser(requireAdmin(call), 'write')),
+  'POST /ID/password': (call) => changePassword(call, requireUser(call, 'write')),
+  'PUT /ID/password': (call) => changePassword(call, requireUser(call, 'write')),
 })
 
 export const serveMe = resourceRoute('/api/v2/me', {
@@ -39,6 +41,7 @@ export const serveMe = resourceRoute('/api/v2/me', {
     const user = call.id === 'password' ? userOf(call.identity, metaOf(call)) : undefined
     const text = 'only a user has a password; send the old one as Basic authentication'
     if (user === undefined) throw may(call.identity, 'admin') ? new HyperbyteError('invalid', text) : denied(call, text)
+    requirePermission(call, 'write:users/own')
     return changePassword(call, user)
   },
 })
@@ -115,12 +118,13 @@ function list(call: Call): Reply {
 }
 
 async function create(call: Call): Promise<Reply> {
+  requirePermission(call, 'write:users')
   const more = isInactiveIn(requireAdmin(call)) ? { isInactive: true as const } : {}
   return { status: 201, document: describeUser(await createUser(call, stringIn(call, 'name') ?? '', more)) }
 }
 
 async function change(call: Call): Promise<Reply> {
-  const user = requireUser(requireAdmin(call))
+  const user = requireUser(requireAdmin(call), 'write')
   if ((stringIn(call, 'name') || user.name) !== user.name)
     throw new Refused(405, 'a user cannot be renamed here; create the new one, and delete the old one')
   return { document: describeUser(await changeUser(call, user)) }
@@ -128,6 +132,7 @@ async function change(call: Call): Promise<Reply> {
 
 /** A token without a user stands for itself, and so does a server without authentication. */
 function describeMe(call: Call) {
+  requirePermission(call, 'read:users/own')
   const { identity } = call
   const user = userOf(identity, metaOf(call))
   if (user !== undefined) return describeUser(user)
@@ -142,10 +147,12 @@ function documentOf(id: string, name: string, isInactive = false) {
 
 /** The logins for 1.x have a route of their own. */
 export function visibleUsers(call: Call): User[] {
-  const meta = metaOf(call)
-  if (may(call.identity, 'admin')) return [...meta.users.values()].filter(({ legacy }) => legacy === undefined)
-  const own = userOf(call.identity, meta)
-  return own === undefined ? [] : [own]
+  const [{ identity }, meta] = [call, metaOf(call)]
+  return [...meta.users.values()].filter(({ name, legacy }) => {
+    const isPermitted = mayOnResource(identity, permissionOnUser('read', name, identity, meta), meta)
+    if (name === userOf(identity, meta)?.name) return isPermitted ?? true
+    return legacy === undefined && (isPermitted ?? may(identity, 'admin'))
+  })
 }
 
 /** The `influx` of InfluxDB looks up the `userID` of each login for 1.x. */
@@ -154,7 +161,10 @@ function findLegacyLogin(call: Call): User | undefined {
   return [...metaOf(call).users.values()].find((user) => user.legacy !== undefined && userIdOf(user) === call.id)
 }
 
-function requireUser(call: Call): User {
+function requireUser(call: Call, action: 'read' | 'write'): User {
+  const meta = metaOf(call)
+  const name = [...meta.users.values()].find((each) => userIdOf(each) === call.id)?.name
+  if (name !== undefined) requirePermission(call, permissionOnUser(action, name, call.identity, meta))
   const user = visibleUsers(call).find((each) => userIdOf(each) === call.id)
   if (user === undefined) throw notFound('user not found')
   return user

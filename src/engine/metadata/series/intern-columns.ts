@@ -44,9 +44,6 @@ function internPart(table: MemorySeriesTable, part: PointColumns, drops: PointDr
 
 /** Returns the ordinal, or the reason why the series may not be stored. */
 function admit(table: MemorySeriesTable, measurement: string, tags: TagSet): number | string {
-  if (tags.some(([key]) => key === 'time')) {
-    return `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`
-  }
   try {
     const key = encodeSeriesKey(measurement, tags)
     if (key.length > SERIES_KEY_BYTES_MAX) return `max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`

@@ -1,7 +1,7 @@
 /**
  * Enforces the limits of one database: series, measurements, and values per tag. They count the series that exist, which are
  * those of the index. Points of a new series that would exceed a limit are refused. Points of existing series always pass,
- * also above a limit, and take one test per row.
+ * also above a limit, and take one test per row. A reserved tag key refuses a new series in the same way.
  *
  * A write reserves its new series and measurements until the index has them, so concurrent writes cannot exceed these two limits.
  * They can exceed the limit of values per tag by the values of the writes in flight.
@@ -11,6 +11,7 @@ import { batchOf, type MeasurementBatch, type PointBatch } from '../../domain/po
 import { selectRows } from '../../domain/points/select-rows.js'
 import type { Refusal } from '../refusal.js'
 import type { SeriesIndex } from '../tag-index/series-index.js'
+import { describeReservedKey } from './reserved-tag-keys.js'
 import type { SeriesTable } from './series-table.js'
 
 /** 0 = no limit. */
@@ -52,7 +53,7 @@ export class SeriesLimits {
     return { series: this.#reservedSeries, measurements: this.#reservedMeasurements }
   }
 
-  check(batch: PointBatch): LimitCheck {
+  check(batch: PointBatch, reservedKeys: readonly string[] = []): LimitCheck {
     const seen = new Set<number>()
     const refused = new Set<number>()
     const added: Added = { seriesCount: 0, measurements: new Set(), values: new Map() }
@@ -64,7 +65,8 @@ export class SeriesLimits {
       for (const ordinal of series) {
         if (seen.has(ordinal)) continue
         seen.add(ordinal)
-        const excess = this.#admit(part.measurement, ordinal, hasCrowdedTag, added)
+        const excess =
+          this.#checkKeys(ordinal, reservedKeys) ?? this.#admit(part.measurement, ordinal, hasCrowdedTag, added)
         if (excess === null) continue
         refused.add(ordinal)
         reason ??= excess
@@ -107,6 +109,16 @@ export class SeriesLimits {
     const index = this.#index
     for (let row = 0; row < rowCount; row++) if (!index.has(series[row])) found.push(series[row])
     return found
+  }
+
+  #checkKeys(ordinal: number, reservedKeys: readonly string[]): string | null {
+    const table = this.#table
+    // Decoding the tags of each new series would slow down their ingest.
+    const bytes = table.keyOf(ordinal)
+    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+    if (!reservedKeys.some((key) => text.includes(key))) return null
+    const [key] = table.tagsOf(ordinal).find(([each]) => reservedKeys.includes(each)) ?? []
+    return key === undefined ? null : describeReservedKey(key, table.measurementOf(ordinal))
   }
 
   #isNewMeasurement(name: string): boolean {

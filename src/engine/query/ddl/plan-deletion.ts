@@ -2,7 +2,7 @@
  * Plans DELETE and DROP SERIES: for each measurement, the series that match by their tags, and the time range. Both
  * apply to all retention policies, unless DELETE names one. Only tags and time can decide what is deleted. If the
  * condition refers to a field of a measurement, that measurement keeps its rows, but measurements before it by name
- * still lose theirs.
+ * still lose theirs. On version 2, such a statement deletes nothing.
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
@@ -13,6 +13,7 @@ import type { Steps } from '../../domain/work/steps.js'
 import type { Expr, Source, Statement } from '../../influxql/ast.js'
 import { printExpr } from '../../influxql/print-expr.js'
 import { hasTimeComparison, splitTime, type TimeBounds } from '../../influxql/split-time.js'
+import { isVersion2 } from '../../metadata/buckets/bucket-state.js'
 import type { Database } from '../../metadata/meta-state.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
 import type { IsField } from '../../metadata/tag-index/series-index.js'
@@ -48,6 +49,7 @@ export function* prepareDeletion(statement: DeletionStatement, context: Deletion
 export function planDeletion(statement: DeletionStatement, context: DeletionContext, hasFeed = false): DeletionPlan {
   const request = requestOf(statement, context)
   const plan = planEverywhere(request) ?? planByShard(request)
+  if (plan.fault !== null && isVersion2(context.catalog.meta)) throw plan.fault
   const deletions = plan.deletions.filter(({ range }) => range.startNs < range.endNs)
   if (!hasFeed || request.condition === null) return { ...plan, deletions }
   const index = context.catalog.seriesIndex(context.database)

@@ -3,7 +3,7 @@
 import { eachAtOnce, upsert } from '../../../engine/client.js'
 import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
 import { findInfluxFiles } from '../../influx-files/find-influx-files.js'
-import type { InfluxFiles, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
+import type { InfluxFiles, InfluxShard, InfluxUser, OpenShard } from '../../influx-files/influx-files.js'
 import type { ShardSurvey, SourceDamage } from '../../influx-files/shard.js'
 import type { ProgressSink } from '../../progress.js'
 import { Digest, type FieldDigest } from '../../rows/digest.js'
@@ -87,8 +87,8 @@ export class FileSource implements BackfillSource {
     this.noteDamages(this.#files.damages)
   }
 
-  passwordHashOf(user: string): string | undefined {
-    return this.#files.users.find(({ name }) => name === user)?.passwordHash
+  loginOf(user: string): InfluxUser | undefined {
+    return this.#files.users.find(({ name }) => name === user)
   }
 
   shardsOf({ source }: BackfillPlan): PlannedShards {

@@ -111,7 +111,7 @@ function toLegacyUser(stored: Authorization, context: Context): InfluxUser | nul
   if (rights === null) return null
   const passwordHash = context.catalog.legacyPasswords.get(stored.id)
   if (passwordHash !== undefined && stored.token !== '')
-    return { name, passwordHash, isAdmin: false, privileges: toPrivileges(rights, context) }
+    return { name, passwordHash, isAdmin: false, isLegacy: true, privileges: toPrivileges(rights, context) }
   context.left.lose('1.x users without a stored name or password stay behind', name)
   return null
 }

@@ -364,7 +364,7 @@ test('the last admin is not dropped with the last admin token, so a stranger can
   expect([status, await admin.write('home', POINTS)]).toEqual([401, 204])
 })
 
-test('labels and members are refused by name', async () => {
+test('members are refused by name', async () => {
   const [{ id }] = await admin.list()
-  expect((await admin.send('GET', `/api/v2/buckets/${id}/labels`)).json.message).toBe('buckets have no labels here')
+  expect((await admin.send('GET', `/api/v2/buckets/${id}/members`)).json.message).toBe('buckets have no members here')
 })

@@ -59,7 +59,7 @@ test('a token has its permissions, shows its value once, and can be inactive', a
     await device.write('other', 'm v=1'),
     await device.values('home'),
   ]).toEqual([204, 403, 404])
-  expect((await device.send('GET', '/api/v2/authorizations')).json.authorizations).toMatchObject([{ id: authID }])
+  expect((await device.send('GET', '/api/v2/authorizations')).json.authorizations).toEqual([])
   expect((await device.send('POST', '/api/v2/tasks', { flux: '' })).status).toBe(401)
   for (const [status, expected] of [
     ['inactive', 401],
@@ -77,7 +77,8 @@ test('a token has its permissions, shows its value once, and can be inactive', a
 
 test('a token creates and deletes none with more rights than its own', async () => {
   const own = [may('read', 'buckets'), may('write', 'buckets', home), may('write', 'authorizations')]
-  const { token } = await authorize(own)
+  const { id: userId } = await new MeAPI(library(TOKEN)).getMe()
+  const { token } = await authorize([...own, may('read', 'users', userId), may('write', 'users', userId)])
   const child = await authorize([may('read', 'buckets', home)], {}, token)
   for (const wider of [may('write', 'buckets'), may('write', 'tasks')])
     await expect(authorize([...own, wider], {}, token)).rejects.toMatchObject({ statusCode: 401 })
@@ -131,7 +132,7 @@ test('a user gets a password and a token, and both end with the user', async () 
   expect(
     (await served.send('PUT', '/api/v2/me/password', { headers: basic, body: '{"password":"second"}' })).status,
   ).toBe(204)
-  const { token } = await authorize([may('read', 'buckets')], { userID })
+  const { token } = await authorize([may('read', 'users', userID)], { userID })
   expect(await new MeAPI(library(token!)).getMe()).toMatchObject({ id: userID, name: 'bob' })
   const statuses = () =>
     Promise.all([token!, 'bob:second'].map(async (login) => (await as(login).send('GET', '/api/v2/me')).status))

@@ -4,12 +4,12 @@ export const ALL_TIME = { start: '1970-01-01T00:00:00Z', stop: '2200-01-01T00:00
 
 export type Version2Client = ReturnType<typeof version2Client>
 
-export function version2Client(url: string, token: string) {
+export function version2Client(url: string, token: string, scheme = 'Token') {
   async function send(method: string, path: string, body?: object | string) {
     const response = await fetch(url + path, {
       method,
       headers: {
-        authorization: `Token ${token}`,
+        authorization: `${scheme} ${token}`,
         ...(typeof body === 'object' && { 'content-type': 'application/json' }),
       },
       body: typeof body === 'object' ? JSON.stringify(body) : body,

@@ -66,7 +66,7 @@ async function expectBuckets(url: string): Promise<Version2Client> {
   expect(values.flat()).toEqual([1, 1, 1, 1, 7, 7, 8, 1, 1, 9])
   const narrow = version2Client(url, NARROW)
   expect([await narrow.valuesAt('house', 'forever'), await narrow.values('home')]).toEqual([[7], 404])
-  const { json } = await narrow.send('GET', '/api/v2/authorizations')
+  const { json } = await admin.send('GET', `/api/v2/authorizations?id=${idOf(34)}`)
   expect(json.authorizations).toMatchObject([{ id: idOf(34), user: 'ada', permissions: { length: 2 } }])
   await admin.influxql('DELETE FROM m; DROP MEASUREMENT m', 'house')
   expect(await Promise.all(['home', 'archive', 'house'].map(admin.values))).toEqual([[], [7], [8]])

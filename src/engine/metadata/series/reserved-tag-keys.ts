@@ -1,0 +1,18 @@
+/** The tag keys that no new series may have. InfluxQL cannot name `time`, and InfluxDB 2.x keeps the others for Flux's columns. */
+
+import { isVersion2 } from '../buckets/bucket-state.js'
+import type { MetaState } from '../meta-state.js'
+
+const OF_VERSION_1 = ['time']
+const OF_VERSION_2 = ['time', '_field', '_measurement', '\0']
+
+export function reservedTagKeys(meta: MetaState): readonly string[] {
+  return isVersion2(meta) ? OF_VERSION_2 : OF_VERSION_1
+}
+
+/** In InfluxDB's words. */
+export function describeReservedKey(key: string, measurement: string): string {
+  return key === 'time'
+    ? `invalid tag key: input tag "time" on measurement "${measurement}" is invalid`
+    : `cannot use reserved tag key ${JSON.stringify(key)} on measurement "${measurement}"; give the tag another name`
+}
