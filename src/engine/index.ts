@@ -24,7 +24,6 @@ export { type Change, type PointChange, parseHeader, printHeader, type RemovalCh
 export type { ChangesPage } from './changes/read-changes.js'
 export type { AddedShards } from './clickhouse/add-shards.js'
 export type { BackupOrigin, BackupStep, TableBackups } from './clickhouse/back-up-tables.js'
-export type { ClickHouseStatus } from './clickhouse/clickhouse-rows.js'
 export { type ExaminedServer, examineServers } from './clickhouse/examine-servers.js'
 export { restoreTables } from './clickhouse/restore-tables.js'
 export { type Damage, isFileDamage } from './damage/damage.js'
@@ -61,7 +60,6 @@ export type { Precision } from './domain/points/precision.js'
 export type {
   SqlChunk,
   SqlColumn,
-  SqlDescription,
   SqlInterval,
   SqlParameter,
   SqlType,
@@ -99,7 +97,7 @@ export { formatDuration, formatGoDuration, parseDuration } from './influxql/dura
 export { parseExpr, parseQuery } from './influxql/parse-query.js'
 export { formatTime, printExpr } from './influxql/print-expr.js'
 export { printMeasurement, printStatement } from './influxql/print-statement.js'
-export { type RequiredPrivilege, requiredPrivileges } from './influxql/required-privileges.js'
+export { requiredPrivileges } from './influxql/required-privileges.js'
 export { splitTime, withTime } from './influxql/split-time.js'
 export { rewriteExpr, walkExpr } from './influxql/walk-expr.js'
 export { type LevelStore, openLevelDb, translateLevelError } from './leveldb/open-leveldb.js'
@@ -221,7 +219,6 @@ export { parseJson, printJson } from './registry/json-with-bigint.js'
 export { decodeRegistry, encodeRegistry } from './registry/registry-dump.js'
 export { fileEntryOf, type RegistryEntry } from './registry/registry-entry.js'
 export { type RegistrySelection, selectEntries } from './registry/select-entries.js'
-export type { RepairStatus } from './repairs/repair-status.js'
 export type { HeldShards, LogPiece, Replica, ShardFiles, ShardSource } from './replica/replica.js'
 export { decodeShards, encodeShards } from './replica/shard-lines.js'
 export type { FluxAuthorizer } from './requests/flux-request.js'
@@ -231,7 +228,6 @@ export { isContinuousQuantile } from './sql-query/interpolation.js'
 export { lexSql, type SqlToken } from './sql-query/lex-sql.js'
 export {
   type ListedTable,
-  type SqlAuthorizer,
   type SqlEngine,
   SqlError,
   type SqlNames,
@@ -255,9 +251,7 @@ export {
   type ObjectFault,
   type ObjectStore,
   ObjectStoreError,
-  type PolicyAge,
   type Tier,
-  type TierCounts,
   type TierOptions,
   type TierStatus,
 } from './tier/tier-options.js'

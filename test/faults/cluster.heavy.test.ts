@@ -1,7 +1,8 @@
 /**
  * Three nodes of a cluster, of which one at a time is killed, stopped, paused or cut off from the others, or has a full disk, while
  * clients write through all of them. In the end all are killed at once. After that every node has the same points, and all that were
- * acknowledged. What was deleted stays away, and what was written after that stays. Disks of their own need root.
+ * acknowledged. After each write, another node has it or refuses the query. What was deleted stays away,
+ * and what was written after that stays. Disks of their own need root.
  *
  * The same with disks that are emptied or set back to an older copy, clocks that are set back, and nodes that leave. The node is
  * replaced before the next one fails, so more than half of the disks are there all the time.
@@ -33,6 +34,8 @@ const PAUSE_MS_MAX = 7000
 const FULL_DISK_MS_MAX = 4000
 const DISK_SIZE = '512m'
 const SHARED_POINTS = 20
+/** A read on a node that is cut off takes seconds, and its writer goes on meanwhile. */
+const OPEN_READS_MAX = 50
 const REST_MS = countOf('CLUSTER_REST_MS', { short: 150, long: 5 })
 const REFUSED_MS = Math.max(200, REST_MS)
 /** After the last fault, all nodes have the same points within this time. */
@@ -45,6 +48,8 @@ afterAll(() => place.close())
 /** Each writes points of its own and some that all write, one after the other, through any node. */
 class Writer {
   readonly acknowledged = new Set<number>()
+  /** What another node answers after each acknowledged write. */
+  readonly reads: Promise<'seen' | 'stale' | 'refused'>[] = []
   readonly #name: number
   readonly #random: Random
   #count = 0
@@ -60,7 +65,18 @@ class Writer {
     // A node that is down refuses the connection, or ends it.
     const lines = `m,writer=${this.#name} v=${id}i ${id}\nshared v=${id}i ${id % SHARED_POINTS}`
     const answer = await cluster.write(node, lines).catch(() => 'gone')
-    if (answer === '204') this.acknowledged.add(id)
+    if (answer === '204') {
+      this.acknowledged.add(id)
+      const other = this.#random.pick(NODES.filter((each) => each !== node))
+      const read = cluster.ask(other, `SELECT v FROM m WHERE writer = '${this.#name}' AND time = ${id}`)
+      this.reads.push(
+        read.then(
+          (rows) => (rows === undefined ? 'stale' : 'seen'),
+          () => 'refused',
+        ),
+      )
+      await this.reads.at(-OPEN_READS_MAX)
+    }
     // The network between the nodes is in this process too, and must not wait for refused writes.
     await sleep(answer === '204' ? REST_MS : REFUSED_MS)
   }
@@ -95,7 +111,7 @@ async function removedOf(cluster: TestCluster, node: number): Promise<ReadonlyMa
 }
 
 async function pointsOf(cluster: TestCluster, node: number): Promise<ReadonlySet<number>> {
-  const rows = (await cluster.ask(node, 'SELECT v FROM m')) as [string, number][]
+  const rows = (await cluster.ask(node, 'SELECT v FROM m', 'one')) as [string, number][]
   return new Set(rows.map(([, value]) => value))
 }
 
@@ -263,6 +279,10 @@ async function survive(kinds: readonly [string, Fault][], count: number, repeat:
 
   const acknowledged = writers.flatMap((writer) => [...writer.acknowledged])
   expect(acknowledged.length).toBeGreaterThan(0)
+  const reads = await Promise.all(writers.flatMap((writer) => writer.reads))
+  const [seen, stale] = ['seen', 'stale'].map((outcome) => reads.filter((each) => each === outcome).length)
+  console.log(`of ${reads.length} reads on another node, ${seen} have seen their write, and ${stale} were stale`)
+  expect([stale, seen > 0], repeat).toEqual([0, true])
   let points: ReadonlySet<number>[] = []
   const differences = (): number[][] => points.flatMap((each) => points.map((other) => missingIn(each, other)))
   await pollUntil(

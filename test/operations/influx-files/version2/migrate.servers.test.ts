@@ -76,7 +76,7 @@ test('a plan suggests --users, and a start and a backfill warn when no token is 
 
 test('only a restored server is told to use a repository of its own', async () => {
   const [source, cwd] = [folderWith(directoryOf()), folderWith({})]
-  const fill = (state: string) => succeed(cwd, `backfill run --source ${source} --data-dir a --state ${state}`)
+  const fill = (state: string) => succeed(cwd, `backfill run --source ${source} --data-dir a --state ${state} --users`)
   await fill('first')
   await succeed(cwd, 'backup --data-dir a --repo repo')
   await fill('second')
@@ -120,7 +120,7 @@ needs('influxd').test('shards of a real influxd, in the layout of 2.x, give equa
   const before = fingerprintOf(folderWith({ 'influxd.bolt': boltOf(tables) }, source))
   await succeed(cwd, `serve --from-influxdb ${source} --data-dir copy --bind 127.0.0.1:0 --check`)
   expect(existsSync(join(cwd, 'copy'))).toBe(false)
-  await succeed(cwd, `backfill run --source ${source} --data-dir copy`)
+  await succeed(cwd, `backfill run --source ${source} --data-dir copy --users`)
   const server = await serveBin(['--data-dir', join(cwd, 'copy')])
   onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
   expect(await Promise.all(['house', 'shed', 'barn'].map((name) => query(server, 'SELECT * FROM m', name)))).toEqual(
