@@ -111,6 +111,7 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
   if (message.includes('could not find bucket "'))
     return 'a bucket is DATABASE or DATABASE/POLICY; the script buckets() lists those that you may read'
   if (message === 'database name required') return 'add --database NAME; hyperbyte db list lists the databases'
+  if (message.includes('only with rollups=off')) return 'the flag for that is --rollups off'
   const ofInput = repairHint(message) ?? syntaxHint(message)
   if (ofInput !== null) return ofInput
   if (message.includes('query-timeout limit exceeded')) return HINT_OF_TIMEOUT

@@ -86,6 +86,13 @@ export function hasAdminLogin(meta: MetaState): boolean {
   return true
 }
 
+/** Throws `invalid` if only this user keeps strangers from creating the first admin. */
+export function requireOtherAdmin(meta: MetaState, name: string): void {
+  const users = new Map([...meta.users].filter(([each]) => each !== name))
+  if (hasAdminLogin({ ...meta, users, tokens: meta.tokens?.filter(({ user }) => user !== name) ?? [] })) return
+  throw new HyperbyteError('invalid', `no admin would be left without ${name}; create another admin first`)
+}
+
 export function findToken({ tokens = NO_TOKENS }: MetaState, sha256: string): Token | undefined {
   return indexOf(tokens).byHash.get(sha256)
 }

@@ -2,7 +2,7 @@
 
 import { HyperbyteError } from '../domain/errors.js'
 import { ENDED_ACCESS_LEVEL, FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
-import { hasAdminLogin, hasScopeOn } from '../metadata/tokens.js'
+import { hasScopeOn } from '../metadata/tokens.js'
 
 interface AccessState {
   readonly meta: MetaState
@@ -13,15 +13,9 @@ interface AccessState {
 const NAMED_COUNT_MAX = 10
 const UNTIL_UPGRADE = 'until all nodes of the cluster are upgraded'
 
-/** The commands that must precede the drop of a user. Throws `invalid` when the server would then be open to any client. */
-export function planRevocations(meta: MetaState, user: string): MetaCommand[] {
-  const { tokens = [] } = meta
-  const own = tokens.filter((token) => token.user === user)
-  const users = new Map([...meta.users].filter(([name]) => name !== user))
-  const left = { ...meta, users, tokens: tokens.filter((token) => token.user !== user) }
-  if (own.some(({ scopes }) => scopes.includes('admin')) && !hasAdminLogin(left))
-    throw new HyperbyteError('invalid', `no admin would be left without ${user}; create another admin first`)
-  return own.map(({ name }) => ({ kind: 'revoke-token', name }))
+/** The commands that must precede the drop of a user. */
+export function planRevocations({ tokens = [] }: MetaState, user: string): MetaCommand[] {
+  return tokens.filter((token) => token.user === user).map(({ name }) => ({ kind: 'revoke-token', name }))
 }
 
 /** Lets the drop of a database end the scopes of tokens. Throws `unsupported` when an older node would keep them. */

@@ -9,6 +9,7 @@ import type { Statement } from '../influxql/ast.js'
 import { JWT_TOLERANCE_MS, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
 import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
 import { makeScramVerifier } from '../metadata/scram-verifier.js'
+import { requireOtherAdmin } from '../metadata/tokens.js'
 import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
@@ -210,6 +211,8 @@ async function planUser(
   context: MetaStatementContext,
 ): Promise<MetaCommand | null> {
   const command = await planUserChange(statement, meta, passwordsOf(context))
+  const endsAdmin = command?.kind === 'drop-user' || (command?.kind === 'set-admin' && !command.isAdmin)
+  if (endsAdmin && context.authorizer !== null) requireOtherAdmin(meta, command.name)
   const atMs = Number(context.nowNs / 1_000_000n)
   if (command?.kind === 'drop-user') return { ...command, atMs }
   if (command?.kind !== 'create-user') return command

@@ -15,6 +15,7 @@ import {
   readRecordHead,
   splitRecords,
 } from '../../engine/index.js'
+import { Archive } from '../backup/archive/archive.js'
 import { isInRuns } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
 import { type History, isFrom, isSameHistory, lastSharedSequence } from '../backup/history.js'
@@ -53,7 +54,9 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
     (each): each is Selection =>
       options.renames.database === null && (each?.retentionPolicies ?? each?.start ?? each?.end ?? null) !== null,
   )
-  const shortfall = plan.shortfall ?? (options.choice.kind === 'end' ? endOfArchive(plan) : null)
+  const { kind } = options.choice
+  const isLatest = kind === 'end' || (kind === 'default' && (await new Archive(plan.repository).exists()))
+  const shortfall = plan.shortfall ?? (isLatest ? endOfArchive(plan) : null)
   if (shortfall === null && (parts.length === 0 || target.open === null)) return
   if (target.open === null) throw refuseOlder(plan, shortfall!, `${target.name} is damaged, and may have newer points`)
   const state = await target.open()
@@ -83,7 +86,7 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
 
 /** Whoever asks for `latest` means to lose nothing. */
 function endOfArchive({ repository, end }: RestorePlan): Shortfall {
-  const advice = `hyperbyte backup --repo ${repository.store.location} --log saves the newer changes, also with --data-dir`
+  const advice = `hyperbyte backup --repo ${repository.store.location} --log saves the newer changes; give it the target's --host or --data-dir`
   return { text: `${formatTimeNs(end.untilNs)}: the repository ends there`, advice, isFailure: false }
 }
 

@@ -79,6 +79,7 @@ export async function planRestore(
     laterRecords: end.sequence > BigInt(manifest.log.lastSequence) ? () => readLog(sources!, end) : null,
   }
   await checkNames(plan, options)
+  refuseHalfRestored(plan, options)
   return plan
 }
 
@@ -111,6 +112,14 @@ async function shortfallOf(
       ? `hyperbyte backup list ${repo} --changes shows an exact --at for each destructive statement`
       : `If the server still has that WAL, hyperbyte backup ${repo} --log saves it${narrowSet === null ? '' : `. ${narrow}`}`
   return { text, advice, isFailure: await new Archive(repository).exists() }
+}
+
+/** A backup may have run while a restore had stopped halfway. Only a named set or moment gives that state back. */
+function refuseHalfRestored({ databases, manifest, repository }: RestorePlan, { choice }: PlanOptions): void {
+  const half = databases.find(({ isRestoring }) => isRestoring)
+  if (half === undefined || !['default', 'latest', 'end'].includes(choice.kind)) return
+  const hint = `choose a set from before that restore with hyperbyte backup list --repo ${repository.store.location}; --set ${manifest.id} or --at TIME takes the database as it was`
+  throw new BackupError('usage', `the newest backup was made while a restore of ${half.name} was unfinished`, { hint })
 }
 
 async function checkNames(plan: RestorePlan, { selection, renames }: PlanOptions): Promise<void> {

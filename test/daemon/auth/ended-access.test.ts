@@ -1,6 +1,6 @@
 /** What the drop of a user or a database does to tokens. */
 
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { applyMetaCommand } from '../../../src/engine/metadata/apply-meta-command.js'
@@ -68,4 +68,14 @@ test('a drop in an older Raft log keeps the scopes, and a cluster with an older 
   expect(() => withEndedScopes(state, 'kept')).toThrow(/upgraded, first revoke .*: old$/)
   expect(withEndedScopes(state, 'other')).toEqual({ kind: 'drop-database', name: 'other' })
   expect(() => checkLogout(state)).toThrow('until all nodes')
+})
+
+test.each(['DROP USER solo', 'REVOKE ALL PRIVILEGES FROM solo'])('%s is refused for the last admin', async (text) => {
+  const own = await openTestEngine()
+  await own.ask("CREATE USER solo WITH PASSWORD 'p' WITH ALL PRIVILEGES")
+  const { server, send } = await openServerFor(own.engine, { isAuthEnabled: true })
+  onTestFinished(() => server.close().then(() => own.remove()))
+  const ask = async (q: string) => (await send('POST', `/query?u=solo&p=p&q=${encodeURIComponent(q)}`)).text
+  expect(await ask(text)).toContain('no admin would be left without solo')
+  expect(await ask(`CREATE USER next WITH PASSWORD 'p' WITH ALL PRIVILEGES; ${text}`)).not.toContain('error')
 })

@@ -75,3 +75,24 @@ test('--resume does not continue a restore into a directory that had other flags
   await json('restore --into copy')
   expect(await countsIn('copy')).toEqual({ temp: 5 })
 })
+
+test('a backup of a half-restored database is restored only by its name', async () => {
+  const { put, save, send, run, json, countsIn } = await openIncident()
+  await put('temp', 1, 10)
+  await send('POST', '/api/v1/unfinished-restores?db=db')
+  const { id } = await save()
+  expect(await run('restore --into a')).toMatchObject({ exit: 2, stderr: expect.stringContaining('was unfinished') })
+  await json(`restore --into a --set ${id}`)
+  expect(await countsIn('a')).toEqual({ temp: 10 })
+})
+
+test('with an archive, a plain replace discards no newer point', async () => {
+  const { db, put, save, run, json } = await openIncident()
+  await put('temp', 1, 10)
+  await save()
+  await save('--log')
+  await put('temp', 11, 11)
+  expect(await run(`${RESTORE} replace`)).toMatchObject({ exit: 7, stderr: expect.stringContaining('newer points') })
+  await json(`${RESTORE} replace --set latest`)
+  expect(await countsOf(db)).toEqual({ temp: 10 })
+})

@@ -68,7 +68,7 @@ export class Repository {
     const found = await Repository.openIfThere(store)
     if (found !== null) return found
     throw new BackupError('missing', `${store.location} is not a backup repository`, {
-      hint: 'hyperbyte backup --repo creates one with the first set',
+      hint: 'check the path, and that its disk is mounted; the first hyperbyte backup creates a repository',
     })
   }
 
