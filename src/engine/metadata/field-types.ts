@@ -2,7 +2,8 @@
  * The type of each field, by retention policy, shard group and measurement. A field has one type within a shard group and
  * may have another in the next. Only `add`, `record` and `load` add types.
  *
- * Field types stay when their rows are deleted, unless `freesTypes` of row-removals.ts says otherwise. A measurement is dormant in a shard group that has no row of it left. Its types
+ * Field types stay when their rows are deleted, unless `freesTypes` of row-removals.ts says otherwise, or a single node of version 2 has
+ * deleted the last row of their shard group. A measurement is dormant in a shard group that has no row of it left. Its types
  * there still apply to new points, but queries and SHOW statements do not see them.
  */
 

@@ -10,6 +10,7 @@ import { pushAll } from '../domain/collections/push-all.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import { eachInSteps, finishWith } from '../domain/work/steps.js'
+import { isVersion2 } from '../metadata/buckets/bucket-state.js'
 import { isWithin } from '../metadata/field-types.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
@@ -174,9 +175,11 @@ export class RowDeletions {
     const retyped = new Set(record.shardGroupId === 0 ? [] : measurements)
     if (isFreeing && freeTypes(runtime, record)) retyped.add(measurement)
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
+    // The nodes of a cluster must keep the same types, and none knows whether another one still has rows.
+    const freesEmptied = isVersion2(this.#state.meta) && !this.#state.hasStamps
     for (const name of measurements) {
       gone.push(await this.#removeGone(runtime, name, series, isTotal(record)))
-      if (await this.#hideTypes(runtime, name, range)) retyped.add(name)
+      if (await this.#hideTypes(runtime, name, range, freesEmptied)) retyped.add(name)
     }
     if (sequence > 0n) {
       commits.deletedSequence = sequence
@@ -264,8 +267,13 @@ export class RowDeletions {
     return await finishWith(seriesIndex.removeSeries(measurement, candidates, keepers), pause)
   }
 
-  /** Hides field types of shard groups without a row from SHOW statements. They still apply to later writes. Returns whether there were any. */
-  async #hideTypes(runtime: DatabaseRuntime, measurement: string, range: TimeRange): Promise<boolean> {
+  /** Hides field types of shard groups without a row from SHOW statements. Unless `isFreeing`, they still apply to later writes. Returns whether there were any. */
+  async #hideTypes(
+    runtime: DatabaseRuntime,
+    measurement: string,
+    range: TimeRange,
+    isFreeing = false,
+  ): Promise<boolean> {
     const { fieldTypes, seriesIndex, name: database } = runtime
     const { storage } = this.#state
     let isChanged = false
@@ -276,7 +284,8 @@ export class RowDeletions {
         if (seriesIndex.seriesCount(measurement) > 0 && (await this.#hasRowsInFiles(table, group.startNs))) continue
         // No pause from here on: a row that came in between would not show the types again.
         if (storage.reader.hasRowsInMemory(table, group)) continue
-        fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
+        if (isFreeing) freeTypes(runtime, { retentionPolicy, measurement, range: group })
+        else fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
         isChanged = true
       }
     }
@@ -313,7 +322,10 @@ function isFreeingTypes(record: DeleteRecord): boolean {
 }
 
 /** Removes the types of the measurement from the shard groups that the delete has emptied. Returns whether there were any. */
-function freeTypes(runtime: DatabaseRuntime, { retentionPolicy, measurement, range }: DeleteRecord): boolean {
+function freeTypes(
+  runtime: DatabaseRuntime,
+  { retentionPolicy, measurement, range }: Pick<DeleteRecord, 'retentionPolicy' | 'measurement' | 'range'>,
+): boolean {
   const groups = runtime.fieldTypes.groupsIn(retentionPolicy, measurement, range).filter((one) => isWithin(one, range))
   for (const group of groups) runtime.fieldTypes.removeFrom(retentionPolicy, group, measurement)
   return groups.length > 0

@@ -161,7 +161,7 @@ export async function runBucketHistory(world: BucketWorld, seed: number, stepCou
         expected(model.resolve(database, policy)),
       )
     if (token?.isRevoked) return
-    const seen = model.buckets.filter((each) => !token || [...token.reads, ...token.writes].includes(each))
+    const seen = model.buckets.filter((each) => !token || token.reads.includes(each))
     const listed = (await client.list()).map(({ name, id }) => `${name} ${id}`)
     expect(listed.sort()).toEqual(seen.map(({ name, id }) => `${name} ${id}`).sort())
     for (const bucket of token ? [] : model.buckets)

@@ -182,3 +182,32 @@ test('a login for 1.x that only writes removes nothing with our own statements, 
     { token: 'panel' },
   ])
 })
+
+test.each([false, true])(
+  'the delete of the last point of a shard group frees its types (in files: %s)',
+  async (isFlushed) => {
+    let db = await openTestEngine()
+    const settle = async () => isFlushed && (await db.engine.flush())
+    try {
+      await db.engine.applyMeta({ kind: 'become-version-2', organization: '' })
+      await db.write('m,t=a v=1 1\nm,t=b v=2 2\nn v=5 1')
+      await settle()
+      await db.ask(`DELETE FROM m WHERE t = 'a'`)
+      await expect(db.write('m,t=a v="x" 1')).rejects.toThrow('field type conflict')
+      await db.ask('DELETE FROM m WHERE time = 2')
+      await db.write('m,t=a v="x" 1\nm,t=b v="y" 2')
+      await settle()
+      const ask = () => db.ask('SELECT v FROM m; SELECT count(v), last(v) FROM m; SHOW FIELD KEYS')
+      const before = await ask()
+      expect(before.join()).toMatch(/x.*y.*2.*y.*string.*float/s)
+      db = await db.crash()
+      expect(await ask()).toEqual(before)
+      await db.engine.flush()
+      await db.engine.files!.compact()
+      expect(await ask()).toEqual(before)
+      await expect(db.write('m v=1 3')).rejects.toThrow('field type conflict')
+    } finally {
+      await db.remove()
+    }
+  },
+)

@@ -64,9 +64,10 @@ async function expectBuckets(url: string): Promise<Version2Client> {
   ]
   const values = await Promise.all(names.map((name) => admin.valuesAt(...(name.split('.') as [string, string]))))
   expect(values.flat()).toEqual([1, 1, 1, 1, 7, 7, 8, 1, 1, 9])
+  expect(await version2Client(url, 'panel:secret').values('home')).toBe(401)
   const narrow = version2Client(url, NARROW)
   expect([await narrow.valuesAt('house', 'forever'), await narrow.values('home')]).toEqual([[7], 404])
-  const { json } = await admin.send('GET', `/api/v2/authorizations?id=${idOf(34)}`)
+  const { json } = await version2Client(url, 'ada:secret').send('GET', `/api/v2/authorizations?id=${idOf(34)}`)
   expect(json.authorizations).toMatchObject([{ id: idOf(34), user: 'ada', permissions: { length: 2 } }])
   await admin.influxql('DELETE FROM m; DROP MEASUREMENT m', 'house')
   expect(await Promise.all(['home', 'archive', 'house'].map(admin.values))).toEqual([[], [7], [8]])
@@ -74,8 +75,10 @@ async function expectBuckets(url: string): Promise<Version2Client> {
 }
 
 test('a switch keeps each bucket apart, with all its mappings and tokens', async () => {
-  const admin = await expectBuckets((await serve('--from-influxdb', source())).url)
-  expect((await admin.send('GET', '/api/v2/orgs')).json.orgs).toMatchObject([{ name: 'family' }])
+  const { url } = await serve('--from-influxdb', source())
+  await expectBuckets(url)
+  const { json } = await version2Client(url, 'ada:secret').send('GET', '/api/v2/orgs')
+  expect(json.orgs).toMatchObject([{ name: 'family' }])
 })
 
 test('a backfill into version 2 does too, and fills the bucket that the setup has made', async () => {
