@@ -32,7 +32,11 @@ async function answerAll(lines) {
 }
 
 async function ask(db, q) {
-  const response = await fetch(`${base}/query`, { method: 'POST', body: new URLSearchParams({ db, q, epoch: 'ns' }) })
+  const response = await fetch(`${base}/query`, {
+    method: 'POST',
+    body: new URLSearchParams({ db, q, epoch: 'ns' }),
+    signal: AbortSignal.timeout(10_000),
+  })
   const answer = await response.text()
   const result = /^{"results":\[{"statement_id":0,?(.*)\]}\n$/s.exec(answer)
   if (result === null) throw new Error(`${q}: ${answer}`)

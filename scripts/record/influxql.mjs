@@ -1,5 +1,5 @@
 // Asks a real influxd what it says to the statements in test/golden/influxql/*.txt and writes its answers behind them.
-// Usage: node scripts/record/influxql.mjs
+// Usage: HYPERBYTE_INFLUXD1=PROGRAM node scripts/record/influxql.mjs
 //
 // A case is a line `> statement` (in JSON quotes when it has line breaks) and a line with the answer:
 //   `= text`   the statement as influxd prints it
@@ -11,6 +11,8 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 
+const INFLUXD = process.env.HYPERBYTE_INFLUXD1
+if (!INFLUXD) throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.12.4')
 const FOLDER = 'test/golden/influxql'
 const PARSE_ERROR = 'error parsing query: '
 
@@ -37,7 +39,7 @@ max-row-limit = 10
 store-enabled = false
 `,
 )
-const influxd = spawn('influxd', ['-config', path.join(folder, 'influxdb.conf')], { stdio: 'ignore' })
+const influxd = spawn(INFLUXD, ['-config', path.join(folder, 'influxdb.conf')], { stdio: 'ignore' })
 try {
   await untilReady()
   await ask('admin', "CREATE USER admin WITH PASSWORD 'p' WITH ALL PRIVILEGES")

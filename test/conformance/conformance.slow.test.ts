@@ -2,7 +2,7 @@
  * Every case of test/conformance/cases against our server. HYPERBYTE_CONFORMANCE chooses the other side:
  *
  *     (unset)   the recorded answers of influxd
- *     live      a live influxd, which must also still say what is recorded
+ *     live      the InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1, which must also still say what is recorded
  *     record    no server of ours: influxd's answers are written to test/conformance/recorded
  *
  * HYPERBYTE_CASES=aggregates,where limits the run to some files; HYPERBYTE_CONFORMANCE_REPORT=FILE also writes every
@@ -18,17 +18,17 @@ import { isTierTest, startColdServer } from './cold-server.js'
 import { growUnder } from './grow-under.js'
 import type { Answer } from './harness/answer.js'
 import { compareAnswers, type Difference, withoutClock } from './harness/compare-answers.js'
+import { withExceptions } from './harness/exceptions.js'
 import { type Case, parseCases, type Step } from './harness/parse-cases.js'
 import { parseRecording, printRecording, type Recording } from './harness/recording.js'
 import { type RunContext, runCase } from './harness/run-step.js'
 import type { ServerProcess } from './harness/server-process.js'
 import { startHyperbyte } from './hyperbyte.js'
-import { INFLUXD_VERSION, type IndexVersion, isInfluxdInstalled, startInfluxd } from './influxd.js'
+import { INFLUXD_1, startReference } from './influxd.js'
 
 const FOLDER = path.join('test', 'conformance')
 const MODE = process.env['HYPERBYTE_CONFORMANCE'] ?? 'recorded'
 const ONLY = process.env['HYPERBYTE_CASES']?.split(',')
-const INDEX = (process.env['HYPERBYTE_INFLUXD_INDEX'] ?? 'tsi1') as IndexVersion
 const REPORT = process.env['HYPERBYTE_CONFORMANCE_REPORT']
 /** Of a ClickHouse; absent: our server has Parquet files. */
 const SHARDS = process.env['HYPERBYTE_TEST_SHARDS'] as 'one' | 'all' | 'grown' | undefined
@@ -36,7 +36,8 @@ const SHARDS = process.env['HYPERBYTE_TEST_SHARDS'] as 'one' | 'all' | 'grown' |
 const isOursRun = MODE !== 'record'
 const isInfluxdRun = MODE !== 'recorded'
 
-if (isInfluxdRun && !isInfluxdInstalled) throw new Error(`HYPERBYTE_CONFORMANCE=${MODE} needs influxd (apt: influxdb)`)
+if (isInfluxdRun && INFLUXD_1 === '')
+  throw new Error(`HYPERBYTE_CONFORMANCE=${MODE} needs InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1`)
 
 const themes = readdirSync(path.join(FOLDER, 'cases'))
   .map((file) => path.basename(file, '.txt'))
@@ -90,7 +91,7 @@ function describeTheme(theme: string): void {
       for (const name of file.dataSets) await loadDataSet(context, name)
       return context
     }
-    if (isInfluxdRun) influxd = await open(startInfluxd(INDEX))
+    if (isInfluxdRun) influxd = await open(startReference())
     if (SHARDS === 'grown') ours = await open(growUnder(clickhouse!, file.dataSets.flatMap(readDataSet), nowNs))
     else if (isOursRun)
       ours = await open(isTierTest ? startColdServer() : startHyperbyte({ env: clickhouse?.environment ?? {} }))
@@ -146,19 +147,17 @@ interface StepDifference {
   readonly difference: Difference
 }
 
-/** A case may carry the answer that counts (1.8 differs from the recorded version) or a second right answer. */
+/** A case with the mark `differs` carries the answer that counts. */
 function judge(step: Step, theirs: Answer, actual: Answer): StepDifference | null {
-  const isOverridden = step.marks.some((mark) => mark.kind === '1.8')
-  const own = step.expected === null ? null : compareAnswers(step.expected, actual, step.marks)
-  if (step.expected !== null && (isOverridden || own === null)) return own && { step, difference: own }
-  const difference = compareAnswers(theirs, actual, step.marks)
+  const difference = compareAnswers(step.expected ?? withExceptions(theirs), actual, step.marks)
   return difference && { step, difference }
 }
 
 function checkRecording(each: Case, theirs: readonly Answer[], recording: Recording): void {
   recordedAnswers(each, recording).forEach((answer, index) => {
-    const difference = compareAnswers(answer, theirs[index], each.steps[index].marks)
-    expect(difference, `influxd ${INFLUXD_VERSION} no longer says what is recorded`).toBeNull()
+    const { marks } = each.steps[index]
+    const difference = compareAnswers(answer, withoutClock(theirs[index], marks), marks)
+    expect(difference, 'influxd no longer says what is recorded').toBeNull()
   })
 }
 

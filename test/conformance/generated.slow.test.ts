@@ -1,5 +1,5 @@
 /**
- * Random questions over random data to a live influxd and to us. Of each seed come several data sets and the questions
+ * Random questions over random data to the InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1 and to us. Of each seed come several data sets and the questions
  * about them; some data lie in files, some compacted, some in memory. A difference is made small before it is reported,
  * with the data that shows it.
  *
@@ -45,7 +45,7 @@ interface Asked {
   readonly database: string
 }
 
-needs('influxd').describe('generated questions', () => {
+needs('InfluxDB 1.12').describe('generated questions', () => {
   const tally = new Tally()
   let servers: Servers
 
@@ -69,7 +69,7 @@ needs('influxd').describe('generated questions', () => {
         const text =
           failures.length < SHRINK
             ? await explain(asked, verdict.difference)
-            : asked.question.statements.map(printPhrase).join('\n')
+            : [...asked.question.statements.map(printPhrase), printDifference(verdict.difference)].join('\n')
         failures.push(`seed ${seed}, ${asked.question.kind}: ${text}`)
         if (REPORT !== undefined) appendFileSync(REPORT, `${failures.at(-1)}\n\n`)
       }
@@ -127,8 +127,7 @@ needs('influxd').describe('generated questions', () => {
     const differsIn = async (name: string, candidate: ShrinkCase): Promise<boolean> => {
       const verdict = await judge(name, question, candidate.statements.map(printPhrase))
       if (verdict.kind !== 'differs' || !isSameSort(verdict.difference, difference)) return false
-      const { where, expected, actual } = verdict.difference
-      last = { difference: `  at ${where}\n  influxd: ${expected}\n  ours:    ${actual}`, asked: candidate }
+      last = { difference: printDifference(verdict.difference), asked: candidate }
       return true
     }
     const inMemory = async (candidate: ShrinkCase): Promise<boolean> => {
@@ -152,6 +151,10 @@ needs('influxd').describe('generated questions', () => {
     ].join('\n')
   }
 })
+
+function printDifference({ where, expected, actual }: Difference): string {
+  return `  at ${where}\n  influxd: ${expected}\n  ours:    ${actual}`
+}
 
 /** Metadata statements speak of scratch names alone. */
 function hasOwnData({ kind, isChange }: Question): boolean {

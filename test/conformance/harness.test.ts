@@ -38,7 +38,7 @@ describe('case files', () => {
   })
 
   test('an expected answer needs a mark that says why', () => {
-    const [each] = parseCases('@1.8 newer\nGET /x\n> A: b\n< 404 text/plain\n< + allow: GET\n< gone\n').cases
+    const [each] = parseCases('@differs newer\nGET /x\n> A: b\n< 404 text/plain\n< + allow: GET\n< gone\n').cases
     expect(each.steps[0].expected).toEqual({
       status: 404,
       headers: { 'content-type': 'text/plain', allow: 'GET' },

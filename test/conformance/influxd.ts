@@ -1,4 +1,7 @@
-/** The reference: a real influxd with a folder and ports of its own. `isInfluxdInstalled` says whether there is one. */
+/**
+ * A real influxd of version 1, with a folder and ports of its own. The reference for our answers is the InfluxDB 1.12.4 that
+ * HYPERBYTE_INFLUXD1 names. The installed influxd, which is Debian's 1.6.7, is a source of migrations.
+ */
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, writeFileSync } from 'node:fs'
@@ -7,6 +10,9 @@ import path from 'node:path'
 import { type ServerProcess, startServer } from './harness/server-process.js'
 
 export type IndexVersion = 'tsi1' | 'inmem'
+
+/** Empty if there is none. */
+export const INFLUXD_1 = process.env['HYPERBYTE_INFLUXD1'] ?? ''
 
 /** Empty when no influxd is installed. */
 export const INFLUXD_VERSION = installedVersion()
@@ -19,12 +25,26 @@ export function startInfluxd(
   more = '',
   env: Readonly<Record<string, string>> = {},
 ): Promise<ServerProcess> {
+  return start('influxd', index, more, env)
+}
+
+/** Starts the reference, with the index tsi1. */
+export function startReference(more = '', env: Readonly<Record<string, string>> = {}): Promise<ServerProcess> {
+  return start(INFLUXD_1, 'tsi1', more, env)
+}
+
+function start(
+  command: string,
+  index: IndexVersion,
+  more: string,
+  env: Readonly<Record<string, string>>,
+): Promise<ServerProcess> {
   const folder = mkdtempSync(path.join(tmpdir(), 'influxd-'))
   const config = path.join(folder, 'influxdb.conf')
   writeFileSync(config, configText(folder, index) + more)
   return startServer({
     name: 'influxd',
-    command: 'influxd',
+    command,
     args: ['-config', config],
     env,
     folder,

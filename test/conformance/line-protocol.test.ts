@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { Precision } from '../../src/engine/domain/points/precision.js'
 import { parseLineProtocol } from '../../src/engine/line-protocol/line-protocol-parser.js'
 import { MemorySeriesTable } from '../../src/engine/metadata/series/memory-series-table.js'
+import { withExceptions } from './harness/exceptions.js'
 import { parseCases, type Step } from './harness/parse-cases.js'
 import { parseRecording } from './harness/recording.js'
 
@@ -25,7 +26,7 @@ test('bad lines are refused in the words of influxd', () => {
     .filter(({ request, marks }) => request.target.startsWith('/write') && marks.length === 0)
     .filter(({ key, request }) => !key.includes(PLACEHOLDER) && request.headers['Content-Encoding'] === undefined)
     .flatMap((step) => {
-      const answer = recording.get(step.key)!
+      const answer = withExceptions(recording.get(step.key)!)
       const told = answer.status === 204 ? '' : ABOUT_LINES.exec(JSON.parse(answer.body).error)?.[2]
       // Something else was wrong, which the parser cannot know.
       if (told === undefined) return []

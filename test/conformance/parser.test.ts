@@ -15,10 +15,7 @@ function statements(theme: string): { step: Step; recorded: string | null }[] {
     .flatMap((each) => each.steps)
     .filter(({ request }) => request.statement !== null && request.statement !== '')
     .filter(({ request }) => !request.target.includes('params=') && !request.statement!.includes('{now'))
-    .map((step) => {
-      const isLater = step.marks.some((mark) => mark.kind === '1.8') && step.expected !== null
-      return { step, recorded: errorOf(isLater ? step.expected! : recording.get(step.key)!) }
-    })
+    .map((step) => ({ step, recorded: errorOf(step.expected ?? recording.get(step.key)!) }))
 }
 
 /** Expected answers are written without headers; recorded ones may be CSV. */

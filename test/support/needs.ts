@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, test } from 'vitest'
-import { isInfluxdInstalled } from '../conformance/influxd.js'
+import { INFLUXD_1, isInfluxdInstalled } from '../conformance/influxd.js'
 import { INFLUXD_2 } from '../conformance/influxd-2.js'
 import { MINIO } from './local-minio.js'
 import { isLongTest } from './repetitions.js'
@@ -39,6 +39,7 @@ const CHECKS = {
   haproxy: exists('/usr/sbin/haproxy'),
   influx: runs('influx', '-version'),
   influxd: () => isInfluxdInstalled,
+  'InfluxDB 1.12': () => INFLUXD_1 !== '',
   'InfluxDB 2': () => INFLUXD_2 !== '',
   javac: runs('which', 'javac'),
   man: runs('man', '--version'),

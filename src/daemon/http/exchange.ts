@@ -22,8 +22,8 @@ const ERROR_HEADER_CHARACTERS_MAX = 1024
 const LINGER_MS = 500
 
 const CORS_HEADERS =
-  'Accept, Accept-Encoding, Authorization, Content-Length, Content-Type, X-CSRF-Token, X-HTTP-Method-Override'
-const CORS_METHODS = 'DELETE, GET, OPTIONS, POST, PUT'
+  'Accept, Accept-Encoding, Authorization, Content-Length, Content-Type, User-Agent, X-CSRF-Token, X-HTTP-Method-Override'
+const CORS_METHODS = 'DELETE, GET, OPTIONS, POST, PUT, PATCH'
 const CORS_EXPOSED = 'Date, X-InfluxDB-Version, X-InfluxDB-Build'
 
 export class Exchange {

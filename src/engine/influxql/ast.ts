@@ -1,5 +1,5 @@
 /**
- * The syntax tree of InfluxQL 1.8, as plain data with unions on `kind`. The parser makes it, the printer turns it into
+ * The syntax tree of InfluxQL, as plain data with unions on `kind`. The parser makes it, the printer turns it into
  * canonical text, and `src/engine/query` runs it. 64-bit integers of InfluxQL are bigint. Durations and times are in ns.
  */
 
@@ -219,6 +219,8 @@ export type Statement =
       readonly with: MeasurementRef | null
       /** `ON db.rp`. */
       readonly retentionPolicy: string
+      /** The names in `ON db.rp`, if a mapping has replaced them. The answer shows these. */
+      readonly askedPlace?: { readonly database: string; readonly retentionPolicy: string }
       /** `ON db.*` or `ON *.*`: the answer lists each policy separately. */
       readonly everywhereIn: 'database' | 'server' | null
     } & ShowClauses)

@@ -1,7 +1,7 @@
 /**
  * Checks the fields of a SELECT, one after the other: functions must exist and have the right arguments. It also collects
  * facts about all fields, with which check-select.ts checks their combination. The error texts are those of influxd
- * 1.6.7. Functions of 1.7 and 1.8 follow the rules and texts of their documentation and of 1.8's query compiler.
+ * 1.12.4.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -254,7 +254,8 @@ export class FieldChecker {
   #checkTransformed(call: Call, context: Context): void {
     const { name, args } = call
     if (args[0].kind === 'call') {
-      if (this.#clauses.intervalNs === 0n) throw invalid(`${name} aggregate requires a GROUP BY interval`)
+      if (this.#clauses.intervalNs === 0n && name !== 'count_hll')
+        throw invalid(`${name} aggregate requires a GROUP BY interval`)
       this.#checkNested(args[0], context)
       return
     }

@@ -1,7 +1,7 @@
 /**
  * Evaluates the parts of an expression that depend on no row: `now()`, arithmetic and comparisons of literals, and AND
  * and OR with a boolean literal. All other parts stay as they are. Compatible literals and their results are those of
- * InfluxDB (answers of influxd 1.6.7): beside a time, a duration or an integer, a string that looks like a time is a
+ * InfluxDB (answers of influxd 1.12.4): beside a time, a duration or an integer, a string that looks like a time is a
  * time; an integer beside a duration is a time.
  */
 

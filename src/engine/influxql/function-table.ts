@@ -1,5 +1,5 @@
 /**
- * The functions of InfluxQL 1.8, each with its kind and the rule for its arguments. The checks, the planner and the
+ * The functions of InfluxQL, each with its kind and the rule for its arguments. The checks, the planner and the
  * operators all use this table.
  *
  * - `aggregate`: one value from many; it has no time of its own.
@@ -45,6 +45,7 @@ const FUNCTIONS = {
   spread: info('aggregate', 'field'),
   stddev: info('aggregate', 'field'),
   sum: info('aggregate', 'field'),
+  sum_hll: info('aggregate', 'field'),
   bottom: info('selector', 'top'),
   first: info('selector', 'field'),
   last: info('selector', 'field'),
@@ -54,6 +55,7 @@ const FUNCTIONS = {
   sample: info('selector', 'sample'),
   top: info('selector', 'top'),
   chande_momentum_oscillator: info('transformation', 'chande'),
+  count_hll: info('transformation', 'difference'),
   cumulative_sum: info('transformation', 'difference'),
   derivative: info('transformation', 'unit'),
   difference: info('transformation', 'difference'),

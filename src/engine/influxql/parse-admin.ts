@@ -125,7 +125,7 @@ function parseCreateDatabase(cursor: TokenCursor): Statement {
   if (!cursor.accept('WITH')) return { kind: 'create-database', name, policy: null }
   const token = cursor.look()
   if (!NEW_POLICY_OPTIONS.includes(token.kind) && limitedSideOf(token) === null) {
-    throw cursor.unexpected(token, NEW_POLICY_OPTIONS)
+    throw cursor.unexpected(token, [...NEW_POLICY_OPTIONS, 'FUTURE', 'PAST'])
   }
   const policy = {
     durationNs: cursor.accept('DURATION') ? parseSpan(cursor) : null,
@@ -355,7 +355,7 @@ function parsePolicyChanges(cursor: TokenCursor): RetentionPolicyOptions {
     const token = cursor.next()
     const option = limitedSideOf(token) ?? POLICY_OPTIONS.find((keyword) => keyword === token.kind)
     if (option === undefined) {
-      if (seen.size === 0) throw cursor.unexpected(token, POLICY_OPTIONS)
+      if (seen.size === 0) throw cursor.unexpected(token, [...POLICY_OPTIONS, 'FUTURE', 'PAST'])
       cursor.takeBack()
       return options
     }

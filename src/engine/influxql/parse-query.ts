@@ -99,6 +99,8 @@ function parseExplain(cursor: TokenCursor): Statement {
   }
   cursor.takeBack()
   const isAnalyze = cursor.accept('ANALYZE')
+  // VERBOSE is no reserved word here, and the plan has all its details without it.
+  if (isWord(cursor.look(), 'VERBOSE')) cursor.next()
   cursor.expect('SELECT')
   return { kind: 'explain', statement: parseSelect(cursor, 'optional'), isAnalyze }
 }

@@ -114,7 +114,8 @@ class Resolver {
     const place = this.#place(statement.database, statement.retentionPolicy || this.#defaults.retentionPolicy)
     const database = statement.database && place.database
     const retentionPolicy = statement.retentionPolicy && place.retentionPolicy
-    return { statement: { ...statement, database, retentionPolicy }, ...place }
+    const askedPlace = { database: statement.database, retentionPolicy: statement.retentionPolicy }
+    return { statement: { ...statement, database, retentionPolicy, askedPlace }, ...place }
   }
 
   /** A source without a policy keeps none, because a DELETE then also reaches the policies that are no buckets of 2.x. */

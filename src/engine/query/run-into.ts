@@ -75,7 +75,7 @@ export function withWrittenCount(error: HyperbyteError, writtenCount: number): H
 }
 
 /**
- * Only a write looks for the policy, so a SELECT without rows does not fail when the policy is missing (influxd 1.6.7).
+ * Only a write looks for the policy, so a SELECT without rows does not fail when the policy is missing (influxd 1.12.4).
  */
 function placeOf(target: MeasurementRef, { catalog, request, rules }: IntoContext): WriteTarget {
   const database = target.database || request.database

@@ -19,7 +19,6 @@ import type { SelectPlan } from './plan/select-plan.js'
 import { joinScans, planTableScan, type TableScan } from './plan/table-scan.js'
 import type { SeriesFrame } from './result.js'
 import { readAcrossSeam } from './rollups/read-across-seam.js'
-import { tableIn } from './rollups/rollup.js'
 import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
 import { groupsByLookBack } from './select/by-look-back.js'
@@ -35,7 +34,7 @@ import { runRawSelect } from './select/run-raw-select.js'
 import { rankedPieces, selectedPieces } from './select/selected-pieces.js'
 import { rejectsAll, subqueryPieces } from './select/subquery-pieces.js'
 import type { SelectContext } from './select-context.js'
-import { seriesInTime } from './show/series-in-time.js'
+import { seriesInPolicies, sharesSeries } from './show/series-in-time.js'
 
 /** Throws HyperbyteError with the text for `results[i].error`. Frames returned before the error stay valid. */
 export async function* runSelect(statement: SelectStatement, context: SelectContext): AsyncGenerator<SeriesFrame> {
@@ -103,19 +102,9 @@ async function planScans(
  * every series counts.
  */
 async function countedSeries(table: TableName, { catalog, pace }: SelectContext): Promise<ReadonlySet<number> | null> {
-  const policies = catalog.database(table.database)?.retentionPolicies ?? []
-  const own = [
-    table,
-    ...catalog.rollupsOf(table.database, table.retentionPolicy).map((rollup) => tableIn(rollup, table)),
-  ]
-  const isElsewhere = policies.some(
-    ({ name }) =>
-      own.every(({ retentionPolicy }) => retentionPolicy !== name) &&
-      catalog.measurementsOf(table.database, name).includes(table.measurement),
-  )
-  if (!isElsewhere) return null
+  if (!sharesSeries(catalog, [table])) return null
   const all = catalog.seriesIndex(table.database).ordinalsOf(table.measurement)
-  return new Set(await seriesInTime(catalog, own, all, ALL_TIME, pace))
+  return new Set(await seriesInPolicies(catalog, [table], all, pace))
 }
 
 /** `scans` are the tables of one measurement name. */
@@ -187,28 +176,15 @@ async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGen
     ...subqueries.map(
       (inner) =>
         leadingSubqueryPieces(plan, inner, (limited) => runPlan(limited, context), context) ??
-        subqueryPieces(plan, inner, runSubquery(inner, context), context.pace),
+        subqueryPieces(plan, inner, runSubquery(plan, inner, context), context.pace),
     ),
   ]
-  yield* collectedPieces(plan, pieces, (each) => mergeSubqueryRows(plan, each), context.pace)
+  // Rows with the same time keep the order of their sources and series, which DESC reverses.
+  if (plan.isDescending && plan.calls.every(({ input }) => input.kind === 'points')) pieces.reverse()
+  yield* collectedPieces(plan, pieces, (rows) => mergeRows(rows, plan.isDescending), context.pace)
 }
 
-function runSubquery(inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {
-  if (!countsRuns(inner)) return runPlan(inner, context)
+function runSubquery(outer: SelectPlan, inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {
+  if (!countsRuns(outer, inner)) return runPlan(inner, context)
   return limitRuns(inner, runPlan(withoutLimit(inner), context), context)
-}
-
-/**
- * When the subqueries forecast, rows keep the order of their series. Otherwise rows are in time order, and rows with
- * the same time are in the order of their series.
- */
-function* mergeSubqueryRows(plan: SelectPlan, rows: readonly Rows[]): Pieces<Rows> {
-  if (plan.calls.some(({ input }) => input.kind === 'reduce')) return yield* mergeRows(rows, plan.isDescending)
-  const ascending = plan.isDescending ? [...rows].reverse() : rows
-  if (plan.subqueries.every(keepsSeriesOrder)) yield* ascending
-  else yield* mergeRows(ascending, plan.isDescending)
-}
-
-function keepsSeriesOrder({ calls }: SelectPlan): boolean {
-  return calls.some(({ transforms }) => transforms.some(({ kind }) => kind === 'forecast'))
 }

@@ -6,6 +6,7 @@
 import type { Answer } from '../harness/answer.js'
 import { compareAnswers } from '../harness/compare-answers.js'
 import { type ExactJson, member, parseExactJson, printExactJson } from '../harness/exact-json.js'
+import { withThreeDecimals } from '../harness/exceptions.js'
 import type { Mark } from '../harness/parse-cases.js'
 
 interface Asked {
@@ -300,7 +301,19 @@ const countsOneShard: Rule = ({ influxd, ours }) => {
   return counts[0] < counts[1] && withoutCount(influxd) === withoutCount(ours)
 }
 
+/** An error prints a float with at least three decimals. */
+const padsDecimals: Rule = ({ influxd, ours }) =>
+  ours.body.includes('"error"') && withThreeDecimals(influxd.body) === withThreeDecimals(ours.body)
+
+/** SHOW TAG KEYS and SHOW TAG VALUES ignore `=`, `!=` and regexes on fields. */
+const ignoresFieldEquality: Rule = ({ text, influxd, ours }) =>
+  influxd.body.includes('"error":"Expression too complex for metaquery') &&
+  !ours.body.includes('"error"') &&
+  !/ [<>]=? /.test(text.replace(/\btime [<>]=? /g, ''))
+
 const RULES: readonly Rule[] = [
+  ignoresFieldEquality,
+  padsDecimals,
   listsDeletedSeries,
   listsDeletedTags,
   ordersSubqueryByTime,

@@ -85,19 +85,11 @@ function brokenQuestion(random: Random, shape: DataShape): Pick<Question, 'state
 
 /** Windows without bounds would reach from the first point to the present. */
 export function isAskable(text: string): boolean {
-  if (isNewer(text) || isCutByShard(text) || isCutBeforeChosen(text) || sortsNoNumbers(text)) return false
+  if (isCutByShard(text) || isCutBeforeChosen(text) || sortsNoNumbers(text)) return false
   if (isFilledInRuns(text) || countsEmptiedGroups(text)) return false
   const count = (pattern: RegExp): number => text.match(pattern)?.length ?? 0
   const windowCount = count(/\btime\(\s*\d/gi)
   return count(/\btime >/g) >= windowCount && count(/\btime </g) >= windowCount
-}
-
-/** What later versions have learnt is understood here as well. */
-function isNewer(text: string): boolean {
-  const [head] = text.replace(/"[^"]*"/g, 'name').split(/\bWHERE\b/)
-  return [/^DELETE\b.*\w\./, /^SHOW TAG KEYS\b.*\bWITH\b/, /^SHOW MEASUREMENTS ON \S+\./].some((each) =>
-    each.test(head),
-  )
 }
 
 /** influxd applies LIMIT and OFFSET to the points among which top and bottom choose. */

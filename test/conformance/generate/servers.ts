@@ -1,6 +1,5 @@
 /**
- * influxd and our server side by side, asked the same. Where the two indexes of influxd (tsi1, inmem) answer differently,
- * either answer is right, so there are two of them. Data goes in in four slices; on our side each slice may lie in
+ * influxd and our server side by side, asked the same. Data goes in in four slices; on our side each slice may lie in
  * files of its own before the next one comes, enough of them for a compaction.
  */
 
@@ -8,11 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isTierTest, startColdServer } from '../cold-server.js'
 import { type Answer, toAnswer } from '../harness/answer.js'
 import { compareAnswers, type Difference } from '../harness/compare-answers.js'
+import { withExceptions } from '../harness/exceptions.js'
 import { exchange } from '../harness/exchange.js'
 import type { Mark } from '../harness/parse-cases.js'
 import type { ServerProcess } from '../harness/server-process.js'
 import { startHyperbyte } from '../hyperbyte.js'
-import { startInfluxd } from '../influxd.js'
+import { startReference } from '../influxd.js'
 import { isDocumented } from './documented.js'
 import { SCRATCH_DATABASES, SCRATCH_USERS } from './generate-change.js'
 import { type Point, printPoint } from './generate-data.js'
@@ -40,51 +40,39 @@ export interface Request {
 }
 
 /**
- * Answers that agree; agree but for an order that influxd leaves open; agree with influxd's other index alone; differ as
+ * Answers that agree; agree but for an order that influxd leaves open; differ as
  * docs/reference/compatibility.md says; differ otherwise. `panic`: influxd has no answer, it fails inside.
  */
 export type Verdict =
   | { readonly kind: 'identical' }
   | { readonly kind: 'order' }
-  | { readonly kind: 'index' }
   | { readonly kind: 'documented' }
   | { readonly kind: 'panic' }
   | { readonly kind: 'differs'; readonly difference: Difference }
 
-interface KnownDatabase {
-  readonly load: Load
-  /** What may have changed it since. */
-  readonly changes: Request[]
-}
-
 export class Servers {
-  readonly #tsi1: ServerProcess
-  readonly #inmem: ServerProcess
+  readonly #influxd: ServerProcess
   readonly #ours: ServerProcess
-  readonly #databases = new Map<string, KnownDatabase>()
-  /** Databases that the second influxd has as well: it is only asked where the first one disagrees with us. */
-  readonly #inInmem = new Set<string>()
   #databaseCount = 0
 
-  private constructor(tsi1: ServerProcess, inmem: ServerProcess, ours: ServerProcess) {
-    this.#tsi1 = tsi1
-    this.#inmem = inmem
+  private constructor(influxd: ServerProcess, ours: ServerProcess) {
+    this.#influxd = influxd
     this.#ours = ours
   }
 
   static async start(): Promise<Servers> {
-    const [tsi1, inmem] = [await startInfluxd('tsi1', THEIRS), await startInfluxd('inmem', THEIRS)]
-    return new Servers(tsi1, inmem, await (isTierTest ? startColdServer(OURS) : startHyperbyte({ env: OURS })))
+    const influxd = await startReference(THEIRS)
+    return new Servers(influxd, await (isTierTest ? startColdServer(OURS) : startHyperbyte({ env: OURS })))
   }
 
   async stop(): Promise<void> {
-    for (const server of [this.#ours, this.#inmem, this.#tsi1]) await server.stop()
+    for (const server of [this.#ours, this.#influxd]) await server.stop()
   }
 
   /** Names of new databases, one for each load. The waits are shared. */
   async load(loads: readonly Load[]): Promise<string[]> {
-    const both = [this.#tsi1, this.#ours]
-    const names = loads.map((load) => this.#name(load))
+    const both = [this.#influxd, this.#ours]
+    const names = loads.map(() => `g${this.#databaseCount++}`)
     for (let at = 0; at < loads.length; at++) await createDatabase(both, names[at], loads[at])
     for (let slice = 0; slice < SLICES; slice++) {
       for (let at = 0; at < loads.length; at++) await write(both, names[at], sliceOf(loads[at], slice))
@@ -95,23 +83,16 @@ export class Servers {
   }
 
   async judge(request: Request): Promise<Verdict> {
-    const answers = await Promise.all([this.#tsi1, this.#ours].map((server) => query(server, request)))
-    const [tsi1, actual] = answers.map(withoutShardNumber)
-    const known = this.#databases.get(request.database)
-    const earlier = known?.changes.slice() ?? []
-    if (mayChange(request.text)) known?.changes.push(request)
-    if (tsi1.body.includes('[panic:')) return { kind: 'panic' }
-    const difference = compareAnswers(tsi1, actual, [])
+    const answers = await Promise.all([this.#influxd, this.#ours].map((server) => query(server, request)))
+    const [influxd, actual] = answers.map(withoutShardNumber)
+    if (influxd.body.includes('[panic:')) return { kind: 'panic' }
+    const difference = compareAnswers(influxd, actual, [])
     if (difference === null) return { kind: 'identical' }
+    if (compareAnswers(withExceptions(influxd), actual, []) === null) return { kind: 'documented' }
     const marks = openOrders(request.text)
-    if (marks.length > 0 && compareAnswers(tsi1, actual, marks) === null) return { kind: 'order' }
+    if (marks.length > 0 && compareAnswers(influxd, actual, marks) === null) return { kind: 'order' }
     const { text } = request
-    if (isDocumented({ text, influxd: tsi1, ours: actual })) return { kind: 'documented' }
-    if (known !== undefined && !mayChange(text)) {
-      const inmem = await this.#inmemAnswer(request, known.load, earlier)
-      if (compareAnswers(inmem, actual, marks) === null) return { kind: 'index' }
-      if (isDocumented({ text, influxd: inmem, ours: actual })) return { kind: 'documented' }
-    }
+    if (isDocumented({ text, influxd: withExceptions(influxd), ours: actual })) return { kind: 'documented' }
     return { kind: 'differs', difference }
   }
 
@@ -122,39 +103,13 @@ export class Servers {
   }
 
   async drop(database: string): Promise<void> {
-    const request = { database: '', epoch: '', text: `DROP DATABASE ${database}` }
-    await Promise.all([this.#tsi1, this.#inmem, this.#ours].map((server) => query(server, request)))
-    this.#databases.delete(database)
-    this.#inInmem.delete(database)
-  }
-
-  #name(load: Load): string {
-    const name = `g${this.#databaseCount++}`
-    this.#databases.set(name, { load, changes: [] })
-    return name
-  }
-
-  /** Given the data and all that has changed it when it is first asked. */
-  async #inmemAnswer(request: Request, load: Load, changes: readonly Request[]): Promise<Answer> {
-    const name = request.database
-    if (changes.length > 0 || !this.#inInmem.has(name)) {
-      await query(this.#inmem, { ...request, text: `DROP DATABASE ${name}` })
-      await createDatabase([this.#inmem], name, load)
-      await write([this.#inmem], name, load.points)
-      for (const change of changes) await query(this.#inmem, change)
-      this.#inInmem.add(name)
-    }
-    return withoutShardNumber(await query(this.#inmem, request))
+    await this.#command(`DROP DATABASE ${database}`)
   }
 
   async #command(text: string): Promise<void> {
     const request = { database: '', epoch: '', text }
-    await Promise.all([this.#tsi1, this.#ours].map((server) => query(server, request)))
+    await Promise.all([this.#influxd, this.#ours].map((server) => query(server, request)))
   }
-}
-
-function mayChange(text: string): boolean {
-  return !/^(SELECT|SHOW)\b/.test(text) || /\bINTO\b/.test(text)
 }
 
 /** What stays in memory anyway comes at once. */

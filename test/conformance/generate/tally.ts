@@ -16,9 +16,7 @@ export class Tally {
 
   print(): string {
     const all = none()
-    const lines = [
-      'kind        asked  identical  other index  open order  documented  differing  identical %  (influxd panicked)',
-    ]
+    const lines = ['kind        asked  identical  open order  documented  differing  identical %  (influxd panicked)']
     for (const kind of QUESTION_KINDS) {
       const counts = this.#counts.get(kind)
       if (counts === undefined) continue
@@ -30,14 +28,14 @@ export class Tally {
 }
 
 function none(): Counts {
-  return { identical: 0, index: 0, order: 0, documented: 0, differs: 0, panic: 0 }
+  return { identical: 0, order: 0, documented: 0, differs: 0, panic: 0 }
 }
 
 /** What influxd has no answer to is not counted as asked. */
-function row(title: string, { identical, index, order, documented, differs, panic }: Counts): string {
-  const asked = identical + index + order + documented + differs
+function row(title: string, { identical, order, documented, differs, panic }: Counts): string {
+  const asked = identical + order + documented + differs
   const percent = asked === 0 ? '' : (((asked - differs) / asked) * 100).toFixed(2)
-  const cells = [asked, identical, index, order, documented, differs, percent, panic]
-  const widths = [5, 9, 11, 10, 10, 9, 11, 20]
+  const cells = [asked, identical, order, documented, differs, percent, panic]
+  const widths = [5, 9, 10, 10, 9, 11, 20]
   return [title.padEnd(10), ...cells.map((cell, at) => String(cell).padStart(widths[at]))].join('  ')
 }

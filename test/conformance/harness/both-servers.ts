@@ -1,16 +1,16 @@
 /**
- * Runs a client's session against our server and, where one is installed, against influxd: what the client says must be
+ * Runs a client's session against our server and, with HYPERBYTE_INFLUXD1, against InfluxDB: what the client says must be
  * the same. Returns our transcript, for a test to look at on its own.
  */
 
 import { expect } from 'vitest'
 import { startHyperbyte } from '../hyperbyte.js'
-import { isInfluxdInstalled, startInfluxd } from '../influxd.js'
+import { INFLUXD_1, startReference } from '../influxd.js'
 import type { ServerProcess } from './server-process.js'
 
 export async function transcriptOfBoth(session: (server: ServerProcess) => Promise<string>): Promise<string> {
   const ours = await withServer(startHyperbyte(), session)
-  if (isInfluxdInstalled) expect(ours).toBe(await withServer(startInfluxd(), session))
+  if (INFLUXD_1 !== '') expect(ours).toBe(await withServer(startReference(), session))
   return ours
 }
 

@@ -13,7 +13,7 @@
 
 import type { Answer } from './answer.js'
 
-export type MarkKind = 'ties' | 'unordered' | 'unordered-series' | 'mask-time' | '1.8' | 'either'
+export type MarkKind = 'ties' | 'unordered' | 'unordered-series' | 'mask-time' | 'differs'
 
 export interface Mark {
   readonly kind: MarkKind
@@ -37,7 +37,7 @@ export interface Step {
   readonly line: number
   readonly request: RequestTemplate
   readonly marks: readonly Mark[]
-  /** Given with a mark `1.8` (instead of the recording) or `either` (beside it). */
+  /** Given with a mark `differs`, instead of the recording. */
   readonly expected: Answer | null
 }
 
@@ -52,7 +52,7 @@ export interface CaseFile {
   readonly cases: readonly Case[]
 }
 
-const MARK_KINDS: readonly MarkKind[] = ['ties', 'unordered', 'unordered-series', 'mask-time', '1.8', 'either']
+const MARK_KINDS: readonly MarkKind[] = ['ties', 'unordered', 'unordered-series', 'mask-time', 'differs']
 const RAW_REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\/.*)$/
 
 type Parameters = Readonly<Record<string, string>>
@@ -114,8 +114,8 @@ function readStep(reader: Reader, defaults: Parameters, prefix: string): Step {
   const lineNumber = reader.at + 1
   const { key, request } = readRequest(reader, defaults)
   const expected = readExpected(reader)
-  if ((expected !== null) !== marks.some((mark) => mark.kind === '1.8' || mark.kind === 'either')) {
-    throw new Error(`line ${lineNumber}: "<" lines belong to a mark @1.8 or @either`)
+  if ((expected !== null) !== marks.some((mark) => mark.kind === 'differs')) {
+    throw new Error(`line ${lineNumber}: "<" lines belong to a mark @differs`)
   }
   return { key: prefix + key, line: lineNumber, request, marks, expected }
 }

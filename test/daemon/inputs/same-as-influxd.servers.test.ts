@@ -1,6 +1,6 @@
 /**
  * Sends 1,000 messages to each input, and compares the stored points with those of influxd. The snapshot has a hash of what
- * influxd stores, for machines without it. To record it again, run this file with `--update` where influxd is installed.
+ * influxd stores, for machines without it. To record it again, run this file with `--update` and HYPERBYTE_INFLUXD1.
  */
 
 import { createHash } from 'node:crypto'
@@ -14,7 +14,7 @@ import {
   signPacket,
 } from '../../bench/input-encoders.js'
 import type { ServerProcess } from '../../conformance/harness/server-process.js'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { INFLUXD_1, startReference } from '../../conformance/influxd.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
@@ -121,12 +121,9 @@ beforeAll(async () => {
     engine.engine,
     configuration(() => 0),
   )
-  if (!isInfluxdInstalled) return
+  if (INFLUXD_1 === '') return
   for (const database of Object.keys(CASES)) influxdPorts.set(database, await freeInputPort())
-  influxd = await startInfluxd(
-    'inmem',
-    configuration((database) => influxdPorts.get(database)!),
-  )
+  influxd = await startReference(configuration((database) => influxdPorts.get(database)!))
   await pollUntil(() => influxd!.output().includes('Listening for signals'), influxd.output)
 })
 
@@ -191,7 +188,7 @@ test.each(Object.keys(CASES))('%s stores the points that influxd stores', async 
   expect(`${pointCount} points, SHA-256 ${createHash('sha256').update(points).digest('hex')}`).toMatchSnapshot()
 })
 
-needs('influxd').test.each<PromMatcher[]>([
+needs('InfluxDB 1.12').test.each<PromMatcher[]>([
   [['__name__', '=', 'up']],
   [
     ['__name__', '=', 'job:rate5m'],

@@ -10,7 +10,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectSecurely } from 'node:tls'
 import { afterAll, beforeAll, expect, vi } from 'vitest'
-import { isInfluxdInstalled, startInfluxd } from '../../conformance/influxd.js'
+import { INFLUXD_1, startReference } from '../../conformance/influxd.js'
 import { makeCertificate } from '../../support/make-certificate.js'
 import { needs } from '../../support/needs.js'
 import { pollUntil } from '../../support/poll-until.js'
@@ -46,7 +46,7 @@ async function planInputs(isSecure: boolean) {
 
 async function startTheirs(): Promise<Peer> {
   const { ports, text } = await planInputs(false)
-  const { port, output, stop } = await startInfluxd('inmem', text, {
+  const { port, output, stop } = await startReference(text, {
     INFLUXDB_HTTP_AUTH_ENABLED: 'true',
     INFLUXDB_HTTP_MAX_CONCURRENT_WRITE_LIMIT: '2',
     INFLUXDB_HTTP_MAX_ENQUEUED_WRITE_LIMIT: '2000',
@@ -70,7 +70,7 @@ https-certificate = "${pem}"
 }
 
 beforeAll(async () => {
-  if (!isInfluxdInstalled) return
+  if (INFLUXD_1 === '') return
   peers.push(await startTheirs())
   for (const isSecure of [false, true]) peers.push(await startOurs(isSecure))
   for (const peer of peers) {
@@ -115,7 +115,7 @@ async function send(peer: Peer, protocol: Protocol, { packets, ending }: SocketE
   return responses.join('')
 }
 
-needs('influxd').test.each<[Protocol, number]>([
+needs('InfluxDB 1.12').test.each<[Protocol, number]>([
   ['http', repetitions({ short: 100, long: 1250 })],
   ['put', repetitions({ short: 25, long: 250 })],
   ['telnet', repetitions({ short: 25, long: 250 })],

@@ -4,6 +4,7 @@ import type { Statement } from '../../../src/engine/influxql/ast.js'
 import { checkSelect } from '../../../src/engine/influxql/check-select.js'
 import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
 import { printStatement } from '../../../src/engine/influxql/print-statement.js'
+import { withThreeDecimals } from '../../conformance/harness/exceptions.js'
 
 interface Case {
   readonly statement: string
@@ -11,18 +12,12 @@ interface Case {
   readonly answer: string
 }
 
-/** What later versions answer otherwise. */
-const LATER: ReadonlyMap<string, string> = new Map([
-  ['delete from a.b', '= DELETE FROM a.b'],
-  ['delete from a.b.c', '! database not supported at line 1, char 1'],
-])
-
 function casesOf(file: string): Case[] {
   const lines = readFileSync(`test/golden/influxql/${file}`, 'utf8').split('\n')
   return lines.flatMap((line, i) => {
     if (!line.startsWith('> ')) return []
     const text = line.slice(2)
-    return [{ statement: text.startsWith('"') ? JSON.parse(text) : text, answer: LATER.get(text) ?? lines[i + 1] }]
+    return [{ statement: text.startsWith('"') ? JSON.parse(text) : text, answer: lines[i + 1] }]
   })
 }
 
@@ -38,7 +33,7 @@ function messageOf(run: () => void): string {
 function differences(cases: readonly Case[], answerTo: (recorded: Case) => string): string {
   return cases
     .map((recorded) => ({ ...recorded, ours: answerTo(recorded) }))
-    .filter(({ answer, ours }) => answer !== ours)
+    .filter(({ answer, ours }) => answer !== ours && withThreeDecimals(answer) !== ours)
     .map(({ statement, answer, ours }) => `${JSON.stringify(statement)}\n  influxd: ${answer}\n  ours:    ${ours}`)
     .join('\n')
 }

@@ -35,9 +35,6 @@ const THEMES = [
   'where',
 ]
 
-/** The sum of extreme integers is exact here, and goes through floats in influxd. */
-const MORE_EXACT = ['SELECT mean(v) FROM ints', 'SELECT mean(v) * 2 FROM ints']
-
 async function loadDataSets(names: readonly string[]): Promise<MemoryDatabase> {
   const database = new MemoryDatabase()
   for (const name of names) {
@@ -60,7 +57,6 @@ function isAskable({ request: { statement, target, headers } }: Step): boolean {
   const parameters = new URL(target, 'http://x').searchParams
   return (
     statement !== null &&
-    !MORE_EXACT.includes(statement) &&
     /^\s*SELECT/i.test(statement) &&
     !/\{now|\bnow\(|\bINTO\b/i.test(statement) &&
     [...parameters.keys()].every((name) => ['db', 'rp', 'epoch'].includes(name)) &&
@@ -102,9 +98,7 @@ async function differenceOf(database: MemoryDatabase, step: Step, recorded: Answ
     epoch: parameters.get('epoch') ?? '',
   }).catch((error: Error) => String(error.stack))
   if (body.includes('not implemented yet')) return null
-  const rights = [recorded, ...(step.expected === null ? [] : [step.expected])]
-  const found = rights.map((right) => compareAnswers(right, { ...right, body }, step.marks))
-  if (found.includes(null)) return null
-  const [first] = found
-  return `  at ${first!.where}\n  influxd ${first!.expected}\n  ours    ${first!.actual}`
+  const right = step.expected ?? recorded
+  const found = compareAnswers(right, { ...right, body }, step.marks)
+  return found && `  at ${found.where}\n  influxd ${found.expected}\n  ours    ${found.actual}`
 }

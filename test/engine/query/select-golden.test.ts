@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { goldenLines } from '../../conformance/harness/exceptions.js'
 import { ask } from './ask.js'
 import { MemoryDatabase } from './memory-database.js'
 import { PushingScanner } from './pushing-scanner.js'
@@ -30,7 +31,7 @@ function withoutEnvelope(answer: string): string {
 
 describe.each([false, true])('SELECT answers as influxd does, aggregates pushed to storage: %s', (isPushed) => {
   test.each(readdirSync(FOLDER).filter((one) => one.endsWith('.txt')))('%s', async (name) => {
-    const lines = readFileSync(`${FOLDER}/${name}`, 'utf8').split('\n')
+    const lines = goldenLines(readFileSync(`${FOLDER}/${name}`, 'utf8'))
     expect(await replay(lines, isPushed)).toEqual(lines)
   })
 })

@@ -5,6 +5,7 @@ import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
 import type { SeriesFrame } from '../../../src/engine/query/result.js'
 import { type MetaStatement, runMetaStatement } from '../../../src/engine/query/run-meta-statement.js'
 import { RunningQueries } from '../../../src/engine/query/running-queries.js'
+import { goldenLines } from '../../conformance/harness/exceptions.js'
 import { MemoryCatalog } from './memory-catalog.js'
 import { testPace } from './test-pace.js'
 
@@ -86,7 +87,7 @@ async function replay(lines: readonly string[]): Promise<string[]> {
 describe('SHOW and DDL answer as influxd does', () => {
   for (const name of readdirSync(FOLDER).filter((one) => one.endsWith('.txt'))) {
     test(name, async () => {
-      const lines = readFileSync(`${FOLDER}/${name}`, 'utf8').split('\n')
+      const lines = goldenLines(readFileSync(`${FOLDER}/${name}`, 'utf8'))
       expect(await replay(lines)).toEqual(lines)
     })
   }

@@ -1,7 +1,7 @@
 /** Random queries across the seam, beside an influxd that has all raw points. The test rounds and widens by the manual's table itself. */
 
 import { expect, onTestFinished } from 'vitest'
-import { startInfluxd } from '../../conformance/influxd.js'
+import { startReference } from '../../conformance/influxd.js'
 import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { needs } from '../../support/needs.js'
 import { Random } from '../../support/random.js'
@@ -13,14 +13,14 @@ import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
 const QUERY_COUNT = repetitions({ short: 300, long: 10_000 })
 const SEAM_MINUTE = Number(SEAM_NS / MINUTE_NS)
 
-needs('influxd').test(
+needs('InfluxDB 1.12').test(
   'an answer across the seam equals that from raw points to nine digits, or is an error by the table',
   async () => {
     const random = new Random(SEED)
     const lines = unevenPoints(random)
     const rollup = await RollupUnderTest.open(lines)
     const { server } = await openServerFor(rollup.db.engine)
-    const influxd = await startInfluxd()
+    const influxd = await startReference()
     onTestFinished(async () => void (await Promise.all([server.close(), influxd.stop()])))
     await ask(influxd.url, 'db', 'CREATE DATABASE db')
     expect((await fetch(`${influxd.url}/write?db=db`, { method: 'POST', body: lines })).status).toBe(204)

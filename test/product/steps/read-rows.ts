@@ -175,7 +175,9 @@ export function compare({ text, expected }: Check, answer: Answer): void {
 async function checkNames(url: string, db: Database): Promise<void> {
   const { tablesWithPast: tables, rollup } = db
   const groupLengths = { ...db.groupLengths, ...(rollup && { [rollup.name]: db.groupLengths['autogen'] }) }
-  const series = tables.flatMap((table) => table.series.map((tags) => ({ name: table.name, tags })))
+  const series = tables.flatMap((table) =>
+    table.series.map((tags) => ({ policy: table.policy, name: table.name, tags })),
+  )
   const typesOf = (name: string): string[] =>
     tables
       .filter((table) => table.policy === 'autogen' && table.name === name)
@@ -184,8 +186,9 @@ async function checkNames(url: string, db: Database): Promise<void> {
   const hours = (length: bigint): string => `${length / 3_600_000_000_000n}h0m0s`
   const lists: Record<string, string[]> = {
     'SHOW MEASUREMENTS': series.map(({ name }) => `measurements ${name}`),
-    // As in InfluxDB, the list is empty when the default policy is.
-    'SHOW SERIES': (types.length > 0 ? series : []).map(({ name, tags }) => ` ${seriesKeyOf(name, tags)}`),
+    'SHOW SERIES': series
+      .filter(({ policy }) => policy === 'autogen')
+      .map(({ name, tags }) => ` ${seriesKeyOf(name, tags)}`),
     'SHOW TAG KEYS': series.flatMap(({ name, tags }) => Object.keys(tags).map((key) => `${name} ${key}`)),
     'SHOW TAG VALUES WITH KEY = dc': series.flatMap(({ name, tags }) =>
       tags['dc'] ? [`${name} dc ${tags['dc']}`] : [],

@@ -7,7 +7,7 @@
 import { HyperbyteError, type QueryEvent, type ResultMessage, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { viewColumns } from './column-view.js'
-import { marshalFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
+import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
 import { timeTextOf } from './time-text-of.js'
 import { writeJsonRows } from './write-json-rows.js'
@@ -128,7 +128,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   #failDocument(reason: string): void {
     if (this.#documentStart >= 0) {
       this.#writer.length = this.#documentStart
-      this.#writer.utf8(`${marshalFailure(reason)}\n`)
+      writeFailure(this.#writer, reason)
       this.#isOpen = false
       this.#hasDocuments = true
     } else {

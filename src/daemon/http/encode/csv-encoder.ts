@@ -5,7 +5,7 @@
  * client expects, and the request fails.
  */
 
-import { escapeKey, quoteGoCsv } from '../../../engine/client.js'
+import { quoteGoCsv } from '../../../engine/client.js'
 import { type ErrorCode, HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { viewColumns } from './column-view.js'
@@ -91,9 +91,9 @@ export class CsvEncoder implements ResultEncoder {
   }
 }
 
-/** `k=v,k2=v2`, escaped as in a series key; tags without a value are left out. */
+/** `k=v,k2=v2`, without escapes; tags without a value are left out. */
 function tagsText({ tags }: SeriesFrame): string {
   if (tags === null) return ''
   const pairs = tags.filter(([, value]) => value !== '')
-  return pairs.map(([key, value]) => `${escapeKey(key)}=${escapeKey(value)}`).join()
+  return pairs.map(([key, value]) => `${key}=${value}`).join()
 }

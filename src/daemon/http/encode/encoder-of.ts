@@ -8,9 +8,12 @@ import { JsonEncoder } from './json-encoder.js'
 import { MsgpackEncoder } from './msgpack-encoder.js'
 import { PrettyJsonEncoder } from './pretty-json-encoder.js'
 import type { ResultEncoder } from './result-encoder.js'
+import { withTextTimes } from './with-text-times.js'
 
 export interface AnswerShape {
   readonly epoch: string
+  /** `time_format=rfc3339`, which overrides `epoch`. */
+  readonly hasTextTimes?: boolean
   readonly isPretty: boolean
   readonly isChunked: boolean
   readonly chunkSize: number
@@ -27,6 +30,10 @@ export async function openArrowEncoder(): Promise<ResultEncoder> {
 }
 
 export function encoderOf(format: InfluxFormat, shape: AnswerShape): ResultEncoder {
+  if (shape.hasTextTimes === true) {
+    const encoder = encoderOf(format, { ...shape, epoch: '', hasTextTimes: false })
+    return format === 'application/json' ? encoder : withTextTimes(encoder)
+  }
   const epochDivisor = epochDivisorOf(shape.epoch)
   switch (format) {
     case 'application/json': {

@@ -1,6 +1,6 @@
 /**
  * The meaning of `epoch=`: null = RFC3339 text, otherwise nanoseconds per unit. Any other non-empty value means ns,
- * `us` and `µ` included, as in influxd 1.6.7. Division truncates towards zero.
+ * `us` and `µ` included, as in influxd 1.12.4. Division truncates towards zero.
  */
 export function epochDivisorOf(epoch: string): bigint | null {
   switch (epoch) {

@@ -8,7 +8,7 @@ import type { TimeText } from '../../../engine/index.js'
 import { HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
 import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
 import { type ColumnView, viewColumns } from './column-view.js'
-import { marshalFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
+import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
 import { timeTextOf } from './time-text-of.js'
 import { writeJsonRows } from './write-json-rows.js'
@@ -97,14 +97,14 @@ export class JsonEncoder implements ResultEncoder {
   }
 
   /**
-   * Handles a value that JSON cannot express: the whole body becomes plain text. When bytes are already sent, the
+   * Handles a value that JSON cannot express: the whole body becomes the error. When bytes are already sent, the
    * document is closed with the error instead.
    */
   #fail(reason: string): void {
     this.isFinished = true
     if (!this.#isAnySent) {
       this.#writer.length = 0
-      this.#writer.utf8(`${marshalFailure(reason)}\n`)
+      writeFailure(this.#writer, reason)
       return
     }
     this.#hasRows = true

@@ -56,8 +56,9 @@ export function writeResultTail(
   writer.ascii('}')
 }
 
-/** The body when encoding fails. Go's marshaller names the types that it was encoding. */
-export function marshalFailure(reason: string): string {
-  const inner = `json: error calling MarshalJSON for type *query.Result: ${reason}`
-  return `json: error calling MarshalJSON for type httpd.Response: ${inner}`
+/** The document that replaces one with a value that JSON cannot express. */
+export function writeFailure(writer: ByteWriter, reason: string): void {
+  writer.ascii('{"error":')
+  writeJsonString(writer, reason)
+  writer.ascii('}\n')
 }

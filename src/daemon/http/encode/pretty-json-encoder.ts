@@ -47,8 +47,6 @@ export class PrettyJsonEncoder implements ResultEncoder {
   }
 
   #indent(piece: Buffer): Buffer {
-    // The plain text of a failed encoding is no JSON; it never begins with a brace.
-    if (this.#depth === 0 && !this.#isInString && piece.length > 0 && piece[0] !== OPEN_OBJECT) return piece
     for (const byte of piece) this.#indentByte(byte)
     return this.#writer.take()
   }

@@ -20,6 +20,8 @@ export interface QueryParameters<P = BindValues | null> {
   readonly database: string
   readonly retentionPolicy: string
   readonly epoch: string
+  /** `time_format=rfc3339` */
+  readonly hasTextTimes: boolean
   /** In lower case. Only a cluster looks at it. */
   readonly consistency: string
   readonly isPretty: boolean
@@ -78,12 +80,17 @@ export function readParameters<P>(
   if (rollups !== '' && rollups !== 'on' && rollups !== 'off') {
     throw new HyperbyteError('invalid', 'invalid value for rollups (use on or off)')
   }
+  const timeFormat = value('time_format').trim()
+  if (timeFormat !== '' && timeFormat !== 'rfc3339' && timeFormat !== 'epoch') {
+    throw new HyperbyteError('invalid', 'Time format must be one of the following: rfc3339,epoch')
+  }
   const chunkSize = Number.parseInt(value('chunk_size'), 10)
   return {
     text: value('q').trim() || form.queryFile.trim(),
     database: value('db'),
     retentionPolicy: value('rp'),
     epoch: value('epoch').trim(),
+    hasTextTimes: timeFormat === 'rfc3339',
     consistency: value('consistency').toLowerCase(),
     isPretty: exchange.param('pretty') === 'true',
     isChunked: value('chunked') === 'true',

@@ -1,7 +1,7 @@
 /**
  * Simplifies a residual condition for one series. It replaces tag names by string literals (a missing tag by nil) and
  * evaluates every part that needs no field. Mixed types follow the rules of InfluxDB's row filter (answers of influxd
- * 1.6.7): a comparison with nil is false, and so is one of a string with anything but a string or a regex. Strings have
+ * 1.12.4): a comparison with nil is false, and so is one of a string with anything but a string or a regex. Strings have
  * only `=`, `!=`, `=~` and `!~`.
  */
 

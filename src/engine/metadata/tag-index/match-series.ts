@@ -3,7 +3,7 @@
  * work per series. Comparisons on fields, and others that the index cannot decide, become residual conditions. Residuals
  * still contain the names of tags.
  *
- * The rules are those of InfluxDB's tsi1 index (answers of influxd 1.6.7): a missing tag equals ''; any operator but
+ * The rules are those of InfluxDB's tsi1 index (answers of influxd 1.12.4): a missing tag equals ''; any operator but
  * `=` means `!=` for a tag and a string; `tag = tag` is true when both exist; `_name` is the measurement; a comparison
  * with `_tagKey` is true for every series; a comparison of a tag with a number becomes a residual, which no row satisfies.
  */

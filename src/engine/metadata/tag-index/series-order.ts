@@ -1,6 +1,6 @@
 /**
  * Sorts a measurement's series by key, in InfluxDB's order: tag by tag, first the key, then the value, each bytewise. A
- * series whose tags are a prefix of another's comes first (answers of influxd 1.6.7: `m`, `m,host=a`, `m,host=a\ b`,
+ * series whose tags are a prefix of another's comes first (answers of influxd 1.12.4: `m`, `m,host=a`, `m,host=a\ b`,
  * `m,host=a!`). Series are sorted only when a caller needs the order, in steps. Later arrivals are merged in.
  */
 

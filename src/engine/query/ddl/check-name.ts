@@ -1,6 +1,6 @@
 /**
  * Checks names of databases and retention policies as InfluxDB does: printable characters, at most 255 bytes, and
- * nothing that could be a path. Measured on influxd 1.6.7.
+ * nothing that could be a path. Measured on influxd 1.12.4.
  */
 
 import { HyperbyteError } from '../../domain/errors.js'

@@ -14,7 +14,7 @@ type DropContinuousQuery = Extract<Statement, { kind: 'drop-continuous-query' }>
 
 /**
  * Creating the same query again is no error. Texts that differ only in case are the same. `defaults` are those of the
- * request. Only without them, a measurement belongs to the query's own database (influxd 1.6.7).
+ * request. Only without them, a measurement belongs to the query's own database (influxd 1.12.4).
  */
 export function planCreateContinuousQuery(
   statement: CreateContinuousQuery,

@@ -135,7 +135,7 @@ function planEverywhere(request: DeletionRequest): DeletionPlan | null {
 
 /**
  * Each shard takes the measurements by name, and stops at the first one with a field to which the condition refers
- * (influxd 1.6.7).
+ * (influxd 1.12.4).
  */
 function planByShard(request: DeletionRequest): DeletionPlan {
   const { catalog, database, names, condition, range } = request

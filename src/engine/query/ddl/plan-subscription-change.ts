@@ -41,7 +41,7 @@ function isSubscribed({ subscriptions = [] }: Database, { retentionPolicy, name 
   return subscriptions.some((known) => known.retentionPolicy === retentionPolicy && known.name === name)
 }
 
-/** Scheme, host and port, as influxd 1.6.7 accepts them. The host may be empty. */
+/** Scheme, host and port, as influxd 1.12.4 accepts them. The host may be empty. */
 const DESTINATION = /^(?:udp|https?):\/\/(?:[^/?@]*@)?(?:\[[0-9a-f:.%]*\]|[^/?:@[\] %]*):\d+(?:[/?].*)?$/i
 const CONTROL = /\p{Cc}/u
 const BAD_ESCAPE = /%(?![0-9a-f]{2})/i

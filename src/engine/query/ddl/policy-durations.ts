@@ -1,6 +1,6 @@
 /**
  * The durations of retention policies and their shard groups, with InfluxDB's defaults and limits, measured on influxd
- * 1.6.7. A policy with the duration 0 keeps points forever.
+ * 1.12.4. A policy with the duration 0 keeps points forever.
  */
 
 import { HyperbyteError } from '../../domain/errors.js'

@@ -2,7 +2,7 @@
  * All buckets of a query's time range, and the positions of a series' points among them. The starts of the buckets are
  * computed when needed, so a century of seconds takes no more memory than a day.
  *
- * The bounds are those of influxd 1.6.7. Without a lower time bound, the grid starts at the series' own first point; in
+ * The bounds are those of influxd 1.12.4. Without a lower time bound, the grid starts at the series' own first point; in
  * descending order, it ends at the last one.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Chooses the row of a bucket for min, max, first and last. Ties are decided as in influxd 1.6.7. Among equal smallest
+ * Chooses the row of a bucket for min, max, first and last. Ties are decided as in influxd 1.12.4. Among equal smallest
  * or largest values, the earliest row wins. Among equal times, the greater value wins, but false for the first of
  * booleans.
  */

@@ -1,6 +1,6 @@
 /**
  * Replaces missing values of plain fields, beside a selector and in selects without functions. fill(number) puts its
- * number there, and fill(previous) the value of the row before (answers of influxd 1.6.7). All rows must belong to one
+ * number there, and fill(previous) the value of the row before (answers of influxd 1.12.4). All rows must belong to one
  * series.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Evaluates expressions over the columns of a table of rows, column by column. The types are known since the statement
- * was normalised. The rules are those of influxd 1.6.7: a division by zero gives 0, integers divided give a float, and
+ * was normalised. The rules are those of influxd 1.12.4: a division by zero gives 0, integers divided give a float, and
  * integers wrap. A missing operand makes the result missing, but beside a boolean it counts as false. NaN is a value
  * until the answer is printed.
  */

@@ -1,7 +1,7 @@
 /**
  * fill(): makes values for the buckets in which a call has no point. The points of a series are placed on the grid of
  * all buckets in the query's time range. Any stretch of the grid can be made separately, so a long answer is made frame
- * by frame. Where other functions fill with null, count fills with 0, as in influxd 1.6.7.
+ * by frame. Where other functions fill with null, count fills with 0, as in influxd 1.12.4.
  */
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'

@@ -3,7 +3,7 @@
  * values at once. A reducer gets the rows of a bucket in one or more pieces. Closing the bucket appends its points to a
  * series. So a group can be larger than the memory for it.
  *
- * The rules are those of influxd 1.6.7. A bucket without values gives no point. The standard deviation of one value is
+ * The rules are those of influxd 1.12.4. A bucket without values gives no point. The standard deviation of one value is
  * NaN, which is null in the answer. Integer sums wrap. percentile takes the nearest rank.
  */
 
@@ -17,6 +17,7 @@ import { CountDistinctReducer, DistinctReducer } from './reducers/distinct-reduc
 import { BooleanModeReducer, ModeReducer } from './reducers/mode-reducers.js'
 import { RankedReducer } from './reducers/ranked-reducer.js'
 import { SelectorReducer } from './reducers/selector-reducer.js'
+import { SketchReducer } from './reducers/sketch-reducer.js'
 import { CountReducer, FloatSumReducer, IntegerSumReducer, SpreadReducer } from './reducers/sum-reducers.js'
 import type { Rows, Series } from './rows.js'
 import { SeriesBuilder } from './series-builder.js'
@@ -75,6 +76,8 @@ export function reducedType(name: ReduceFunction, inputType: ColumnType): Column
     case 'stddev':
     case 'median':
       return 'float'
+    case 'sum_hll':
+      return 'string'
     default:
       return inputType
   }
@@ -90,6 +93,7 @@ export function acceptsType(name: ReduceFunction, inputType: ColumnType): boolea
     case 'distinct':
     case 'mode':
     case 'sample':
+    case 'sum_hll':
       return true
     case 'min':
     case 'max':
@@ -118,4 +122,5 @@ const BUCKET_REDUCERS = {
   top: (spec) => new RankedReducer(spec, 'max'),
   bottom: (spec) => new RankedReducer(spec, 'min'),
   sample: (spec) => new SampleReducer(spec),
+  sum_hll: (spec) => new SketchReducer(spec),
 } satisfies Record<ReduceFunction, (spec: ReduceSpec) => BucketReducer>

@@ -4,7 +4,7 @@
  * false. So is a comparison with a missing value, and one of strings by their order.
  *
  * A missing value beside a boolean counts as false when it is a duration or the result of an impossible operation. In
- * rows of a subquery, this includes missing columns. Source: answers of influxd 1.6.7.
+ * rows of a subquery, this includes missing columns. Source: answers of influxd 1.12.4.
  */
 
 import { toInteger } from '../../domain/columns/cast-column.js'

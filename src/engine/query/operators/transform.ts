@@ -1,6 +1,6 @@
 /**
  * Functions that compute a point from neighbouring points: derivative, difference, moving_average, cumulative_sum,
- * elapsed, integral, and those of technical analysis. However long a series is, they keep only the values that the next
+ * elapsed, integral, count_hll, and those of technical analysis. However long a series is, they keep only the values that the next
  * point needs.
  */
 
@@ -8,6 +8,7 @@ import { type ColumnType, isValid } from '../../domain/columns/column.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { PIECE_ROWS, type Pieces } from '../../domain/work/steps.js'
+import { countSketch } from './hyperloglog.js'
 import type { Series } from './rows.js'
 import { SeriesBuilder } from './series-builder.js'
 import { type IndicatorFunction, type IndicatorSpec, makeIndicator } from './technical-analysis/make-indicator.js'
@@ -26,6 +27,7 @@ export type NeighbourFunction =
   | 'cumulative_sum'
   | 'elapsed'
   | 'integral'
+  | 'count_hll'
 
 export type TransformSpec = NeighbourSpec | IndicatorSpec | ForecastSpec
 
@@ -61,6 +63,8 @@ export function transformedType(name: TransformFunction, inputType: ColumnType):
   switch (name) {
     case 'elapsed':
       return 'integer'
+    case 'count_hll':
+      return 'unsigned'
     case 'difference':
     case 'non_negative_difference':
     case 'cumulative_sum':
@@ -130,9 +134,10 @@ const TRANSFORMS: Record<NeighbourFunction, MakeTransform> = {
   cumulative_sum: cumulativeSum,
   elapsed,
   integral,
+  count_hll: () => ({ next: (timeNs, sketch, out) => out.append(timeNs, BigInt(countSketch(String(sketch)))) }),
 }
 
-/** Returns no results until the indicator has seen enough points, and never infinite ones (influxd 1.6.7). */
+/** Returns no results until the indicator has seen enough points, and never infinite ones (influxd 1.12.4). */
 function indicate(spec: IndicatorSpec): Transform {
   const indicator = makeIndicator(spec)
   const holdCount = spec.holdPeriod ?? indicator.warmCount
@@ -246,7 +251,7 @@ function elapsed({ unitNs }: NeighbourSpec): Transform {
  * The area under straight lines between points, in value times unit. It is negative in descending order. A line that
  * leaves a bucket is cut at the bucket's end. The rest of the line belongs to the bucket of the next point, even if
  * there are empty buckets in between. If the last point is at the start of its bucket, that bucket has no area and
- * gives no row. Between integers, the rest of the line starts lower, by the rise of the whole line (influxd 1.6.7).
+ * gives no row. Between integers, the rest of the line starts lower, by the rise of the whole line (influxd 1.12.4).
  */
 function integral({ unitNs }: NeighbourSpec, context: TransformContext, isInteger: boolean): Transform {
   const unit = Number(unitNs)

@@ -96,7 +96,7 @@ export function subqueryColumns(plan: SelectPlan): SourceColumns {
   }
 }
 
-/** Unlike a reference, `*` considers the types of all columns with one name (influxd 1.6.7). */
+/** Unlike a reference, `*` considers the types of all columns with one name (influxd 1.12.4). */
 function listTypes({ columns }: SelectPlan): ReadonlyMap<string, TypeSet> {
   const types = new Map<string, Set<FieldType>>()
   for (const { plainName, staticType, isRankedTag } of columns) {
@@ -134,7 +134,7 @@ export class ColumnKinds implements TypedNames {
 
   /**
    * Resolves a reference that is a column by itself. An impossible cast of a subquery's column is ignored. A name that
-   * a subquery does not have becomes a column without values if it has a cast (influxd 1.6.7).
+   * a subquery does not have becomes a column without values if it has a cast (influxd 1.12.4).
    */
   resolveValue(name: string, cast: CastType | null): PlanRef | null {
     const ref = this.resolve(name, cast)

@@ -83,7 +83,7 @@ function typeOfColumn(expr: Expr, kinds: ColumnKinds, { isSubquery }: CompileOpt
   }
 }
 
-/** `DISTINCT x` means `distinct(x)`. An outer select sees the type of such a column, but no value (influxd 1.6.7). */
+/** `DISTINCT x` means `distinct(x)`. An outer select sees the type of such a column, but no value (influxd 1.12.4). */
 function withBrackets(expr: Expr): Expr {
   return expr.kind === 'distinct' ? { kind: 'call', name: 'distinct', args: [varRef(expr.name)] } : expr
 }
@@ -132,7 +132,7 @@ class FieldCompiler {
     this.#options = options
   }
 
-  /** A column with incompatible types has no values, but influxd 1.6.7 still computes its calls, and so does this. */
+  /** A column with incompatible types has no values, but influxd 1.12.4 still computes its calls, and so does this. */
   compileCallsOf(expr: Expr): PlanExpr {
     walkExpr(expr, (node) => {
       if (node.kind !== 'call' || isMathFunction(node.name)) return true
@@ -195,7 +195,7 @@ class FieldCompiler {
 
   *#lookingBack(): Steps<readonly PlanCall[]> {
     if (this.#options.bucketLength === null) return this.#calls
-    // The outer select limits how far a subquery looks back (influxd 1.6.7).
+    // The outer select limits how far a subquery looks back (influxd 1.12.4).
     const max = this.#options.isSubquery ? Number.POSITIVE_INFINITY : lookBackMax(this.#reads)
     return yield* mapInSteps(this.#calls, (call, i) => {
       const fillLookBack = lookBackOf(this.#reads[i])
@@ -269,7 +269,7 @@ class FieldCompiler {
 
   /**
    * A tag counts even if the answer shows a field of the same name. Fields and unknown names do not tell points apart
-   * (influxd 1.6.7).
+   * (influxd 1.12.4).
    */
   #tagRefs(names: readonly VarRef[]): readonly number[] {
     return names.flatMap(({ name, type }) => {
@@ -364,7 +364,7 @@ function isSelector({ input, transforms }: PlanCall): boolean {
 }
 
 function isTransformable(name: TransformFunction, type: ColumnType): boolean {
-  return name === 'elapsed' || isNumeric(type)
+  return name === 'count_hll' ? type === 'string' : name === 'elapsed' || isNumeric(type)
 }
 
 /**
@@ -373,7 +373,7 @@ function isTransformable(name: TransformFunction, type: ColumnType): boolean {
  */
 function iteratorName(name: TransformFunction): string {
   if (name === 'holt_winters' || name === 'holt_winters_with_fit') return 'elapsed'
-  return name.replace('non_negative_', '').replaceAll('_', ' ')
+  return name === 'count_hll' ? name : name.replace('non_negative_', '').replaceAll('_', ' ')
 }
 
 function varRef(name: string): Extract<Expr, { kind: 'varref' }> {
@@ -420,7 +420,7 @@ function isBoolean({ kind, type }: PlanExpr): boolean {
 
 /**
  * Whether the operand has values of another type. Beside these the result is false, whatever the operator (influxd
- * 1.6.7).
+ * 1.12.4).
  */
 function isNoBoolean({ kind, type }: PlanExpr): boolean {
   return kind !== 'missing' && type !== 'boolean'

@@ -124,7 +124,7 @@ export function compareValues(a: readonly string[], b: readonly string[]): numbe
 
 /**
  * SLIMIT and SOFFSET count groups in another order than the answer's: by the keys of the tags that exist, then by their
- * values. SOFFSET without SLIMIT leaves no group (influxd 1.6.7).
+ * values. SOFFSET without SLIMIT leaves no group (influxd 1.12.4).
  */
 function* cut(
   groups: TagSetGroup[],

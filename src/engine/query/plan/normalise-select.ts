@@ -193,7 +193,7 @@ function scanRangeOf(plan: Pick<SelectPlan, 'range' | 'window' | 'calls' | 'isDe
 
 /**
  * A cumulative sum starts with the first bucket. But its subquery may look back, and for that it needs the bucket
- * before (influxd 1.6.7).
+ * before (influxd 1.12.4).
  */
 function sumsSubquery({ calls, subqueries }: Pick<SelectPlan, 'calls' | 'subqueries'>): boolean {
   return (

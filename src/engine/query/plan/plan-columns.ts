@@ -66,7 +66,7 @@ export function* planColumns(
 
 /**
  * An outer select and INTO ignore null buckets, so these are not made for them. Counts of 0 in such buckets disappear
- * too (influxd 1.6.7).
+ * too (influxd 1.12.4).
  */
 function fillOf(statement: SelectStatement, fields: readonly SelectField[], isSubquery: boolean): FillMode {
   const fill = statement.fill ?? FILL_NULL

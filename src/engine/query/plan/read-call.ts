@@ -45,6 +45,7 @@ const NEIGHBOUR_UNITS: Readonly<Record<NeighbourFunction, bigint | null>> = {
   cumulative_sum: 1n,
   elapsed: 1n,
   integral: SECOND_NS,
+  count_hll: 1n,
 }
 
 export function readCall(call: Call, bucketLength: BucketLength): ReadCall {
@@ -94,9 +95,9 @@ function integerOf(expr: Expr | undefined): number | null {
   return expr?.kind === 'integer' ? Number(expr.value) : null
 }
 
-/** Whether the transformation needs a bucket before the first one. Sums and forecasts do not. */
+/** Whether the transformation needs a bucket before the first one. Sums, counts and forecasts do not. */
 function looksBack({ function: name, kind }: TransformSpec): boolean {
-  return kind !== 'forecast' && name !== 'cumulative_sum' && name !== 'integral'
+  return kind !== 'forecast' && name !== 'cumulative_sum' && name !== 'integral' && name !== 'count_hll'
 }
 
 /**
@@ -120,7 +121,7 @@ export function lookBackIn(exprs: readonly Expr[]): number {
 }
 
 /**
- * How many buckets a call looks back: one for each transformation that looks back, whatever its window (influxd 1.6.7).
+ * How many buckets a call looks back: one for each transformation that looks back, whatever its window (influxd 1.12.4).
  */
 export function lookBackOf({ transforms }: ReadCall): number {
   return transforms.filter(looksBack).length

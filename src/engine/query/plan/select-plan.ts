@@ -92,7 +92,7 @@ export interface SelectPlan {
   readonly condition: Expr | null
   /**
    * Names in `condition` that are a field in some source, with their types. A tag with the same name in another source
-   * is ignored (influxd 1.6.7).
+   * is ignored (influxd 1.12.4).
    */
   readonly conditionFields: ReadonlyMap<string, FieldType>
   readonly range: TimeRange

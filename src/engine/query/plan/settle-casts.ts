@@ -1,6 +1,6 @@
 /**
  * In a condition, a name has the same value everywhere in a row, even if its references have different casts. The last
- * of their types in influxd's order decides (influxd 1.6.7): `f::integer > 1 AND f < 3.6` reads the integer twice.
+ * of their types in influxd's order decides (influxd 1.12.4): `f::integer > 1 AND f < 3.6` reads the integer twice.
  * References that the tags of a series have already decided do not count, so this step comes after them.
  */
 

@@ -1,7 +1,7 @@
 /**
  * The type that InfluxDB gives an expression before it reads rows. InfluxDB refuses incompatible types, and the type of
  * a subquery's column is this one. The values may have another type: integers divided are an integer here and a float
- * in the answer, and a math function has the type of its argument. Source: answers of influxd 1.6.7.
+ * in the answer, and a math function has the type of its argument. Source: answers of influxd 1.12.4.
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
@@ -21,7 +21,7 @@ export interface TypedNames {
 type Binary = Extract<Expr, { kind: 'binary' }>
 
 /**
- * Throws `invalid`, `type error: …`. `ofUnknown` is the type of a math function of an unknown name. In influxd 1.6.7
+ * Throws `invalid`, `type error: …`. `ofUnknown` is the type of a math function of an unknown name. In influxd 1.12.4
  * that is float in the outermost select and unknown in a subquery.
  */
 export function staticTypeOf(expr: Expr, names: TypedNames, ofUnknown: 'float' | 'unknown'): StaticType {
@@ -83,6 +83,8 @@ function typeOfCall(
 ): StaticType {
   if (ALWAYS_FLOAT.has(name)) return 'float'
   if (ALWAYS_INTEGER.has(name)) return 'integer'
+  if (name === 'sum_hll') return 'string'
+  if (name === 'count_hll') return 'unsigned'
   return first === 'unknown' && isMathFunction(name) && !keepsType(name) ? ofUnknown : first
 }
 

@@ -83,5 +83,6 @@ function reducerOf(plan: SelectPlan, input: Extract<CallInput, { kind: 'reduce' 
     distinctBy: input.distinctBy,
     keepsTime: plan.isLoneSelector && plan.window === null,
     auxiliary: plan.isLoneSelector ? plan.auxiliary : [],
+    isDescending: plan.isDescending,
   })
 }

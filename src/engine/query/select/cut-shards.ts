@@ -1,5 +1,5 @@
 /**
- * For OFFSET without LIMIT, influxd 1.6.7 reads at most OFFSET + 1 rows of each group from each shard. This file cuts
+ * For OFFSET without LIMIT, influxd 1.12.4 reads at most OFFSET + 1 rows of each group from each shard. This file cuts
  * the rows in the same way. In the subqueries of `limit-runs.ts`, the cut applies to each series instead. The rows of a
  * group come in time order, piece by piece, and so do its shards.
  */

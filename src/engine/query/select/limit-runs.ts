@@ -1,5 +1,5 @@
 /**
- * LIMIT and OFFSET of a subquery that groups by more tags than the outermost select. influxd 1.6.7 first sorts the rows
+ * LIMIT and OFFSET of a subquery that groups by more tags than the outermost select. influxd 1.12.4 first sorts the rows
  * of all series by time. Then it counts rows, and starts again at 1 whenever the next row belongs to another series.
  * Without functions in the subquery, it does this twice: first in each shard, and then over all shards.
  */
@@ -14,9 +14,14 @@ import type { SelectPlan } from '../plan/select-plan.js'
 import type { SeriesFrame } from '../result.js'
 import type { SelectContext } from '../select-context.js'
 
+/** These take the rows in any order, so influxd does not sort them. */
+const UNORDERED: ReadonlySet<string> = new Set(['count', 'sum', 'mean', 'min', 'max', 'first', 'last', 'sum_hll'])
+
 /** Whether `inner` counts rows per run of one series instead of per series. */
-export function countsRuns(inner: SelectPlan): boolean {
-  return (inner.limit > 0 || inner.offset > 0) && groupsFinerThanRoot(inner)
+export function countsRuns({ calls }: SelectPlan, inner: SelectPlan): boolean {
+  const isUnordered =
+    calls.length > 0 && calls.every(({ input }) => input.kind === 'reduce' && UNORDERED.has(input.function))
+  return (inner.limit > 0 || inner.offset > 0) && groupsFinerThanRoot(inner) && !isUnordered
 }
 
 export function groupsFinerThanRoot({ dimensions, rootDimensions }: SelectPlan): boolean {

@@ -97,7 +97,7 @@ function columnOfCondition(name: string, inner: SelectPlan, frame: SeriesFrame):
 
 /**
  * Casts a column. NaN, as of `sqrt(-1)`, becomes a missing value. Functions use `castColumn` instead, which makes the
- * same integer of NaN as Go (influxd 1.6.7).
+ * same integer of NaN as Go (influxd 1.12.4).
  */
 function castNumbers(column: Column, type: ColumnType, rowCount: number): Column {
   const cast = castColumn(column, type, rowCount)

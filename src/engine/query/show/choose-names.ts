@@ -40,7 +40,7 @@ export function chooseTagKeys(keys: readonly string[], condition: Expr): readonl
 
 function* measurementsBy(index: SeriesIndex, condition: Expr): Steps<Names> {
   if (condition.kind === 'paren') return yield* measurementsBy(index, condition.expr)
-  if (condition.kind !== 'binary') throw invalid(goSyntax(condition))
+  if (condition.kind !== 'binary') throw invalid(`invalid measurement expression ${goSyntax(condition)}`)
   const { op } = condition
   if (op === 'AND' || op === 'OR') {
     const operands: Names[] = []

@@ -1,17 +1,15 @@
 /**
- * SHOW statements treat FROM as a condition on `_name`. They read a condition in three ways: comparisons of `_name`
- * choose measurements, comparisons of `_tagKey` choose tag keys, and all others choose series. Each way ignores the
- * other comparisons, even if that changes the meaning of an OR. influxd 1.6.7 does the same.
+ * SHOW statements treat FROM as a condition on `_name`. They split a condition at AND: parts that only compare `_name`
+ * choose measurements, parts that only compare `_tagKey` choose tag keys, and all others choose series.
  */
 
 import type { Expr, MeasurementRef, Source, TagKeyFilter } from '../../influxql/ast.js'
-import { foldLiterals } from '../../influxql/fold-literals.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 
 const NAME: Expr = { kind: 'varref', name: '_name', type: null }
 const TAG_KEY: Expr = { kind: 'varref', name: '_tagKey', type: null }
 
-/** Names reserved by InfluxDB. A comparison of one of them never chooses series. */
+/** Names reserved by InfluxDB. */
 const SYSTEM_NAMES: ReadonlySet<string> = new Set([
   '_fieldKeys',
   '_measurements',
@@ -44,12 +42,17 @@ export function withTagKeys(filter: TagKeyFilter, condition: Expr | null): Expr 
 
 /** Returns the part of `condition` that chooses measurements; null = all. */
 export function namePartOf(condition: Expr | null): Expr | null {
-  return keepComparisons(condition, (name) => name === '_name')
+  return keepParts(condition, (part) => comparesOnly('_name', part))
+}
+
+/** Returns the part of `condition` that chooses tag keys; null = all. */
+export function keyPartOf(condition: Expr | null): Expr | null {
+  return keepParts(condition, (part) => comparesOnly('_tagKey', part))
 }
 
 /** Returns the part of `condition` that chooses series; null = all. */
 export function seriesPartOf(condition: Expr | null): Expr | null {
-  return keepComparisons(condition, (name) => !isSystemName(name))
+  return keepParts(condition, (part) => !comparesOnly('_name', part) && !comparesOnly('_tagKey', part))
 }
 
 function nameComparison({ name, regex }: MeasurementRef): Expr {
@@ -72,34 +75,22 @@ function allOf(lhs: Expr | null, rhs: Expr | null): Expr | null {
   return { kind: 'binary', op: 'AND', lhs: { kind: 'paren', expr: lhs }, rhs: { kind: 'paren', expr: rhs } }
 }
 
-/** Removes equality and regex comparisons, unless their left side is a name for which `keeps` is true. */
-function keepComparisons(condition: Expr | null, keeps: (name: string) => boolean): Expr | null {
-  if (condition === null) return null
-  const kept = keepNode(condition, keeps)
-  return kept === null ? null : foldLiterals(kept, { nowNs: 0n, localToUtc: null })
+function keepParts(condition: Expr | null, keeps: (part: Expr) => boolean): Expr | null {
+  const parts = condition === null ? [] : partsOf(condition).filter(keeps)
+  return parts.length === 0 ? null : parts.reduce((lhs, rhs) => ({ kind: 'binary', op: 'AND', lhs, rhs }))
 }
 
-function keepNode(node: Expr, keeps: (name: string) => boolean): Expr | null {
-  if (node.kind === 'paren') {
-    const expr = keepNode(node.expr, keeps)
-    return expr === null ? null : { kind: 'paren', expr }
-  }
-  if (node.kind !== 'binary') return node
+function partsOf(condition: Expr): readonly Expr[] {
+  if (condition.kind === 'paren') return partsOf(condition.expr)
+  return condition.kind === 'binary' && condition.op === 'AND'
+    ? operandsOf(condition, 'AND').flatMap(partsOf)
+    : [condition]
+}
+
+function comparesOnly(name: string, node: Expr): boolean {
+  if (node.kind === 'paren') return comparesOnly(name, node.expr)
+  if (node.kind !== 'binary') return false
   const { op, lhs } = node
-  switch (op) {
-    case 'AND':
-    case 'OR': {
-      const kept = operandsOf(node, op).map((operand) => keepNode(operand, keeps))
-      const operands = kept.filter((operand) => operand !== null)
-      if (operands.length === 0) return null
-      return operands.reduce((left, right) => ({ kind: 'binary', op, lhs: left, rhs: right }))
-    }
-    case '=':
-    case '!=':
-    case '=~':
-    case '!~':
-      return lhs.kind === 'varref' && keeps(lhs.name) ? node : null
-    default:
-      return node
-  }
+  if (op === 'AND' || op === 'OR') return operandsOf(node, op).every((operand) => comparesOnly(name, operand))
+  return ['=', '!=', '=~', '!~'].includes(op) && lhs.kind === 'varref' && lhs.name === name
 }

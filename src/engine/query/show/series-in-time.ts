@@ -43,6 +43,35 @@ export async function seriesInTime(
   return keepMarked(series, found, 1)
 }
 
+/** Whether the index can have series that are not in these tables, which are of one measurement. It has those of all policies. */
+export function sharesSeries(catalog: Catalog, tables: readonly TableName[]): boolean {
+  if (tables.length === 0) return false
+  const [{ database, measurement }] = tables
+  const own = withRollupTables(catalog, tables).map(({ retentionPolicy }) => retentionPolicy)
+  const policies = catalog.database(database)?.retentionPolicies ?? []
+  return policies.some(
+    ({ name }) => !own.includes(name) && catalog.measurementsOf(database, name).includes(measurement),
+  )
+}
+
+/** Returns those of `series` that are in one of the tables or their rollups. Asks storage only if `sharesSeries`. */
+export async function seriesInPolicies(
+  catalog: Catalog,
+  tables: readonly TableName[],
+  series: Uint32Array,
+  pace: Pace,
+): Promise<Uint32Array> {
+  if (!sharesSeries(catalog, tables)) return series
+  return await seriesInTime(catalog, withRollupTables(catalog, tables), series, ALL_TIME, pace)
+}
+
+function withRollupTables(catalog: Catalog, tables: readonly TableName[]): readonly TableName[] {
+  return tables.flatMap((table) => [
+    table,
+    ...catalog.rollupsOf(table.database, table.retentionPolicy).map((rollup) => tableIn(rollup, table)),
+  ])
+}
+
 /** Returns the highest ordinal, which mostly is that of the series that was created last. */
 export function youngestOf(series: Uint32Array): number {
   let youngest = 0
@@ -50,7 +79,7 @@ export function youngestOf(series: Uint32Array): number {
   return youngest
 }
 
-/** Without a shard group in the range, the answer is empty and the condition is not checked (influxd 1.6.7). */
+/** Without a shard group in the range, the answer is empty and the condition is not checked (influxd 1.12.4). */
 export function hasShardGroupIn(catalog: Catalog, { name, retentionPolicies }: Database, bounds: TimeBounds): boolean {
   const range = rangeOf(bounds)
   return retentionPolicies.some((policy) =>

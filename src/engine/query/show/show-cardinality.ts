@@ -1,8 +1,7 @@
 /**
  * SHOW … CARDINALITY counts series, measurements, tag keys, tag values or field keys. For series and measurements, the
  * plain forms count the whole database at once. InfluxDB estimates this number; here it is exact. All other forms count
- * per measurement and, with GROUP BY, per tag set. InfluxDB counts a series once for each of its shards; here it counts
- * once.
+ * per measurement and, with GROUP BY, per tag set. They count in the policies of FROM.
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
@@ -18,9 +17,10 @@ import { integerColumn, listFrame } from '../text-frame.js'
 import { chooseTagKeys } from './choose-names.js'
 import { dimensionNames, groupSeriesByTags, type TagSetGroup } from './group-series-by-tags.js'
 import { withTagKeys } from './name-condition.js'
+import { seriesInPolicies } from './series-in-time.js'
 import type { ShowContext } from './show-context.js'
 import { typesIn } from './show-field-keys.js'
-import { fieldsInDatabase, type ShownMeasurement, shownMeasurements, shownTables } from './shown-tables.js'
+import { fieldsInDatabase, type ShownMeasurement, shownMeasurements } from './shown-tables.js'
 
 export type CardinalityStatement = Extract<Statement, { kind: `show-${string}-cardinality` }>
 
@@ -72,7 +72,7 @@ async function* countMeasurements(statement: CardinalityClauses, context: ShowCo
   const shown = shownMeasurements(statement, context)
   const dimensions = dimensionNames(statement.dimensions, tagKeysIn(context.catalog, shown))
   for (const measured of shown) {
-    for (const { id, tags } of await context.pace.run(groupsOf(statement, dimensions, measured, context))) {
+    for (const { id, tags } of await groupsOf(statement, dimensions, measured, context)) {
       const known = counts.get(id)
       if (known === undefined) counts.set(id, { tags, count: 1 })
       else known.count++
@@ -92,7 +92,7 @@ async function* countInMeasurements(
   const shown = shownMeasurements(statement, context)
   const dimensions = dimensionNames(statement.dimensions, tagKeysIn(context.catalog, shown))
   for (const measured of shown) {
-    for (const { tags, series } of await pace.run(groupsOf(statement, dimensions, measured, context))) {
+    for (const { tags, series } of await groupsOf(statement, dimensions, measured, context)) {
       const count = await pace.run(countIn(statement, measured, series, context))
       if (count > 0) yield* countFrame(measured.measurement, tags, count, statement)
     }
@@ -108,19 +108,20 @@ function tagKeysIn(catalog: Catalog, shown: readonly ShownMeasurement[]): readon
   return [...keys]
 }
 
-function* groupsOf(
+async function groupsOf(
   { condition: where }: CardinalityClauses,
   dimensions: readonly string[],
-  { database, measurement }: ShownMeasurement,
-  { catalog, nowNs }: ShowContext,
-): Steps<readonly TagSetGroup[]> {
+  { database, measurement, tables }: ShownMeasurement,
+  { catalog, nowNs, pace }: ShowContext,
+): Promise<readonly TagSetGroup[]> {
   const { condition } = splitTime(where, { nowNs, localToUtc: null })
   const isField = fieldsInDatabase(catalog, database, measurement)
   const index = catalog.seriesIndex(database.name)
-  const selections = yield* index.select(measurement, condition, isField)
+  const selections = await pace.run(index.select(measurement, condition, isField))
   // Series that also depend on fields cannot be counted here. InfluxDB omits them too.
-  const series = joined(selections.filter(({ residual }) => residual === null).map((selection) => selection.series))
-  return yield* groupSeriesByTags(series, dimensions, (key) => index.tagReader(measurement, key))
+  const matching = joined(selections.filter(({ residual }) => residual === null).map((selection) => selection.series))
+  const series = await seriesInPolicies(catalog, tables, matching, pace)
+  return await pace.run(groupSeriesByTags(series, dimensions, (key) => index.tagReader(measurement, key)))
 }
 
 function joined(lists: readonly Uint32Array[]): Uint32Array {
@@ -136,7 +137,7 @@ function joined(lists: readonly Uint32Array[]): Uint32Array {
 
 function* countIn(
   statement: Exclude<CardinalityStatement, { kind: 'show-measurement-cardinality' }>,
-  { database, measurement }: ShownMeasurement,
+  { database, measurement, tables }: ShownMeasurement,
   series: Uint32Array,
   context: ShowContext,
 ): Steps<number> {
@@ -147,10 +148,8 @@ function* countIn(
   switch (statement.kind) {
     case 'show-series-cardinality':
       return series.length
-    case 'show-field-key-cardinality': {
-      const tables = shownTables(statement, context).filter((one) => one.measurement === measurement)
+    case 'show-field-key-cardinality':
       return typesIn(catalog, tables).size
-    }
     case 'show-tag-key-cardinality':
       return tagReadersOf(keys).filter((read) => series.some((ordinal) => read(ordinal) !== '')).length
     case 'show-tag-values-cardinality': {

@@ -1,6 +1,6 @@
 /**
  * SHOW MEASUREMENTS: the names from all policies in one list. For an unknown database the list is empty, without an
- * error. `ON db.rp` lists one policy. `ON db.*` and `ON *.*` have a row for each policy that has the measurement, with
+ * error. `ON db.rp`, `ON db.*` and `ON *.*` have a row for each policy that has the measurement, with
  * the names of database and policy.
  */
 
@@ -36,7 +36,8 @@ export async function* showMeasurements(statement: ShowMeasurements, context: Sh
     'name',
     page.map(({ name }) => name),
   )
-  if (statement.everywhereIn === null) return yield listFrame('measurements', [names])
+  if (statement.everywhereIn === null && statement.retentionPolicy === '')
+    return yield listFrame('measurements', [names])
   const owners = textColumn(
     'database',
     page.map((one) => one.database),
@@ -73,7 +74,7 @@ async function measurementsOf(
   if (everywhereIn === null) {
     const found = catalog.database(database)
     const names = found === undefined ? [] : await namesIn(database, asked && requirePolicy(found, asked))
-    return names.map((name) => ({ name, database, retentionPolicy: asked }))
+    return names.map((name) => ({ name, database, retentionPolicy: asked, ...statement.askedPlace }))
   }
   const shown: ShownName[] = []
   for (const { retentionPolicy, bucket } of readableMappings(database, context)) {

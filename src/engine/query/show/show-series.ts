@@ -1,5 +1,5 @@
 /**
- * SHOW SERIES: the series keys as in line protocol, measurement by measurement. Limits apply to the whole answer. With
+ * SHOW SERIES: the series keys of the policies in FROM, as in line protocol, measurement by measurement. Limits apply to the whole answer. With
  * a condition on time, InfluxDB reads the data instead of the index. Then keys are sorted by their bytes, and a
  * condition on a field matches nothing. Long answers are returned in pieces.
  */
@@ -7,13 +7,13 @@
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
-import type { Expr, Statement } from '../../influxql/ast.js'
+import type { Statement } from '../../influxql/ast.js'
 import { hasTimeComparison, splitTime } from '../../influxql/split-time.js'
-import { walkExpr } from '../../influxql/walk-expr.js'
 import type { SeriesFrame } from '../result.js'
 
 import { listFrame, textColumn } from '../text-frame.js'
-import { seriesInTime } from './series-in-time.js'
+import { hasFieldOperator } from './check-tag-condition.js'
+import { seriesInPolicies, seriesInTime } from './series-in-time.js'
 import type { ShowContext } from './show-context.js'
 import { tablesByMeasurement } from './show-field-keys.js'
 import { fieldsInDatabase, fieldsOf, shownMeasurements, shownTables } from './shown-tables.js'
@@ -57,11 +57,13 @@ interface KeyList {
 async function* keysInIndex(statement: ShowSeries, context: ShowContext): AsyncIterable<KeyList> {
   const shown = shownMeasurements(statement, context)
   const { condition } = splitTime(statement.condition, { nowNs: context.nowNs, localToUtc: null })
-  checkOperators(condition)
+  if (condition !== null && hasFieldOperator(condition))
+    throw new HyperbyteError('invalid', 'invalid tag comparison operator')
   const { catalog, pace } = context
-  for (const { database, measurement } of shown) {
+  for (const { database, measurement, tables } of shown) {
     const isField = fieldsInDatabase(catalog, database, measurement)
-    const series = await pace.run(catalog.seriesIndex(database.name).seriesMatching(measurement, condition, isField))
+    const matching = await pace.run(catalog.seriesIndex(database.name).seriesMatching(measurement, condition, isField))
+    const series = await seriesInPolicies(catalog, tables, matching, pace)
     const table = catalog.seriesTable(database.name)
     yield { count: series.length, keys: (start, end) => keyTexts(table, series.subarray(start, end)) }
   }
@@ -93,15 +95,4 @@ async function* keysInTime(statement: ShowSeries, context: ShowContext): AsyncIt
 function keyTexts(table: { keyOf(ordinal: number): Uint8Array }, series: Uint32Array): string[] {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
   return Array.from(series, (ordinal) => decoder.decode(table.keyOf(ordinal)))
-}
-
-const SERIES_OPERATORS: ReadonlySet<string> = new Set(['=', '!=', '=~', '!~', 'AND', 'OR'])
-
-function checkOperators(condition: Expr | null): void {
-  if (condition === null) return
-  walkExpr(condition, (node) => {
-    if (node.kind === 'binary' && !SERIES_OPERATORS.has(node.op)) {
-      throw new HyperbyteError('invalid', 'invalid tag comparison operator')
-    }
-  })
 }

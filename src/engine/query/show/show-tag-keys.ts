@@ -8,8 +8,9 @@ import { splitTime } from '../../influxql/split-time.js'
 import type { IsField } from '../../metadata/tag-index/series-index.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
+import { checkDecidable, checkQuotes } from './check-tag-condition.js'
 import { chooseMeasurements, chooseTagKeys } from './choose-names.js'
-import { namePartOf, seriesPartOf, withSources, withTagKeys } from './name-condition.js'
+import { keyPartOf, namePartOf, seriesPartOf, withSources, withTagKeys } from './name-condition.js'
 import { pageOf } from './page-of.js'
 import { requireDatabase } from './require-database.js'
 import { hasShardGroupIn, isUnbounded, seriesInTime, youngestOf } from './series-in-time.js'
@@ -21,14 +22,21 @@ type ShowTagKeys = Extract<Statement, { kind: 'show-tag-keys' }>
 export async function* showTagKeys(statement: ShowTagKeys, context: ShowContext): AsyncIterable<SeriesFrame> {
   const { catalog, pace } = context
   const database = requireDatabase(catalog, statement.database || context.database)
-  const where = withSources(statement.sources, statement.condition)
+  const { keyFilter } = statement
+  const where = withSources(
+    statement.sources,
+    keyFilter === null ? statement.condition : withTagKeys(keyFilter, statement.condition),
+  )
   const { condition, bounds } = splitTime(where, { nowNs: context.nowNs, localToUtc: null })
   if (!isUnbounded(bounds) && !hasShardGroupIn(catalog, database, bounds)) return
   const seriesCondition = seriesPartOf(condition)
-  const keyCondition = statement.keyFilter === null ? null : withTagKeys(statement.keyFilter, null)
+  checkQuotes(seriesCondition)
+  const keyCondition = keyPartOf(condition)
   const index = catalog.seriesIndex(database.name)
   for (const measurement of await pace.run(chooseMeasurements(index, namePartOf(condition)))) {
     const isField = fieldsInDatabase(catalog, database, measurement)
+    if (index.tagKeys(measurement).length === 0) continue
+    await pace.run(checkDecidable(index, measurement, seriesCondition, isField))
     const keys = isUnbounded(bounds)
       ? await pace.run(index.tagKeysMatching(measurement, seriesCondition, isField))
       : await keysInTime(measurement, isField)

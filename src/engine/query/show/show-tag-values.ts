@@ -1,6 +1,6 @@
 /**
- * SHOW TAG VALUES: for each measurement, the values of the chosen keys in the matching series of all policies. Sorted
- * by key, then by value. Limits apply to each measurement.
+ * SHOW TAG VALUES: for each measurement, the values of the chosen keys in the matching series of the policies that FROM
+ * names, or else of all policies. Sorted by key, then by value. Limits apply to each measurement.
  */
 
 import { compareBytewise, sortBytewise } from '../../domain/collections/compare-bytewise.js'
@@ -12,11 +12,12 @@ import { splitTime } from '../../influxql/split-time.js'
 import type { IsField, SeriesIndex } from '../../metadata/tag-index/series-index.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
+import { checkDecidable, checkQuotes } from './check-tag-condition.js'
 import { chooseMeasurements, chooseTagKeys } from './choose-names.js'
-import { namePartOf, seriesPartOf, withSources, withTagKeys } from './name-condition.js'
+import { keyPartOf, namePartOf, seriesPartOf, withSources, withTagKeys } from './name-condition.js'
 import type { Page } from './page-of.js'
-import { requireDatabase } from './require-database.js'
-import { hasShardGroupIn, isUnbounded, seriesInTime } from './series-in-time.js'
+import { requireDatabase, requirePolicy } from './require-database.js'
+import { hasShardGroupIn, isUnbounded, seriesInPolicies, seriesInTime, sharesSeries } from './series-in-time.js'
 import type { ShowContext } from './show-context.js'
 import { fieldsInDatabase, tablesInDatabase } from './shown-tables.js'
 import { splitByValue } from './value-condition.js'
@@ -30,13 +31,21 @@ export async function* showTagValues(statement: ShowTagValues, context: ShowCont
   const where = withSources(statement.sources, withTagKeys(statement.keyFilter, statement.condition))
   const { condition, bounds } = splitTime(where, { nowNs: context.nowNs, localToUtc: null })
   const seriesCondition = seriesPartOf(condition)
+  const keyCondition = keyPartOf(condition)
   const index = catalog.seriesIndex(database.name)
-  // Checks the condition, even if no shard is in the time range.
-  const measurements = await pace.run(chooseMeasurements(index, namePartOf(condition)))
+  const named = statement.sources.flatMap((source) => (source.kind === 'measurement' && source.retentionPolicy) || [])
+  const policies = new Set(named.map((name) => requirePolicy(database, name)))
+  const tablesOf = (measurement: string) =>
+    tablesInDatabase(database, measurement).filter(
+      (table) => policies.size === 0 || policies.has(table.retentionPolicy),
+    )
   if (!isUnbounded(bounds) && !hasShardGroupIn(catalog, database, bounds)) return
-  for (const measurement of measurements) {
-    const keys = condition === null ? [] : chooseTagKeys(index.tagKeys(measurement), condition)
+  checkQuotes(seriesCondition)
+  for (const measurement of await pace.run(chooseMeasurements(index, namePartOf(condition)))) {
+    const keys = keyCondition === null ? [] : chooseTagKeys(index.tagKeys(measurement), keyCondition)
+    if (keys.length === 0) continue
     const isField = fieldsInDatabase(catalog, database, measurement)
+    await pace.run(checkDecidable(index, measurement, seriesCondition, isField))
     const values = await valuesMeant(measurement, keys, isField)
     for (const frame of valueFrames(measurement, keys, values, statement)) {
       yield frame
@@ -46,7 +55,7 @@ export async function* showTagValues(statement: ShowTagValues, context: ShowCont
 
   async function valuesMeant(measurement: string, keys: readonly string[], isField: IsField): Promise<ValuesOfKeys> {
     const parts =
-      seriesCondition !== null && isField('value')
+      seriesCondition !== null && (isField('value') || !index.tagKeys(measurement).includes('value'))
         ? splitByValue(seriesCondition, (await pace.run(allValues(index, measurement, keys))).flat())
         : null
     if (parts === null) return await valuesUnder(seriesCondition, measurement, keys, isField)
@@ -68,11 +77,13 @@ export async function* showTagValues(statement: ShowTagValues, context: ShowCont
     keys: readonly string[],
     isField: IsField,
   ): Promise<ValuesOfKeys> {
-    if (isUnbounded(bounds)) return await pace.run(valuesOf(index, measurement, keys, seriesCondition, isField))
-    if (keys.length === 0) return []
+    const tables = tablesOf(measurement)
+    if (isUnbounded(bounds) && !sharesSeries(catalog, tables))
+      return await pace.run(valuesOf(index, measurement, keys, seriesCondition, isField))
     const matching = await pace.run(index.seriesMatching(measurement, seriesCondition, isField))
-    const tables = tablesInDatabase(database, measurement)
-    const series = await seriesInTime(catalog, tables, matching, bounds, pace)
+    const series = await (isUnbounded(bounds)
+      ? seriesInPolicies(catalog, tables, matching, pace)
+      : seriesInTime(catalog, tables, matching, bounds, pace))
     const found: (readonly string[])[] = []
     for (const key of keys) found.push(await pace.run(distinctValues(series, index.tagReader(measurement, key))))
     return found

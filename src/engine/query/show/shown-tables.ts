@@ -1,9 +1,10 @@
 /**
  * Finds the tables or measurements of a SHOW statement whose FROM depends on the retention policy: SHOW SERIES, FIELD
- * KEYS and cardinalities. TAG KEYS, TAG VALUES and MEASUREMENTS use the whole database instead.
+ * KEYS and cardinalities. TAG KEYS and MEASUREMENTS use the whole database instead, and so does TAG VALUES unless it names a policy.
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
+import { groupBy } from '../../domain/collections/group-by.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { MeasurementRef, ShowClauses } from '../../influxql/ast.js'
@@ -14,10 +15,11 @@ import type { TableName } from '../scan.js'
 import { requireDatabase, requirePolicy } from './require-database.js'
 import type { ShowContext } from './show-context.js'
 
-/** A measurement of a database, in any policy. */
+/** A measurement of a database, with its table in each policy that the statement names. */
 export interface ShownMeasurement {
   readonly database: Database
   readonly measurement: string
+  readonly tables: readonly TableName[]
 }
 
 /** Sorted by measurement, each table once. Without FROM, returns all measurements of the default policy. */
@@ -29,23 +31,19 @@ export function shownTables(clauses: ShowClauses, context: ShowContext): readonl
       tables.set(JSON.stringify(table), table)
     }
   }
-  return sortedByMeasurement(tables)
+  return [...tables.values()].sort((a, b) => compareBytewise(a.measurement, b.measurement))
 }
 
-/**
- * Finds the measurements of FROM in the index of series. The index belongs to the database. So if a policy has any
- * data, the answer includes the series of all policies, as with InfluxDB's in-memory index.
- */
+/** The tables of `shownTables`, grouped by database and measurement. */
 export function shownMeasurements(clauses: ShowClauses, context: ShowContext): readonly ShownMeasurement[] {
-  const { catalog } = context
-  const shown = new Map<string, ShownMeasurement>()
-  for (const { database, policy, isMeant } of shownPolicies(clauses, context)) {
-    if (catalog.measurementsOf(database.name, policy).length === 0) continue
-    for (const measurement of catalog.seriesIndex(database.name).measurements().filter(isMeant)) {
-      shown.set(JSON.stringify([database.name, measurement]), { database, measurement })
-    }
-  }
-  return sortedByMeasurement(shown)
+  const groups = groupBy(shownTables(clauses, context), ({ database, measurement }) =>
+    JSON.stringify([database, measurement]),
+  )
+  return Array.from(groups.values(), (tables) => ({
+    database: requireDatabase(context.catalog, tables[0].database),
+    measurement: tables[0].measurement,
+    tables,
+  }))
 }
 
 interface ShownPolicy {
@@ -71,10 +69,6 @@ function* shownPolicies({ database, sources }: ShowClauses, context: ShowContext
 
 function nameTestOf({ name, regex }: MeasurementRef): (measurement: string) => boolean {
   return regex === null ? (measurement) => measurement === name : compileRegex(regex).test
-}
-
-function sortedByMeasurement<T extends { readonly measurement: string }>(shown: ReadonlyMap<string, T>): readonly T[] {
-  return [...shown.values()].sort((a, b) => compareBytewise(a.measurement, b.measurement))
 }
 
 /** Tells whether a name is a field of the table, at any time. */

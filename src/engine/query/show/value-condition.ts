@@ -1,6 +1,6 @@
 /**
- * In a measurement with a field named `value`, `WHERE value = 'x'` in SHOW TAG VALUES compares the listed tag values,
- * as in InfluxDB 1.8. In other measurements, `value` is a tag like any other.
+ * `WHERE value = 'x'` in SHOW TAG VALUES compares the listed tag values. In a measurement that has a tag named `value` and no such
+ * field, the condition is about that tag, as in InfluxDB 1.8.
  */
 
 import { compileRegex } from '../../domain/compile-regex.js'

@@ -1,14 +1,14 @@
 /**
  * The same results from a real influxd and from our encoders, byte by byte. A query goes to influxd once in plain JSON,
  * which gives the frames; then its answer in every other format and shape is compared with what our encoders make of
- * these frames. Failing statements are left out: they keep their error here, as since InfluxDB 1.9.
+ * these frames.
  */
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type AnswerShape, encoderOf, type InfluxFormat } from '../../../../src/daemon/http/encode/encoder-of.js'
 import type { Column, QueryEvent } from '../../../../src/engine/index.js'
 import type { ServerProcess } from '../../../conformance/harness/server-process.js'
-import { createDatabase, startInfluxd } from '../../../conformance/influxd.js'
+import { createDatabase, startReference } from '../../../conformance/influxd.js'
 import { needs } from '../../../support/needs.js'
 import { columnOf, frameOf } from '../fake-engine.js'
 
@@ -67,9 +67,9 @@ const PLAIN: AnswerShape = { epoch: '', isPretty: false, isChunked: false, chunk
 
 let influxd: ServerProcess
 
-needs('influxd').describe('encoders', () => {
+needs('InfluxDB 1.12').describe('encoders', () => {
   beforeAll(async () => {
-    influxd = await startInfluxd()
+    influxd = await startReference()
     await createDatabase(influxd, 'd')
     const written = await fetch(`${influxd.url}/write?db=d`, { method: 'POST', body: LINES.join('\n') })
     expect(written.status, await written.text()).toBe(204)

@@ -73,13 +73,13 @@ test('an error after the first bytes have left follows the series', () => {
 
 describe('an infinity', () => {
   const bad = frameOf('e', { f: columnOf('float', [1, Number.POSITIVE_INFINITY]) })
-  const text =
-    'json: error calling MarshalJSON for type httpd.Response: ' +
-    'json: error calling MarshalJSON for type *query.Result: json: unsupported value: +Inf\n'
+  const text = '{"error":"json: unsupported value: +Inf"}\n'
 
-  test('makes the whole body plain text', () => {
+  test('makes the whole body an error', () => {
     expect(encode([frameEvent(0, bad), endOf(0), endOf(1)]).toString()).toBe(text)
-    expect(encode([frameEvent(0, bad), endOf(0), endOf(1)], { isPretty: true }).toString()).toBe(text)
+    expect(encode([frameEvent(0, bad), endOf(0), endOf(1)], { isPretty: true }).toString()).toBe(
+      '{\n    "error": "json: unsupported value: +Inf"\n}\n',
+    )
   })
 
   test('costs only its chunk', () => {

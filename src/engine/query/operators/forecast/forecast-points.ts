@@ -106,7 +106,7 @@ class RegularValues {
 
 /**
  * Truncates instead of rounding down. So before 1970, a time in the first half of its interval moves up (influxd
- * 1.6.7).
+ * 1.12.4).
  */
 function nearest(timeNs: bigint, intervalNs: bigint): bigint {
   const whole = timeNs / intervalNs

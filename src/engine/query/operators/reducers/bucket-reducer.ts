@@ -21,6 +21,7 @@ export type ReduceFunction =
   | 'top'
   | 'bottom'
   | 'sample'
+  | 'sum_hll'
 
 export interface ReduceSpec {
   readonly function: ReduceFunction
@@ -38,6 +39,8 @@ export interface ReduceSpec {
   readonly keepsTime: boolean
   /** Columns whose values in the chosen row are returned too. */
   readonly auxiliary: readonly number[]
+  /** The rows come newest first, and so do the points. */
+  readonly isDescending: boolean
 }
 
 export interface BucketReducer {

@@ -13,12 +13,14 @@ import { type BucketReducer, compare, type ReduceSpec } from './bucket-reducer.j
  */
 export class DistinctReducer implements BucketReducer {
   readonly #column: number
+  readonly #direction: number
   readonly #firstTimes = new Map<Value, bigint>()
   readonly #timesOfNaN: bigint[] = []
   #ordered: readonly Value[] = []
 
   constructor(spec: ReduceSpec) {
     this.#column = spec.column
+    this.#direction = spec.isDescending ? -1 : 1
   }
 
   get byteCount(): number {
@@ -49,7 +51,7 @@ export class DistinctReducer implements BucketReducer {
     }
     const order = yield* sortInSteps(
       countUp(values.length),
-      (a, b) => compare(times[a], times[b]) || compare(values[a], values[b]) || a - b,
+      (a, b) => this.#direction * compare(times[a], times[b]) || compare(values[a], values[b]) || a - b,
     )
     this.#ordered = Array.from(order, (i) => values[i])
   }

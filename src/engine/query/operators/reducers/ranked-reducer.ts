@@ -1,5 +1,5 @@
 /**
- * top and bottom: returns the N greatest or least points of the bucket, in time order and with their own times. Among equal values, the
+ * top and bottom: returns the N greatest or least points of the bucket, in the query's order of time and with their own times. Among equal values, the
  * earlier point wins. With tags, only the best point of each combination of tag values takes part.
  */
 
@@ -76,7 +76,11 @@ export class RankedReducer implements BucketReducer {
       this.#offer(point)
       if (++count % PIECE_ROWS === 0) yield null
     }
-    this.#best = yield* sortListInSteps(this.#best, (a, b) => compare(a.timeNs, b.timeNs) || this.#compare(a, b))
+    const direction = this.#spec.isDescending ? -1 : 1
+    this.#best = yield* sortListInSteps(
+      this.#best,
+      (a, b) => direction * compare(a.timeNs, b.timeNs) || this.#compare(a, b),
+    )
   }
 
   close(series: SeriesBuilder): void {

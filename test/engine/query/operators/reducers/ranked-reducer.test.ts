@@ -26,7 +26,7 @@ test('top and bottom choose what a sort of all points chooses', () => {
       ],
     }
     const call = { function: sign > 0 ? 'top' : 'bottom', column: 0, inputType: 'float', argument } as const
-    const reducer = new GroupReducer({ ...call, distinctBy, keepsTime: true, auxiliary: [2] })
+    const reducer = new GroupReducer({ ...call, distinctBy, keepsTime: true, auxiliary: [2], isDescending: false })
     for (const piece of rowPieces(rows, 32)) finish(reducer.push(piece, singleBucket(piece.rowCount, 0n)))
 
     const expected = points
