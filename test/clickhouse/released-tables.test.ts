@@ -51,7 +51,11 @@ test.each([
   expect(await ask('SELECT * FROM days.limits', 'plant')).toEqual([
     'limits | time=1699920000000000000 f=-5e-324 i=9223372036854775807',
   ])
-  expect(await ask('SHOW SERIES', 'plant')).toEqual([' | key=boiler,unit=a', ' | key=boiler,unit=b', ' | key=limits'])
+  expect(await ask('SHOW SERIES FROM boiler, days.limits', 'plant')).toEqual([
+    ' | key=boiler,unit=a',
+    ' | key=boiler,unit=b',
+    ' | key=limits',
+  ])
   expect(await ask('SHOW GRANTS FOR bob', '')).toEqual([' | database=plant privilege=READ'])
   await expect(write('boiler,unit=a temp=1.5 1793491200000000000', 'plant')).rejects.toThrow('field type conflict')
   await write('boiler,unit=a temp=8i 1793491200000000000', 'plant')

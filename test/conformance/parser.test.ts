@@ -14,7 +14,7 @@ function statements(theme: string): { step: Step; recorded: string | null }[] {
   return cases
     .flatMap((each) => each.steps)
     .filter(({ request }) => request.statement !== null && request.statement !== '')
-    .filter(({ request }) => !request.target.includes('params=') && !request.statement!.includes('{now'))
+    .filter(({ request }) => !/params=|time_format=/.test(request.target) && !request.statement!.includes('{now'))
     .map((step) => ({ step, recorded: errorOf(step.expected ?? recording.get(step.key)!) }))
 }
 

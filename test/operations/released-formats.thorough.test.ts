@@ -86,7 +86,7 @@ test('a data directory of the released version opens whole, after a crash too, a
   let opened = await openAt(path.join(folder, 'data'), { hasHousekeeping: false })
   try {
     await expectRows(opened, ['boiler unit=d | time=0 count=1 sum=7 count_1=null'])
-    const series = await opened.ask('SHOW SERIES', 'plant')
+    const series = await opened.ask('SHOW SERIES FROM /./, "hundred years"./.*/', 'plant')
     expect(series).toEqual([...SERIES, 'boiler,unit=d'].sort().map((key) => ` | key=${key}`))
     expect(await opened.ask('SHOW RETENTION POLICIES', 'plant')).toEqual([
       ' | name=autogen duration=0s shardGroupDuration=168h0m0s replicaN=1 default=true',

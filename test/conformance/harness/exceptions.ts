@@ -45,8 +45,7 @@ export function withThreeDecimals(statement: string): string {
 
 /** The lines of a file of test/golden, with our answers. A line `= …` is an exception, and replaces the answer before it. */
 export function goldenLines(text: string): string[] {
-  const lines = bodyWithExceptions(text)
+  return bodyWithExceptions(text)
     .replace(/^\{.*\n= /gm, '')
     .split('\n')
-  return lines.map((line) => line.replaceAll('\\u0026', '&').replaceAll('\\u003e', '>'))
 }

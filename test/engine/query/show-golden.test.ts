@@ -87,7 +87,9 @@ async function replay(lines: readonly string[]): Promise<string[]> {
 describe('SHOW and DDL answer as influxd does', () => {
   for (const name of readdirSync(FOLDER).filter((one) => one.endsWith('.txt'))) {
     test(name, async () => {
-      const lines = goldenLines(readFileSync(`${FOLDER}/${name}`, 'utf8'))
+      const lines = goldenLines(
+        readFileSync(`${FOLDER}/${name}`, 'utf8').replaceAll('\\u0026', '&').replaceAll('\\u003e', '>'),
+      )
       expect(await replay(lines)).toEqual(lines)
     })
   }

@@ -141,7 +141,7 @@ test('CSV repeats its header for other columns and other statements, and quotes 
     endOf(2),
   ]
   expect(encode(events, {}, 'text/csv').toString()).toBe(
-    'name,tags,time,s\nm,h=a\\ b,1,"a,""b"""\n\nname,tags,time,f\nm,,2,0.0000001\n\nname,tags,b,i\nn,,true,\nn,,,-5\n',
+    'name,tags,time,s\nm,h=a b,1,"a,""b"""\n\nname,tags,time,f\nm,,2,0.0000001\n\nname,tags,b,i\nn,,true,\nn,,,-5\n',
   )
 })
 

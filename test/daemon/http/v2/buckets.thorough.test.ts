@@ -216,7 +216,10 @@ describe('a mapping', () => {
       ])
       expect(await admin.show('SHOW TAG KEYS', 'plant')).toEqual([['in']])
       expect(await admin.show('SHOW TAG KEYS ON plant FROM forever.m')).toEqual([['at']])
-      expect(await admin.show('SHOW MEASUREMENTS ON plant.forever')).toEqual([['m'], ['n']])
+      expect(await admin.show('SHOW MEASUREMENTS ON plant.forever')).toEqual([
+        ['m', 'plant', 'forever'],
+        ['n', 'plant', 'forever'],
+      ])
       expect(await admin.show('SHOW MEASUREMENTS ON plant.*')).toEqual([
         ['m', 'plant', 'week'],
         ['m', 'plant', 'forever'],

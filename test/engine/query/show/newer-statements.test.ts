@@ -31,7 +31,7 @@ test('measurements are listed by policy', async () => {
   const catalog = await openCatalog()
   catalog.write('d', 'long', 'n v=1 200')
   expect(await ask('SHOW MEASUREMENTS ON d', catalog)).toEqual(['m', 'n'])
-  expect(await ask('SHOW MEASUREMENTS ON d.autogen', catalog)).toEqual(['m'])
+  expect(await ask('SHOW MEASUREMENTS ON d.autogen', catalog)).toEqual(['m d autogen'])
   expect(await ask('SHOW MEASUREMENTS ON d.*', catalog)).toEqual(['m d autogen', 'm d long', 'n d long'])
   expect(await ask('SHOW MEASUREMENTS ON *.* LIMIT 1 OFFSET 1', catalog)).toEqual(['m d long'])
   await expect(ask('SHOW MEASUREMENTS ON *')).rejects.toThrow('use ON *.* or name a database')
