@@ -150,7 +150,7 @@ export function testRowStore(
     await db.write('m,h=c v="s" 1', 'db', 'other')
     for (const _ of ['before', 'after']) {
       expect(await db.ask('SELECT * FROM other.m')).toEqual(['m | time=1 h=c v=s'])
-      expect((await db.ask('SHOW SERIES')).map((row) => row.split('key=')[1])).toEqual(['m,h=a', 'm,h=c'])
+      expect((await db.ask('SHOW TAG VALUES WITH KEY = h')).map((row) => row.split('value=')[1])).toEqual(['a', 'c'])
       await db.restart()
     }
     await db.ask('DROP DATABASE db; CREATE DATABASE db')
