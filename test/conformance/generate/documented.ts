@@ -75,7 +75,7 @@ function tableOf(series: ExactJson) {
 }
 
 /**
- * Rows of several series come out of a subquery with functions in the order of time, as of 1.7.7, and those of one time and series
+ * Rows of several series come out of a subquery with functions in the order of time, and those of one time and series
  * are one: influxd may have one without values as well. Where its rows are out of order, it may give each function a row of its own.
  */
 const ordersSubqueryByTime: Rule = ({ text, influxd, ours }) => {
