@@ -20,8 +20,7 @@ const TRANSFORMS = [
   'cumulative_sum',
   'elapsed',
 ]
-/** Not abs: of a negative integer it is positive in 1.8 alone. */
-const MATH_OF_ONE = ['ceil', 'floor', 'round', 'sqrt', 'exp', 'ln', 'log2', 'log10', 'sin', 'cos', 'tan', 'atan']
+const MATH_OF_ONE = ['abs', 'ceil', 'floor', 'round', 'sqrt', 'exp', 'ln', 'log2', 'log10', 'sin', 'cos', 'tan', 'atan']
 const SCALARS = [0, 1, 2, 2.5, 100, -3]
 const UNITS = ['1s', '1m', '10s', '1h', '500ms', '1u']
 

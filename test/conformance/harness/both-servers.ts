@@ -6,11 +6,12 @@
 import { expect } from 'vitest'
 import { startHyperbyte } from '../hyperbyte.js'
 import { INFLUXD_1, startReference } from '../influxd.js'
+import { transcriptWithExceptions } from './exceptions.js'
 import type { ServerProcess } from './server-process.js'
 
 export async function transcriptOfBoth(session: (server: ServerProcess) => Promise<string>): Promise<string> {
   const ours = await withServer(startHyperbyte(), session)
-  if (INFLUXD_1 !== '') expect(ours).toBe(await withServer(startReference(), session))
+  if (INFLUXD_1 !== '') expect(ours).toBe(transcriptWithExceptions(await withServer(startReference(), session)))
   return ours
 }
 

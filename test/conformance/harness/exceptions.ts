@@ -49,3 +49,12 @@ export function goldenLines(text: string): string[] {
     .replace(/^\{.*\n= /gm, '')
     .split('\n')
 }
+
+/** What a client has printed: the write limits as members of JSON or as columns of a table, and the end of a partial write. */
+export function transcriptWithExceptions(text: string): string {
+  return text
+    .replace(/"(?:future|past)WriteLimit": "0s",\s+/g, '')
+    .replace(/(?<=replicaN |-{8} )(?:futureWriteLimit pastWriteLimit|-{16} -{14}) /g, '')
+    .replace(/(?<= 1 {8})\(time\) +\(time\) +(?=true|false)/g, '')
+    .replace(/( dropped=\d+) for database: \w+ for retention policy: \w+/g, '$1')
+}
