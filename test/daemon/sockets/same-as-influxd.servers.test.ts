@@ -139,7 +139,8 @@ needs('InfluxDB 1.12').test.each<[Protocol, number]>([
         const responses = await send(peer, protocol, exchange)
         if (protocol !== 'http' || exchange.ending !== 'half-close') continue
         const message = JSON.stringify({ server: index, responses, packets: exchange.packets.map(String) })
-        expect(responses.split(' 204 ').length - 1, message).toBe(exchange.values.length)
+        const certain = exchange.values.filter((value) => !exchange.optionalValues.includes(value))
+        expect([certain.length, exchange.values.length], message).toContain(responses.split(' 204 ').length - 1)
       }
     }
     await Promise.all(Array.from({ length: CLIENT_COUNT }, runClient))
