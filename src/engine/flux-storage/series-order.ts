@@ -104,7 +104,7 @@ export async function* readInOrder<T extends Piece>(
   }
 }
 
-/** Returns the pieces of each member, or else the number of members that have filled the memory. */
+/** Returns the pieces of each member, or else the number of members that would fill the memory. */
 async function hold<T extends Piece>(
   slice: readonly Member<T>[],
   byteCountOf: (piece: T) => number,
@@ -121,7 +121,9 @@ async function hold<T extends Piece>(
     for await (const piece of reader.read(own.map((place) => slice[place].series))) {
       while (slice[own[at]].series.values !== piece.values) at++
       const bytes = PIECE_BYTES + byteCountOf(piece)
-      if (memory.heldBytes + bytes > bytesMax) return doneCount + at + 1
+      // A sixteenth of the memory is enough to extrapolate.
+      const fittingCount = ((doneCount + at + 1) * bytesMax) / (memory.heldBytes + bytes)
+      if (memory.heldBytes + bytes > bytesMax / 16 && fittingCount < slice.length) return fittingCount
       memory.take(bytes)
       held[own[at]].push(piece)
     }
