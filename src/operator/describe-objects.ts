@@ -165,8 +165,6 @@ function describePod(
               name: 'HYPERBYTE_CLUSTER_SECOND_SECRET',
               valueFrom: { secretKeyRef: { name: secretNameOf(cluster), key: 'second-secret', optional: true } },
             },
-            // A server that does not know the option ignores this spelling. HYPERBYTE_CLUSTER_STALE_MAX in `settings` wins over it.
-            { name: 'HYPERBYTEDB__CLUSTER__STALE_MAX', value: '30s' },
             { name: 'HYPERBYTE_HTTP_AUTH_ENABLED', value: 'true' },
             // Kubernetes would take `$(NAME)` in a value for another variable.
             ...Object.entries(spec.settings ?? {}).map(([name, value]) => ({

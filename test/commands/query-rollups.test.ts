@@ -18,8 +18,9 @@ test('query reads rollups unless they are off, and each format warns of expired 
   }
   expect((await query('SELECT count(v) FROM cpu')).stdout).toContain(' 216')
   expect((await query('SELECT count(v) FROM cpu', '--rollups', 'off')).stdout).toContain(' 72')
-  const sql = await query('--sql', 'SELECT count(*) AS n FROM cpu', '--format', 'csv')
-  expect(sql).toEqual({ stdout: expect.stringContaining('72'), stderr: expect.stringContaining(SEAM) })
+  const sql = ['--sql', 'SELECT count(*) AS n FROM cpu', '--format', 'csv']
+  await expect(query(...sql)).rejects.toThrow(SEAM)
+  expect(await query(...sql, '--rollups', 'off')).toEqual({ stdout: expect.stringContaining('72'), stderr: '' })
   for (const format of ['csv', 'line']) {
     expect((await query('SELECT v FROM cpu GROUP BY *', '--format', format)).stderr).toContain(SEAM)
     expect((await query('SELECT v FROM cpu GROUP BY *', '--format', format, '--rollups', 'off')).stderr).toBe('')
@@ -27,24 +28,22 @@ test('query reads rollups unless they are off, and each format warns of expired 
 })
 
 test.each([
-  ['cpu', 72, 1],
-  ['cpu a JOIN cpu b USING (time)', 72, 1],
-  ["cpu WHERE time < '2023-11-06'", 0, 1],
-  ["cpu WHERE time >= '2023-11-06'", 72, 0],
-  ["cpu WHERE time < '2023-11-03'", 0, 0],
-  ['recent', 72, 0],
-  ['autogen_1h.cpu', 72, 0],
-])('SQL over %s counts %d rows, with %d notices', async (from, count, noticeCount) => {
+  ['cpu', null],
+  ['cpu a JOIN cpu b USING (time)', null],
+  ["cpu WHERE time < '2023-11-06'", null],
+  ["cpu WHERE time >= '2023-11-06'", 72],
+  ["cpu WHERE time < '2023-11-03'", 0],
+  ['recent', 72],
+  ['autogen_1h.cpu', 72],
+])('SQL over %s counts %s rows, where null is an error', async (from, count) => {
   const { db } = await RollupUnderTest.open(`${pointsOfDays(10, 7)}\n${pointsOfDays(8, 7, 'recent')}`)
   const server = await openTestPostgres(db)
   onTestFinished(() => server.close())
   const text = `SELECT count(*) FROM ${from}`
-  const notices: string[] = []
-  const client = (await server.connect()).on('notice', ({ message }) => notices.push(String(message)))
-  expect(await textRows(client, text)).toEqual([[String(count)]])
-  expect(notices).toEqual(Array(noticeCount).fill(expect.stringContaining(SEAM)))
-  const { results } = await (await fetch(`${server.httpUrl}/sql?db=db`, { method: 'POST', body: text })).json()
-  expect(results[0].messages ?? []).toEqual(notices.map((text) => ({ level: 'warning', text })))
+  const rows = await textRows(await server.connect(), text).catch(String)
+  expect(rows).toEqual(count === null ? expect.stringContaining(SEAM) : [[String(count)]])
+  const body = await (await fetch(`${server.httpUrl}/sql?db=db`, { method: 'POST', body: text })).text()
+  expect(body.includes(SEAM)).toBe(count === null)
 })
 
 test('SQL names the rollup of a measurement whose points have all expired', async () => {

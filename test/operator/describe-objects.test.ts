@@ -67,8 +67,7 @@ function configOfPod(settings: Readonly<Record<string, string>>, secret: Readonl
     .values
 }
 
-test('a node answers for 30 s without a leader, unless the settings say otherwise', () => {
-  expect(configOfPod({})['cluster.stale-max']).toBe(30_000)
+test('the settings reach the configuration of a node', () => {
   expect(configOfPod({ HYPERBYTE_CLUSTER_STALE_MAX: '5m' })['cluster.stale-max']).toBe(300_000)
 })
 

@@ -3,8 +3,9 @@
  * other export is never taken for its own. The first line of the journal has the flags, and each further one a path.
  */
 
-import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { makeDirectorySync } from '../../engine/client.js'
 import { openJsonLines, printJsonLines } from '../json-lines.js'
 
 export class ExportJournal {
@@ -16,7 +17,7 @@ export class ExportJournal {
     this.#path = join(directory, '.export-state')
     const [savedFlags, ...done] = isResumed ? openJsonLines<string>(this.#path) : []
     this.#done = new Set(savedFlags === flags ? done : [])
-    mkdirSync(directory, { recursive: true })
+    makeDirectorySync(directory)
     writeFileSync(this.#path, printJsonLines([flags, ...this.#done]))
   }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { SectorSums, SectorSumWriter } from '../../../../src/engine/parquet/sector-sums.js'
 import { readParts } from '../../../../src/engine/storage/blocks/read-parts.js'
+import { DiskFiles } from '../../../../src/engine/storage/files/disk-files.js'
 
 const SECTOR = 4096
 const INTACT = Buffer.from(Uint32Array.from({ length: 25 * SECTOR }, (_, i) => i).buffer)
@@ -28,7 +29,9 @@ async function read(offsets: readonly number[], { isSlow = false, stored = INTAC
       return work(async (offset, byteCount) => take(offset, byteCount)).finally(() => waiting--)
     },
   }
-  const files = { bytesOf: () => bytes, disk: { rehash: () => Promise.reject(new Error('damaged')) } }
+  const { readSectors } = DiskFiles.prototype
+  const disk = { ...bytes, readSectors, failRead: () => Promise.reject(new Error('damaged')) }
+  const files = { bytesOf: () => bytes, disk }
   const pause = () => Promise.resolve().then(() => void reused.fill(0))
   const place = { file: { id: 1 }, layout: { content: null, sums: sumsOf(INTACT) }, block: 0 }
   const parts = offsets.map((offset) => ({ place, offset, byteCount: 100 }))
