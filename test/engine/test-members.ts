@@ -14,6 +14,8 @@ export class TestMembers {
   /** These nodes hear of changes with the next records. */
   readonly late = new Set<number>()
   leader = 1
+  /** A test that applies the changes itself gets those that the nodes propose. */
+  onChange: ((command: MetaCommand) => Promise<void>) | null = null
 
   /** They have the database `db`. */
   static async open(count: number, optionsOf: (node: number) => Partial<EngineOptions> = () => ({})) {
@@ -82,6 +84,7 @@ export class TestMembers {
         return isLeader()
       },
       change: async (command) => {
+        if (this.onChange !== null) return await this.onChange(command)
         const index = this.#changes.push(command)
         for (let each = 1; each <= this.#engines.length; each++) {
           if (each === node || !this.late.has(each)) await this.#tell(each, index)

@@ -465,6 +465,7 @@ function pathOf(
 ): WritePath {
   return {
     proofs,
+    catalog: state,
     database: (name) => state.database(name),
     runtime: (name) => state.runtime(name),
     turns,

@@ -103,16 +103,19 @@ async function compare(seed: number, plants: readonly DataPlant[] = []): Promise
   const real = [1, 2].map((node) => realNode(members, node))
   const model = [await modelNode(plants), await modelNode(plants)]
   const all = [...real, ...model, ...WRITERS.map((node) => realNode(members, node))]
-  const change = async (command: MetaCommand, step: number): Promise<void> => {
-    for (const subject of all) await subject.use((replica) => replica.applyChange(command, FIRST_INDEX + step))
+  let nextIndex = FIRST_INDEX
+  const change = async (command: MetaCommand): Promise<void> => {
+    const index = nextIndex++
+    for (const subject of all) await subject.use((replica) => replica.applyChange(command, index))
   }
-  await change({ kind: 'alter-retention-policy', database: 'db', policy: AUTOGEN, isDefault: true }, 0)
+  members.onChange = change
+  await change({ kind: 'alter-retention-policy', database: 'db', policy: AUTOGEN, isDefault: true })
   let valueCount = 0
   for (let step = 1; step <= STEP_COUNT; step++) {
     const [at, origin] = [dice.below(2), dice.pick(WRITERS)]
     const timeNs = FIRST_NS + BigInt(dice.below(TIME_COUNT))
     await members.at(dice.pick(WRITERS)).write(`m,host=${dice.below(2)} ${dice.pick(['a', 'b'])}=${step} ${timeNs}`)
-    if (dice.chance(0.1)) await change(deleteBefore(timeNs, dice.pick([null, "host = '0'"])), step)
+    if (dice.chance(0.1)) await change(deleteBefore(timeNs, dice.pick([null, "host = '0'"])))
     const kind = dice.pick(['bring', 'bring', 'bring', 'bring', 'flush', 'flush', 'merge', 'copy', 'restart'] as const)
     for (const pair of [real, model]) {
       if (kind === 'bring') await bring(pair[at], members.at(origin).engine.replica, origin)
