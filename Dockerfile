@@ -1,6 +1,6 @@
 # docker build -t hyperbyte:0.8.0 .
 # docker build -t hyperbyte:influxdb --target influxdb .
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /opt/hyperbyte
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
@@ -10,7 +10,7 @@ COPY scripts scripts
 COPY src src
 RUN npm run build && npm prune --omit=dev --ignore-scripts
 
-FROM node:24-bookworm-slim AS program
+FROM node:26-bookworm-slim AS program
 # The kernel drops a signal for process 1 until that has a handler. With an init, a stop also works while Node.js itself starts.
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt/hyperbyte/package.json /opt/hyperbyte/oclif.manifest.json /opt/hyperbyte/

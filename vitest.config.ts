@@ -19,10 +19,8 @@ const CLICKHOUSE = 'clickhouse/**'
 const SOURCE = path.join(import.meta.dirname, 'src', path.sep)
 const BUILT = path.join(import.meta.dirname, 'dist', path.sep)
 
-/** Node 24 would collect the whole heap after each few engines, because of their buffers. Other versions lack the flag. */
-const FEWER_COLLECTIONS = process.versions.v8.startsWith('13.6.')
-  ? ['--external-memory-accounted-in-global-limit', '--initial-old-space-size=512']
-  : []
+/** V8 would collect the whole heap after each few engines, because of their buffers. */
+const FEWER_COLLECTIONS = ['--external-memory-accounted-in-global-limit', '--initial-old-space-size=512']
 
 /** Node runs `dist` itself, which is faster than vitest's transformed modules. */
 const importBuilt: Plugin = {

@@ -1,4 +1,4 @@
-// Loads the files of bundle/, with the compiled code that the build has put beside them. Node 20 has no such cache of its own.
+// Loads the files of bundle/, with the compiled code that the build has put beside them. Node's own cache is written at run time.
 // Only the build writes a cache, so a user who can change one can change the program as well.
 //
 // A cache is | crc32 u32 | V8's data |. The checksum covers the build of Node, the source and the data, because V8 checks

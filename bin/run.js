@@ -5,9 +5,8 @@ const isServing = process.argv[2] === 'serve'
 // An interrupted check has not passed.
 require('./early-signals.js').handleEarlySignals(isServing && !process.argv.includes('--check'))
 
-const [major, minor, patch] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && (minor < 18 || (minor === 18 && patch < 1)))) {
-  process.stderr.write(`hyperbyte: needs Node.js 20.18.1 or newer, this is ${process.version} (${process.execPath})\n`)
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`hyperbyte: needs Node.js 26 or newer, this is ${process.version} (${process.execPath})\n`)
   process.exit(1)
 }
 

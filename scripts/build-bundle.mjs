@@ -61,7 +61,6 @@ const PATCHES = [
   // The program uses no fetch, WebSocket or EventSource of undici. Loading them takes a tenth of a command's time.
   ['undici/index.js', /^const fetchImpl = .*?(?=^module\.exports\.request =)/ms, ''],
   ['undici/index.js', /^const \{ EventSource \} = .*/ms, ''],
-  ['undici/lib/dispatcher/client-h1.js', '= lazyllhttp()', `= (${optimizingLate})(lazyllhttp)`],
   // The first `localeCompare` loads ICU's list of locales, which takes a twentieth of a command's time. The IDs are ASCII.
   ['@oclif/core/lib/config/plugin.js', 'a.id.localeCompare(b.id)', '(a.id < b.id ? -1 : 1)'],
   // CommonJS has no top-level await. Ink has it for React's developer tools, and for the WebAssembly of Yoga.
@@ -190,22 +189,6 @@ function exportValues(code) {
   // They stand at the end, behind all lines that the source map knows.
   const plain = (getter, name, value) => (fixed.has(value) ? `exports.${name} = ${value};` : getter)
   return { code: code.replace(getters, plain), map: null }
-}
-
-/**
- * Runs in the program, around the start of undici's HTTP parser. The V8 of Node 20 would optimize its WebAssembly after the first
- * response, which doubles the CPU time of a command. A parser that runs for long is still optimized. The flag then gets its
- * default back, because V8 accepts compiled code only under the flags of the build.
- */
-function optimizingLate(instantiate) {
-  if (!process.versions.v8.startsWith('11.3.')) return instantiate()
-  const { setFlagsFromString } = require('node:v8')
-  setFlagsFromString('--wasm-tiering-budget=200000000')
-  try {
-    return instantiate()
-  } finally {
-    setFlagsFromString('--wasm-tiering-budget=1800000')
-  }
 }
 
 /** Returns their folders, as keys of package-lock.json. */

@@ -49,15 +49,9 @@ function isShared(folder) {
   return lstatSync(folder, { throwIfNoEntry: false })?.isSymbolicLink() === true
 }
 
-/**
- * The build tools need a newer Node than the built program. On other versions, npm silently omits their binaries.
- * The tests also need the HTTP parser of 20.19.2.
- */
 export function nodeFault(version) {
-  const [major, minor, patch] = version.split('.').map(Number)
-  const isRecent20 = major === 20 && (minor > 19 || (minor === 19 && patch >= 2))
-  if (isRecent20 || (major === 22 && minor >= 13) || major >= 24) return null
-  return `hyperbyte: the build needs Node.js 20.19.2+, 22.13+ or 24+, and this is ${version}; install Node.js 24 and try again`
+  if (Number.parseInt(version, 10) >= 26) return null
+  return `hyperbyte: needs Node.js 26 or newer, and this is ${version}; install it and try again`
 }
 
 export function checkMachine() {

@@ -8,7 +8,6 @@ import type { ClusterDiff, ClusterDifference, RepairOutcome } from '../client/do
 import {
   DIGEST_VERSION,
   type EngineLog,
-  groupBy,
   HyperbyteError,
   hashSums,
   type Replica,
@@ -159,7 +158,7 @@ export class NodeComparison {
         sources.set(difference, source)
       }
     }
-    const groups = groupBy(sources.keys(), ({ table, bucketStartNs }) =>
+    const groups = Map.groupBy(sources.keys(), ({ table, bucketStartNs }) =>
       tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
     )
     const isMany = groups.size + coverage.remaining_shard_groups > SHARD_GROUPS_MAX

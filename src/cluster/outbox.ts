@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { groupBy } from '../engine/index.js'
 import type { Message, NodeId } from './raft/messages.js'
 import type { NodeClient } from './transport/node-client.js'
 import type { Peer } from './transport/requests.js'
@@ -38,7 +37,7 @@ export class Outbox {
   send(messages: readonly Message[]): void {
     for (const message of messages) if (message.kind === 'snapshot') void this.#sendSnapshot(message)
     const others = messages.filter(({ kind }) => kind !== 'snapshot')
-    for (const [node, ofNode] of groupBy(others, ({ to }) => to)) {
+    for (const [node, ofNode] of Map.groupBy(others, ({ to }) => to)) {
       const answer = this.#asking.get(node)
       if (answer === undefined) this.deliver(node, ofNode)
       else answer(ofNode)

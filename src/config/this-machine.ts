@@ -1,6 +1,6 @@
 /**
  * The memory and the processors that this process may use. On Linux every control group above the process limits it: a container, a
- * pod, a slice of systemd. Node 20 reads no CPU quota. `process.constrainedMemory()` reads only the innermost group, and takes
+ * pod, a slice of systemd. `process.constrainedMemory()` reads only the innermost group, and takes
  * the soft limit of version 1 for a limit, although a process may exceed it.
  */
 

@@ -43,7 +43,7 @@ import { releaseMemory, releaseNearLimit, releaseUnusedMemory } from './release-
 import type { RunningService } from './services/repeat-turns.js'
 import { switchTroublesOf } from './status/switch-troubles.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
-import { limitYoungGeneration, paceCompiler, paceGarbage } from './tune-v8.js'
+import { limitYoungGeneration, paceGarbage } from './tune-v8.js'
 
 /** The parts of the server; tests replace them. */
 export interface DaemonParts {
@@ -159,7 +159,6 @@ async function serve(
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
     for (const { text, hint } of switchTroublesOf(engine, options.switchWatch)) log.warn(`${text}; ${hint}`)
     if (signals.received() !== null) return
-    paceCompiler()
     limitYoungGeneration(values['memory.limit'])
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.

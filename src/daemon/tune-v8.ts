@@ -1,6 +1,6 @@
 /** The settings of V8 that the server changes. docs/internals/decisions/v8-tuning.md has what each of them gains. */
 
-import { constants, type NodeGCPerformanceDetail, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -13,7 +13,7 @@ const SMALL_MEMORY_BYTES = 4 * 2 ** 30
 const SMALL_GROWTH_PERCENT = 40
 const GROWTH_PERCENT = 100
 
-/** The size of both semi-spaces on Node 20. Node 24 lets them grow to 128 MiB, whatever `memory.limit` says. */
+/** Both semi-spaces may always take this much. Node lets them grow to 128 MiB, whatever `memory.limit` says. */
 const YOUNG_BYTES_MIN = 32 * 2 ** 20
 /** Thousands of small writes at once are a tenth faster with 128 MiB, so a large server may take them. */
 const YOUNG_SHARE_OF_MEMORY = 1 / 32
@@ -71,7 +71,7 @@ export function limitYoungGeneration(memoryBytes: number): void {
 }
 
 function kindOf(entry: PerformanceEntry): number | undefined {
-  return (entry as { detail?: NodeGCPerformanceDetail }).detail?.kind
+  return (entry as { detail?: { kind: number } }).detail?.kind
 }
 
 let collect: (() => void) | null = null
@@ -87,19 +87,4 @@ export function growthPercentOf(heapBytes: number, memoryBytes: number): number 
   const roomBytes = Math.min(ROOM_BYTES_MAX, memoryBytes * ROOM_SHARE_OF_MEMORY)
   const percentMin = memoryBytes < SMALL_MEMORY_BYTES ? SMALL_GROWTH_PERCENT : GROWTH_PERCENT
   return Math.max(percentMin, Math.round((100 * roomBytes) / heapBytes))
-}
-
-/**
- * Tunes V8 for the first queries after a start. A query passes some hundred short functions, each of them once, so Node 20 would interpret
- * them for hundreds of queries. Optimising them sooner does not help: on two cores, the optimiser then takes more from a query than it gives.
- */
-export function paceCompiler(): void {
-  // Other versions of V8 have other flags.
-  if (!process.versions.v8.startsWith('11.3.')) return
-  // The baseline compiler takes a function when it first returns. `--always-sparkplug` does not apply to bytecode from a cache.
-  setFlagsFromString('--no-baseline-batch-compilation --interrupt-budget-factor-for-feedback-allocation=0')
-  // With the default of 920, optimising takes longer. With 200, large writes are a tenth slower.
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=400')
-  // V8 would throw away the code of queries during a long load, and the next query would have to compile it again.
-  setFlagsFromString('--no-flush-bytecode')
 }

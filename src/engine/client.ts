@@ -3,8 +3,8 @@
  * It loads no storage and no library. `index.ts` is the entry to the whole engine.
  */
 
+export { addToGroup } from './domain/collections/add-to-group.js'
 export { ByteWriter } from './domain/collections/byte-writer.js'
-export { addToGroup, groupBy } from './domain/collections/group-by.js'
 export { pushAll } from './domain/collections/push-all.js'
 export { upsert } from './domain/collections/upsert.js'
 export { isValid, setValid, validityWordCount } from './domain/columns/column.js'

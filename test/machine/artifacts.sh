@@ -38,7 +38,7 @@ make_released() {
   "$NODE" "$1/scripts/package-deb.mjs" --out "$PWD"
 }
 
-# The stand-in for node:24-bookworm-slim: a minimal Debian with this Node.js and npm. Its apt and npm need no network.
+# The stand-in for node:26-bookworm-slim: a minimal Debian with this Node.js and npm. Its apt and npm need no network.
 make_base() {
   mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io bookworm root \
     --customize-hook='mkdir -p "$1/srv/debian/partial" &&
@@ -67,7 +67,7 @@ make_images() {
   container=$("${buildah[@]}" from scratch)
   "${buildah[@]}" add --quiet "$container" ../base/base.tar /
   "${buildah[@]}" config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
-  "${buildah[@]}" commit --quiet --format docker "$container" docker.io/library/node:24-bookworm-slim
+  "${buildah[@]}" commit --quiet --format docker "$container" docker.io/library/node:26-bookworm-slim
   for target in '' influxdb; do
     tag=docker.io/library/hyperbyte:${target:-$version}
     "${buildah[@]}" build --quiet --layers --format docker --isolation chroot --pull-never \

@@ -7,7 +7,7 @@ build_images() {
   systemctl start docker
   cp $MADE/base/base.tar /srv
   tar -rf /srv/base.tar -C $MADE/npm_cache --transform 's,^cache,root/.npm,' cache
-  docker import /srv/base.tar node:24-bookworm-slim
+  docker import /srv/base.tar node:26-bookworm-slim
   mkdir /srv/clone
   cp -r /project/{.dockerignore,Dockerfile,*.json,bin,deploy,docs,scripts,src} /srv/clone
 

@@ -30,15 +30,8 @@ test('package-lock.json names no place to fetch from, so that any will do', () =
   expect(placed.map(([place]) => place)).toEqual([])
 })
 
-test('the build accepts exactly the versions of Node that all locked packages accept', () => {
-  const ranges = [...new Set(Object.values(lock.packages).flatMap(({ engines }) => engines?.node ?? []))]
-  const versions = [18, 20, 21, 22, 23, 24, 25, 26].flatMap((major) =>
-    Array.from({ length: 25 }, (_, minor) => `${major}.${minor}.2`),
-  )
-  const accepted = versions.filter((version) => ranges.every((range) => satisfies(version, range)))
-  expect(versions.filter((version) => nodeFault(version) === null)).toEqual(accepted)
-})
-
-test('the build refuses the last Node with the old HTTP parser', () => {
-  expect(nodeFault('20.19.1')).toContain('20.19.2+')
+test('all locked packages accept the oldest Node that the build accepts', () => {
+  const ranges = Object.values(lock.packages).flatMap(({ engines }) => engines?.node ?? [])
+  expect(ranges.filter((range) => !satisfies('26.0.0', range))).toEqual([])
+  expect(['25.9.0', '26.0.0'].map(nodeFault)).toEqual([expect.stringContaining('26 or newer'), null])
 })

@@ -4,7 +4,6 @@
  */
 
 import type { Member } from '../../src/cluster/member.js'
-import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import type { Agreement } from '../../src/engine/index.js'
 import type { EngineState } from '../../src/engine/state/engine-state.js'
 import { WriteProofs } from '../../src/engine/write/write-proofs.js'
@@ -68,7 +67,7 @@ export function mergeOf(plants: ReadonlySet<DataPlant>): (values: readonly Stamp
     const newest = newestValues(values)
     if (plants.has('merge-forgets-stamps')) return newest.map((value) => ({ ...value, stamp: highestOf(newest) }))
     if (!plants.has('merge-joins-values')) return newest
-    return [...groupBy(newest, ({ series, timeNs }) => `${series} ${timeNs}`).values()].flatMap((point) =>
+    return [...Map.groupBy(newest, ({ series, timeNs }) => `${series} ${timeNs}`).values()].flatMap((point) =>
       point.map((value) => ({ ...value, stamp: highestOf(point) })),
     )
   }

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import type { Column } from '../../src/engine/domain/columns/column.js'
 import { emptyColumn } from '../../src/engine/domain/columns/empty-column.js'
 import { isInside } from '../../src/engine/domain/time-range.js'
@@ -39,7 +38,7 @@ function rowsOf(state: EngineState, request: ScanRequest, group: number, all: re
     .flatMap((ordinal) => {
       const own = wanted.filter(({ seriesId }) => seriesId === seriesTable.idOf(ordinal))
       return Array.from(
-        groupBy(own, ({ timeNs }) => timeNs),
+        Map.groupBy(own, ({ timeNs }) => timeNs),
         ([timeNs, values]) => ({ ordinal, timeNs, values }),
       )
     })

@@ -5,7 +5,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SHARING_LIMITS } from '../../src/engine/compaction/pack-tables.js'
-import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import { HyperbyteError } from '../../src/engine/domain/errors.js'
 import { columnSlices } from '../../src/engine/domain/points/column-slices.js'
 import type { ColumnBatch } from '../../src/engine/domain/points/point-columns.js'
@@ -232,7 +231,7 @@ export class ModelStorage implements StoragePart {
       tables: [...memtable.tables.keys()],
       flushedSequence: memtable.lastSequence,
       begin: () => {
-        const packs = groupBy(memtable.tables, ([key, { length }]) =>
+        const packs = Map.groupBy(memtable.tables, ([key, { length }]) =>
           length < SHARING.tableRowsMax ? tableKey(sharedTableOf(this.#tables.get(key)!.name)) : key,
         )
         added = [...packs.values()].flatMap((pack) =>
@@ -483,7 +482,7 @@ export class ModelStorage implements StoragePart {
         const visible = files.flatMap((file, i) =>
           (file as ModelFile).values.filter((value) => !isHidden(value, hidden[i])),
         )
-        const values = groupBy(newestValues(visible.filter(({ timeNs }) => isInside(range, timeNs))), measurementOf)
+        const values = Map.groupBy(newestValues(visible.filter(({ timeNs }) => isInside(range, timeNs))), measurementOf)
         return measurements.map((measurement) => {
           const texts = values.get(measurement)?.map((value) => `${placeOf(value)}=${value.value}`)
           return texts === undefined ? '' : `${texts.length} ${texts.sort().join()}`

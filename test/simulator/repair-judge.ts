@@ -3,7 +3,6 @@
  * before the repair, and one later write. A first point also has the field `k`, which nothing changes.
  */
 
-import { groupBy } from '../../src/engine/domain/collections/group-by.js'
 import type { Answered } from './answer-judge.js'
 import type { ShownValue } from './run-statement.js'
 
@@ -114,7 +113,7 @@ export class RepairJudge {
       const origin = written === FIRST ? 'first' : written === LATER ? 'write' : each.value
       return `${['old', 'new'][count] ?? `${count} times changed`} ${origin}`
     }
-    const byPlace = groupBy(shown, ({ series, timeNs }) =>
+    const byPlace = Map.groupBy(shown, ({ series, timeNs }) =>
       nameOf({ host: Number(/host=(\d+)/.exec(series)![1]), timeNs }),
     )
     return new Map([...byPlace].map(([place, values]) => [place, values.map(describe).sort().join(', ')]))

@@ -1,7 +1,7 @@
 /** Finds the fields that have different types in different shard groups, and the times of each type. Pure. */
 
 import type { DebugFieldType, DebugTable } from '../../client/documents/debug-documents.js'
-import { groupBy, quoteIdent } from '../../engine/client.js'
+import { quoteIdent } from '../../engine/client.js'
 
 export interface TypeConflict extends DebugTable {
   readonly field: string
@@ -12,7 +12,7 @@ export interface TypeConflict extends DebugTable {
 }
 
 export function findTypeConflicts(facts: readonly DebugFieldType[]): TypeConflict[] {
-  const fields = groupBy(facts, (fact) =>
+  const fields = Map.groupBy(facts, (fact) =>
     JSON.stringify([fact.database, fact.retention_policy, fact.measurement, fact.field]),
   )
   return [...fields.values()].map(toConflict).filter(({ types }) => types.length > 1)

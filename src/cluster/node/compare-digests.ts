@@ -7,7 +7,6 @@ import {
   type DigestScope,
   type DigestSum,
   firstNotBelow,
-  groupBy,
   type ScopeDigest,
   type TableShard,
   tableKey,
@@ -31,7 +30,7 @@ const NO_POINTS: DigestSum = { digest: '', dayCount: 0, pointCount: 0 }
  */
 export function compareSums(lists: readonly (readonly ScopeDigest[])[], isCounting: boolean) {
   const result = { open: [] as DigestScope[], days: 0, points: 0 }
-  for (const listed of groupBy(lists.flat(), ({ scope }) => keyOf(scope)).values()) {
+  for (const listed of Map.groupBy(lists.flat(), ({ scope }) => keyOf(scope)).values()) {
     const sums = lists.map((_, i) => listed.at(i)?.sum ?? NO_POINTS).filter((sum) => isCounting || sum !== 'unknown')
     if (!isCounting && sums.length < 2) continue
     if (sums.every((sum) => typeof sum === 'object') && sums.every(({ digest }) => digest === sums[0].digest)) {
@@ -95,7 +94,7 @@ export function overlapsDay({ startNs, endNs }: DayDigests['unsure'][number], da
 /** Returns whether a range of the table overlaps a day. It searches for the last range that begins before the day ends. */
 function indexUnsure(unsure: DayDigests['unsure']): (table: TableShard['table'], dayNs: bigint) => boolean {
   const ascending = unsure.map((range) => ({ ...range })).sort((a, b) => Number(a.startNs - b.startNs))
-  const byTable = groupBy(ascending, ({ table }) => tableKey(table))
+  const byTable = Map.groupBy(ascending, ({ table }) => tableKey(table))
   for (const ranges of byTable.values()) {
     // An earlier range may reach further.
     for (let i = 1; i < ranges.length; i++)

@@ -3,7 +3,7 @@
 import type { ComparisonCoverage } from '../../client/documents/cluster-documents.js'
 import { formatDay } from '../../client/text/format-number.js'
 import { floorToInterval } from '../../engine/client.js'
-import { DAY_NS, type DayDigest, type DayDigests, groupBy } from '../../engine/index.js'
+import { DAY_NS, type DayDigest, type DayDigests } from '../../engine/index.js'
 import type { NodeId } from '../raft/messages.js'
 import { overlapsDay } from './compare-digests.js'
 
@@ -38,7 +38,7 @@ export function coverageOf(known: ReadonlyMap<NodeId, DayDigests>, nodes: readon
 }
 
 export function addCoverage(total: ComparisonCoverage, more: Partial<ComparisonCoverage>): ComparisonCoverage {
-  const byNode = groupBy(total.failures.concat(more.failures ?? []), ({ node }) => node)
+  const byNode = Map.groupBy(total.failures.concat(more.failures ?? []), ({ node }) => node)
   const sum = {
     ...total,
     failures: [...byNode.values()].flatMap((failures) => failures.slice(0, LISTED_FAILURES_MAX)),

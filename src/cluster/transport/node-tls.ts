@@ -8,7 +8,7 @@
 import { hkdfSync } from 'node:crypto'
 import type { ConnectionOptions, TlsOptions } from 'node:tls'
 
-/** This is the only PSK cipher with forward secrecy and AEAD. Node 20 has no PSK identity hints in TLS 1.3. */
+/** This is the only PSK cipher with forward secrecy and AEAD. Node has no PSK identity hints in TLS 1.3. */
 const CIPHER = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const
 
 export interface Secrets {
@@ -56,7 +56,7 @@ const NO_NODE = 'the other end is not a cluster node; --join takes the address o
 
 /**
  * Each failure has one code on the client and another on the server. Only the suffixes are the same in all versions of OpenSSL:
- * `ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC` on Node 20 is `ERR_SSL_SSL/TLS_ALERT_BAD_RECORD_MAC` on Node 24.
+ * `ERR_SSL_SSLV3_ALERT_BAD_RECORD_MAC` of one is `ERR_SSL_SSL/TLS_ALERT_BAD_RECORD_MAC` in another.
  */
 const REASON_OF_ENDING = [
   ['_UNKNOWN_PSK_IDENTITY', ONE_SECRET],

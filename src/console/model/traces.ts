@@ -1,7 +1,6 @@
 /** Turns a result into what a chart draws: lines and bands of numbers, or rows of states. Pure. */
 
 import type { AnswerValue } from '../../client/query-answer.js'
-import { groupBy } from '../../engine/client.js'
 import type { Result } from './run-query.js'
 import type { TagFilter } from './view.js'
 
@@ -110,6 +109,6 @@ function hasNumber({ values }: Series, column: number): boolean {
 
 /** Groups the rows by their cells in these columns, and orders the groups by those cells. */
 function splitRows(rows: Series['values'], columns: readonly number[]): Series['values'][] {
-  const groups = groupBy(rows, (row) => JSON.stringify(columns.map((i) => row[i])))
+  const groups = Map.groupBy(rows, (row) => JSON.stringify(columns.map((i) => row[i])))
   return [...groups].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => group)
 }

@@ -5,7 +5,6 @@
  */
 
 import { decodeLogin } from '../../client/decode-login.js'
-import { escapeRawBytes } from './connection/normalise-head.js'
 
 export type Params = ReadonlyMap<string, string>
 
@@ -23,8 +22,7 @@ export const PARAM_COUNT_MAX = 1000
 const ORIGIN = /^https?:\/\/[^/?]*/i
 
 export function parseTarget(target: string): Target {
-  // Before Node 20.19.2, the HTTP parser lets raw UTF-8 pass, with a character for each byte.
-  const url = escapeRawBytes(target[0] === '/' ? target : target.replace(ORIGIN, ''))
+  const url = target[0] === '/' ? target : target.replace(ORIGIN, '')
   const question = url.indexOf('?')
   if (question === -1) return { path: url, params: NO_PARAMS }
   return { path: url.slice(0, question), params: parseForm(url.slice(question + 1)) }

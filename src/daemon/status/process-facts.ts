@@ -4,7 +4,7 @@
 
 import type { StatsFs } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { readDiskSpace } from '../../engine/index.js'
 
 export interface DiskFacts {
@@ -24,7 +24,7 @@ const DELAY_RESOLUTION_MS = 20
 
 export class ProcessFacts {
   readonly #dataDir: string
-  #delay: IntervalHistogram | null = null
+  #delay: ReturnType<typeof monitorEventLoopDelay> | null = null
   #facts: Promise<SlowFacts> | null = null
   #readAtMs = Number.NEGATIVE_INFINITY
 

@@ -1,6 +1,5 @@
 /** Lets the shards aggregate, so that states travel and not rows. It takes only calls whose results equal those of the operators. */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { finishWith } from '../domain/work/steps.js'
 import { gatherColumn } from '../query/operators/column-slice.js'
 import {
@@ -99,7 +98,7 @@ function compileAggregate(
   const checks = new Set<string>()
   const fieldsOf = (some: readonly AggregateCall[]) => some.map(({ field }) => fields[field])
   const types = [...new Set(fieldsOf(calls).map(({ type }) => type))]
-  const costly = groupBy(calls.filter(isCostly), (call) => call.function)
+  const costly = Map.groupBy(calls.filter(isCostly), (call) => call.function)
   const conditions = new Map([...costly].map(([name, some]) => [name, isOneOf(fieldIds, fieldsOf(some))]))
   const results = calls.map((call) => {
     const { type, name } = fields[call.field]

@@ -7,7 +7,6 @@
  */
 
 import pLimit from 'p-limit'
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-changes.js'
@@ -228,7 +227,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
 
   /** The oldest groups of a policy go in one step, with all time before them: a partition may be longer than a group. */
   async *expire<Group extends ShardGroup>(groups: Iterable<Group>): AsyncGenerator<Group> {
-    for (const own of groupBy(groups, ({ database, retentionPolicy }) =>
+    for (const own of Map.groupBy(groups, ({ database, retentionPolicy }) =>
       JSON.stringify([database, retentionPolicy]),
     ).values()) {
       const all = this.#state.shardGroups.ofPolicy(own[0].database, own[0].retentionPolicy)

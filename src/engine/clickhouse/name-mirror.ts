@@ -7,7 +7,6 @@
  */
 
 import pLimit from 'p-limit'
-import { groupBy } from '../domain/collections/group-by.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
@@ -310,7 +309,7 @@ export class NameMirror {
 
   /** With Parquet files, a flush joins the shard groups that have equal types. Here the registry needs none of these changes. */
   #joinRuns(scopes: readonly NameScope[]): void {
-    for (const [id, own] of groupBy(scopes, ({ policy }) => policy)) {
+    for (const [id, own] of Map.groupBy(scopes, ({ policy }) => policy)) {
       const policy = this.#policyOf(id)
       policy?.runtime.fieldTypes.takeChanges(policy.name, new Set(own.map(({ measurement }) => measurement)))
     }

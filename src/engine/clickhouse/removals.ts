@@ -4,7 +4,6 @@
  */
 
 import pLimit from 'p-limit'
-import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
@@ -123,7 +122,7 @@ export class Removals {
     if (deletions.length === 0) return
     const [{ database, measurement, retentionPolicy }] = deletions
     const { seriesTable } = this.#parts.state.runtime(database)
-    const alike = groupBy(deletions, (each) => this.#conditionOf({ ...each, measurement: '' }))
+    const alike = Map.groupBy(deletions, (each) => this.#conditionOf({ ...each, measurement: '' }))
     const conditions = [...alike].flatMap(([scope, some]) =>
       Array.from(this.#joinDeletions(some), (condition) => `${scope} AND (${condition})`),
     )

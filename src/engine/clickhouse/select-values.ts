@@ -8,7 +8,6 @@
  *   f0…  the fields of the request, each null unless the row has a value that can be read as the field's type
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import type { FieldType } from '../domain/field-type.js'
 import { PIECE_ROWS, type Steps } from '../domain/work/steps.js'
 import type { SqlValue } from '../duckdb/duckdb.js'
@@ -204,7 +203,7 @@ export function isOneOf(ids: FieldIds, fields: readonly ScanField[]): string {
 
 /** SQL that is true for the values that one of the fields can read. */
 export function isReadBy(ids: FieldIds, fields: readonly ScanField[]): string {
-  const byType = [...groupBy(fields, ({ type }) => READERS[type][0])].map(
+  const byType = [...Map.groupBy(fields, ({ type }) => READERS[type][0])].map(
     ([isReadable, some]) => `${isOneOf(ids, some)} AND ${isReadable}`,
   )
   return `(${byType.join(' OR ') || 'false'})`

@@ -3,7 +3,6 @@
  * as lists, and they are spread into columns here.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { castColumn } from '../domain/columns/cast-column.js'
 import { type Column, setValid } from '../domain/columns/column.js'
 import { missingColumn } from '../domain/columns/empty-column.js'
@@ -17,7 +16,7 @@ export const VALUE_LISTS = ['field', 'type', 'f', 'i', 's'].map((column) => `gro
 
 /** By the id of a field, its indexes in `fields`. */
 export function indexFields(ids: FieldIds, fields: readonly ScanField[]): ReadonlyMap<unknown, readonly number[]> {
-  const byName = groupBy(fields.keys(), (i) => fields[i].name)
+  const byName = Map.groupBy(fields.keys(), (i) => fields[i].name)
   return new Map([...byName].flatMap(([name, indexes]) => ids.get(name)!.map((id) => [id, indexes] as const)))
 }
 

@@ -5,7 +5,7 @@
  * A query decodes rows of a file's other tables too. The limits of a shared file bound that work.
  */
 
-import { addToGroup, groupBy } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import type { Steps } from '../domain/work/steps.js'
 import type { FileColumn } from '../registry/column-list.js'
 
@@ -104,7 +104,7 @@ function fits(schema: Schema, taken: Schema, { columnsMax }: SharingLimits): boo
 }
 
 function schemaOf(columns: readonly SchemaColumn[]): Schema {
-  const byName = groupBy(columns, ({ name }) => name.toLowerCase())
+  const byName = Map.groupBy(columns, ({ name }) => name.toLowerCase())
   return new Map(Array.from(byName, ([name, same]) => [name, same.map(describe).sort().join()]))
 }
 

@@ -7,7 +7,6 @@
  */
 
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import type { Steps } from '../domain/work/steps.js'
 import { bytesIn, type FileEntry, isShared, rowsIn } from '../registry/file-entry.js'
 import { packTables, type SchemaColumn, type SharingLimits, type SmallTable, weighStored } from './pack-tables.js'
@@ -63,7 +62,7 @@ export function* planOutputs(
     }
     if (++count % TABLES_PER_STEP === 0) yield null
   }
-  for (const [position, tables] of groupBy(small, (run) => run.position)) {
+  for (const [position, tables] of Map.groupBy(small, (run) => run.position)) {
     for (const runs of yield* packTables(tables, limits)) outputs.push({ runs, position })
   }
   return outputs

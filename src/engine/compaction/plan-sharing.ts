@@ -6,7 +6,7 @@
  * ends up in one file, and files that are mostly empty are joined.
  */
 
-import { addToGroup, groupBy } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { type FileEntry, isCold, isShared, measurementsIn } from '../registry/file-entry.js'
 import { type SharingLimits, weighStored } from './pack-tables.js'
@@ -41,8 +41,8 @@ export function filesByMeasurement(files: readonly FileEntry[]): Map<string, Fil
 
 function planLevel(ordered: readonly FileEntry[], { limits, hiddenCount, isFaulty }: SharingFacts): FileEntry[] {
   const shared = ordered.filter((file) => isShared(file) && !isCold(file) && !isFaulty(file))
-  for (const [, ofLevel] of [...groupBy(shared, ({ level }) => level)].sort(([a], [b]) => a - b)) {
-    const generations = [...groupBy(ofLevel, ({ maxSequence }) => maxSequence).values()]
+  for (const [, ofLevel] of [...Map.groupBy(shared, ({ level }) => level)].sort(([a], [b]) => a - b)) {
+    const generations = [...Map.groupBy(ofLevel, ({ maxSequence }) => maxSequence).values()]
     if (generations.length >= limits.filesPerLevelMax) return generations.slice(0, limits.filesPerLevelMax).flat()
   }
   return shared.filter((file) => hiddenCount(file) >= limits.hiddenCountMax)

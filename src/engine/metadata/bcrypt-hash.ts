@@ -69,7 +69,7 @@ function startThread(): Thread {
     if (pending.length === 0) worker.unref()
   })
   // An error ends the worker. The next check starts another one.
-  worker.on('error', (error) => {
+  worker.on('error', (error: Error) => {
     thread = null
     for (const { reject } of pending.splice(0)) reject(error)
   })

@@ -1,6 +1,6 @@
 /** Buckets of a materialized view, by the measurement of its source. A list is immutable, and its size is bounded. */
 
-import { addToGroup } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import { coarsenRanges, type RangeSet, rangeSetOf, subtractRanges } from '../domain/range-set.js'
 import type { TimeRange } from '../domain/time-range.js'
 

@@ -1,6 +1,6 @@
 /** Finds the claims of a scope. Building it takes a step for each measurement and each shard group of a claim, and none for a field. */
 
-import { addToGroup } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import type { Schema } from '../domain/type-run.js'
 import { fieldsIn, groupsOf, measurementsOf, type NewFields } from './new-fields.js'
 

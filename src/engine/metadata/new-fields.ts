@@ -5,7 +5,6 @@
  * The replicated state depends on the results of `scopesOf` and `joinScopes`, and on their order. A change needs a new protocol version.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import type { FieldType } from '../domain/field-type.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { Schema } from '../domain/type-run.js'
@@ -73,18 +72,20 @@ export function scopesOf(joined: NewFields): NewFields[] {
 
 /** The reverse of `scopesOf`. The scopes must be of one policy. */
 export function joinScopes(scopes: readonly NewFields[]): NewFields[] {
-  const byList = groupBy(scopes, ({ fields }) => fields).values()
-  const uniform = [...groupBy(byList, ([{ fields }]) => JSON.stringify(fields)).values()].flatMap((equal) => {
-    const runs = [...groupBy(equal.flat(), ({ measurement }) => measurement).values()].flatMap(joinGroups)
-    return [...groupBy(runs, (run) => `${run.startNs} ${run.endNs} ${run.groupNs}`).values()].flatMap(joinMeasurements)
+  const byList = Map.groupBy(scopes, ({ fields }) => fields).values()
+  const uniform = [...Map.groupBy(byList, ([{ fields }]) => JSON.stringify(fields)).values()].flatMap((equal) => {
+    const runs = [...Map.groupBy(equal.flat(), ({ measurement }) => measurement).values()].flatMap(joinGroups)
+    return [...Map.groupBy(runs, (run) => `${run.startNs} ${run.endNs} ${run.groupNs}`).values()].flatMap(
+      joinMeasurements,
+    )
   })
-  return [...groupBy(uniform, (each) => JSON.stringify(measurementsOf(each))).values()].flatMap(joinFieldLists)
+  return [...Map.groupBy(uniform, (each) => JSON.stringify(measurementsOf(each))).values()].flatMap(joinFieldLists)
 }
 
 function joinGroups(scopes: NewFields[]): NewFields[] {
   scopes.sort((a, b) => Number(a.startNs - b.startNs))
   const runs: NewFields[] = []
-  for (let i = 0; i < scopes.length; ) {
+  for (let i = 0; i < scopes.length;) {
     const first = scopes[i]
     const groupNs = first.endNs - first.startNs
     let { endNs } = first

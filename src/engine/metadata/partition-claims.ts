@@ -4,7 +4,6 @@
  */
 
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
-import { groupBy } from '../domain/collections/group-by.js'
 
 /** The partitions `first` to `last` of a policy, with both ends. */
 export interface PartitionRun {
@@ -31,7 +30,7 @@ export function withClaims(
   shardCount: number | undefined,
 ): PartitionClaim[] {
   const added = runs.flatMap((run) => gapsIn(run, claims)).map((gap) => (shardCount ? { shardCount, ...gap } : gap))
-  const byPolicy = [...groupBy([...claims, ...added], ({ policy }) => policy)].sort(([a], [b]) => (a < b ? -1 : 1))
+  const byPolicy = [...Map.groupBy([...claims, ...added], ({ policy }) => policy)].sort(([a], [b]) => (a < b ? -1 : 1))
   return byPolicy.flatMap(([, own]) => joinAdjacent(own.sort((a, b) => a.first - b.first)))
 }
 

@@ -4,7 +4,6 @@
  * delete to end before they change the set of files, so that each file knows which deletes it has seen.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { keepNumbers } from '../domain/collections/keep-numbers.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { type TableName, tableKey } from '../domain/table-name.js'
@@ -206,7 +205,7 @@ export class RowDeletions {
   /** Removes the series and hides the field types that these lost files have left without a row. Call it in a turn of the commits. */
   async forgetNamesOf(files: readonly RowsOfTable[]): Promise<MetaChange[]> {
     const changes: MetaChange[] = []
-    const byMeasurement = groupBy(files, ({ table }) => tableKey({ ...table, retentionPolicy: '' }))
+    const byMeasurement = Map.groupBy(files, ({ table }) => tableKey({ ...table, retentionPolicy: '' }))
     for (const [{ table }] of byMeasurement.values()) {
       const runtime = this.#state.runtimes.get(table.database)
       if (runtime === undefined) continue

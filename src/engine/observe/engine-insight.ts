@@ -6,7 +6,6 @@
 
 import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
 import { STALL_TEXT } from '../disk/stall-watch.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
@@ -144,10 +143,10 @@ export class LocalInsight implements EngineInsight {
     for (const { table, rowCount, minNs, maxNs } of state.storage.spansInMemory()) {
       parts.push({ table, fileCount: 0, byteCount: 0, rowCount, memoryRowCount: rowCount, minNs, maxNs })
     }
-    const byDatabase = groupBy(parts, ({ table }) => table.database)
+    const byDatabase = Map.groupBy(parts, ({ table }) => table.database)
     return [...state.meta.databases.values()].map(({ name, retentionPolicies, defaultRetentionPolicy }) => {
       const runtime = state.runtime(name)
-      const byPolicy = groupBy(byDatabase.get(name) ?? [], ({ table }) => table.retentionPolicy)
+      const byPolicy = Map.groupBy(byDatabase.get(name) ?? [], ({ table }) => table.retentionPolicy)
       const policies = retentionPolicies.map((policy) => ({
         policy,
         ...sumOf(byPolicy.get(policy.name) ?? []),

@@ -4,7 +4,7 @@
  * is made, so a large copy needs little memory.
  */
 
-import { addToGroup } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { type Column, isValid } from '../domain/columns/column.js'
 import { takeTimes } from '../domain/columns/take-values.js'

@@ -1,6 +1,5 @@
 /** Loads metadata, series, field types and files from the registry, at the start. */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
@@ -61,7 +60,7 @@ async function loadSeriesAndTypes(state: EngineState): Promise<void> {
     }
   }
   for await (const entries of registry.types()) {
-    for (const [database, own] of groupBy(entries, ({ table }) => table.database)) {
+    for (const [database, own] of Map.groupBy(entries, ({ table }) => table.database)) {
       const runtime = state.runtimes.get(database)
       if (runtime !== undefined) runtime.fieldTypes.load(own)
       else for (const { table, run } of own) left.push({ kind: 'remove-types', key: typesKey(table, run.startNs) })

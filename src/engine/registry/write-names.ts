@@ -5,7 +5,6 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { bytesText } from '../domain/collections/bytes-text.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { forEachRun, type NumberRuns } from '../domain/collections/number-runs.js'
 import type { TableName } from '../domain/table-name.js'
 import { operationsOf } from './encode-changes.js'
@@ -28,7 +27,7 @@ export async function operationsWithNames(
   store: RegistryStore,
   changes: readonly MetaChange[],
 ): Promise<Iterable<Operation>> {
-  const byTable = groupBy(changes.filter(hasLongList), (change) => namesKey(tableOf(change)))
+  const byTable = Map.groupBy(changes.filter(hasLongList), (change) => namesKey(tableOf(change)))
   const encoded = new Map<MetaChange, Operation[]>()
   const last: Operation[] = []
   for (const [key, own] of byTable) {

@@ -1,7 +1,6 @@
 /** The journals of a repair are policies of `_repairs`. Together they have each value that it changed, before and after. */
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TableName } from '../domain/table-name.js'
@@ -93,7 +92,7 @@ export function listJournals(state: Metadata, repair: Repair, policy: string): R
     }
   }
   journals.sort((a, b) => compareBytewise(a.table.measurement, b.table.measurement))
-  return groupBy(journals, ({ table }) => table.measurement)
+  return Map.groupBy(journals, ({ table }) => table.measurement)
 }
 
 /** The times at which the journals have rows, in whole shard groups. */

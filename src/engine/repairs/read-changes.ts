@@ -1,6 +1,5 @@
 /** Reads a table beside the journals of its repairs, in pieces of bounded size. The newest piece comes first. */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import type { TableName } from '../domain/table-name.js'
 import { intersects, isInside, rangeAround, shiftRange, type TimeRange } from '../domain/time-range.js'
 import { COPIES_DATABASE, type JournalRole, type Repair } from '../metadata/repair.js'
@@ -43,7 +42,7 @@ export async function* readChanges(reader: StateReader, read: ChangesRead): Asyn
     const sources = [own, ...journals.keys()]
     const found = await findRows(reader, sources, range)
     for await (const { rows } of found === null ? [] : readPieces(reader, sources, found)) {
-      yield Array.from(groupBy(rows, ({ tags }) => seriesKey(tags)).values(), (parts) => ({
+      yield Array.from(Map.groupBy(rows, ({ tags }) => seriesKey(tags)).values(), (parts) => ({
         current: parts.filter(({ source }) => source === own),
         recorded: ({ id }, roles) =>
           roles.flatMap((role) =>

@@ -2,7 +2,6 @@
 
 import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import { firstNotBelow } from '../domain/collections/first-not-below.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import type { ColumnType } from '../domain/columns/column.js'
 import { takeTimes, takeValues } from '../domain/columns/take-values.js'
 import { intersection, isInside, shiftRange, type TimeRange } from '../domain/time-range.js'
@@ -147,7 +146,7 @@ async function readTargets(context: RepairContext, piece: Piece, landings: reado
   // The values of one summary meet as a whole.
   const keyOf = (name: string, type: ColumnType): string =>
     (plan.kind !== 'points' && parseRollupField(name)?.field) || `${type} ${name}`
-  for (const [measurement, own] of groupBy(landings, ({ moved }) => moved[0].rows.measurement)) {
+  for (const [measurement, own] of Map.groupBy(landings, ({ moved }) => moved[0].rows.measurement)) {
     const table = { database, retentionPolicy, measurement }
     if (catalog.fieldTypes(table, range).size === 0) continue
     const byOrdinal = new Map<number, Landing>()

@@ -1,6 +1,5 @@
 /** Decides between values that land on one series, time and field. The loser is taken out of its rows. */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import type { Column } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { Steps } from '../domain/work/steps.js'
@@ -94,7 +93,7 @@ export function* settleConflicts(parts: readonly SeriesRows[], conflicts: Confli
       return { rows, name, column: { ...column, validity } }
     }),
   )
-  for (const rivals of groupBy(claims.flat(), ({ name }) => name).values()) {
+  for (const rivals of Map.groupBy(claims.flat(), ({ name }) => name).values()) {
     if (rivals.length > 1) yield* settleField(rivals, conflicts)
   }
   return parts.map((rows, i) => ({ ...rows, fields: claims[i].map(({ name, column }) => ({ name, column })) }))

@@ -5,7 +5,6 @@
 
 import { bySequence } from '../compaction/plan-compaction.js'
 import { filesByMeasurement } from '../compaction/plan-sharing.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf, type TableName } from '../domain/table-name.js'
 import { type TableShard, tableShardKey } from '../domain/table-shard.js'
@@ -21,7 +20,7 @@ const EMPTY_SHARDS_AT_A_TIME = 2048
 /** `wanted`: null = all. Call it in a turn of the commits. Throws `corrupt` when one of the files is damaged. */
 export async function listShards(state: EngineState, wanted: readonly TableShard[] | null): Promise<ShardFiles[]> {
   const { storage } = state
-  const byGroup = groupBy(wanted ?? allGroups(state), ({ table, bucketStartNs }) =>
+  const byGroup = Map.groupBy(wanted ?? allGroups(state), ({ table, bucketStartNs }) =>
     tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
   )
   const revisions = (): string => Array.from(byGroup.values(), ([group]) => storage.groupOf(group)?.revision).join()
@@ -115,7 +114,7 @@ function joinShards(shards: readonly ShardFiles[]): ShardFiles {
   const [{ table, bucketStartNs }] = shards
   const uses = shards.flatMap((shard) => shard.files.map((file) => ({ file, measurement: shard.table.measurement })))
   const files = Array.from(
-    groupBy(uses, ({ file }) => file),
+    Map.groupBy(uses, ({ file }) => file),
     ([file, used]) => {
       const { members } = file
       return members === undefined || members.names.length === used.length

@@ -5,7 +5,6 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { filesByMeasurement } from '../compaction/plan-sharing.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import { type TableShard, tableShardKey } from '../domain/table-shard.js'
@@ -52,7 +51,7 @@ export class LocalShards implements ReplicaShards {
     const shards = files.flatMap((file) =>
       tablesIn(file).map((table) => ({ table, bucketStartNs: file.bucketStartNs })),
     )
-    return [...groupBy(shards, tableShardKey).values()].map(([first]) => first)
+    return [...Map.groupBy(shards, tableShardKey).values()].map(([first]) => first)
   }
 
   async checkFiles(): Promise<readonly number[]> {
@@ -227,12 +226,12 @@ export class LocalShards implements ReplicaShards {
   ): Promise<Map<string, number[]>> {
     const { storage } = this.#parts.state
     const isKnown = (id: bigint): boolean => seriesTable.ordinalOfId(id) >= 0
-    const byMeasurement = groupBy(tombstones, ({ table }) => table.measurement)
+    const byMeasurement = Map.groupBy(tombstones, ({ table }) => table.measurement)
     const found = new Set<number>()
     for (const copy of copies) {
       for await (const key of storage.unknownSeriesIn(copy, isKnown)) seriesTable.internKey(key)
       const known = [...(await storage.seriesIn(copy))].filter(isKnown)
-      const all = groupBy(known, (id) => seriesTable.measurementOf(seriesTable.ordinalOfId(id)))
+      const all = Map.groupBy(known, (id) => seriesTable.measurementOf(seriesTable.ordinalOfId(id)))
       for (const measurement of measurementsIn(copy)) {
         const hidden = byMeasurement.get(measurement)?.filter(({ fileIds }) => fileIds.has(copy.id)) ?? []
         const ids = all.get(measurement) ?? []
@@ -240,7 +239,7 @@ export class LocalShards implements ReplicaShards {
         for (const id of visible) found.add(seriesTable.ordinalOfId(id))
       }
     }
-    return groupBy(found, (ordinal) => seriesTable.measurementOf(ordinal))
+    return Map.groupBy(found, (ordinal) => seriesTable.measurementOf(ordinal))
   }
 
   /** Whether each table has the same files here, and no other ones that would go. Equal bytes alone may have other members. */

@@ -1,7 +1,6 @@
 /** Checks the invariants in the header of tables.ts, by building each index again from the tables' own files. It walks over all files. */
 
 import { bySequence } from '../compaction/plan-compaction.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { type FileEntry, isShared, tablesIn } from '../registry/file-entry.js'
 import type { Tables } from './tables.js'
 
@@ -10,7 +9,7 @@ export function checkTables(tables: Tables): string[] {
   const all = [...tables.values()]
   const files = all.flatMap((table) => table.files)
   const members = files.filter(isShared).flatMap((file) => tablesIn(file).map((name) => ({ name, file })))
-  const shares = groupBy(members, ({ name }) => tables.find(name))
+  const shares = Map.groupBy(members, ({ name }) => tables.find(name))
   const tombstonesOf = (file: FileEntry) =>
     tables.membersOf([file]).flatMap(({ tombstones }) => tombstones.filter(({ fileIds }) => fileIds.has(file.id)))
   const invariants = {

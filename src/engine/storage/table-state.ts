@@ -3,7 +3,7 @@
  */
 
 import { bySequence, hidesMember } from '../compaction/plan-compaction.js'
-import { addToGroup, groupBy } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import type { TableName } from '../domain/table-name.js'
 import { later, TIMESTAMP_NS_MIN, type TimeRange, type TimeSpan } from '../domain/time-range.js'
 import { subsumes } from '../domain/tombstone.js'
@@ -23,7 +23,7 @@ const NO_TOTALS = totalsOf(NO_FILES)
 type FilesByShardGroup = Iterable<readonly [bucketStartNs: bigint, files: readonly FileEntry[]]>
 
 export function filesByShardGroup(files: readonly FileEntry[]): FilesByShardGroup {
-  return groupBy(files, (file) => file.bucketStartNs)
+  return Map.groupBy(files, (file) => file.bucketStartNs)
 }
 
 export class TableState {

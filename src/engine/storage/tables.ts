@@ -13,7 +13,6 @@
  */
 
 import { bySequence } from '../compaction/plan-compaction.js'
-import { groupBy } from '../domain/collections/group-by.js'
 import { pushAll } from '../domain/collections/push-all.js'
 import { sharedTableOf, type TableName, type TableScope, tableKey } from '../domain/table-name.js'
 import type { TableShard } from '../domain/table-shard.js'
@@ -129,7 +128,7 @@ export class Tables {
   /** Leaves the tombstones as they are. The tables must have the removed files. */
   replaceFiles(removed: readonly FileEntry[], added: readonly FileEntry[]): void {
     const gone = new Set(removed)
-    for (const [table, changed] of groupBy([...removed, ...added], (file) => this.open(file.table))) {
+    for (const [table, changed] of Map.groupBy([...removed, ...added], (file) => this.open(file.table))) {
       table.files = [...table.files, ...changed].filter((file) => !gone.has(file)).sort(bySequence)
       if (table.files.length > 0) this.#withFiles.add(table)
       else this.#withFiles.delete(table)
@@ -167,7 +166,7 @@ export class Tables {
 
   /** For files that have just changed. They replace the tombstones with the same id. */
   putTombstones(tombstones: readonly TombstoneEntry[]): void {
-    for (const [table, own] of groupBy(tombstones, (each) => this.open(each.table))) {
+    for (const [table, own] of Map.groupBy(tombstones, (each) => this.open(each.table))) {
       table.putTombstones(own)
       this.#policyOf(table.name)!.hiding.add(table)
     }

@@ -6,7 +6,6 @@
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
-import { groupBy } from '../domain/collections/group-by.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { sharedTableOf } from '../domain/table-name.js'
 import { type TableShard, tableShardKey } from '../domain/table-shard.js'
@@ -303,7 +302,7 @@ export class Flusher {
 
   /** The measurements of these files by database, without databases that were dropped. */
   #measurementsOf(files: readonly FileEntry[]): { runtime: DatabaseRuntime; measurements: ReadonlySet<string> }[] {
-    return [...groupBy(files, ({ table }) => table.database)].flatMap(([database, ofDatabase]) => {
+    return [...Map.groupBy(files, ({ table }) => table.database)].flatMap(([database, ofDatabase]) => {
       const runtime = this.#state.runtimes.get(database)
       return runtime === undefined
         ? []

@@ -4,7 +4,6 @@
  */
 
 import { Mutex } from 'es-toolkit/promise'
-import { groupBy } from '../domain/collections/group-by.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { intersection } from '../domain/time-range.js'
 import { eachAtOnce } from '../domain/work/each-at-once.js'
@@ -63,7 +62,7 @@ export async function computeRuns(runs: readonly BucketRun[], signal: AbortSigna
     measurementsOf(state, database, view, run).map((measurement) => ({ measurement, run })),
   )
   await eachAtOnce(
-    [...groupBy(all, ({ measurement }) => view.targetOf(measurement)).values()],
+    [...Map.groupBy(all, ({ measurement }) => view.targetOf(measurement)).values()],
     WAITING_MAX,
     async (own) => {
       await working.acquire()

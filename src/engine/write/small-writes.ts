@@ -4,7 +4,7 @@
  * anything is wrong with one of them, each goes the usual way.
  */
 
-import { addToGroup } from '../domain/collections/group-by.js'
+import { addToGroup } from '../domain/collections/add-to-group.js'
 import { parseBodies } from '../line-protocol/parse-bodies.js'
 import type { WriteOutcome, WriteRequest } from '../ports/write-request.js'
 import { findPolicy, storeIfPlain, type WritePath } from './store-points.js'

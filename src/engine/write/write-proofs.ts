@@ -3,7 +3,6 @@
  * type. A write of known fields that has nothing to refuse needs no proof.
  */
 
-import { groupBy } from '../domain/collections/group-by.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { ClaimLookup } from '../metadata/check-batch.js'
 import type { ScopeTypes } from '../metadata/field-types.js'
@@ -67,7 +66,7 @@ export class WriteProofs {
 
   async #claimWaiting(): Promise<void> {
     const { meta } = this.#state
-    const byPolicy = groupBy(this.#waiting, ([first]) => JSON.stringify([first.database, first.retentionPolicy]))
+    const byPolicy = Map.groupBy(this.#waiting, ([first]) => JSON.stringify([first.database, first.retentionPolicy]))
     const all = [...byPolicy.values()].flatMap((writes) => joinScopes(claimsIn(meta).unclaimed(writes.flat())))
     this.#waiting = []
     let claims: NewFields[] = []

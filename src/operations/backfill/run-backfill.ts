@@ -7,7 +7,6 @@
  * `shard-readers.ts` and `copy-pass.ts`. From a server it reads with `rows/read-rows.ts`, as `debug diff`, `export` and `restore` do.
  */
 
-import { groupBy } from '../../engine/client.js'
 import type { PointColumns } from '../../engine/index.js'
 import type { ProgressSink } from '../progress.js'
 import { SliceReader } from '../rows/slice-reader.js'
@@ -62,7 +61,7 @@ export async function runBackfill(options: RunOptions): Promise<RunTally> {
 }
 
 function plannedWork(plan: BackfillPlan, journal: Pick<Journal, 'entries'>): PlannedWork[] {
-  const done = groupBy(doneSlices(journal.entries), (slice) => keyOf(slice.retentionPolicy, slice.measurement))
+  const done = Map.groupBy(doneSlices(journal.entries), (slice) => keyOf(slice.retentionPolicy, slice.measurement))
   const ranges = new Map(plan.policies.map((policy) => [policy.name, policy.ranges.map(toRange)]))
   return plan.measurements.map(({ retentionPolicy, name }) => ({
     retentionPolicy,

@@ -15,7 +15,7 @@
  * A set that lacks files may not push out a whole one, so the rules are applied to whole sets alone as well.
  */
 
-import { DAY_MS, groupBy } from '../../engine/client.js'
+import { DAY_MS } from '../../engine/client.js'
 import { inOrderMade, type MadeSet } from './made-order.js'
 
 export interface RetentionRules {
@@ -56,7 +56,7 @@ export function hasRules(rules: RetentionRules): boolean {
 /** `sets` in any order. */
 export function planRetention(sets: readonly DatedSet[], rules: RetentionRules): RetentionPlan {
   const newestFirst = inOrderMade(sets).reverse()
-  const groups = groupBy(newestFirst, ({ group }) => group)
+  const groups = Map.groupBy(newestFirst, ({ group }) => group)
   const kept = new Map<string, string[]>()
   for (const group of groups.values()) {
     planGroup(group, rules, kept)

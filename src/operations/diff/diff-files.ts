@@ -5,7 +5,7 @@
  */
 
 import type { DebugFile, DebugTable } from '../../client/documents/debug-documents.js'
-import { groupBy, type TimeRange } from '../../engine/client.js'
+import type { TimeRange } from '../../engine/client.js'
 import { parseTime } from '../rows/list-tables.js'
 import { dayOf } from '../rows/time-ranges.js'
 import type { DiffTable } from './side-reader.js'
@@ -85,7 +85,7 @@ function identityOf({ sha256, hidden }: DebugFile): string {
 }
 
 function groupByShardGroup(files: readonly DebugFile[]): Map<string, DebugFile[]> {
-  return groupBy(files, (file) => `${tableKey(file)}\0${file.bucket}`)
+  return Map.groupBy(files, (file) => `${tableKey(file)}\0${file.bucket}`)
 }
 
 function tableKey({ database, retention_policy, measurement }: DebugTable): string {

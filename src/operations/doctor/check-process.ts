@@ -4,17 +4,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import { type Finding, fail, ok, warn } from './finding.js'
 
 const MIB = 2 ** 20
-const NODE_MIN = [20, 18, 1]
+const NODE_MIN = [26]
 /** The last day of security fixes for each major version, from the schedule in the repository nodejs/Release. */
-const NODE_ENDS: ReadonlyMap<number, string> = new Map([
-  [20, '2026-04-30'],
-  [21, '2024-06-01'],
-  [22, '2027-04-30'],
-  [23, '2025-06-01'],
-  [24, '2028-04-30'],
-  [25, '2026-06-01'],
-  [26, '2029-04-30'],
-])
+const NODE_ENDS: ReadonlyMap<number, string> = new Map([[26, '2029-04-30']])
 /** Every connection takes a descriptor, and so does every file that a query reads. */
 const OPEN_FILES_MIN = 1024
 const OPEN_FILES_WANTED = 16_384

@@ -6,17 +6,7 @@ import { FOR_ALL_TYPES, reduce, type Sample, SELECTORS, select } from './functio
 import { type Condition, holds, type Question } from './question.js'
 import type { Table } from './table.js'
 import { bucketStart, bucketStarts, DAY, hasOddStart, type Interval, isInside } from './times.js'
-import {
-  type Cell,
-  type FieldType,
-  groupBy,
-  isNumeric,
-  preferredType,
-  type Row,
-  readAs,
-  type Tags,
-  titleOf,
-} from './values.js'
+import { type Cell, type FieldType, isNumeric, preferredType, type Row, readAs, type Tags, titleOf } from './values.js'
 
 export interface FluxSample extends Sample {
   readonly measurement: string
@@ -107,7 +97,7 @@ function windowsOf(question: Question, name: string, compute: (own: FluxSample[]
     ...(zone ? [`location: {zone: "${zone}", offset: 0h}`] : []),
   ]
   const rowsOf = (samples: FluxSample[]): Row[] => {
-    const windows = groupBy(samples, ({ time }) => bucketStart(interval, time))
+    const windows = Map.groupBy(samples, ({ time }) => bucketStart(interval, time))
     const ofNone = name === 'count' ? 0n : undefined
     return (createsEmpty ? starts : [...windows.keys()]).map((start) =>
       rowOf(windows.has(start) ? compute(windows.get(start)!) : ofNone, stops.get(start)),
@@ -124,7 +114,7 @@ function fitInterval(interval: Interval, question: Question): Interval {
 }
 
 function expectedOf(samples: readonly FluxSample[], keys: Question['groupBy'], rowsOf: (own: FluxSample[]) => Row[]) {
-  const groups = groupBy(samples, ({ measurement, tags }) =>
+  const groups = Map.groupBy(samples, ({ measurement, tags }) =>
     titleOf(measurement, keys === '*' ? tags : Object.fromEntries(keys.map((key) => [key, tags[key] ?? '']))),
   )
   return new Map([...groups].map(([title, own]) => [title, rowsOf(own).map((row) => [row])]))

@@ -20,7 +20,6 @@ import {
   type Cell,
   type Expected,
   type FieldType,
-  groupBy,
   Near,
   preferredType,
   type Row,
@@ -58,7 +57,7 @@ export class Select {
     this.#rollup = policy === 'autogen' ? rollup : null
     this.#tables = database.filter((table) => table.policy === policy && (measurements?.includes(table.name) ?? true))
     this.#range = question.fill === 'prior' ? { end: question.end } : this.#rangeOf(calls.find(looksBack))
-    const byField = groupBy(
+    const byField = Map.groupBy(
       this.#tables.flatMap((table) => table.typesIn(question.isSubquery ? {} : this.#range)),
       ([field]) => field,
     )
@@ -74,7 +73,7 @@ export class Select {
       const points = table.points
         .filter((point) => isInside(this.#range, point.time))
         .filter((point) => holds(this.#question.where, point.tags, (field) => this.#read(point, { field })))
-      const series = [...groupBy(points, ({ tags }) => titles.get(tags)!)]
+      const series = [...Map.groupBy(points, ({ tags }) => titles.get(tags)!)]
         .filter(([title]) => counted?.includes(title) ?? true)
         .map(([, all]) => ({ measurement: table.name, tags: this.#groupTags(all[0].tags), slots: this.#slots(all) }))
         .filter(({ slots }) => slots.length > 0)
@@ -121,7 +120,7 @@ export class Select {
     if (rollup === null || !SELECTORS.includes(call.name)) return samples
     // Before the seam, a selector sees one value for each bucket, with the time of the bucket.
     const expired = samples.filter(({ time }) => time < rollup.seam)
-    const chosen = [...groupBy(expired, ({ time }) => rollup.bucketOf(time))].map(([time, own]) => ({
+    const chosen = [...Map.groupBy(expired, ({ time }) => rollup.bucketOf(time))].map(([time, own]) => ({
       ...select(call, own, false)[0],
       time,
     }))
@@ -166,9 +165,9 @@ export class Select {
   /** `points`: those of the group. */
   #buckets<S extends Sample>(samples: readonly S[], points: readonly Point[]): Map<bigint, S[]> {
     const { interval, start, calls } = this.#question
-    if (interval === undefined) return groupBy(samples, () => start ?? 0n)
+    if (interval === undefined) return Map.groupBy(samples, () => start ?? 0n)
     const isRead = (point: Point): boolean => calls.some((call) => this.#read(point, call) !== undefined)
-    const buckets = [...groupBy(samples, ({ time }) => bucketStart(interval, time))].map(([time, own]) => {
+    const buckets = [...Map.groupBy(samples, ({ time }) => bucketStart(interval, time))].map(([time, own]) => {
       const second = repeatedStart(interval, time)
       const isLate = second !== undefined && points.find((point) => point.time >= time && isRead(point))!.time >= second
       return [isLate ? second : time, own] as const
@@ -265,7 +264,7 @@ export function looksBack({ outer }: Call): boolean {
 
 /** `rows` are in the order of time. */
 export function slotsOf(rows: readonly Row[]): Row[][] {
-  return [...groupBy(rows, (row) => row['time']).values()].flatMap((tied) => tied.map(() => tied))
+  return [...Map.groupBy(rows, (row) => row['time']).values()].flatMap((tied) => tied.map(() => tied))
 }
 
 function between(before: Sample<Cell | undefined>, after: Sample<Cell | undefined>, time: bigint): Near {

@@ -5,7 +5,7 @@ import { reduce, type Sample } from './functions.js'
 import type { Question } from './question.js'
 import type { Table } from './table.js'
 import { floorTo, isInside } from './times.js'
-import { ascending, type Expected, groupBy, isNumeric, preferredType, type Row, readAs } from './values.js'
+import { ascending, type Expected, isNumeric, preferredType, type Row, readAs } from './values.js'
 
 export interface Check {
   readonly text: string
@@ -23,7 +23,7 @@ export function answerSql({ policy, measurements, start, end, where }: Question,
   const table = tables.find((each) => each.policy === policy && each.name === (measurements?.[0] ?? 'cpu'))
   if (table === undefined || table.groups.length === 0) return []
   // A field has the type that InfluxQL chooses over all time. Its strings and booleans then have columns of their own.
-  const columns = [...groupBy(table.typesIn({}), ([field]) => field)].flatMap(([field, found]) => {
+  const columns = [...Map.groupBy(table.typesIn({}), ([field]) => field)].flatMap(([field, found]) => {
     const types = new Set(found.map(([, type]) => type))
     const main = preferredType(types)!
     const others = [...types].filter((type) => type !== main && !isNumeric(type))
@@ -64,7 +64,7 @@ export function answerSql({ policy, measurements, start, end, where }: Question,
   const calls = columns
     .filter(({ type }) => isNumeric(type))
     .flatMap((column) => Object.entries(TOTALS).map(([sql, name]) => ({ ...column, sql, name })))
-  const byHost = [...groupBy(points, ({ tags }) => tags['host'])].sort(([a], [b]) => ascending(a, b))
+  const byHost = [...Map.groupBy(points, ({ tags }) => tags['host'])].sort(([a], [b]) => ascending(a, b))
   const totals = byHost.map(([name, own]) => {
     const cells = calls.map((call, i) => {
       const all = own.map(({ time, fields }) => ({ time, value: readAs(fields[call.field], call.type) }))

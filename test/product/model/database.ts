@@ -4,7 +4,6 @@ import { type Condition, holds } from './question.js'
 import type { Rollup } from './rollup.js'
 import { type Point, Table, type TypedPoint } from './table.js'
 import { isInside, type Range } from './times.js'
-import { groupBy } from './values.js'
 import { type IsStillThere, VIEW_POLICY, type View, ViewState } from './view.js'
 
 export interface Deletion extends Range {
@@ -61,7 +60,7 @@ export class Database {
 
   /** Writes nothing, and returns false, if a point has a closed time or a field of the wrong type, or the points lack a hidden field. */
   writeAll(points: readonly (readonly [table: Pick<Table, 'policy' | 'name'>, point: TypedPoint])[]): boolean {
-    const byTable = groupBy(points, ([{ policy, name }]) => this.table(policy, name))
+    const byTable = Map.groupBy(points, ([{ policy, name }]) => this.table(policy, name))
     for (const [table, own] of byTable) {
       if (!own.every(([, point]) => table.accepts(point) && !this.isClosed(table.policy, point.time))) return false
       for (const [group, fields] of table.hiddenFields()) {

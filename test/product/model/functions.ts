@@ -2,7 +2,7 @@
 
 import type { Call } from './question.js'
 import { SECOND } from './times.js'
-import { AnyOf, ascending, type Cell, type FieldType, groupBy, Near, type Value, wrap } from './values.js'
+import { AnyOf, ascending, type Cell, type FieldType, Near, type Value, wrap } from './values.js'
 
 export interface Sample<V = Value> {
   readonly time: bigint
@@ -73,7 +73,7 @@ export function reduce(
       return count < 2 ? undefined : near(Math.sqrt(squares / (count - 1)), size())
     }
     case 'mode': {
-      const groups = [...groupBy(values, (value) => value).values()].sort((a, b) => b.length - a.length)
+      const groups = [...Map.groupBy(values, (value) => value).values()].sort((a, b) => b.length - a.length)
       return anyOf(groups.filter(({ length }) => length === groups[0].length).map(([value]) => value))
     }
     default:

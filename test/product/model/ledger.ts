@@ -5,7 +5,7 @@
 
 import { type Every, NEVER, ROLLUP_INTERVALS } from './rollup.js'
 import { floorTo, isInside, type Range } from './times.js'
-import { ascending, groupBy } from './values.js'
+import { ascending } from './values.js'
 
 /** One field of one point. A change replaces the object, so an undo can go by identity. */
 export interface Reading {
@@ -54,7 +54,7 @@ export class RollupLayer implements Layer {
 
   /** Groups by series, field and bucket. Each list is in the order of time. */
   bucketsOf(readings: readonly Reading[]): Map<string, Reading[]> {
-    return groupBy(byTime(readings), (each) => placeOf({ ...each, time: floorTo(each.time, this.interval) }))
+    return Map.groupBy(byTime(readings), (each) => placeOf({ ...each, time: floorTo(each.time, this.interval) }))
   }
 
   /** Returns the disputed values. No late value may equal one that its bucket has. */

@@ -7,7 +7,7 @@ import { holds } from './question.js'
 import { type Change, changeOf, Refusal, type Repair } from './repair.js'
 import type { Table, TypedPoint } from './table.js'
 import { isInside } from './times.js'
-import { ascending, type FieldType, groupBy, readAs, seriesKeyOf } from './values.js'
+import { ascending, type FieldType, readAs, seriesKeyOf } from './values.js'
 
 interface ChangedPoint extends Change {
   readonly table: Table
@@ -48,7 +48,7 @@ export class RepairOutcome {
     if (movesToItself(wish)) this.refusals.add('the target of MOVE is among its sources')
     for (const table of this.sources) for (const point of table.typedPoints()) this.#change(table, point, types)
     const moved = this.changed.flatMap((each) => this.#movedValuesOf(each))
-    for (const [target, own] of groupBy(moved, ({ target }) => target)) {
+    for (const [target, own] of Map.groupBy(moved, ({ target }) => target)) {
       const closed = own.filter(({ point }) => database.isClosed(target.policy, point.time))
       if (closed.some(({ point }) => point.time < database.rollup!.seam)) this.refusals.add('only rollup')
       else if (closed.length > 0) this.isOpen = true
@@ -95,7 +95,7 @@ export class RepairOutcome {
 
   #checkTypes(target: Table, moved: readonly MovedValue[]): void {
     const hidden = target.hiddenFields()
-    for (const [group, own] of groupBy(moved, ({ point }) => target.groupOf(point.time))) {
+    for (const [group, own] of Map.groupBy(moved, ({ point }) => target.groupOf(point.time))) {
       const types: Record<string, FieldType> = { ...target.typesAt(group) }
       const isFit = own.every(({ field, point }) => (types[field] ??= point.types[field]) === point.types[field])
       if (!isFit) this.refusals.add('field type conflict')
@@ -108,7 +108,7 @@ export class RepairOutcome {
     const staying = new Map(target.points.map((point) => [placeOf(point), point.fields]))
     for (const { table, old, kept } of this.changed) if (table === target) staying.set(placeOf(old), kept?.fields ?? {})
     const sorted = moved.toSorted((a, b) => ascending(a.origin, b.origin))
-    for (const rivals of groupBy(sorted, ({ field, point }) => `${field} ${placeOf(point)}`).values()) {
+    for (const rivals of Map.groupBy(sorted, ({ field, point }) => `${field} ${placeOf(point)}`).values()) {
       const [{ field, point }] = rivals
       const there = staying.get(placeOf(point))?.[field]
       const values = new Set([there ?? point.fields[field], ...rivals.map((each) => each.point.fields[field])])

@@ -8,7 +8,7 @@ import { areaUnder, reduce } from './functions.js'
 import { holds } from './question.js'
 import { type Point, Table } from './table.js'
 import { DAY, floorTo, HOUR, MINUTE, type Range } from './times.js'
-import { type Cell, type FieldType, groupBy, isNumeric, type Value } from './values.js'
+import { type Cell, type FieldType, isNumeric, type Value } from './values.js'
 
 export const ROLLUP_INTERVALS = { '5m': 5n * MINUTE, '15m': 15n * MINUTE, '1h': HOUR, '3h': 3n * HOUR, '1d': DAY }
 
@@ -109,8 +109,8 @@ export class Rollup {
   #rowsOf(raw: Table): Table {
     if (knownRows.has(raw.points)) return knownRows.get(raw.points)!
     const table = new Table(this.name, raw.name, raw.groupLength)
-    for (const [tags, series] of groupBy(raw.points, (point) => point.tags))
-      for (const [time, points] of groupBy(series, (point) => this.bucketOf(point.time)))
+    for (const [tags, series] of Map.groupBy(raw.points, (point) => point.tags))
+      for (const [time, points] of Map.groupBy(series, (point) => this.bucketOf(point.time)))
         table.write({ tags, time, ...summaryOf(time, points, raw.typesAt(time)) })
     knownRows.set(raw.points, table)
     return table
@@ -122,7 +122,7 @@ function isSource({ policy }: Table): boolean {
 }
 
 function joined(tables: readonly Table[]): Table[] {
-  const byName = groupBy(tables, ({ policy, name }) => `${policy} ${name}`)
+  const byName = Map.groupBy(tables, ({ policy, name }) => `${policy} ${name}`)
   return [...byName.values()].map((parts) => parts.reduce((all, part) => all.joinedWith(part)))
 }
 

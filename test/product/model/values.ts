@@ -81,13 +81,3 @@ export function wrap(value: bigint, type: FieldType): bigint {
 export function ascending<T>(a: T, b: T): number {
   return a < b ? -1 : a > b ? 1 : 0
 }
-
-export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    if (groups.has(key)) groups.get(key)!.push(item)
-    else groups.set(key, [item])
-  }
-  return groups
-}

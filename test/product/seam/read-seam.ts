@@ -6,7 +6,7 @@ import { selected, splitTimes } from '../model/edit-ledger.js'
 import { areaUnder, near, reduce } from '../model/functions.js'
 import { byTime, type Ledger, type Reading, type RollupLayer, within } from '../model/ledger.js'
 import { floorTo } from '../model/times.js'
-import { AnyOf, type Cell, type Expected, groupBy, type Near, type Row, titleOf, type Value } from '../model/values.js'
+import { AnyOf, type Cell, type Expected, type Near, type Row, titleOf, type Value } from '../model/values.js'
 import { printDuration } from '../print-statement.js'
 import type { Run } from '../run.js'
 import { compare } from '../steps/read-rows.js'
@@ -72,7 +72,7 @@ export async function checkProbe(run: Run, ledger: Ledger, wish: Probe): Promise
 
 /** As in InfluxDB, floats then have no integral, and integers have one. The ledger does not know the type. */
 function endsAtEpoch(readings: readonly Reading[]): boolean {
-  return [...groupBy(byTime(readings), ({ host }) => host).values()].some((own) => own.at(-1)!.time === 0n)
+  return [...Map.groupBy(byTime(readings), ({ host }) => host).values()].some((own) => own.at(-1)!.time === 0n)
 }
 
 /** The model has no integral by time. So this compares the product's answers before and after an expiry. */
@@ -135,9 +135,11 @@ function tabulate(
   timeOf: (time: bigint) => bigint,
   rowOf: (readings: readonly Reading[], time: bigint) => Row,
 ): Expected {
-  const series = groupBy(byTime(readings), ({ measurement, host }) => titleOf(measurement, isByHost ? { host } : {}))
+  const series = Map.groupBy(byTime(readings), ({ measurement, host }) =>
+    titleOf(measurement, isByHost ? { host } : {}),
+  )
   const slotsOf = (all: readonly Reading[]): Row[][] =>
-    [...groupBy(all, ({ time }) => timeOf(time))].map(([time, own]) => [{ time, ...rowOf(own, time) }])
+    [...Map.groupBy(all, ({ time }) => timeOf(time))].map(([time, own]) => [{ time, ...rowOf(own, time) }])
   return new Map([...series].map(([title, all]) => [title, slotsOf(all)]))
 }
 
@@ -158,7 +160,7 @@ function tiedEndsOf(readings: readonly Reading[]): Record<string, Cell> {
 }
 
 function storedRow(readings: readonly Reading[], bucket: bigint): Row {
-  const cells = [...groupBy(readings, ({ field }) => field)].flatMap(([field, own]) => {
+  const cells = [...Map.groupBy(readings, ({ field }) => field)].flatMap(([field, own]) => {
     const hasArea = own.every(({ value, isOverlapping }) => typeof value === 'number' && !isOverlapping)
     const times = { start: Number(own[0].time - bucket), end: Number(own.at(-1)!.time - bucket) }
     const summary = { ...aggregatesOf(own), ...times, ...(hasArea && { area: areaUnder(own) }) }

@@ -12,7 +12,7 @@ import { fitToRollup } from '../model/fit-to-rollup.js'
 import type { Question } from '../model/question.js'
 import type { Table } from '../model/table.js'
 import { hasOddStart, isInside } from '../model/times.js'
-import { type Expected, groupBy, seriesKeyOf, titleOf } from '../model/values.js'
+import { type Expected, seriesKeyOf, titleOf } from '../model/values.js'
 import { type IsStillThere, VIEW_POLICY } from '../model/view.js'
 import { printSelect } from '../print-statement.js'
 import type { Run } from '../run.js'
@@ -143,7 +143,7 @@ export function storedPoints(
     return [undefined, ...cuts].map((start, i) => {
       const range = { start, end: cuts.at(i) }
       const expected: Expected = new Map()
-      for (const [tags, points] of groupBy(
+      for (const [tags, points] of Map.groupBy(
         table.points.filter(({ time }) => isInside(range, time)),
         (point) => point.tags,
       ))

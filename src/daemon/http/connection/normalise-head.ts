@@ -39,6 +39,6 @@ export function normaliseHead(bytes: string): string {
 }
 
 /** Percent-encodes the bytes outside ASCII of a byte string. */
-export function escapeRawBytes(bytes: string): string {
+function escapeRawBytes(bytes: string): string {
   return bytes.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
 }

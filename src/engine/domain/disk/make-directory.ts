@@ -1,5 +1,5 @@
 /**
- * Makes a directory and all missing directories above it. Node 20's own `recursive` option can retry forever: in /proc, or
+ * Makes a directory and all missing directories above it. Node's own `recursive` option can retry forever: in /proc, or
  * below a mount point whose server is away, the system says "no such directory" although the parent exists. This function
  * throws the second such error.
  */

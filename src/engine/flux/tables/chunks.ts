@@ -1,6 +1,6 @@
 /** Reads, cuts and builds chunks. Inside a transformation a chunk may have any length: its driver cuts the output. */
 
-import { addToGroup } from '../../domain/collections/group-by.js'
+import { addToGroup } from '../../domain/collections/add-to-group.js'
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { takeValues } from '../../domain/columns/take-values.js'

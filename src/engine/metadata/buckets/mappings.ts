@@ -11,7 +11,6 @@
  * Version 1 has only stored names.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import type { MetaState } from '../meta-state.js'
 import { isVersion2, type Place } from './bucket-state.js'
 import { aliasesOf, type Bucket, bucketIdOf, idOfBucketName, isBucket, placeOf, withMainName } from './find-bucket.js'
@@ -90,7 +89,7 @@ function buildIndex(meta: MetaState): MappingIndex {
     return { id: bucketIdOf(bucket), isDefault: name.database === bucket.name, isVirtual: true, bucket, ...name }
   })
   stored.sort((a, b) => (a.id < b.id ? -1 : 1))
-  const candidates = groupBy<string, Mapping>([...stored, ...implicit], ({ database }) => database)
+  const candidates = Map.groupBy<string, Mapping>([...stored, ...implicit], ({ database }) => database)
   return new Map(Array.from(candidates, ([name, own]) => [name, settle(storedNamesIn(meta, name), own)]))
 }
 

@@ -5,7 +5,6 @@
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { MeasurementRef } from '../../influxql/ast.js'
@@ -19,7 +18,7 @@ export function resolveSources(
   request: QueryRequest,
 ): readonly (readonly TableName[])[] {
   const tables = sources.flatMap((source) => tablesOf(source, catalog, request))
-  const byName = groupBy(tables, ({ measurement }) => measurement)
+  const byName = Map.groupBy(tables, ({ measurement }) => measurement)
   return [...byName.values()].sort((a, b) => compareBytewise(a[0].measurement, b[0].measurement))
 }
 

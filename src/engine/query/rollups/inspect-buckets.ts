@@ -3,7 +3,6 @@
  * one of them contradicts itself, or that a condition splits it.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { HyperbyteError } from '../../domain/errors.js'
@@ -57,7 +56,7 @@ export async function inspectBuckets(route: Route, context: SelectContext): Prom
     })),
   )
   const hasFilter = parts.some(({ filter }) => filter !== null)
-  for (const calls of groupBy(plan.calls, ({ input }) => input.ref).values()) {
+  for (const calls of Map.groupBy(plan.calls, ({ input }) => input.ref).values()) {
     const field = plan.refs[calls[0].input.ref]
     if (field.kind === 'tag') continue
     const partials = calls.flatMap((call) => partsOf(plan, call))

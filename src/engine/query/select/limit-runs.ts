@@ -4,7 +4,6 @@
  * Without functions in the subquery, it does this twice: first in each shard, and then over all shards.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { countUp, sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { mapInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { firstAfter } from '../../metadata/shard-groups.js'
@@ -142,7 +141,7 @@ function framesByGroup(
   dimensions: readonly string[],
   frames: readonly SeriesFrame[],
 ): ReadonlyMap<string, readonly number[]> {
-  return groupBy(frames.keys(), (frame) => {
+  return Map.groupBy(frames.keys(), (frame) => {
     const { name, tags } = frames[frame]
     return JSON.stringify([name, (tags ?? []).filter(([key]) => dimensions.includes(key))])
   })

@@ -4,7 +4,6 @@
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import type { FieldType } from '../../domain/field-type.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { Statement } from '../../influxql/ast.js'
@@ -38,7 +37,7 @@ export function* showFieldKeys(statement: ShowFieldKeys, context: ShowContext): 
 
 /** Groups tables by measurement. Tables of several policies with the same name are one measurement. */
 export function tablesByMeasurement(tables: readonly TableName[]): Map<string, TableName[]> {
-  return groupBy(tables, ({ measurement }) => measurement)
+  return Map.groupBy(tables, ({ measurement }) => measurement)
 }
 
 export function typesIn(catalog: Catalog, tables: readonly TableName[]): TypesByField {

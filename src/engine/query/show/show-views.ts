@@ -1,6 +1,5 @@
 /** SHOW MATERIALIZED VIEWS: one series for each database that the user may see. A time that a view does not have is empty. */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import type { RangeSet } from '../../domain/range-set.js'
 import { formatTime } from '../../influxql/print-expr.js'
 import type { SeriesFrame } from '../result.js'
@@ -31,7 +30,7 @@ export interface ViewStatus {
 
 export function* showViews(views: readonly ViewStatus[], { catalog, authorizer }: ShowContext): Iterable<SeriesFrame> {
   const printTime = (timeNs: bigint | null): string => (timeNs === null ? '' : formatTime(timeNs))
-  const byDatabase = groupBy(views, ({ database }) => database)
+  const byDatabase = Map.groupBy(views, ({ database }) => database)
   for (const name of catalog.meta.databases.keys()) {
     if (authorizer?.isDatabaseVisible(name) === false) continue
     const own = byDatabase.get(name) ?? []

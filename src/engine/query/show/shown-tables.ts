@@ -4,7 +4,6 @@
  */
 
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { compileRegex } from '../../domain/compile-regex.js'
 import { ALL_TIME } from '../../domain/time-range.js'
 import type { MeasurementRef, ShowClauses } from '../../influxql/ast.js'
@@ -36,7 +35,7 @@ export function shownTables(clauses: ShowClauses, context: ShowContext): readonl
 
 /** The tables of `shownTables`, grouped by database and measurement. */
 export function shownMeasurements(clauses: ShowClauses, context: ShowContext): readonly ShownMeasurement[] {
-  const groups = groupBy(shownTables(clauses, context), ({ database, measurement }) =>
+  const groups = Map.groupBy(shownTables(clauses, context), ({ database, measurement }) =>
     JSON.stringify([database, measurement]),
   )
   return Array.from(groups.values(), (tables) => ({

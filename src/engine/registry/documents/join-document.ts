@@ -8,7 +8,6 @@
  */
 
 import { bytesText } from '../../domain/collections/bytes-text.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { parseJson, printJson } from '../json-with-bigint.js'
 import { kindOf, type RegistryEntry } from '../registry-entry.js'
 import {
@@ -54,7 +53,7 @@ export function joinDocument(name: DocumentName, entries: readonly RegistryEntry
 /** Takes all entries of a store, and returns them with whole documents. */
 export function withWholeDocuments(entries: readonly RegistryEntry[]): RegistryEntry[] {
   const isOfDocument = (entry: RegistryEntry): boolean => isDocumentName(kindOf(entry))
-  const byName = groupBy(entries.filter(isOfDocument), kindOf)
+  const byName = Map.groupBy(entries.filter(isOfDocument), kindOf)
   const joined = DOCUMENT_NAMES.flatMap((name) => {
     const text = joinDocument(name, byName.get(name) ?? [])
     return text === null ? [] : { key: Buffer.from(name), value: Buffer.from(text) }
@@ -69,7 +68,7 @@ function withParts(shape: Shape, whole: unknown, changed: readonly PlacedPart[],
     if (value !== undefined) parts.set(path[depth], value)
   }
   const deeper = changed.filter(({ path }) => path.length > depth + 1)
-  for (const [key, own] of groupBy(deeper, ({ path }) => path[depth])) {
+  for (const [key, own] of Map.groupBy(deeper, ({ path }) => path[depth])) {
     // Only a damaged store lacks the parent.
     if (parts.has(key)) parts.set(key, withParts(shapeOfPart(shape, key)!, parts.get(key), own, depth + 1))
   }

@@ -7,7 +7,6 @@
  * It joins the files as a merge does, so it holds one row group of each, and a sparse field costs its values.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { castColumn } from '../../domain/columns/cast-column.js'
 import type { Column } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
@@ -88,7 +87,7 @@ export function* digestRows(job: DigestJob, codecs: Codecs): Steps<string[]> {
 }
 
 function findFields(fields: readonly Field[], columns: readonly Field[]): StoredField[] {
-  const byName = groupBy([...columns.keys()], (index) => columns[index].name)
+  const byName = Map.groupBy([...columns.keys()], (index) => columns[index].name)
   return fields.map(({ name, type }) => ({
     nameHash: hashText(Buffer.from(name)),
     type,

@@ -42,7 +42,7 @@ export class QuickReads {
     return this.#direct(() => readWholeNow(path, byteCount)) ?? (await POOL_SHARES.fileReads(() => readFile(path)))
   }
 
-  /** Not with `throwIfNoEntry`, which on Node 24 also takes ENOTDIR for a missing file. */
+  /** Not with `throwIfNoEntry`, which also takes ENOTDIR for a missing file. */
   readonly stat = (path: string): Stats | Promise<Stats> =>
     this.#direct(() => statSync(path)) ?? POOL_SHARES.fileReads(() => stat(path))
 

@@ -1,6 +1,6 @@
 /** Compiles SQL that reads a field of one source as the type that a request asks for. */
 
-import { addToGroup } from '../../domain/collections/group-by.js'
+import { addToGroup } from '../../domain/collections/add-to-group.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import { quoteIdentifier, quoteString } from '../../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../../duckdb/sql-type.js'

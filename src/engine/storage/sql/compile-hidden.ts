@@ -3,7 +3,6 @@
  * 2 MiB that it cannot spill. So deletes of few series share one, and only the rows of these series are compared with each delete.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import type { TimeSpan } from '../../domain/time-range.js'
 import { type Tombstone, touchesSpan } from '../../domain/tombstone.js'
 import { timeLiteral } from '../../duckdb/quote-sql.js'
@@ -32,7 +31,7 @@ export function compileHidden(sources: readonly Source[]): string[] {
       .map((tombstone) => ({ tombstone, place, sql: compileTombstone(tombstone, file) })),
   )
   return leaveOut(
-    Array.from(groupBy(inFiles, ({ sql }) => sql).values(), (same) => {
+    Array.from(Map.groupBy(inFiles, ({ sql }) => sql).values(), (same) => {
       const [{ tombstone, sql }] = same
       const places = [...new Set(same.map(({ place }) => place))]
       if (places.length === sources.length) return { tombstone, sql }

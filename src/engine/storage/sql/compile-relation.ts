@@ -8,7 +8,6 @@
  * between them by the place of the file in its list.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
 import { readParquetSql } from '../../duckdb/literal-path.js'
@@ -120,7 +119,7 @@ function compileNewest(rows: string, fields: readonly RelationField[], { keys }:
 
 /** Files share a branch when they store the fields, the tags and the stamp alike. Those with hidden rows stay among themselves. */
 function makeBranches(placed: readonly PlacedSource[], fields: readonly RelationField[], tags: RelationTags): Branch[] {
-  const groups = groupBy(placed, ({ source, index }) => {
+  const groups = Map.groupBy(placed, ({ source, index }) => {
     if (source.kind === 'memtable' || source.file.columns.some(({ column }) => column.toLowerCase() === FILE_INDEX)) {
       return `${index}`
     }

@@ -3,7 +3,6 @@
  * must not come back.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { type TableName, tableKey } from '../../domain/table-name.js'
 import { type FileEntry, measurementsIn, tablesIn } from '../../registry/file-entry.js'
 import { putTombstone, type TombstoneEntry } from '../../registry/tombstone-entry.js'
@@ -29,7 +28,7 @@ export function findDropped(
     if (gone.length === measurementsIn(file).length) files.push(file)
     else for (const table of gone) members.push({ table, file })
   }
-  const byTable = groupBy(members, ({ table }) => tableKey(table)).values()
+  const byTable = Map.groupBy(members, ({ table }) => tableKey(table)).values()
   return {
     files,
     tombstones: Array.from(byTable, (own) =>

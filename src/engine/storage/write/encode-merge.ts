@@ -3,7 +3,6 @@
  * memory. The new file has each point once, or in a cluster once for each stamp that still has a value.
  */
 
-import { groupBy } from '../../domain/collections/group-by.js'
 import { isNumeric } from '../../domain/field-type.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import { type TimeSpan, widenSpan } from '../../domain/time-range.js'
@@ -124,7 +123,7 @@ function mergeColumns(files: readonly MergedFile[], first: readonly EncodedColum
   const tags = all.filter(({ kind }) => kind === 'tag').sort((a, b) => (a.name < b.name ? -1 : 1))
   const columns = [...first, ...tags, ...all.filter(({ kind }) => kind === 'field')]
   const numbers = columns.flatMap(({ type }, index) => (isNumeric(type) ? index : []))
-  const byName = groupBy(numbers, (index) => columns[index].name)
+  const byName = Map.groupBy(numbers, (index) => columns[index].name)
   return columns.map(({ kind, name, type }, index) => {
     const rivals = isNumeric(type) ? byName.get(name)!.filter((other) => other !== index) : []
     return { kind, name, type, rivals }

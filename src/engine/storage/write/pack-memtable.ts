@@ -1,7 +1,6 @@
 /** Groups the tables of a memtable by the files that they will share, and joins the rows of each group for the encoder. */
 
 import { packTables, type SchemaColumn, type SmallTable, weighRows } from '../../compaction/pack-tables.js'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { pushAll } from '../../domain/collections/push-all.js'
 import { endOfInside } from '../../domain/columns/time-bounds.js'
 import type { Field } from '../../domain/points/shape.js'
@@ -25,7 +24,7 @@ export function* packMemtable(options: StorageOptions, tables: readonly FlushedT
   const limits = options.sharingLimits()
   if (limits === null) return tables.map((each) => [each])
   const packs: FlushedTable[][] = []
-  for (const ofPolicy of groupBy(tables, ({ table }) => tableKey(sharedTableOf(table.name))).values()) {
+  for (const ofPolicy of Map.groupBy(tables, ({ table }) => tableKey(sharedTableOf(table.name))).values()) {
     const { database, retentionPolicy } = ofPolicy[0].table.name
     const small: (FlushedTable & SmallTable)[] = []
     for (const { table, rows } of ofPolicy) {

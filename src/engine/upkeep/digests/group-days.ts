@@ -4,7 +4,7 @@
  */
 
 import { bySequence } from '../../compaction/plan-compaction.js'
-import { addToGroup } from '../../domain/collections/group-by.js'
+import { addToGroup } from '../../domain/collections/add-to-group.js'
 import { tableShardKey } from '../../domain/table-shard.js'
 import { floorToInterval, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 import { DAY_NS } from '../../domain/time-units.js'

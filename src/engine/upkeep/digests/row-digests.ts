@@ -6,7 +6,6 @@
  */
 
 import pLimit from 'p-limit'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { sharedTableOf } from '../../domain/table-name.js'
 import { type TableShard, tableShardKey } from '../../domain/table-shard.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
@@ -101,7 +100,7 @@ export class RowDigests {
   async prepareMove(files: readonly FileEntry[]): Promise<void> {
     if (this.#restMs === 0) return
     const moving = new Set(files)
-    const byGroup = groupBy(files, ({ table, bucketStartNs }) =>
+    const byGroup = Map.groupBy(files, ({ table, bucketStartNs }) =>
       tableShardKey({ table: sharedTableOf(table), bucketStartNs }),
     )
     for (const { days } of [...byGroup.values()].flatMap(([file]) => [...groupsOf(this.#state, file)])) {

@@ -6,7 +6,6 @@
  */
 
 import pLimit from 'p-limit'
-import { groupBy } from '../../domain/collections/group-by.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { TableName } from '../../domain/table-name.js'
 import { StoppableWaits } from '../../domain/work/stoppable-waits.js'
@@ -99,7 +98,7 @@ export class Tiering implements Tier {
 
   status(): TierStatus {
     const { requests, cache } = this.#cold
-    const tables = groupBy([...this.#state.storage.tables()], ({ name }) =>
+    const tables = Map.groupBy([...this.#state.storage.tables()], ({ name }) =>
       JSON.stringify([name.database, name.retentionPolicy]),
     )
     const policies = [...this.#state.meta.databases].flatMap(([database, { retentionPolicies }]) =>
@@ -168,7 +167,7 @@ export class Tiering implements Tier {
 
   async #run(): Promise<void> {
     if (this.#ownership.note !== null) await this.#runTasks([this.#checkToken], false).catch(() => {})
-    for (let factor = 1; ; ) {
+    for (let factor = 1; ;) {
       await this.#waits.wait(this.#timing.roundMs * factor)
       if (this.#waits.isStopped) return
       factor = await this.#round(false).then(
@@ -284,7 +283,7 @@ export class Tiering implements Tier {
 
   #placesOf(policy: Policy, files: readonly FileEntry[]): PolicyPlaces {
     const isDue = this.#dueTest(policy)
-    const places = groupBy(files, (file) => (isCold(file) ? 'cold' : isDue(file) ? 'waiting' : 'local'))
+    const places = Map.groupBy(files, (file) => (isCold(file) ? 'cold' : isDue(file) ? 'waiting' : 'local'))
     const [local, waiting, cold] = (['local', 'waiting', 'cold'] as const).map((place) => places.get(place) ?? [])
     return {
       ...policy,

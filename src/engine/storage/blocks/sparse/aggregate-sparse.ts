@@ -4,7 +4,6 @@
  * rows, and then adds one field after the other. `first` and `last` begin at their end, and stop when each group has a value.
  */
 
-import { groupBy } from '../../../domain/collections/group-by.js'
 import type { TimeRange } from '../../../domain/time-range.js'
 import type { QueryMemory } from '../../../domain/work/memory-budget.js'
 import { sortListInSteps } from '../../../domain/work/sort-in-steps.js'
@@ -41,7 +40,7 @@ export async function* aggregateSparse(
       mapColumnsInSteps(calls, cellCount, (call) => new CallTotals(call.function, fields[call.field].type, cellCount)),
       pause,
     )
-    const open = groupBy([...calls.keys()], (call) => calls[call].field)
+    const open = Map.groupBy([...calls.keys()], (call) => calls[call].field)
     const isEnd = endOf(request) !== null
     for await (const span of findSpans(context, set, request, plan)) {
       share.hold(totalsBytes + span.byteCount)
@@ -88,7 +87,7 @@ async function* findSpans(
   const series = await finishWith(listSeries(context, request), context.pause)
   const end = endOf(request)
   let byteCountMax = end === null ? spanBytes : FIRST_SPAN_SHARE * spanBytes
-  for (const stack: TimeRange[] = [request.range]; stack.length > 0; ) {
+  for (const stack: TimeRange[] = [request.range]; stack.length > 0;) {
     const range = clipToSources(set.sources, stack.pop()!)
     if (range === null) continue
     const { startNs, endNs } = range

@@ -1,6 +1,6 @@
 /** A shared data file has the rows of several measurements. Its measurement column is read as the first tag, and split off here. */
 
-import { groupBy, isValid } from '../../../../engine/index.js'
+import { isValid } from '../../../../engine/index.js'
 import { pickRows } from '../../pick-rows.js'
 import type { RowBatch } from '../point-table.js'
 
@@ -8,7 +8,7 @@ import type { RowBatch } from '../point-table.js'
 export function* splitMeasurements(batch: RowBatch): Generator<RowBatch> {
   const { series, seriesOfRow, ranks, rowCount } = batch
   const measurementAt = (row: number): string => series[seriesOfRow?.[row] ?? 0][0][1]
-  for (const [measurement, rows] of groupBy(Array(rowCount).keys(), measurementAt)) {
+  for (const [measurement, rows] of Map.groupBy(Array(rowCount).keys(), measurementAt)) {
     const fields = batch.fields.filter(({ validity }) => rows.some((row) => isValid(validity, row)))
     const picked = pickRows({ ...batch, measurement, fields }, rows)
     const own = picked.series.map((tags) => tags.slice(1))

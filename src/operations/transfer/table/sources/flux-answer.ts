@@ -6,7 +6,7 @@
  * one value in each `table`, and the tags stand before the fields. A flag changes only the column that it names.
  */
 
-import { groupBy, quoteForShell } from '../../../../engine/client.js'
+import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, type Heading, type Role, type RowBlock, TableFault } from '../cell.js'
 import { isNoValue, KIND, kindOf } from '../values/read-number.js'
 import { answerRole } from './known-headings.js'
@@ -133,7 +133,7 @@ function tablesOf(names: readonly string[], rows: Rows): readonly Rows[] {
 }
 
 function groupRows(rows: Rows, columns: readonly number[]): Iterable<Rows> {
-  return groupBy(rows, (row) => columns.map((at) => row[at]).join('\0')).values()
+  return Map.groupBy(rows, (row) => columns.map((at) => row[at]).join('\0')).values()
 }
 
 function kindOfColumn(cells: readonly Cell[]): OpenColumn['kind'] {

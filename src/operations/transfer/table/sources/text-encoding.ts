@@ -93,7 +93,6 @@ export async function* decodeText(pieces: AsyncIterable<Buffer>, encoding: Encod
     return
   }
   const decoder = new TextDecoder(encoding)
-  // Always stream: without it Node 20 decodes Windows-1252 as Latin-1.
   for await (const piece of pieces) yield decoder.decode(piece, { stream: true })
   yield decoder.decode()
 }

@@ -4,7 +4,7 @@ import { DAY_NS, HOUR_NS, zoneOffsetOf } from '../../../../engine/index.js'
 import { fixedOffsetNs } from './parse-zone.js'
 import { type LocalToUtc, UTC } from './read-time.js'
 
-/** The offset of the zone at each moment. Node 20 does not take an offset as a zone. */
+/** The offset of the zone at each moment. A zone may also be a fixed offset. */
 export function offsetsOf(zone: string): (ns: bigint) => bigint {
   const fixedNs = fixedOffsetNs(zone)
   return fixedNs === null ? zoneOffsetOf(zone) : () => fixedNs
