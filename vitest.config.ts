@@ -51,7 +51,7 @@ export function project(name: string, test: TestProjectInlineConfiguration['test
       maxWorkers: Math.min(availableParallelism(), 8),
       // A larger young generation saves a tenth of the CPU time.
       execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=32', ...FEWER_COLLECTIONS],
-      experimental: { fsModuleCache: !isBuilt },
+      fsModuleCache: !isBuilt,
       server: { deps: { external: [new RegExp(`^${BUILT.replace(/\W/g, '\\$&')}`)] } },
       testTimeout: isSlowIncluded ? SLOW_TIMEOUT_MS : 120_000,
       hookTimeout: SLOW_TIMEOUT_MS,

@@ -1,14 +1,13 @@
 // Vitest's JSON report leaves out the error of a hook inside `describe`, and errors outside of all tests.
 // This reporter adds `otherErrors`: the errors that belong to no single test, each with the place where it arose.
+import { readFile, writeFile } from 'node:fs/promises'
 import { JsonReporter } from 'vitest/node'
 
 export default class extends JsonReporter {
-  #otherErrors = []
-
-  onTestRunEnd(modules, unhandledErrors) {
+  async onTestRunEnd(modules, unhandledErrors) {
     const errorsAt = (place, errors) =>
       errors.map(({ name, message, stack }) => ({ place, text: stack || `${name}: ${message}` }))
-    this.#otherErrors = [
+    const otherErrors = [
       ...modules.flatMap((file) => [
         ...errorsAt(file.relativeModuleId, file.errors()),
         ...[...file.children.allSuites()].flatMap((suite) =>
@@ -17,10 +16,8 @@ export default class extends JsonReporter {
       ]),
       ...errorsAt('outside of all tests', unhandledErrors),
     ]
-    return super.onTestRunEnd(modules)
-  }
-
-  writeReport(report) {
-    return super.writeReport(JSON.stringify({ ...JSON.parse(report), otherErrors: this.#otherErrors }))
+    await super.onTestRunEnd(modules)
+    const file = this.ctx.config.outputFile.json
+    await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), otherErrors }))
   }
 }

@@ -74,7 +74,7 @@ export async function readS3Settings(environment: Environment): Promise<S3Settin
 
 function credentialSourceOf(first: Section | null, profileOf: (name: string) => Section | null): string | null {
   const seen = new Set<string>()
-  for (let profile = first; profile !== null; ) {
+  for (let profile = first; profile !== null;) {
     const [source, next] = [profile.get('credential_source'), profile.get('source_profile')]
     if (source !== undefined) return source
     if (next === undefined || seen.has(next)) break

@@ -403,7 +403,7 @@ async function* partsOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   let part = Buffer.alloc(0)
   let length = 0
   for await (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const taken = Math.min(PART_BYTES - length, piece.length - at)
       if (length + taken > part.length) {
         const larger = Buffer.allocUnsafe(Math.min(PART_BYTES, 4 * (length + taken)))

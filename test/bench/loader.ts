@@ -20,8 +20,7 @@ export type LoadJob = {
   isRetried?: boolean
 }
 export type LoadOutcome =
-  | { seconds: number; rowCount: number; latenciesMs: number[]; retryCount: number }
-  | { error: string }
+  { seconds: number; rowCount: number; latenciesMs: number[]; retryCount: number } | { error: string }
 
 const RETRY_COUNT_MAX = 200
 const RETRY_PAUSE_MS = 100

@@ -136,7 +136,7 @@ export class RandomWriter {
   /** About so many bytes in files: texts that do not shrink, which a server takes faster than numbers. */
   async writeNoise(byteCount: number): Promise<void> {
     const connection = await HttpConnection.open(this.#port)
-    for (let written = 0; written < byteCount; ) {
+    for (let written = 0; written < byteCount;) {
       let lines = ''
       for (let line = 0; line < NOISE_LINES; line++) {
         const text = randomBytes(NOISE_BYTES).toString('base64')

@@ -4,7 +4,6 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { V1StatefulSet } from '@kubernetes/client-node'
-import { load } from 'js-yaml'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterDocument } from '../../src/client/documents/cluster-documents.js'
 import { requireBuild } from '../support/built-bin.js'
@@ -19,6 +18,7 @@ import {
   type RunningContainer,
   runContainer,
 } from '../support/run-container.js'
+import { readCompose } from './read-compose.js'
 
 beforeAll(requireBuild)
 
@@ -131,7 +131,7 @@ test('the services of deploy/compose.yaml become one cluster, and stop in order'
     readonly volumes: readonly string[]
   }
   const text = readFileSync(new URL('../../deploy/compose.yaml', import.meta.url), 'utf8')
-  const { services } = load(text.replace(/\$\{HYPERBYTE_CLUSTER_SECRET:[^}]*\}/, SECRET)) as {
+  const { services } = readCompose(text.replace(/\$\{HYPERBYTE_CLUSTER_SECRET:[^}]*\}/, SECRET)) as {
     services: Record<string, Service>
   }
   const names = Object.keys(services)

@@ -14,14 +14,14 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { load } from 'js-yaml'
 import { expect, onTestFinished, test } from 'vitest'
 import { BIN, runBin } from '../support/built-bin.js'
 import { imageFacts } from '../support/run-container.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
+import { readCompose } from './read-compose.js'
 
 const ROOT = dirname(dirname(BIN))
-const COMPOSE = load(
+const COMPOSE = readCompose(
   /```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/start/influxdb-image.md'), 'utf8'))![1],
 ) as {
   services: { influxdb: { environment: Record<string, string> } }

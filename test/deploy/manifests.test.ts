@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { V1PodDisruptionBudget, V1Service, V1StatefulSet } from '@kubernetes/client-node'
-import { load } from 'js-yaml'
 import { expect, test } from 'vitest'
 import { faultsOf } from '../support/check-kubernetes-object.js'
 import { readKustomization } from '../support/read-kustomization.js'
+import { readCompose } from './read-compose.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
   version: string
@@ -53,7 +53,7 @@ test('an apply makes no secret, so it cannot replace the one that the nodes have
 
 test('one service of Compose builds the image, and each has a memory limit and a temporary directory', () => {
   const text = readFileSync(new URL('../../deploy/compose.yaml', import.meta.url), 'utf8')
-  const services = Object.values((load(text) as { services: Record<string, object> }).services)
+  const services = Object.values((readCompose(text) as { services: Record<string, object> }).services)
   expect(services.filter((service) => 'build' in service)).toHaveLength(1)
   for (const service of services) expect(service).toMatchObject({ mem_limit: '2g', tmpfs: ['/tmp'] })
 })

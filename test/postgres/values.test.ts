@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ByteWriter } from '../../src/daemon/http/encode/byte-writer.js'
 import { cellWriterOf } from '../../src/daemon/postgres/protocol/cell-writers.js'

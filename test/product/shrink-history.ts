@@ -16,7 +16,7 @@ export async function shrinkHistory(
     return index !== null
   }
   await keepIfFailing(steps.filter((step, i) => !['read', 'ask'].includes(step.kind) || i === steps.length - 1))
-  for (let before: readonly Step[] = []; before !== steps; ) {
+  for (let before: readonly Step[] = []; before !== steps;) {
     before = steps
     for (let size = steps.length >> 1; size >= 1; size >>= 1) {
       for (let end = steps.length - 1; end >= size; end = Math.min(end - size, steps.length - 1))

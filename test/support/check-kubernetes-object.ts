@@ -4,6 +4,7 @@
  */
 
 import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
 import * as client from '@kubernetes/client-node'
 
 export interface KubernetesObject {
@@ -27,8 +28,9 @@ const require = createRequire(import.meta.url)
 /** Empty when an API server would take all of it. */
 export function faultsOf(object: KubernetesObject): string[] {
   const { apiVersion, kind } = object
-  // One file only: all of them take seconds.
-  const { [kind]: Schema } = require(`kubernetes-models/${apiVersion}/${kind}`) as Record<string, SchemaClass>
+  // Loading all schemas takes seconds, so only this kind's module is loaded.
+  const file = fileURLToPath(import.meta.resolve(`kubernetes-models/${apiVersion}/${kind}`))
+  const { [kind]: Schema } = require(file) as Record<string, SchemaClass>
   const unknown = unknownFields(object, `${apiVersion.split('/').at(-1)!.toUpperCase()}${kind}`, kind)
   try {
     new Schema(object).validate()

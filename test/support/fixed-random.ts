@@ -2,7 +2,7 @@
  * fast-check with a seed that is the same each time: what fails once fails again. HYPERBYTE_SEED=N tries other values.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SEED } from './seed.js'
 
 fc.configureGlobal({ seed: SEED })

@@ -9,12 +9,7 @@ import type { BackupErrorKind } from '../../operations/backup/backup-error.js'
 import type { ExitName } from './exit-codes.js'
 
 type FailureCode =
-  | Exclude<ExitName, 'ok'>
-  | ClientErrorKind
-  | BackupErrorKind
-  | ErrorCode
-  | 'interrupted'
-  | 'unknown-command'
+  Exclude<ExitName, 'ok'> | ClientErrorKind | BackupErrorKind | ErrorCode | 'interrupted' | 'unknown-command'
 
 export interface FailureText {
   readonly exit: ExitName | 127 | 130

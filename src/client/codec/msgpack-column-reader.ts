@@ -151,7 +151,7 @@ export class MsgpackColumnReader {
   }
 
   *#rows(rowCount: number): Generator<PointColumns | typeof MORE, void> {
-    for (let left = rowCount; left > 0; ) {
+    for (let left = rowCount; left > 0;) {
       const builder = this.#builder!
       if (builder.rowCount >= ROWS_MAX) {
         const [tags] = this.#series.slice(-1)

@@ -41,10 +41,7 @@ export interface RemovalChange extends RemovedRows {
 }
 
 export type Change =
-  | { readonly kind: 'end' }
-  | ({ readonly kind: 'lines'; readonly view?: string } & Place)
-  | PointChange
-  | RemovalChange
+  { readonly kind: 'end' } | ({ readonly kind: 'lines'; readonly view?: string } & Place) | PointChange | RemovalChange
 
 const KEYS = ['position', 'db', 'rp', 'point', 'delete', 'drop', 'measurement', 'start', 'end', 'series', 'where']
 const POINT_KEYS = ['time', 'field', 'value']

@@ -90,7 +90,7 @@ function* printRows({ table, batch, keys }: RowsOfRecord, before: number): Gener
         isValid(field.validity, row) &&
         (UNSAFE_FIELD.test(field.name) || UNSAFE_STRING.test(field.values[row] as string)),
     )
-  for (let row = 0; row < end; ) {
+  for (let row = 0; row < end;) {
     const itemCount = before + row
     let lines = ''
     while (row < end && lines.length < PIECE_CHARACTERS && !isUnsafe(row)) lines += print(row++)

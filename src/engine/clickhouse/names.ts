@@ -49,7 +49,7 @@ export function* encodeListings(
   let listing: Listing | null = null
   for (const names of all) {
     const rows = rowsOf(names)
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       listing ??= new Listing(Math.min(leftCount, LISTING_NAMES_MAX), randomNumber())
       const taken = rows.slice(at, (at += listing.freeCount))
       listing.add(names, taken)

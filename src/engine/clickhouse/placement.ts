@@ -77,7 +77,7 @@ export function startOfShare(
   nowNs: bigint,
 ): bigint | null {
   const present = partitionAt(policy, nowNs)
-  for (let number = present; ; ) {
+  for (let number = present; ;) {
     const claim = claimOf(claims, policy, number)
     if (claim !== undefined && (claim.shardCount ?? 0) < shard) number = claim.last + 1
     else return number === present ? null : (rangeOfPartition([policy, BigInt(number)])?.startNs ?? null)

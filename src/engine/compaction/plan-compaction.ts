@@ -160,7 +160,7 @@ function planLevel(
   hasHidden: (file: FileEntry) => boolean,
 ): CompactionPlan | null {
   let best: FileEntry[] | null = null
-  for (let from = 0; from < ordered.length; ) {
+  for (let from = 0; from < ordered.length;) {
     let to = from + 1
     while (to < ordered.length && ordered[to].level === ordered[from].level) to++
     for (; from + limits.filesPerLevelMax <= to; from++) {

@@ -21,7 +21,7 @@ export function decodeSnappy(input: Uint8Array, bytesMax: number): Buffer {
   if (length > bytesMax) throw new HyperbyteError('body-too-large', 'Request Entity Too Large')
   const out = Buffer.allocUnsafe(length)
   let at = 0
-  for (let pos = start; pos < packed.length; ) {
+  for (let pos = start; pos < packed.length;) {
     const kind = packed[pos] & 3
     const high = packed[pos++] >>> 2
     const extraCount = extraCountOf(kind, high)
@@ -88,7 +88,7 @@ export function encodeSnappy(input: Uint8Array): Buffer {
   let at = 0
   for (let rest = bytes.length; at === 0 || rest > 0; rest >>>= 7) out[at++] = rest < 0x80 ? rest : rest | 0x80
   let literalStart = 0
-  for (let pos = 1; pos + 4 <= bytes.length; ) {
+  for (let pos = 1; pos + 4 <= bytes.length;) {
     const word = bytes.readInt32LE(pos)
     const hash = Math.imul(word, 0x1e35a7bd) >>> (32 - HASH_BITS)
     const offset = pos - lastSeen[hash]

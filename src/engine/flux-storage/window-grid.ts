@@ -78,7 +78,7 @@ export class WindowGrid {
     memory.take(count * WINDOW_BYTES)
     const starts: bigint[] = []
     const times: bigint[] = []
-    for (let atNs = bucketStart(this.#window, startNs); atNs < endNs; ) {
+    for (let atNs = bucketStart(this.#window, startNs); atNs < endNs;) {
       const nextNs = this.#endOf(atNs)
       times.push(this.#timeOf(atNs, nextNs))
       if (starts.push(atNs) % 1024 === 0) yield null

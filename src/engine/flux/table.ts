@@ -45,5 +45,4 @@ export type Chunks = AsyncIterable<Chunk>
 
 /** A result begins before its chunks, also when it has none. */
 export type FluxEvent =
-  | { readonly kind: 'result'; readonly name: string }
-  | { readonly kind: 'chunk'; readonly chunk: Chunk }
+  { readonly kind: 'result'; readonly name: string } | { readonly kind: 'chunk'; readonly chunk: Chunk }

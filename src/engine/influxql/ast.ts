@@ -9,24 +9,7 @@ import type { FieldType } from '../domain/field-type.js'
 export type CastType = 'float' | 'integer' | 'unsigned' | 'string' | 'boolean' | 'field' | 'tag' | 'time' | 'duration'
 
 export type BinaryOperator =
-  | '+'
-  | '-'
-  | '*'
-  | '/'
-  | '%'
-  | '&'
-  | '|'
-  | '^'
-  | '='
-  | '!='
-  | '<'
-  | '<='
-  | '>'
-  | '>='
-  | '=~'
-  | '!~'
-  | 'AND'
-  | 'OR'
+  '+' | '-' | '*' | '/' | '%' | '&' | '|' | '^' | '=' | '!=' | '<' | '<=' | '>' | '>=' | '=~' | '!~' | 'AND' | 'OR'
 
 /** Calendar months: `3mo`, or `1y` for twelve. Only GROUP BY time and RESAMPLE have them. */
 export interface Months {

@@ -20,7 +20,7 @@ export function parseDuration(text: string): bigint | { readonly error: string }
   const isNegative = text.startsWith('-')
   const rest = isNegative ? text.slice(1) : text
   if (rest === '' || rest.length > LENGTH_MAX) return { error: 'invalid duration' }
-  for (PART.lastIndex = 0; PART.lastIndex < rest.length; ) {
+  for (PART.lastIndex = 0; PART.lastIndex < rest.length;) {
     const part = PART.exec(rest)
     if (part === null) return { error: 'invalid duration' }
     const { 1: digits, 2: unit } = part

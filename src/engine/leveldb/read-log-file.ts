@@ -51,7 +51,7 @@ export function readLogFile(bytes: Uint8Array): LogFileContent {
 /** Yields null for a damaged fragment. */
 function* readFragments(bytes: Uint8Array): Generator<{ type: number; content: Uint8Array } | null> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  for (let at = 0; at + HEAD_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
     const blockEnd = Math.min(bytes.length, at - (at % BLOCK_BYTES) + BLOCK_BYTES)
     const end = at + HEAD_BYTES + view.getUint16(at + 4, true)
     if (at + HEAD_BYTES > blockEnd) {

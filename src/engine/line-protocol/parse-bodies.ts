@@ -25,7 +25,7 @@ export function parseBodies(
     const context = new LineContext(body, { table, precision, nowNs }, batch)
     const { rowCount } = batch
     batch.client = client
-    for (let pos = 0; pos < body.length; ) pos = parseLines(context, pos, body.length)
+    for (let pos = 0; pos < body.length;) pos = parseLines(context, pos, body.length)
     if (context.hasRefusals) return null
     rowCounts.push(batch.rowCount - rowCount)
   }

@@ -179,7 +179,7 @@ export class FieldTypes {
    */
   record(entries: readonly FieldTypeEntry[]): boolean {
     let isChanged = false
-    for (let i = 0; i < entries.length; ) {
+    for (let i = 0; i < entries.length;) {
       const scope = entries[i]
       const from = i
       while (i < entries.length && isSameScope(entries[i], scope)) i++

@@ -59,7 +59,7 @@ export class MessagePackColumnParser implements PointParser {
   parseSlice(byteCount: number): boolean {
     try {
       if (this.#blocksLeft < 0) this.#begin()
-      for (let bytesLeft = byteCount; bytesLeft > 0; ) {
+      for (let bytesLeft = byteCount; bytesLeft > 0;) {
         if (this.#block === null) {
           if (this.#blocksLeft === 0) return this.#checkEnd()
           const start = this.#reader.position

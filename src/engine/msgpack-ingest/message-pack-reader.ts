@@ -19,15 +19,7 @@ export class MessagePackFault {
 }
 
 export type MessagePackKind =
-  | 'nil'
-  | 'boolean'
-  | 'integer'
-  | 'float'
-  | 'string'
-  | 'binary'
-  | 'array'
-  | 'map'
-  | 'extension'
+  'nil' | 'boolean' | 'integer' | 'float' | 'string' | 'binary' | 'array' | 'map' | 'extension'
 
 const NIL = 0xc0
 const FALSE = 0xc2

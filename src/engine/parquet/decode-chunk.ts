@@ -11,13 +11,7 @@ import type { Unpack } from './open-codecs.js'
 
 /** Times and integers, floats, booleans. Integers may be in the narrowest array that holds them. */
 export type NumberValues =
-  | Int8Array
-  | Int16Array
-  | Int32Array
-  | BigInt64Array
-  | BigUint64Array
-  | Float64Array
-  | Uint8Array
+  Int8Array | Int16Array | Int32Array | BigInt64Array | BigUint64Array | Float64Array | Uint8Array
 
 export interface NumberColumn {
   readonly values: NumberValues
@@ -62,7 +56,7 @@ export function decodePages<T>(
 ): T | null {
   const dictionary = placeAfter(KERNEL_START, HEADER_BYTES_MAX + 4 * HEADER_FIELD_COUNT)
   let at = dictionary
-  for (let row = 0 - skippedCount; row < column.values.length; ) {
+  for (let row = 0 - skippedCount; row < column.values.length;) {
     const { isDictionary, bytes, rowCount, encoding } = nextPage()
     if (isDictionary) {
       at = place(bytes, dictionary)

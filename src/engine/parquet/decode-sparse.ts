@@ -53,7 +53,7 @@ function dropNulls(nextPage: () => UnpackedPage, rowCount: number): PresentValue
   presentRows = withRoom(presentRows, rowCount)
   const pages: UnpackedPage[] = []
   let count = 0
-  for (let row = 0; row < rowCount; ) {
+  for (let row = 0; row < rowCount;) {
     const page = nextPage()
     if (page.isDictionary) {
       pages.push(copyPage(page))
@@ -77,7 +77,7 @@ function copyPage(page: UnpackedPage): UnpackedPage {
 /** Reads the levels, which are Parquet's hybrid of run lengths and packed bits. Adds rows to `target` from `count` on, and returns their end. */
 function listPresent({ bytes, rowCount }: UnpackedPage, row: number, target: Int32Array, count: number): number {
   const end = row + rowCount
-  for (let at = LENGTH_BYTES; row < end; ) {
+  for (let at = LENGTH_BYTES; row < end;) {
     if (at >= bytes.length) throw new Error('the levels of a Parquet page end too early')
     let header = bytes[at] & 0x7f
     for (let shift = 7; bytes[at++] >= 0x80; shift += 7) header |= (bytes[at] & 0x7f) << shift

@@ -48,7 +48,7 @@ function readRange(path: string, start: number, end: number): Buffer {
   const bytes = Buffer.allocUnsafe(end - start)
   const file = openSync(path, 'r')
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const count = readSync(file, bytes, at, bytes.length - at, start + at)
       if (count === 0) throw new Error(`${path} ends too early`)
       at += count

@@ -20,7 +20,7 @@ export class SectorSumWriter {
   #filledBytes = 0
 
   add(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + SECTOR_BYTES - this.#filledBytes)
       this.#sum = crc32(part, this.#sum)
       this.#filledBytes += part.length

@@ -163,7 +163,7 @@ export class RegistryStore {
     const range = { gt: `${prefix}\0`, lt: `${prefix}\x01`, highWaterMarkBytes: READ_AHEAD_BYTES }
     const iterator = this.#store.iterator<string, string>({ ...range, keyEncoding: 'utf8', valueEncoding: 'utf8' })
     try {
-      for (let entries = await iterator.nextv(READ_AHEAD); entries.length > 0; ) {
+      for (let entries = await iterator.nextv(READ_AHEAD); entries.length > 0;) {
         const next = iterator.nextv(READ_AHEAD)
         // The error comes with the `await`, unless the caller stops before that.
         next.catch(() => {})

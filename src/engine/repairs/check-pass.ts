@@ -72,7 +72,7 @@ export class CheckPass {
       throw refusalAt(rows, row, 'the new time is outside the years 1677 to 2262', 'leave such points out with WHERE')
     }
     const { timestamps, rowCount } = shiftRows(rows, plan.shiftNs)
-    for (let start = 0; start < rowCount; ) {
+    for (let start = 0; start < rowCount;) {
       const group = state.shardGroups.spanAt(plan.database, policy, timestamps[start])
       const end = firstNotBelow((row) => timestamps[row], start, rowCount, group.endNs)
       for (const { name, column } of rows.fields) {

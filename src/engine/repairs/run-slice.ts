@@ -244,7 +244,7 @@ export class SliceRun {
   }
 
   async #write(target: WriteTarget, all: readonly SeriesRows[], rules: Partial<PointOrder>): Promise<void> {
-    for (let next = 0; next < all.length; ) {
+    for (let next = 0; next < all.length;) {
       const batch: SeriesRows[] = []
       const { dropped } = this.#slice
       for (let size = 0; next < all.length && size < BATCH_SIZE; next++) {

@@ -78,7 +78,7 @@ export async function saveBuckets(parts: RepairParts, pace: Pace): Promise<void>
     )
     return !isRepairing && range.startNs < closedNsOf(debt)
   }
-  for (const endMs = monotonicMs() + ROUND_MS; monotonicMs() < endMs; ) {
+  for (const endMs = monotonicMs() + ROUND_MS; monotonicMs() < endMs;) {
     const debt = listDebts(state).find(isDue)
     if (debt === undefined) return
     const { repair, policy, rollup } = debt

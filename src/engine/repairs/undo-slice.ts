@@ -68,7 +68,7 @@ export function* listUndoUnits(
       if (order < 0) continue
       let endNs = order === 0 ? after!.groupStartNs : stage.range.endNs
       for (const times of journalTimes([all]).toReversed()) {
-        for (endNs = earlier(endNs, times.endNs); endNs > later(times.startNs, stage.range.startNs); ) {
+        for (endNs = earlier(endNs, times.endNs); endNs > later(times.startNs, stage.range.startNs);) {
           const group = state.shardGroups.spanAt(database, policy, endNs - 1n)
           const own = intersection(group, stage.range)
           const journals = all.map((each) => ({

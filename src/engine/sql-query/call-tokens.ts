@@ -70,7 +70,7 @@ function sortKeyFrom(editor: TokenEditor, first: number): TokenRange {
 
 function operandsBetween(editor: TokenEditor, start: number, end: number): TokenRange[] {
   const operands: TokenRange[] = []
-  for (let first = /^(distinct|all)$/.test(editor.word(start)) ? start + 1 : start; first < end; ) {
+  for (let first = /^(distinct|all)$/.test(editor.word(start)) ? start + 1 : start; first < end;) {
     const comma = find(editor, first, end, /^, /)
     const arrow = [1, 2].find((count) =>
       /^(:=|=>)$/.test(editor.word(first + 1) + (count > 1 ? editor.word(first + 2) : '')),

@@ -38,7 +38,7 @@ const COMMENT_MARK = /\/\*|\*\//g
 
 /** Throws `SqlError` for a comment without an end. */
 export function* lexSql(source: string): Generator<SqlToken, undefined> {
-  for (let start = skipBlanks(source, 0); start < source.length; ) {
+  for (let start = skipBlanks(source, 0); start < source.length;) {
     const token = lexOne(source, start)
     yield token
     start = skipBlanks(source, token.end)
@@ -62,7 +62,7 @@ function lexOne(source: string, start: number): SqlToken {
 }
 
 function skipBlanks(source: string, from: number): number {
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     BLANK.lastIndex = at
     if (BLANK.test(source)) at = BLANK.lastIndex
     else if (source.startsWith('/*', at)) at = endOfComment(source, at)

@@ -56,7 +56,7 @@ export function encodeFrames(
 
 /** Leaves out a last frame that ends too early: a crash has interrupted its write. */
 export function* findFrames(bytes: Buffer, salt: number): Generator<Frame> {
-  for (let start = 0; start + HEADER_BYTES <= bytes.length; ) {
+  for (let start = 0; start + HEADER_BYTES <= bytes.length;) {
     const frame = isHeader(bytes, start, salt) ? frameAt(bytes, start) : damageAt(bytes, start, salt)
     if (frame.end > bytes.length) return
     yield frame

@@ -84,7 +84,7 @@ export class Segments {
     this.#room ??= Buffer.allocUnsafeSlow(ROOM_BYTES)
     const frames = encodeFrames(records, syncedSequence, segment.salt, this.#room)
     try {
-      for (let at = 0; at < frames.length; ) {
+      for (let at = 0; at < frames.length;) {
         at += (await file.write(frames, at, frames.length - at, segment.byteCount + at)).bytesWritten
       }
       // O_DSYNC leaves the data in the drive's cache on macOS, and Windows lacks it.

@@ -203,7 +203,7 @@ export function placeholderRecord(sequence: bigint, timeNs: bigint): Uint8Array 
 /** Splits bytes into records. If the last ones do not match a record's length, they are returned as one piece. */
 export function* splitRecords(bytes: Uint8Array): Generator<Uint8Array> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = bytes.length - at >= CRC_AT ? CRC_AT + view.getUint32(at, true) : bytes.length
     yield bytes.subarray(at, at + length)
     at += length

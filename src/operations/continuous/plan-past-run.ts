@@ -114,7 +114,7 @@ function firstWholeBucket(query: PastQuery, keptNs: bigint): bigint {
 
 function cutSlices({ query, sliceNs }: PastRunRequest, range: TimeRange): TimeRange[] {
   const slices: TimeRange[] = []
-  for (let { startNs } = range; startNs < range.endNs; ) {
+  for (let { startNs } = range; startNs < range.endNs;) {
     const longestNs = query.bucketAt(earlier(startNs + sliceNs, range.endNs)).startNs
     const endNs = longestNs > startNs ? longestNs : query.bucketAt(startNs).endNs
     if (slices.push({ startNs, endNs }) > SLICE_COUNT_MAX) {

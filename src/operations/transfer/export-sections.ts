@@ -47,7 +47,7 @@ export class ExportSections {
       return
     }
     let from = 0
-    for (let start = 0; start < body.length; ) {
+    for (let start = 0; start < body.length;) {
       const end = lineEnd(body, start) || body.length
       const line = this.#readLine(body, start, end)
       if (line !== null) {
@@ -94,7 +94,7 @@ const STATEMENT = /^(CREATE|ALTER|DROP|GRANT) [A-Z]+ [^=]+$/i
 
 /** Whether the body has only comments and empty lines. Stops reading at the first point. */
 function isBlank(body: Buffer): boolean {
-  for (let start = 0; start < body.length; ) {
+  for (let start = 0; start < body.length;) {
     const newline = body.indexOf(0x0a, start)
     const end = newline === -1 ? body.length : newline
     if (end > start && body[start] !== HASH) return false

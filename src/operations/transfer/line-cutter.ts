@@ -94,7 +94,7 @@ export function withoutCarriageReturns(bytes: Buffer): Buffer {
   if (!bytes.includes('\r\n') && bytes[bytes.length - 1] !== RETURN) return bytes
   const kept = Buffer.allocUnsafe(bytes.length)
   let length = 0
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = lineEnd(bytes, start) || bytes.length
     const textEnd = bytes[end - 1] === NEWLINE ? end - 1 : end
     const isReturned = textEnd > start && bytes[textEnd - 1] === RETURN
@@ -111,7 +111,7 @@ export function withoutCarriageReturns(bytes: Buffer): Buffer {
  */
 export function countLines(bytes: Buffer): number {
   let count = 0
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const newline = bytes.indexOf(NEWLINE, start)
     const end = newline === -1 ? bytes.length : newline
     if (end > start && bytes[start] !== HASH) count++
@@ -122,7 +122,7 @@ export function countLines(bytes: Buffer): number {
 
 /** A quick check of the line ends alone. True means that each line has a timestamp; false means that one may lack it. */
 export function areAllTimed(bytes: Buffer): boolean {
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const newline = bytes.indexOf(NEWLINE, start)
     const end = newline === -1 ? bytes.length : newline
     let at = end - 1

@@ -58,7 +58,7 @@ export class Rewriter implements CallContext {
       return `SELECT ${names.map((name) => `NULL AS ${quoteIdentifier(name)}`).join(', ')} WHERE false`
     let sql = ''
     let clause = isJoin ? 'from' : ''
-    for (let at = 0; at < tokens.length; ) {
+    for (let at = 0; at < tokens.length;) {
       clause = clauseAt(tokens, at) ?? clause
       const isTable =
         clause === 'from' && (at === 0 ? isJoin : /^(from|join|lateral|,)$/.test(keywordOf(tokens[at - 1])))

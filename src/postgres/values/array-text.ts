@@ -8,7 +8,7 @@ export function parseArrayText(text: string): (string | null)[] | null {
   if (!trimmed.startsWith('{') || !trimmed.endsWith('}')) return null
   const content = trimmed.slice(1, -1).trim()
   const items: (string | null)[] = []
-  for (ITEM.lastIndex = 0; ITEM.lastIndex < content.length; ) {
+  for (ITEM.lastIndex = 0; ITEM.lastIndex < content.length;) {
     const [found, quoted, plain] = ITEM.exec(content) ?? []
     if (found === undefined) return null
     items.push(/^null$/i.test(plain ?? '') ? null : (quoted ?? plain).replace(/\\(.)/gs, '$1'))

@@ -98,7 +98,7 @@ export function* homeLines(scale: LoadScale, rowsPerDay: number): Generator<stri
     Array<Entity>(Math.ceil(10 * entity.weight * (0.3 + 1.4 * random.fraction()))).fill(entity),
   )
   const meanGapUs = (1e6 * DAY_S) / rowsPerDay
-  for (let timeUs = 1e6 * startOf(scale); timeUs < 1e6 * scale.endS; ) {
+  for (let timeUs = 1e6 * startOf(scale); timeUs < 1e6 * scale.endS;) {
     const entity = random.pick(lots)
     yield `${entity.key} ${entity.nextFields()} ${timestampOf(Math.floor(timeUs / 1e6), 1000 * (timeUs % 1e6))}`
     timeUs += 1 + Math.floor(-meanGapUs * Math.log(1 - random.fraction()))

@@ -120,7 +120,7 @@ export class ScriptedNodes {
   }
 
   #wait(ms: number): void {
-    for (const endMs = this.#nowMs + ms; this.#nowMs < endMs; ) {
+    for (const endMs = this.#nowMs + ms; this.#nowMs < endMs;) {
       this.#nowMs += STEP_MS
       for (const core of this.#running.values()) {
         core.step({ kind: 'tick' }, this.#nowMs)

@@ -2,7 +2,7 @@
 
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine } from '../../engine/open-test-engine.js'
 import { selectParquet } from '../../operations/transfer/table/make-parquet.js'

@@ -38,7 +38,7 @@ async function shrinkStatements(found: ShrinkCase, differs: Differs): Promise<Sh
 /** Each step prints shorter than the one before, so this ends. */
 export async function shrinkPhrase(phrase: Phrase, differs: (smaller: Phrase) => Promise<boolean>): Promise<Phrase> {
   const tried = new Set<string>()
-  for (let isSmaller = true; isSmaller; ) {
+  for (let isSmaller = true; isSmaller;) {
     isSmaller = false
     const length = printPhrase(phrase).length
     for (const smaller of simplerPhrases(phrase)) {
@@ -85,7 +85,7 @@ async function dropRuns<T>(
   differs: (kept: readonly T[]) => Promise<boolean>,
 ): Promise<readonly T[]> {
   for (let size = Math.ceil(items.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let start = 0; start < items.length && items.length > 1; ) {
+    for (let start = 0; start < items.length && items.length > 1;) {
       const kept = items.toSpliced(start, size)
       if (kept.length > 0 && (await differs(kept))) items = kept
       else start += size

@@ -165,7 +165,7 @@ function maskTime(row: ExactJson): ExactJson {
 /** Sorts rows by their text within runs of equal keys; the runs stay where they are. */
 function sorted(rows: readonly ExactJson[], keyOf: (row: ExactJson) => string): readonly ExactJson[] {
   const result: ExactJson[] = []
-  for (let start = 0; start < rows.length; ) {
+  for (let start = 0; start < rows.length;) {
     let end = start + 1
     while (end < rows.length && keyOf(rows[end]) === keyOf(rows[start])) end++
     const run = rows.slice(start, end).map((row) => ({ row, text: printExactJson(row) }))

@@ -37,7 +37,7 @@ function printEntry(key: string, answer: Answer): string {
 export function parseRecording(text: string): Recording {
   const recording = new Map<string, Answer>()
   const lines = text.split('\n').slice(0, -1)
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const isKey = (): boolean => lines[at]?.startsWith('>> ') ?? false
     const key: string[] = []
     for (; isKey(); at++) key.push(lines[at].slice(3))

@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { isNormalisable } from '../../../src/daemon/http/connection/normalise-head.js'
-import { parseTarget } from '../../../src/daemon/http/parse-target.js'
 import { endOf } from './fake-engine.js'
 import { openTestServer, type TestServer } from './open-test-server.js'
 
@@ -61,10 +60,6 @@ test('a query keeps its raw UTF-8, and is cancelled when its client leaves', asy
   await expect.poll(() => target.engine.queries[0]?.text).toBe('SELECT * FROM "°C"')
   socket.destroy()
   await expect.poll(() => target.engine.queries[0].signal.aborted).toBe(true)
-})
-
-test('raw UTF-8 that the parser of an old Node lets pass is decoded', () => {
-  expect(parseTarget(Buffer.from('/query?q=°C+%C2%B0F').toString('latin1')).params.get('q')).toBe('°C °F')
 })
 
 test('a large body is not normalised with its head', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { TestEngine } from '../../engine/open-test-engine.js'
 import { repetitions } from '../../support/repetitions.js'

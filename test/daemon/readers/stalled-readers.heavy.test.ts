@@ -124,7 +124,7 @@ const isAnswered = (socket: Socket) => socket.readableLength > 0 || socket.destr
 /** Writes until the server has answered all and has nothing else to do, and returns the statuses. */
 async function writeUntilQuiet(sockets: readonly Socket[]): Promise<Set<number>> {
   const statuses = new Set<number>()
-  for (let before = -Infinity; cpuTicks() - before > 5 || !sockets.every(isAnswered); ) {
+  for (let before = -Infinity; cpuTicks() - before > 5 || !sockets.every(isAnswered);) {
     before = cpuTicks()
     statuses.add((await post('/write?db=db', 'small v=1')).status)
     await sleep(1000)

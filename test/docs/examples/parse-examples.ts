@@ -29,7 +29,7 @@ export function parseExamples(page: string): Example[] {
 function parseCommands(lines: string[], firstLine: number, isPrompted: boolean): Command[] {
   if (isPrompted && !lines[0].startsWith('$ ')) throw new Error(`line ${firstLine + 1} must begin with "$ "`)
   const commands: Command[] = []
-  for (let i = 0; i < lines.length; ) {
+  for (let i = 0; i < lines.length;) {
     let text = lines[i++].slice(isPrompted ? 2 : 0)
     while (i < lines.length && isUnfinished(text)) text += `\n${lines[i++]}`
     const end = i

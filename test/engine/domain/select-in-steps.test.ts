@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { selectInSteps } from '../../../src/engine/domain/work/select-in-steps.js'
 import { finish } from '../../../src/engine/domain/work/steps.js'

@@ -96,7 +96,7 @@ it('nothing stays behind of what failed while other statements held all memory',
   const failures: unknown[] = []
   const holdAllMemory = async (): Promise<void> => {
     for (const sql of ['SELECT range FROM range(200000) ORDER BY hash(range)', 'FROM range(3000)', 'FROM range(3)']) {
-      for (const count = failures.length + 5; failures.length < count; ) {
+      for (const count = failures.length + 5; failures.length < count;) {
         holders.push(duckdb.stream(sql, [], ['integer'], null))
         await holders
           .at(-1)!

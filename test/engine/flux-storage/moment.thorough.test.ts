@@ -1,6 +1,6 @@
 /** A script reads none of its own writes, and the fields of a measurement come from one moment. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'

@@ -1,6 +1,6 @@
 /** Generated pipelines give the same tables with and without pushdown. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'

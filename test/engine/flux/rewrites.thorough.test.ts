@@ -1,6 +1,6 @@
 /** Fused transformations give the tables of the separate ones, and hold no more memory for more rows. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'

@@ -189,7 +189,7 @@ const mutatedBody = fc
 
 function parseExactly(body: Uint8Array, table: MemorySeriesTable) {
   const context = new LineContext(body, { table, ...OPTIONS }, new BatchWriter())
-  for (let pos = 0; pos < body.length; ) pos = parseLine(context, pos)
+  for (let pos = 0; pos < body.length;) pos = parseLine(context, pos)
   return context.finish()
 }
 

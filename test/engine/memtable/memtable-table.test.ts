@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BatchWriter } from '../../../src/engine/domain/points/batch-writer.js'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
@@ -16,7 +16,7 @@ function tableOf(rows: readonly (readonly [series: number, time: number])[], bat
 
 function linkedRows(table: MemtableTable, series: number): number[] {
   const rows: number[] = []
-  for (let row = table.newestRowOf(series); row >= 0; ) {
+  for (let row = table.newestRowOf(series); row >= 0;) {
     rows.push(row)
     const { previous, firstRow } = table.chunkOf(row)
     row = previous[row - firstRow]

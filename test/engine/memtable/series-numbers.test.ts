@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 import { SeriesNumbers } from '../../../src/engine/memtable/series-numbers.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ALL_TIME } from '../../../src/engine/domain/time-range.js'
 import type { TypeRun } from '../../../src/engine/domain/type-run.js'

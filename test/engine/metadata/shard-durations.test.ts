@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { TimeRange } from '../../../src/engine/domain/time-range.js'
 import { keepShardDurations, type ShardDurations, shardGroupAt } from '../../../src/engine/metadata/shard-durations.js'

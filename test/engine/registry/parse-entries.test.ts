@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nameColumns } from '../../../src/engine/parquet/name-columns.js'
 import { parseJson, printJson } from '../../../src/engine/registry/json-with-bigint.js'

@@ -159,7 +159,7 @@ test('a node hands on what it has received of the log of another one', async () 
   expect((await replica.readReceivedLog(1, 4n, 2 ** 20))!.through).toBe(5n)
   // A reader that is further behind, in pieces of one record.
   const pieces: Uint8Array[] = []
-  for (let after = 0n; after < 5n; ) {
+  for (let after = 0n; after < 5n;) {
     const piece = (await replica.readReceivedLog(1, after, 1))!
     expect(piece.through).toBe(after + 1n)
     pieces.push(piece.records)

@@ -56,7 +56,7 @@ function unevenPoints(random: Random): string {
   const lines: string[] = []
   for (const host of ['a', 'b', 'c']) {
     let counter = 0
-    for (let timeNs = day(30); timeNs < day(host === 'c' ? 12 : 0); ) {
+    for (let timeNs = day(30); timeNs < day(host === 'c' ? 12 : 0);) {
       counter = random.chance(0.01) ? 0 : counter + random.below(1e9)
       const more = random.some([`n=${counter}i`, `s="${random.below(9)}"`, `b=${random.chance(0.5)}`], 0)
       lines.push(`m,host=${host} ${[`v=${random.fraction() * 100 - 30}`, ...more]} ${timeNs}`)

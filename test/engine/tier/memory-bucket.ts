@@ -13,13 +13,7 @@ export interface BucketRequest {
 
 /** `lost-response`: a PUT or DELETE takes effect, and fails. */
 export type BucketFault =
-  | 'unavailable'
-  | 'forbidden'
-  | 'no-such-bucket'
-  | 'silent'
-  | 'cut'
-  | 'flipped'
-  | 'lost-response'
+  'unavailable' | 'forbidden' | 'no-such-bucket' | 'silent' | 'cut' | 'flipped' | 'lost-response'
 
 export class MemoryBucket implements ObjectStore {
   readonly location = 's3://memory/prefix'

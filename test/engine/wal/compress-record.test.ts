@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decompressLz4Raw } from 'hyparquet-compressors'
 import { expect, test } from 'vitest'
 import { compressedBytesMax, compressRecord, decompressRecord } from '../../../src/engine/wal/compress-record.js'

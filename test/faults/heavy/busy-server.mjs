@@ -8,7 +8,7 @@ const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
 const server = http.createServer((request, response) => {
   const isQuery = request.url.startsWith('/query')
-  if (isQuery) for (const end = cpuMs() + BUSY_MS; cpuMs() < end; );
+  if (isQuery) for (const end = cpuMs() + BUSY_MS; cpuMs() < end;);
   // The rest comes later, so that pings have gone out meanwhile.
   setTimeout(() => response.end('{}'), isQuery ? 100 : 0)
 })

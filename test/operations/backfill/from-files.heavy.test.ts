@@ -186,7 +186,7 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
       const before = fingerprintOf(old.folder)
       const random = new Random(FIRST_SEED)
       const names: string[] = []
-      for (let killCount = 0; killCount < KILL_COUNT; ) {
+      for (let killCount = 0; killCount < KILL_COUNT;) {
         const name = `copy-${names.length}`
         names.push(name)
         const served = kind === 'a server' ? await serveBin(['--data-dir', join(folder, name)]) : null
@@ -195,7 +195,7 @@ needs('influxd').describe("a copy of InfluxDB's files", () => {
         // A directory gets its files before the journal gets their passes, so the kill hits a flush.
         const progress = () =>
           served === null ? parquetCountOf(join(folder, name)) : journalBytesOf(join(folder, `${name}-state`))
-        for (let isKilled = true; isKilled && killCount < KILL_COUNT; ) {
+        for (let isKilled = true; isKilled && killCount < KILL_COUNT;) {
           const reached = progress()
           const child = spawnBin(args, { cwd: folder })
           const ended = outcomeOf(child)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runStatement } from '../../../src/client/run-statement.js'
 import { type FieldColumn, parseHeader } from '../../../src/engine/index.js'

@@ -29,7 +29,7 @@ export function readPage(engine: Engine, from: string, more: Partial<ChangesRequ
 /** All pages. Throws the cause when the position is gone. */
 export async function readFeed(engine: Engine, from: string, more: Partial<ChangesRequest> = {}) {
   const pages: string[] = []
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     const page = await readPage(engine, next, more)
     if (page.kind === 'gone') throw new Error(`gone: ${page.cause}`)
     next = page.next

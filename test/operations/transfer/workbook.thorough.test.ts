@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isFormula } from '../../../src/client/text/spreadsheet-formula.js'
 import type { Cell } from '../../../src/operations/transfer/spreadsheet-cells.js'

@@ -16,7 +16,7 @@ export async function beginJob(run: Run, text: string, patience: number): Promis
     .then((body) => {
       answer = body
     })
-  for (let lookCount = 0; ; ) {
+  for (let lookCount = 0; ;) {
     const before = answer
     const job = (await listJobs(run)).at(length)
     if (job === undefined && before !== undefined) throw new Error(`${text}\nresponds with ${before}`)

@@ -60,7 +60,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
     const time = timeTextOf(frame.timeZone)
     const step = rowsPerTurn(columns.length)
     if (!this.#isOpen) this.#startDocument(statementId, frame, delivery === 'whole')
-    for (let row = 0; row < frame.rowCount; ) {
+    for (let row = 0; row < frame.rowCount;) {
       if (this.#rowCount >= chunkSize) {
         this.#endDocument(NO_MESSAGES, true, true)
         this.#startDocument(statementId, frame, false)

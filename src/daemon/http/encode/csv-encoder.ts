@@ -52,7 +52,7 @@ export class CsvEncoder implements ResultEncoder {
     const columns = viewColumns(frame, this.#epochDivisor)
     const prefix = Buffer.from(`${quoteGoCsv(frame.name)},${quoteGoCsv(tagsText(frame))},`)
     const step = rowsPerTurn(columns.length)
-    for (let row = 0; row < frame.rowCount; ) {
+    for (let row = 0; row < frame.rowCount;) {
       row = writeCsvRows(this.#writer, columns, prefix, row, Math.min(row + step, frame.rowCount))
       if (this.#writer.length >= PIECE_BYTES) yield this.#take()
     }

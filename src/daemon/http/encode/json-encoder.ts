@@ -77,7 +77,7 @@ export class JsonEncoder implements ResultEncoder {
     const columns = viewColumns(frame, this.#epochDivisor)
     const step = rowsPerTurn(columns.length)
     const time = timeTextOf(frame.timeZone)
-    for (let row = 0; row < frame.rowCount; ) {
+    for (let row = 0; row < frame.rowCount;) {
       if (!this.#hasRows) this.#writer.ascii(',"values":[')
       row = this.#tryRows(columns, time, row, Math.min(row + step, frame.rowCount))
       if (this.isFinished) return

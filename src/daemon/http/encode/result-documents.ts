@@ -54,7 +54,7 @@ export class DocumentCutter {
     }
     this.#isWhole = delivery === 'whole'
     if (!this.#isSeriesPartial || this.#series.length === 0) this.#startSeries()
-    for (let row = 0; row < frame.rowCount || row === 0; ) {
+    for (let row = 0; row < frame.rowCount || row === 0;) {
       let part = this.#series[this.#series.length - 1]
       if (part.rowCount >= chunkSize) {
         part.isPartial = true

@@ -49,7 +49,7 @@ async function waitForPage(
   const request = { database, retentionPolicy: exchange.param('rp'), measurement: exchange.param('measurement') }
   const endMs = performance.now() + waitMs
   checkChanges(identity, database, engine.catalog.meta)
-  for (let from = exchange.param('from'); ; ) {
+  for (let from = exchange.param('from'); ;) {
     const page = await engine.requireFiles('feed').readChanges({ from, byteCountMax, signal, ...request })
     // Each time, because the client may lose the privilege while the request waits.
     checkChanges(identity, database, engine.catalog.meta)

@@ -73,7 +73,7 @@ function isSameTime(a: string, b: string): boolean {
 function comparisonsOf(predicate: string): [tag: string, operator: string, value: string][] {
   const comparisons: [string, string, string][] = []
   if (predicate === '') return comparisons
-  for (let at = 0, depth = 0; ; ) {
+  for (let at = 0, depth = 0; ;) {
     COMPARISON.lastIndex = at
     const match = COMPARISON.exec(predicate)
     if (match === null) throw badPredicate(predicate, at)

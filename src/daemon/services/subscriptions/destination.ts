@@ -90,7 +90,7 @@ function openUdp({ hostname, port }: URL): Destination {
 
 /** `body` consists of whole lines. */
 export function* cutIntoDatagrams(body: Buffer): Generator<Buffer> {
-  for (let start = 0; start < body.length; ) {
+  for (let start = 0; start < body.length;) {
     let end = body.indexOf('\n', start) + 1
     for (;;) {
       const next = body.indexOf('\n', end) + 1

@@ -58,7 +58,7 @@ export function pickRuns<T>(runs: NumberRuns, items: readonly T[]): T[] {
 
 /** The list must be ascending. */
 export function hasNumber(runs: NumberRuns, number: number): boolean {
-  for (let low = 0, high = runs.length >>> 1; low < high; ) {
+  for (let low = 0, high = runs.length >>> 1; low < high;) {
     const middle = (low + high) >>> 1
     if (number < startOf(runs, middle)) high = middle
     else if (number < endOf(runs, middle)) return true

@@ -18,7 +18,7 @@ export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
   if (spreadOverDigits(halves, digits, digitCount)) return sortByDigit(order, digits, digitCount)
   for (const half of [0, 1]) {
     // Bits that all times share need no pass.
-    for (let bits = differingBits(halves, half); bits !== 0; ) {
+    for (let bits = differingBits(halves, half); bits !== 0;) {
       if (isLong) yield null
       const shift = 31 - Math.clz32(bits & -bits)
       takeDigits(halves, half, shift, digits, digitCount - 1)

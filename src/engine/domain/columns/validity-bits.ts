@@ -2,7 +2,7 @@
 
 /** Marks rows `[from, from + count)` as having a value. */
 export function setBits(target: Uint32Array | Int32Array, from: number, count: number): void {
-  for (let i = from; i < from + count; ) {
+  for (let i = from; i < from + count;) {
     if ((i & 31) === 0 && i + 32 <= from + count) {
       target[i >>> 5] = 0xffff_ffff
       i += 32

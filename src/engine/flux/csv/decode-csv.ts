@@ -90,7 +90,7 @@ function requireLength(line: readonly string[], names: readonly string[]): void 
 /** Skips empty lines. */
 function* linesOf(text: string): Generator<string[]> {
   const ended = `${text}\r\n`
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const { cells, end } = recordAt(ended, at) ?? fail('the CSV has a misplaced quote')
     if (cells.length > 0) yield cells
     at = end

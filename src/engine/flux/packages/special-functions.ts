@@ -24,7 +24,7 @@ export function erfc(x: number): number {
 export function erfinv(y: number): number {
   if (y < 0) return -erfinv(-y)
   if (!(y < 1)) return y === 1 ? INFINITY : Number.NaN
-  for (let x = 0; ; ) {
+  for (let x = 0; ;) {
     const change = (y < 0.5 ? y - erf(x) : erfc(x) - (1 - y)) * (sqrt(PI) / 2) * exp(x * x)
     x += change
     if (change <= 1e-12 * x) return x

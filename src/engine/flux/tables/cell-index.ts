@@ -85,7 +85,7 @@ export class CellIndex {
     const sorted = this.#sorted
     if (this.#cursor < this.#sortedCount && sorted[this.#cursor] === cell) return this.#cursor
     let low = 0
-    for (let high = this.#sortedCount; low < high; ) {
+    for (let high = this.#sortedCount; low < high;) {
       const middle = (low + high) >>> 1
       if (sorted[middle] < cell) low = middle + 1
       else high = middle

@@ -207,7 +207,7 @@ export class Regrouper {
   #popShort(parts: Part[], rowCountMin: number): Part[] {
     const short: Part[] = []
     let byteCount = 0
-    for (let rowCount = 0; rowCount < rowCountMin && parts.length > 0; ) {
+    for (let rowCount = 0; rowCount < rowCountMin && parts.length > 0;) {
       const part = parts[parts.length - 1]
       if (rowCountOf(part) >= PASSED_ROWS_MIN) break
       rowCount += rowCountOf(part) || 1

@@ -101,7 +101,7 @@ function* bins(
 
 function binOf(bounds: Float64Array, value: number): number {
   let low = 0
-  for (let high = bounds.length; low < high; ) {
+  for (let high = bounds.length; low < high;) {
     const middle = (low + high) >>> 1
     if (value <= bounds[middle]) high = middle
     else low = middle + 1

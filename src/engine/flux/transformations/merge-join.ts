@@ -178,7 +178,7 @@ function* matchRows(pair: readonly Chunk[], { on, isOuter }: Plan, memory: Memor
   const rows: number[][] = [[], []]
   const fills = (leftRow: number, rightRow: number) => Math.min(rows[0].push(leftRow), rows[1].push(rightRow)) >= length
   const take = () => pair.map((chunk, side) => gatherRows(chunk, Int32Array.from(rows[side].splice(0))))
-  for (let l = 0, r = 0, matchedEnd = 0; l < lefts.length || r < rights.length; ) {
+  for (let l = 0, r = 0, matchedEnd = 0; l < lefts.length || r < rights.length;) {
     const order = compare(l, r)
     if (order === 0)
       for (matchedEnd = r; compare(l, matchedEnd) === 0; matchedEnd++)

@@ -13,7 +13,7 @@ export function findSteps(
   runCountMax: i32,
 ): i32 {
   let found: i32 = 0
-  for (let row = 0; row < count; ) {
+  for (let row = 0; row < count;) {
     if (found === runCountMax) return -1
     const first = valueAt(values, row)
     const step = row + 1 < count ? valueAt(values, row + 1) - first : 0

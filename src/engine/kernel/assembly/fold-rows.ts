@@ -32,7 +32,7 @@ export function findBuckets(times: usize, count: i32, starts: usize, bucketCount
       else after = middle
     }
     if (bucket + 1 === bucketCount) row = count
-    else for (const end = startOf(starts, bucket + 1); row < count && timeOf(row) < end; ) row++
+    else for (const end = startOf(starts, bucket + 1); row < count && timeOf(row) < end;) row++
     store<i32>(runs, bucket++)
     store<i32>(runs, row, 4)
   }

@@ -17,7 +17,7 @@ export function compressBlock(source: usize, count: usize, table: usize, target:
   let literals = source
   let missCount: usize = 0
   memory.fill(table, 0, 4 << (HASH_BITS as usize))
-  for (let at = source + 1; at + LAST_UNMATCHED <= end; ) {
+  for (let at = source + 1; at + LAST_UNMATCHED <= end;) {
     const slot = table + ((hashOfFive(at) as usize) << 2)
     const distance = at - source - load<u32>(slot)
     store<u32>(slot, at - source)
@@ -68,7 +68,7 @@ function writeExtension(target: usize, length: usize): usize {
 /** Returns whether the block has exactly `count` bytes. A damaged block writes nothing outside of these. */
 export function decompressBlock(block: usize, end: usize, target: usize, count: usize): bool {
   const targetEnd = target + count
-  for (let at = target; block < end; ) {
+  for (let at = target; block < end;) {
     const token = load<u8>(block++) as usize
     let length = token >>> 4
     for (let byte: usize = length === EXTENDED ? 255 : 0; byte === 255 && block < end; length += byte) {

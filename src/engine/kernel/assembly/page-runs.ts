@@ -25,7 +25,7 @@ export function findPageRuns(
   startAt(place() + 1)
   let found: i32 = 0
   let last: i64 = 0
-  for (let at: i32 = 0; at < count; ) {
+  for (let at: i32 = 0; at < count;) {
     const run = readRun(width)
     const end = min(at + runLength, count)
     for (let row = at; row < end; row = isPacked ? row + 1 : end) {
@@ -63,7 +63,7 @@ export function findPageSteps(
   let second: i32 = 1
   store<i64>(firsts, value)
   store<i32>(starts, 0)
-  for (let row: i32 = 1; row < count; ) {
+  for (let row: i32 = 1; row < count;) {
     const least = readInteger()
     const widths = place()
     let packed = widths + (miniblockCount as usize)

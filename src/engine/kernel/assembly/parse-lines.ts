@@ -90,7 +90,7 @@ export function parseLines(
 function findKeyEnd(start: usize): usize {
   const first = load<u8>(start)
   if (first === SPACE || first === HASH || isBlank(first)) return 0
-  for (let at = start; at - start <= NAME_BYTES_MAX; ) {
+  for (let at = start; at - start <= NAME_BYTES_MAX;) {
     const word = load<u64>(at)
     const count = bytesBefore(markByte(word, SPACE) | markByte(word, NEWLINE) | markByte(word, BACKSLASH))
     at += count

@@ -174,7 +174,7 @@ function readBoolean(at: usize): usize {
 }
 
 function readString(start: usize, end: usize): usize {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const word = load<u64>(at)
     const count = bytesBefore(markByte(word, QUOTE) | markByte(word, BACKSLASH))
     at += count
@@ -195,7 +195,7 @@ function readString(start: usize, end: usize): usize {
  */
 export function copyString(bounds: u64, target: usize): usize {
   const end = (bounds >>> 32) as usize
-  for (let at = bounds as usize; at < end; ) {
+  for (let at = bounds as usize; at < end;) {
     const word = load<u64>(at)
     const count = min(bytesBefore(markByte(word, BACKSLASH)), end - at)
     store<u64>(target, word)

@@ -112,7 +112,7 @@ export class TagSeriesIndex implements SeriesIndex {
       const remaining = new MeasurementSeries(measurement)
       const isRemoved = marksOf(complementOf(series.remaining(ALL_SERIES)), series.count)
       // `series.count` grows when series arrive meanwhile. They come last.
-      for (let local = 0; local < series.count && isUnchanged(); ) {
+      for (let local = 0; local < series.count && isUnchanged();) {
         for (const ordinal of series.ordinals().subarray(local, local + SERIES_PER_STEP)) {
           if (isLeaving[local] !== 1 && !isMarked(isRemoved, local)) remaining.add(ordinal, this.#table.keyOf(ordinal))
           local++

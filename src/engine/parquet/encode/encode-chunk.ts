@@ -77,7 +77,7 @@ export function encodeChunk(kind: ChunkKind, chunk: ChunkValues, { packer, keyPa
   const dictionary = entryCount === 0 ? null : makePage(entryCount, Buffer.from(memory.subarray(target, dictionaryEnd)))
 
   const pages: EncodedPage[] = []
-  for (let row = 0, value = 0, pageRows = kind === 'tag' ? rowCount : keyPageRows; row < rowCount; ) {
+  for (let row = 0, value = 0, pageRows = kind === 'tag' ? rowCount : keyPageRows; row < rowCount;) {
     const size = measurePage(chunk, { row, value }, pageRows)
     const values = memory.subarray(target, kernel.encodePage(value, size.valueCount, target, KERNEL_START))
     const levels = encodeLevels(validity.subarray(row >>> 5), size.rowCount, size.valueCount)

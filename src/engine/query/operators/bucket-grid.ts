@@ -122,7 +122,7 @@ function* zonedStarts(
   const pieces: GridPiece[] = []
   let count = 0
   let zone = zoneOffset(firstNs)
-  for (let timeNs = firstNs; isDescending ? timeNs >= lastNs : timeNs <= lastNs; ) {
+  for (let timeNs = firstNs; isDescending ? timeNs >= lastNs : timeNs <= lastNs;) {
     // Half a year between two changes of clocks is too short for `stepsInZone` to pause.
     if (pieces.length > 0) yield null
     const stepCount = Number((lastNs - timeNs) / stepNs) + 1

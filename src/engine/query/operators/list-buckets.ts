@@ -20,7 +20,7 @@ export function* listBuckets(window: Window, range: TimeRange, countMax: number)
   if (range.startNs - 2n * intervalNs <= TIMESTAMP_NS_MIN) return null
   if ((range.endNs - range.startNs) / intervalNs > countMax) return null
   const starts: bigint[] = []
-  for (let startNs: bigint | null = bucketStart(window, range.startNs); startNs < range.endNs; ) {
+  for (let startNs: bigint | null = bucketStart(window, range.startNs); startNs < range.endNs;) {
     if (starts.push(startNs) % BUCKETS_PER_STEP === 0) yield null
     startNs = isSteady(window, startNs) ? startNs + intervalNs : cleanEnd(window, startNs)
     if (startNs === null) return null

@@ -46,7 +46,7 @@ export function compileRowCondition(
 /** Returns the rows that pass. `passes` must count its work, as the result of `compileRowCondition` does. */
 export function* findPassing(rowCount: number, passes: (row: number) => boolean): Steps<number[]> {
   const kept: number[] = []
-  for (let row = 0; row < rowCount; ) {
+  for (let row = 0; row < rowCount;) {
     row = addPassing(kept, passes, row, rowCount)
     yield null
   }

@@ -50,7 +50,7 @@ const NEIGHBOUR_UNITS: Readonly<Record<NeighbourFunction, bigint | null>> = {
 
 export function readCall(call: Call, bucketLength: BucketLength): ReadCall {
   const transforms: TransformSpec[] = []
-  for (let node = call; ; ) {
+  for (let node = call; ;) {
     const transform = readTransform(node, bucketLength)
     if (transform === null) return { transforms: transforms.reverse(), ...readReduce(node) }
     transforms.push(transform)

@@ -75,7 +75,7 @@ export function cutIntoBuckets({ timestamps, rowCount }: SeriesRows, intervalNs:
   const spans: BucketSpan[] = []
   const offsets = new Float64Array(rowCount)
   const lengthNs = Number(intervalNs)
-  for (let row = 0; row < rowCount; ) {
+  for (let row = 0; row < rowCount;) {
     const from = row
     const startNs = floorToInterval(timestamps[row], intervalNs)
     for (; row < rowCount; row++) {

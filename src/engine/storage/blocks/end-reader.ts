@@ -121,7 +121,7 @@ export class EndReader {
       segments: [] as SeriesSegment[],
     }))
     const queue = all.filter(({ blocks }) => blocks.length > 0)
-    for (let next = 0; next < queue.length; ) {
+    for (let next = 0; next < queue.length;) {
       const lookups: Lookup[] = []
       do {
         const { id, blocks, room } = queue[next + lookups.length]

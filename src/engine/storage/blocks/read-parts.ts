@@ -66,7 +66,7 @@ export async function readParts<P extends FilePart>(
     const { start, partCount } = spans[i]
     let bytes = fetched.shift() ?? readAtOnce(files, spans[i])
     if (bytes === null) [bytes, ...fetched] = await fetchFirst(files, spans.slice(i, i + READS_AT_ONCE))
-    for (const end = next + partCount; next < end; ) {
+    for (const end = next + partCount; next < end;) {
       const part = parts[next++]
       use(part, bytes.subarray(part.offset - start, part.offset - start + part.byteCount), codecs)
       const paused = next < parts.length ? pause() : NO_WAIT

@@ -70,7 +70,7 @@ function* mergeTwo(older: SeriesSegment, newer: SeriesSegment): Steps<SeriesSegm
   /** The row in each of the two segments, or -1. */
   const fromOlder: number[] = []
   const fromNewer: number[] = []
-  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
+  for (let i = 0, j = 0; i < a.length || j < b.length;) {
     const takesOlder = j >= b.length || (i < a.length && a[i] <= b[j])
     const takesNewer = i >= a.length || (j < b.length && b[j] <= a[i])
     fromOlder.push(takesOlder ? i++ : -1)

@@ -17,7 +17,7 @@ export function* skipListOf(table: MemtableTable, series: number): Steps<readonl
   const list = LISTS.get(table)?.get(series) ?? []
   const known = list.at(-1) ?? -1
   const added: number[] = []
-  for (let row = table.newestRowOf(series); row !== known; ) {
+  for (let row = table.newestRowOf(series); row !== known;) {
     const next = skip(table, row, known)
     if (next === null) break
     if (added.push(row) % (PIECE_ROWS / SKIPPED_ROWS) === 0) yield null

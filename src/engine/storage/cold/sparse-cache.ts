@@ -216,7 +216,7 @@ export async function writeSparse(
   try {
     await handle.truncate(byteCount)
     for (const { start, bytes } of parts) {
-      for (let at = 0; at < bytes.length; )
+      for (let at = 0; at < bytes.length;)
         at += (await handle.write(bytes, at, bytes.length - at, start + at)).bytesWritten
     }
   } finally {

@@ -50,7 +50,7 @@ export function hashValues(
   }
   const words = columns.map((column) => column && wordsOf(column.halves))
   for (let i = 0; i < count; i++) hashes[i] = words[sources[rows[i]]]![places[rows[i]]]
-  if (type === 'float') for (let i = 0; (i = hashes.indexOf(NEGATIVE_ZERO, i)) >= 0; ) hashes[i] = 0n
+  if (type === 'float') for (let i = 0; (i = hashes.indexOf(NEGATIVE_ZERO, i)) >= 0;) hashes[i] = 0n
   for (let i = 0; i < count; i++) hashes[i] = hashWord(hashes[i])
   return hashes
 }

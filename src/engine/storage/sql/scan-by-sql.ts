@@ -196,7 +196,7 @@ async function* groupChunks(
   }
   for await (const { rowCount: chunkRows, columns } of chunks) {
     const groupNumbers = columns[0].values as BigInt64Array
-    for (let from = 0; from < chunkRows; ) {
+    for (let from = 0; from < chunkRows;) {
       const to = endOfRun(groupNumbers, from, chunkRows)
       const next = Number(groupNumbers[from])
       if (next !== group || rowCount >= pieceRows) {

@@ -120,7 +120,7 @@ function* encodeFile(source: FileRows, options: PackOptions): Steps<Omit<Encoded
   const encoder = new ParquetEncoder(packerOf(options, 4 * names.wordCount), (piece) =>
     pieces.push(new Uint8Array(piece)),
   )
-  for (let start = 0; start < plan.order.length; ) {
+  for (let start = 0; start < plan.order.length;) {
     start = group.take(plan, start, rowGroupRowsOf(plan.rowCount))
     encoder.addRowGroup(yield* encodeGroup(source, names, encoder))
     yield null

@@ -211,7 +211,7 @@ async function* allFiles(
   encoded: Promise<EncodedRows>,
   counts: Record<'writtenCount' | 'overwrittenCount' | 'deletedCount', number>,
 ): AsyncGenerator<EncodedFile> {
-  for (let doneCount = 0; ; ) {
+  for (let doneCount = 0; ;) {
     const { files, leftOut, isComplete } = await encoded
     for (const { written } of files) counts.writtenCount += written.rowCount
     counts.overwrittenCount += leftOut.overwrittenCount

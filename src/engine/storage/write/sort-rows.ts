@@ -85,7 +85,7 @@ function endOfRun(order: Uint32Array, from: number, to: number, words: Int32Arra
 /** Merges neighbouring runs until one is left. Rows arrive nearly in order, so there are few. */
 function* sortByTime(order: Uint32Array, words: Int32Array): Steps<void> {
   let workCount = 0
-  for (let sortedCount = 0; sortedCount < order.length; ) {
+  for (let sortedCount = 0; sortedCount < order.length;) {
     const source = order.slice()
     for (let from = 0, to = 0; from < order.length; from = to) {
       const middle = endOfRun(source, from, order.length, words)

@@ -49,7 +49,7 @@ export class ShardReaders {
     const thread = this.#idle.pop() ?? new Worker(new URL('./shard-thread.js', import.meta.url))
     let coming = askThread(thread, task)
     try {
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         const answer = await coming
         if (answer.kind === 'failure') throw Object.assign(answer.error, answer.facts)
         isLast = answer.kind === 'end'

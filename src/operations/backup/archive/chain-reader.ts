@@ -66,7 +66,7 @@ export class ChainReader {
   /** Yields the object with this record, and the later objects of the same `backup --log`. Throws `damaged`. */
   async *recordsAround(sequence: bigint): AsyncGenerator<ChainRecord> {
     let byteCount = LOG_PAGE_BYTES
-    for (let next = later(sequence, this.#chain.after + 1n); next <= this.#chain.last; ) {
+    for (let next = later(sequence, this.#chain.after + 1n); next <= this.#chain.last;) {
       const object = this.#objectWith(next)
       if (object === undefined) throw new BackupError('damaged', describeGap([next, next]))
       const records = await this.#read(object)

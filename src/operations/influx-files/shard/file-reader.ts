@@ -31,7 +31,7 @@ export class FileReader {
   #fill(): void {
     const { path, descriptor } = this.#file
     try {
-      for (let at = 0; at < this.#bytes.length; ) {
+      for (let at = 0; at < this.#bytes.length;) {
         const count = readSync(descriptor, this.#bytes, at, this.#bytes.length - at, this.#offset + at)
         if (count === 0) throw new Error('the file has become shorter')
         at += count

@@ -50,7 +50,7 @@ function* readEntries(file: OpenFile): Generator<Entry | null> {
   const content = bytes.subarray(4)
   const entries = version === 0x1502 ? content : version === 0x1503 || version === 0x1504 ? gunzip(content) : null
   if (entries === null) return yield null
-  for (const reader = new ByteReader(entries); reader.restCount > 0; ) {
+  for (const reader = new ByteReader(entries); reader.restCount > 0;) {
     yield unlessMalformed(() => [reader.key(reader.unsigned(4)), { firstNs: reader.time(), lastNs: reader.time() }])
   }
 }

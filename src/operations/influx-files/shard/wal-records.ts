@@ -39,7 +39,7 @@ export interface WalWrite {
 /** A bad record ends the segment, as it does for influxd. `isLast`: no later segment has records. */
 export function* readSegment(file: OpenFile, isLast: boolean, damages: DamageLog): Generator<WalChange> {
   const reader = new FileReader(file)
-  for (let pos = 0; pos < file.byteCount; ) {
+  for (let pos = 0; pos < file.byteCount;) {
     const restCount = file.byteCount - pos
     const length = restCount < HEAD_BYTES ? 0 : reader.read(pos, HEAD_BYTES).readUInt32BE(1)
     const fits = HEAD_BYTES + length <= Math.min(restCount, PART_BYTES_MAX)

@@ -133,7 +133,7 @@ function* idsOfMeasurements(block: Buffer): Generator<number> {
   if (block.length < MEASUREMENTS_TRAILER_BYTES) throw malformed()
   const [offset, byteCount] = placeAt(block, block.length - MEASUREMENTS_TRAILER_BYTES)
   const reader = new ByteReader(block.subarray(offset, offset + byteCount))
-  for (reader.skip(1); reader.restCount > 0; ) {
+  for (reader.skip(1); reader.restCount > 0;) {
     const flag = reader.unsigned(1)
     reader.skip(16)
     reader.skip(reader.varint())

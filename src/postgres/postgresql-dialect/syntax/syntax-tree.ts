@@ -137,8 +137,7 @@ export interface Star {
 
 /** `prefix` is `ROLLUP`, `CUBE`, `GROUPING SETS`, or '' for plain parentheses. */
 export type Grouping =
-  | Expression
-  | { readonly kind: 'sets'; readonly prefix: string; readonly items: readonly Grouping[] }
+  Expression | { readonly kind: 'sets'; readonly prefix: string; readonly items: readonly Grouping[] }
 
 export interface Alias {
   readonly name: string

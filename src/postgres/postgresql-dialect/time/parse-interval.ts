@@ -86,7 +86,7 @@ function isoParts(text: string): Part[] | null {
 /** A number without a unit is seconds at the end, and days before a clock. */
 function plainParts(text: string): Part[] | null {
   const parts: Part[] = []
-  for (PART.lastIndex = 0; PART.lastIndex < text.length; ) {
+  for (PART.lastIndex = 0; PART.lastIndex < text.length;) {
     const [found, sign, hours, minutes, seconds = '0', years, months, count, word] = PART.exec(text) ?? []
     if (found === undefined || Number(minutes) > 59 || Number(seconds) > 60 || Number(months) > 11) return null
     if (hours !== undefined) parts.push(['hour', sign + hours], ['minute', sign + minutes], ['second', sign + seconds])

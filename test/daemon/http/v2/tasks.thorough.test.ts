@@ -177,7 +177,7 @@ test('a page of tasks links to the next one while more follow', async () => {
   for (const name of ['a', 'b', 'c', 'd']) await create(IDLE.replace('idle', name))
   const user = (await admin.send('GET', '/api/v2/me')).json.id
   const pages: string[][] = []
-  for (let link = `/api/v2/tasks?limit=2&user=${user}`; link !== undefined; ) {
+  for (let link = `/api/v2/tasks?limit=2&user=${user}`; link !== undefined;) {
     const { tasks, links } = (await admin.send('GET', link)).json
     pages.push(tasks.map(({ name }: { name: string }) => name))
     link = links.next

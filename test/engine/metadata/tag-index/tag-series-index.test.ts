@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { compileRegex } from '../../../../src/engine/domain/compile-regex.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Column, isValid, setValid } from '../../../../src/engine/domain/columns/column.js'
 import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'

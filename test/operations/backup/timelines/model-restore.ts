@@ -10,8 +10,7 @@ import { type ModelWorld, stateOf } from './model-world.js'
 
 /** `short`: the restore has not reached the time, and says so. */
 export type Outcome =
-  | { readonly kind: 'asks' | 'missing' }
-  | { readonly kind: 'restored' | 'short'; readonly state: number }
+  { readonly kind: 'asks' | 'missing' } | { readonly kind: 'restored' | 'short'; readonly state: number }
 
 export function restoreInModel(world: ModelWorld, tree: TimelineTree, choice: MomentChoice): Outcome {
   try {

@@ -43,7 +43,7 @@ describe('TSM files', () => {
 
   test('a flipped bit in the index is reported, unless it makes another name in the same order', () => {
     const names = new Set<number>()
-    for (let at = indexOffset; at < tsm.length - 8; ) {
+    for (let at = indexOffset; at < tsm.length - 8;) {
       const end = at + 2 + tsm.readUInt16BE(at)
       for (at += 2; at < end; at++) names.add(at)
       at += 3 + 28 * tsm.readUInt16BE(at + 1)
@@ -69,7 +69,7 @@ describe('TSM files', () => {
   test('a block with a right checksum and random damage is decoded or refused', () => {
     const random = new Random(SEED)
     let refusedCount = 0
-    for (let at = indexOffset; at < tsm.length - 8; ) {
+    for (let at = indexOffset; at < tsm.length - 8;) {
       at += 2 + tsm.readUInt16BE(at) + 3
       const start = tsm.readUInt32BE(at + 20)
       const block = tsm.subarray(start + 4, start + tsm.readUInt32BE(at + 24))

@@ -3,7 +3,7 @@
  * right, or refused with the flag that decides it. Never is anything else made of it.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeLines } from '../../../../src/client/codec/encode-line-protocol.js'
 import type { PointColumns } from '../../../../src/engine/index.js'

@@ -1,6 +1,6 @@
 /** Generated files of several tables, against a model: each value arrives under its own name, at its own time. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
 import { shiftSeed } from '../../../support/seed.js'

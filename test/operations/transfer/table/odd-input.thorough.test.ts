@@ -1,6 +1,6 @@
 /** Whatever a file holds, the import reads it or refuses it with a cause. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
 import { shiftSeed } from '../../../support/seed.js'

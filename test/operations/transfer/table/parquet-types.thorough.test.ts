@@ -1,6 +1,6 @@
 /** Every logical type of Parquet: its values come back equal, or the file is refused with the cause. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { repetitions } from '../../../support/repetitions.js'
 import { shiftSeed } from '../../../support/seed.js'
