@@ -68,7 +68,8 @@ test('a flush stores only the field types that have changed, also after a failur
   await expect(db.engine.flush()).rejects.toThrow('no room')
   apply.mockClear()
   await db.engine.flush()
-  expect(storedTypes()).toHaveLength(1)
+  // The new field splits the run of three weeks into the first week and the other two.
+  expect(storedTypes()).toMatchObject([{ run: { fields: { size: 3 } } }, { run: { fields: { size: 2 } } }])
   db = await db.reopen()
   expect(await db.ask('SHOW FIELD KEYS')).toContain('m | fieldKey=count fieldType=integer')
 })

@@ -56,7 +56,7 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
   )
   const { kind } = options.choice
   const isLatest = kind === 'end' || (kind === 'default' && (await new Archive(plan.repository).exists()))
-  const shortfall = plan.shortfall ?? (isLatest ? endOfArchive(plan) : null)
+  const shortfall = plan.shortfall ?? (isLatest && !options.isDiscarding ? endOfArchive(plan) : null)
   if (shortfall === null && (parts.length === 0 || target.open === null)) return
   if (target.open === null) throw refuseOlder(plan, shortfall!, `${target.name} is damaged, and may have newer points`)
   const state = await target.open()

@@ -23,6 +23,8 @@ export interface PlanOptions {
   readonly measurements?: readonly string[] | undefined
   readonly renames: Renames
   readonly pace: BytePace
+  /** Replace the directory without archiving its last records, and even if it has points that the archive lacks. */
+  readonly isDiscarding?: boolean
 }
 
 /** Why a restore ends before the asked moment, and what to do about it. */

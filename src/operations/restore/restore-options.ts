@@ -32,8 +32,6 @@ export interface RestoreDirectoryOptions extends PlanOptions {
   readonly isStage?: boolean
   /** Present: old files go into this bucket, under a new owner. */
   readonly tier?: RestoreTier
-  /** Replace the directory without archiving its last records. */
-  readonly isDiscarding?: boolean
   /** Opens a checkpoint of the server that will get the rows. Its ancestry decides between timelines. */
   readonly openCheckpoint?: () => Promise<Checkpoint>
   /** Called before anything is written. It refuses the restore by throwing. */

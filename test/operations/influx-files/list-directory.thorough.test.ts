@@ -8,7 +8,16 @@ import { findInfluxFiles } from '../../../src/operations/influx-files/find-influ
 import type { InfluxPlace } from '../../../src/operations/influx-files/influx-files.js'
 import { decodeMeta } from '../../../src/operations/influx-files/read-meta.js'
 import { fc } from '../../support/fixed-random.js'
-import { contentsOf, folderWith, HASH, metaDb, shardsOf, textOf, WEEK_NS } from './make-influx-files.js'
+import {
+  contentsOf,
+  continuousQueryOn,
+  folderWith,
+  HASH,
+  metaDb,
+  shardsOf,
+  textOf,
+  WEEK_NS,
+} from './make-influx-files.js'
 
 const META = metaDb({ db: [2, 1], _internal: [9] })
 const DATA = {
@@ -44,7 +53,7 @@ test('a directory gives its policies, queries, users and shards, with exact time
     subscriptions: [{ name: 'kapacitor', isForAll: true, destinations: [] }],
     shards,
   }
-  const continuousQueries = [{ name: 'cq', text: 'CREATE' }]
+  const continuousQueries = [{ name: 'cq', text: continuousQueryOn('db') }]
   const privileges = new Map(Object.entries({ b: 'READ', c: 'WRITE', d: 'ALL PRIVILEGES' }))
   expect(files).toMatchObject({
     kind: 'directory',

@@ -23,6 +23,10 @@ export function folderWith(files: Files, folder = mkdtempSync(join(tmpdir(), 'in
   return folder
 }
 
+export function continuousQueryOn(database: string): string {
+  return `CREATE CONTINUOUS QUERY cq ON "${database}" BEGIN SELECT mean(v) INTO hourly FROM idle GROUP BY time(1h) END`
+}
+
 /** `shards`: the ids in policy `rp` of each database. Shard N begins in week N - 2; a negative id is in a deleted group. `limits`: future and past. */
 export function metaDb(
   shards: Readonly<Record<string, readonly number[]>>,
@@ -37,7 +41,8 @@ export function metaDb(
   const databases = Object.entries(shards).map(([name, ids]) => {
     const durations = [integer(2, 2n ** 60n + 1n), integer(3, WEEK_NS), ...limits.map((ns, at) => integer(7 + at, ns))]
     const policy = message(3, message(1, 'rp'), ...durations, ...ids.map(group), message(6, message(1, 'kapacitor')))
-    return message(5, message(1, name), message(2, 'rp'), policy, message(4, message(1, 'cq'), message(2, 'CREATE')))
+    const query = message(4, message(1, 'cq'), message(2, continuousQueryOn(name)))
+    return message(5, message(1, name), message(2, 'rp'), policy, query)
   })
   const grants = ['a', 'b', 'c', 'd'].map((name, level) => message(4, message(1, name), integer(2, BigInt(level))))
   const user = message(6, message(1, 'ann'), message(2, HASH), integer(3, 0n), ...grants)

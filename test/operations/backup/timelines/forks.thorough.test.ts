@@ -142,7 +142,8 @@ test('replace refuses to discard points that it cannot archive, and names the fl
   await lab.start('trial')
   await lab.put('trial', 999)
   await lab.stop('trial')
-  for (const flags of ['', ' --dry-run']) {
+  expect(await lab.run(line)).toMatchObject({ exit: 7, text: expect.stringContaining('newer points') })
+  for (const flags of [' --set latest', ' --set latest --dry-run']) {
     expect(await lab.run(line + flags)).toMatchObject({
       exit: 7,
       text: expect.stringContaining('--discard-unarchived'),
