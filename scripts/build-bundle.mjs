@@ -58,7 +58,12 @@ const PATCHES = [
   ['duckdb/duckdb-library.ts', 'const require = createRequire(import.meta.url)', ''],
   ['duckdb/duckdb-library.ts', "require('@duckdb/node-api')", "require('./duckdb-api.js').default"],
   ['subscriptions/destination.ts', 'createRequire(import.meta.url)', 'require'],
-  // The program uses no fetch, WebSocket or EventSource of undici. Loading them takes a tenth of a command's time.
+  // Loading undici's fetch, WebSocket and EventSource takes a tenth of a command's time. Only the operator's library needs fetch.
+  ...['watch', 'gen/http/isomorphic-fetch'].map((name) => [
+    `@kubernetes/client-node/dist/${name}.js`,
+    "from 'undici'",
+    "from 'undici/lib/web/fetch/index.js'",
+  ]),
   ['undici/index.js', /^const fetchImpl = .*?(?=^module\.exports\.request =)/ms, ''],
   ['undici/index.js', /^const \{ EventSource \} = .*/ms, ''],
   // The first `localeCompare` loads ICU's list of locales, which takes a twentieth of a command's time. The IDs are ASCII.

@@ -237,7 +237,7 @@ export const OPTIONS = {
     parser: size({ min: 0, max: 2 * GIB - 1 }),
     default: 25_000_000,
     scope: 'start',
-    text: 'Maximum size of a write body, after decompression; larger ones get status 413. 0: no limit.',
+    text: 'Maximum size of a write body as it is sent; larger ones get status 413. Line protocol may unpack to four times this size, and other formats to this size. 0: no limit.',
   }),
   'http.max-bodies-in-flight-size': option<number>({
     parser: size({ min: MIB, max: TIB }),

@@ -90,7 +90,7 @@ test.each([
   ['a secret that does not fit', denied, { AWS_SECRET_ACCESS_KEY: 'other' }, REPO, 'AWS_SECRET_ACCESS_KEY'],
   ['a token of another session', denied, { AWS_SESSION_TOKEN: 'other' }, REPO, 'AWS_SESSION_TOKEN'],
   ['a bucket that is not there', missing, {}, 's3://nobody/hb', 'aws s3 mb s3://nobody'],
-  ['a bucket without a repository', missing, {}, 's3://bucket/empty', 'hyperbyte backup --repo'],
+  ['a bucket without a repository', missing, {}, 's3://bucket/empty', 'hyperbyte backup creates'],
 ])('%s is told, with what to do', async (_name, { code }, change, repo, hint) => {
   const { exit, stderr } = await run(['backup', 'list', '--repo', repo], change)
   expect([exit, stderr]).toEqual([code, expect.stringContaining(hint)])

@@ -53,7 +53,9 @@ test('import refuses a table that is not in the named encoding', async () => {
   await expect(run).rejects.toThrow('bytes that are not UTF-8')
 })
 
-test('any bytes pass through a string unchanged', () => {
+test('any bytes pass through a string unchanged', async () => {
   const byte = fc.constantFrom(0x41, 0x80, 0x9f, 0xa0, 0xb2, 0xbf, 0xc2, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xff)
-  fc.assert(fc.property(fc.array(byte), (bytes) => encodeRaw(decodeRaw(Buffer.from(bytes))).equals(Buffer.from(bytes))))
+  await fc.assert(
+    fc.property(fc.array(byte), (bytes) => encodeRaw(decodeRaw(Buffer.from(bytes))).equals(Buffer.from(bytes))),
+  )
 })

@@ -12,6 +12,7 @@ const CHECKPOINT = `/api/v1/checkpoints/${'0'.repeat(32)}`
 const HTTP = `
   401 401 401 403 204 204  POST /write?db=db m v=1
   401 401 401 403 204 204  POST /api/v2/write?bucket=db m v=1
+  401 401 401 403 204 204  POST /api/v3/write_lp?db=db m v=1
   401 401 401 403 204 204  POST /api/v1/prom/write?db=db
   401 401 401 200 403 200  POST /api/v1/prom/read?db=db ${REMOTE_READ}
   401 401 401 403 200 200  POST /api/v2/delete?bucket=db ${DELETION}

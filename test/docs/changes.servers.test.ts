@@ -51,7 +51,7 @@ test('the recipe keeps a copy with deletes and two policies, through kills of bo
     expect(await response.text()).not.toContain('error')
   }
   const ask = (text: string) => post(`/query?db=telegraf&q=${encodeURIComponent(text)}`, '')
-  const numbers = fc.sample(fc.noBias(fc.nat(2 ** 20)), { numRuns: 20_000 })
+  const numbers = await fc.sample(fc.noBias(fc.nat(2 ** 20)), { numRuns: 20_000 })
   const next = (count: number) => numbers.pop()! % count
   const line = () => `m${next(3)},host=h${next(4)}${next(2) ? ',dc=x' : ''} v${next(2)}=${next(999)} ${next(50)}`
   const change = async () => {

@@ -48,7 +48,7 @@ function cellsOf(vector: Omit<SqlVector, 'validity'>, isBinary: boolean): Buffer
   })
 }
 
-test('the quick text of a time is that of the general way, and that of its binary form', () => {
+test('the quick text of a time is that of the general way, and that of its binary form', async () => {
   const micros = fc.oneof(
     fc.bigInt(-(2n ** 62n), 2n ** 62n),
     fc.bigInt(-(2n ** 53n), 2n ** 53n),
@@ -65,13 +65,13 @@ test('the quick text of a time is that of the general way, and that of its binar
       expected,
     )
   }
-  fc.assert(fc.property(fc.array(micros), isSame), { seed: 1, numRuns: 200 })
+  await fc.assert(fc.property(fc.array(micros), isSame), { seed: 1, numRuns: 200 })
 })
 
-test('the text of a float reads back as the same value', () => {
+test('the text of a float reads back as the same value', async () => {
   const isSame = (value: number) =>
     Object.is(Number(cellsOf({ type: 'float8', values: Float64Array.of(value) }, false)[0]), value)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.double(),
@@ -83,9 +83,9 @@ test('the text of a float reads back as the same value', () => {
   )
 })
 
-test('a numeric survives its binary form', () => {
+test('a numeric survives its binary form', async () => {
   const decimal = fc.stringMatching(/^-?(0|[1-9]\d{0,20})(\.0{0,9}\d{1,9})?$/)
-  fc.assert(
+  await fc.assert(
     fc.property(decimal, (text) => decodeNumeric(encodeNumeric(text)) === text),
     { seed: 1, numRuns: 1000 },
   )

@@ -61,7 +61,10 @@ export class Run {
   async write(database: string, policy: string, lines: readonly string[]): Promise<void> {
     const shown = lines.length > 6 ? [...lines.slice(0, 3), `… ${lines.length} lines …`, lines.at(-1)] : lines
     this.transcript.push(`write to ${database}.${policy}:\n    ${shown.join('\n    ')}`)
-    await post(`${this.url}/write?db=${database}&rp=${policy}`, lines.join('\n'))
+    const bucket = encodeURIComponent(`${database}/${policy}`)
+    // Every other write takes the route of InfluxDB 3.
+    const route = lines.length % 2 ? `write?db=${database}&rp=${policy}` : `api/v3/write_lp?db=${bucket}&precision=ns`
+    await post(`${this.url}/${route}`, lines.join('\n'))
   }
 
   /** Returns what it printed. Throws unless it exits with one of the codes. */

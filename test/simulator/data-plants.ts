@@ -78,7 +78,7 @@ export const NO_LATE_WRITES = { isDue: { value: false }, settledIndex: { value: 
 export function proofsOf(state: EngineState, agreement: Agreement, plants: ReadonlySet<DataPlant>): WriteProofs | null {
   if (plants.has('types-without-proof')) return null
   const proofs = new WriteProofs(state, agreement)
-  if (plants.has('types-without-claims')) Object.defineProperty(proofs, 'areTypesClaimed', { value: false })
+  if (plants.has('types-without-claims')) proofs.claim = async () => {}
   return proofs
 }
 

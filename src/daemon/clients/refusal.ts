@@ -56,9 +56,9 @@ export function refusalOfBug(error: unknown): Refusal {
 
 /** InfluxDB's clients match these messages, so they do not change. */
 const CAUSE_OF_MESSAGE: readonly (readonly [RegExp, RefusalCause])[] = [
-  [/^partial write: field type conflict/, 'type'],
-  [/^(?:partial write: )?(?:max-[a-z-]+ |memory\.)limit exceeded/, 'limit'],
-  [/^(?:partial write: )?points beyond retention policy/, 'retention'],
+  [/^(?:partial write|no point was stored): field type conflict/, 'type'],
+  [/^(?:partial write: |no point was stored: )?(?:max-[a-z-]+ |memory\.)limit exceeded/, 'limit'],
+  [/^(?:partial write: |no point was stored: )?points beyond retention policy/, 'retention'],
 ]
 
 /** Null when all points are stored. A write with several faults has the cause that its message names. */

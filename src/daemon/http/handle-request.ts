@@ -23,6 +23,9 @@ import { isAuthenticating, type ServerContext } from './server-context.js'
 import { STATUS_OF_ERROR } from './status-of-error.js'
 import { describeMissingRoute, isV2Path, V2_PATH } from './v2-error.js'
 
+const NO_VERSION_3 =
+  'of the API of InfluxDB 3, this server has only /api/v3/write_lp; use /sql for SQL, and /query for InfluxQL and CREATE DATABASE'
+
 export function handleRequest(
   context: ServerContext,
   req: IncomingMessage,
@@ -58,6 +61,7 @@ function routeUse(route: Route | undefined): Use {
 
 function refuseUnrouted({ clients }: ServerContext, exchange: Exchange, route: Route | undefined): void {
   if (route === undefined && exchange.path.startsWith(V2_PATH)) exchange.error(404, describeMissingRoute(exchange.path))
+  else if (route === undefined && exchange.path.startsWith('/api/v3/')) exchange.error(404, NO_VERSION_3)
   else if (route === undefined) exchange.plain(404, '404 page not found\n')
   else exchange.plain(405, 'Method Not Allowed\n', 'Allow', route.methods.join(', '))
   const { method } = exchange.req

@@ -48,10 +48,9 @@ const IDLE_BYTES_MAX = 16 * 2 ** 20
 
 export type BodyOutcome =
   /** `heldBytes` count against the budget; the caller gives them back after using the body. */
-  | { readonly kind: 'body'; readonly body: Uint8Array; readonly heldBytes: number }
+  | { readonly kind: 'body'; readonly body: Uint8Array; readonly heldBytes: number; readonly isPacked?: true }
   | { readonly kind: 'too-large' }
   | { readonly kind: 'budget-exhausted' }
-  /** The text is what Go's gzip reader says. */
   | { readonly kind: 'bad-gzip'; readonly text: string }
   | { readonly kind: 'cut'; readonly text: string }
   | { readonly kind: 'gone' }
@@ -60,6 +59,9 @@ export type BodyOutcome =
 export const INCOMPLETE_BODY =
   'the connection ended before the body was complete: check Content-Length or the chunks, and the network'
 
+/** The reason for refusing a body that is `budget-exhausted`. */
+export const NO_ROOM_FOR_BODY = 'too many request bodies in memory, try again'
+
 export interface BodyLimits {
   readonly buffers: BodyBuffers
   /** 0 = none. */
@@ -67,6 +69,8 @@ export interface BodyLimits {
   readonly budget: BodyBudget
   /** Longest pause between two pieces of the body before the connection ends. */
   readonly silenceMsMax: number
+  /** A body that is too large once it is unpacked is returned with `isPacked`, and not refused. */
+  readonly mayStayPacked?: boolean
 }
 
 const EMPTY = new Uint8Array(0)
@@ -76,7 +80,8 @@ const WHOLE_BYTES_MIN = 64 * 1024
 const LOOSE_COUNT_MAX = 1000
 
 export async function readBody(req: IncomingMessage, limits: BodyLimits): Promise<BodyOutcome> {
-  const bytesMax = limits.bytesMax > 0 ? limits.bytesMax : Number.POSITIVE_INFINITY
+  // A body above the whole budget would never fit, however often its client tried.
+  const bytesMax = Math.min(limits.bytesMax || Number.POSITIVE_INFINITY, limits.budget.bytesMax)
   // Lets Node parse the rest of the packet that had the headers.
   await Promise.resolve()
   const outcome = takeArrived(req, bytesMax, limits.budget) ?? (await readPlain(req, bytesMax, limits))
@@ -89,7 +94,13 @@ export async function readBody(req: IncomingMessage, limits: BodyLimits): Promis
     return { kind: 'cut', text: CUT_BODY }
   }
   if (req.headers['content-encoding'] !== 'gzip') return outcome
-  return await unpack(outcome.body, outcome.heldBytes, bytesMax, limits.budget)
+  const { budget, mayStayPacked } = limits
+  const unpackedMax = Math.min(bytesMax, budget.bytesMax - outcome.heldBytes)
+  if (mayStayPacked && claimedLength(outcome.body) > unpackedMax) return { ...outcome, isPacked: true }
+  const unpacked = await unpack(outcome.body, unpackedMax, budget)
+  if (unpacked.kind === 'too-large' && mayStayPacked) return { ...outcome, isPacked: true }
+  budget.give(outcome.heldBytes)
+  return unpacked
 }
 
 /** A body that is here already needs no listeners and no timer. Null for all others. */
@@ -162,24 +173,14 @@ function readPlain(
 const SYNC_PACKED_BYTES_MAX = 16 * 1024
 const SYNC_UNPACKED_BYTES_MAX = 256 * 1024
 
-async function unpack(
-  packed: Uint8Array,
-  packedBytes: number,
-  bytesMax: number,
-  budget: BodyBudget,
-): Promise<BodyOutcome> {
-  if (packed.length === 0) {
-    budget.give(packedBytes)
-    return { kind: 'bad-gzip', text: 'EOF' }
-  }
+async function unpack(packed: Uint8Array, bytesMax: number, budget: BodyBudget): Promise<BodyOutcome> {
+  if (packed.length === 0) return { kind: 'bad-gzip', text: 'EOF' }
   const possible = Math.min(bytesMax, packed.length * INFLATION_MAX)
   // The trailer of gzip names the unpacked length, but it may be wrong, or be that of the last of several parts. Then
   // the largest possible length is taken from the budget before unpacking again.
   const claimed = Math.min(claimedLength(packed), possible)
-  let outcome = await unpackWithin(packed, claimed, budget)
-  if (outcome.kind === 'too-large' && claimed < possible) outcome = await unpackWithin(packed, possible, budget)
-  budget.give(packedBytes)
-  return outcome
+  const outcome = await unpackWithin(packed, claimed, budget)
+  return outcome.kind === 'too-large' && claimed < possible ? await unpackWithin(packed, possible, budget) : outcome
 }
 
 /** Deflate makes at most 258 bytes of two bits. */
@@ -193,7 +194,7 @@ async function unpackWithin(packed: Uint8Array, bytesMax: number, budget: BodyBu
     return { kind: 'body', body, heldBytes: body.length }
   } catch (error) {
     budget.give(bytesMax)
-    return explainGzipError(error)
+    return isTooLarge(error) ? { kind: 'too-large' } : { kind: 'bad-gzip', text: describeGzipError(error) }
   }
 }
 
@@ -215,12 +216,9 @@ function isTooLarge(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE'
 }
 
-function explainGzipError(error: unknown): BodyOutcome {
-  if (isTooLarge(error)) return { kind: 'too-large' }
+/** Returns what Go's gzip reader says. */
+export function describeGzipError(error: unknown): string {
   const reason = error instanceof Error ? error.message : ''
-  if (reason.includes('unexpected end')) return { kind: 'bad-gzip', text: 'unexpected EOF' }
-  if (reason.includes('data check') || reason.includes('length check')) {
-    return { kind: 'bad-gzip', text: 'gzip: invalid checksum' }
-  }
-  return { kind: 'bad-gzip', text: 'gzip: invalid header' }
+  if (reason.includes('unexpected end')) return 'unexpected EOF'
+  return /(data|length) check/.test(reason) ? 'gzip: invalid checksum' : 'gzip: invalid header'
 }

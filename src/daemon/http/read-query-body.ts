@@ -1,7 +1,7 @@
 /** Reads the short body of a query, or of a request about metadata. */
 
 import type { Exchange } from './exchange.js'
-import { readBody } from './read-body.js'
+import { NO_ROOM_FOR_BODY, readBody } from './read-body.js'
 import { refuseUnread } from './refuse-unread.js'
 import type { ServerContext } from './server-context.js'
 
@@ -32,7 +32,7 @@ export async function readQueryBody(
       refuseUnread(exchange, 413, `Request Entity Too Large: this route takes at most ${bytesMax} bytes`)
       return null
     case 'budget-exhausted':
-      refuseUnread(exchange, 503, 'too many request bodies in memory, try again')
+      refuseUnread(exchange, 503, NO_ROOM_FOR_BODY)
       return null
     case 'bad-gzip':
       // python-influxdb labels empty bodies as gzip: the parameters are in the URL.

@@ -45,8 +45,9 @@ import {
 } from './routes/status.js'
 import { serveTokens } from './routes/tokens.js'
 import { serveUnfinishedRestores } from './routes/unfinished-restores.js'
-import { readV1Target, readV2Target, serveWrite } from './routes/write.js'
+import { serveWrite } from './routes/write.js'
 import { serveWritePauses } from './routes/write-pauses.js'
+import { readV1Target, readV2Target, readV3Target } from './routes/write-targets.js'
 import type { ServerContext } from './server-context.js'
 import { logChangeByRoute } from './statement-log.js'
 import { serveDelete } from './v2/delete.js'
@@ -130,6 +131,11 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
   return { methods: [...methods, 'OPTIONS'], access: 'credentials', action: 'query', kind: 'statement', serve }
 }
 
+function write(kind: Route['kind'], readTarget: typeof readV1Target): Route {
+  const serve: Route['serve'] = (context, exchange, identity) => serveWrite(context, exchange, identity, readTarget)
+  return { methods: ['POST', 'OPTIONS'], access: 'credentials', action: 'collect', kind, serve }
+}
+
 /** For a route whose code loads with its first request. */
 function lazy(load: () => Promise<Route['serve']>): Route['serve'] {
   return async (...args) => await (await load())(...args)
@@ -179,26 +185,9 @@ export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
 ])
 
 export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
-  [
-    '/write',
-    {
-      methods: ['POST', 'OPTIONS'],
-      access: 'credentials',
-      action: 'collect',
-      kind: 'throttled-write',
-      serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV1Target),
-    },
-  ],
-  [
-    '/api/v2/write',
-    {
-      methods: ['POST', 'OPTIONS'],
-      access: 'credentials',
-      action: 'collect',
-      kind: 'write',
-      serve: (context, exchange, identity) => serveWrite(context, exchange, identity, readV2Target),
-    },
-  ],
+  ['/write', write('throttled-write', readV1Target)],
+  ['/api/v2/write', write('write', readV2Target)],
+  ['/api/v3/write_lp', write('write', readV3Target)],
   [
     '/api/v1/prom/write',
     { methods: ['POST'], access: 'credentials', action: 'collect', kind: 'throttled-write', serve: servePromWrite },

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
 import { HyperbyteError } from '../../engine/index.js'
 import { serveConnections } from '../http/connection/serve-connections.js'
 import { parseTarget } from '../http/parse-target.js'
-import { type BodyLimits, INCOMPLETE_BODY, readBody } from '../http/read-body.js'
+import { type BodyLimits, INCOMPLETE_BODY, NO_ROOM_FOR_BODY, readBody } from '../http/read-body.js'
 import { plainAddress } from '../http/record-client.js'
 import { causeOfStatus, STATUS_OF_ERROR } from '../http/status-of-error.js'
 import type { Batcher } from './batcher.js'
@@ -44,7 +44,7 @@ export function serveOpentsdb(batcher: Batcher, counters: InputCounters, limits:
     if (read.kind === 'gone') return refuse(400, INCOMPLETE_BODY)
     if (read.kind === 'cut') return refuse(400, read.text)
     if (read.kind === 'too-large') return refuse(413, 'Request Entity Too Large')
-    if (read.kind === 'budget-exhausted') return refuse(503, 'too many request bodies in memory, try again')
+    if (read.kind === 'budget-exhausted') return refuse(503, NO_ROOM_FOR_BODY)
     if (read.kind === 'bad-gzip') return refuse(400, `could not read gzip, ${read.text}`)
     const { body, heldBytes } = read
     counters.byteCount += body.length

@@ -1,11 +1,12 @@
 /** Limits the bytes of all request bodies in memory. */
 
 export class BodyBudget {
-  readonly #bytesMax: number
+  readonly bytesMax: number
   #bytes = 0
 
+  /** 0 means no limit. */
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax || Number.POSITIVE_INFINITY
   }
 
   get bytes(): number {
@@ -13,7 +14,7 @@ export class BodyBudget {
   }
 
   take(byteCount: number): boolean {
-    if (this.#bytesMax > 0 && this.#bytes + byteCount > this.#bytesMax) return false
+    if (this.#bytes + byteCount > this.bytesMax) return false
     this.#bytes += byteCount
     return true
   }

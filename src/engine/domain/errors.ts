@@ -45,3 +45,9 @@ export class HyperbyteError extends Error {
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`)
 }
+
+/** For the error of a write that has stored some points already, because `unavailable` says that nothing is stored. */
+export function asUnconfirmed(cause: unknown): unknown {
+  const isUnavailable = cause instanceof HyperbyteError && cause.code === 'unavailable'
+  return isUnavailable ? new HyperbyteError('write-timeout', `timeout: ${cause.message}`, { cause }) : cause
+}

@@ -3,7 +3,7 @@
 import type { BatchWriter } from '../domain/points/batch-writer.js'
 import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import { PointDrops } from '../domain/points/point-drops.js'
-import type { Precision } from '../domain/points/precision.js'
+import type { WritePrecision } from '../domain/points/precision.js'
 import { floorToInterval, TIMESTAMP_NS_MAX } from '../domain/time-range.js'
 import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
@@ -11,12 +11,13 @@ import { decodeBytes } from './decode-bytes.js'
 
 export interface LineProtocolOptions {
   readonly table: MemorySeriesTable
-  readonly precision: Precision
+  readonly precision: WritePrecision
   /** For lines without a timestamp, truncated to the precision. */
   readonly nowNs: bigint
 }
 
 interface Unit {
+  /** 0: the size of each timestamp gives its unit. */
   readonly unitNs: bigint
   /** The largest timestamp in this unit. */
   readonly unitsMax: bigint
@@ -24,7 +25,7 @@ interface Unit {
 
 const UNITS = new Map(
   Object.entries(NANOSECONDS_PER).map(([name, unitNs]) => [name, { unitNs, unitsMax: TIMESTAMP_NS_MAX / unitNs }]),
-)
+).set('auto', { unitNs: 0n, unitsMax: TIMESTAMP_NS_MAX })
 
 /** Maximal text of errors for one body. It is more than any client shows, and small beside the largest body. */
 const ERROR_TEXT_MAX = 1 << 20
@@ -45,7 +46,7 @@ export class LineContext {
     this.table = table
     this.batch = batch
     this.unit = UNITS.get(precision)!
-    this.nowNs = this.unit.unitNs === 1n ? nowNs : floorToInterval(nowNs, this.unit.unitNs)
+    this.nowNs = this.unit.unitNs <= 1n ? nowNs : floorToInterval(nowNs, this.unit.unitNs)
   }
 
   get hasRefusals(): boolean {

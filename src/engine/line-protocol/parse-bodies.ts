@@ -2,7 +2,7 @@
 
 import { BatchWriter } from '../domain/points/batch-writer.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
-import type { Precision } from '../domain/points/precision.js'
+import type { WritePrecision } from '../domain/points/precision.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { LineContext } from './line-context.js'
 import { parseLines } from './parse-plain-lines.js'
@@ -17,7 +17,7 @@ interface Body {
 export function parseBodies(
   bodies: readonly Body[],
   table: MemorySeriesTable,
-  precision: Precision,
+  precision: WritePrecision,
 ): { readonly batch: PointBatch; readonly rowCounts: readonly number[] } | null {
   const batch = new BatchWriter()
   const rowCounts: number[] = []

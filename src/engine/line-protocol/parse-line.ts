@@ -3,6 +3,7 @@
 import type { FieldValue } from '../domain/points/batch-writer.js'
 import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { describeNotUtf8 } from '../domain/points/point-drops.js'
+import { unitNsBySize } from '../domain/points/precision.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
 import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import { HASH, skipBlanks } from './bytes.js'
@@ -73,7 +74,8 @@ function parsePoint(context: LineContext, start: number, end: number): void {
 function timestampOf({ body, unit, nowNs }: LineContext, fieldsEnd: number, end: number): bigint {
   const time = scanTimestamp(body, fieldsEnd, end)
   if (time.start === time.end) return nowNs
-  const value = parseTimestamp(decodeBytes(body, time.start, time.end)) * unit.unitNs
+  const timestamp = parseTimestamp(decodeBytes(body, time.start, time.end))
+  const value = timestamp * (unit.unitNs || unitNsBySize(timestamp))
   if (value < TIMESTAMP_NS_MIN || value > TIMESTAMP_NS_MAX) {
     throw new LineFault(`time outside range ${TIMESTAMP_NS_MIN} - ${TIMESTAMP_NS_MAX}`)
   }

@@ -31,3 +31,11 @@ export function scanLine(body: Uint8Array, start: number): number {
   }
   return end
 }
+
+/** The length of the whole lines in `start`, which is the beginning of a longer body. */
+export function lengthOfWholeLines(start: Uint8Array): number {
+  let length = 0
+  // In the last two bytes, the scan cannot tell what a backslash escapes.
+  for (let end = scanLine(start, 0); end < start.length - 2; end = scanLine(start, length)) length = end + 1
+  return length
+}

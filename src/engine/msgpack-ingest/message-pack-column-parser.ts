@@ -11,8 +11,8 @@ import { packColumns } from '../domain/points/pack-columns.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
 import type { FieldColumn } from '../domain/points/point-columns.js'
 import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
+import { unitNsOf } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
-import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { ColumnCursor } from './column-cursor.js'
 import { readTypeTag } from './field-values.js'
@@ -50,7 +50,7 @@ export class MessagePackColumnParser implements PointParser {
   constructor(body: Uint8Array, { table, precision, nowNs }: MessagePackOptions) {
     this.#body = body
     this.#reader = new MessagePackReader(body)
-    this.#unitNs = NANOSECONDS_PER[precision]
+    this.#unitNs = unitNsOf(precision)
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
     this.#series = new SeriesResolver(this.#reader, table)

@@ -8,9 +8,8 @@ import { BatchWriter, type ValuedField } from '../domain/points/batch-writer.js'
 import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { type ParsedPoints, type PointParser, withoutFaults } from '../domain/points/parsed-points.js'
 import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
-import type { Precision } from '../domain/points/precision.js'
+import { unitNsOf, type WritePrecision } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
-import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
 import { readTypedValue } from './field-values.js'
 import { MessagePackFault, MessagePackReader, NOT_UTF8 } from './message-pack-reader.js'
@@ -21,7 +20,7 @@ const POINT_KEYS = ['measurement', 'tags', 'fields', 'timestamp']
 
 export interface MessagePackOptions {
   readonly table: MemorySeriesTable
-  readonly precision: Precision
+  readonly precision: WritePrecision
   /** For points without a timestamp, truncated to the precision. */
   readonly nowNs: bigint
 }
@@ -48,7 +47,7 @@ export class MessagePackPointParser implements PointParser {
 
   constructor(body: Uint8Array, { table, precision, nowNs }: MessagePackOptions) {
     this.#reader = new MessagePackReader(body)
-    this.#unitNs = NANOSECONDS_PER[precision]
+    this.#unitNs = unitNsOf(precision)
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
     this.#series = new SeriesResolver(this.#reader, table)

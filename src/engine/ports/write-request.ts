@@ -2,7 +2,7 @@
 
 import type { AskedConsistency } from '../domain/consistency.js'
 import type { PointColumns } from '../domain/points/point-columns.js'
-import type { Precision } from '../domain/points/precision.js'
+import type { WritePrecision } from '../domain/points/precision.js'
 import type { RecordMark } from '../domain/record-mark.js'
 
 export type WriteFormat = 'line-protocol' | 'msgpack' | 'columnar-msgpack'
@@ -11,7 +11,7 @@ export interface WriteRequest {
   readonly database: string
   /** '' = the database's default. */
   readonly retentionPolicy: string
-  readonly precision: Precision
+  readonly precision: WritePrecision
   readonly format: WriteFormat
   readonly body: Uint8Array
   /** Timestamp for points that have none. */
@@ -22,6 +22,8 @@ export interface WriteRequest {
   readonly isRestore?: boolean
   /** See `PointOrder`. */
   readonly isCopy?: boolean
+  /** See `PointOrder`. */
+  readonly isAllOrNothing?: boolean
   /** Absent: that of the cluster. A single node has none. */
   readonly consistency?: AskedConsistency | undefined
 }
@@ -48,6 +50,8 @@ export interface WriteOutcome {
 
 /** Where the points of a write go, and what applies to all of them. */
 export interface PointOrder {
+  /** One refused point keeps all points from being stored. */
+  readonly isAllOrNothing?: boolean
   /** '' = the database's default. */
   readonly retentionPolicy: string
   readonly nowNs: bigint

@@ -9,7 +9,7 @@ import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
+import { composeWriteMessage, refuseAll } from '../line-protocol/compose-write-message.js'
 import {
   type CheckedBatch,
   type ClaimLookup,
@@ -106,12 +106,11 @@ async function checkAndStore(
     const hasNewTypes = checked.newTypes.length > 0
     const isInDoubt = hasNewTypes || (proofCount === 0 && storedCount < points.batch.rowCount)
     if (proofs === null || !isInDoubt) {
+      const pointCount = points.faultyCount + points.droppedCount + points.batch.rowCount
+      const message = composeWriteMessage(points, [...limited.refusals, ...checked.refusals])
+      if (message !== null && order.isAllOrNothing) return refuseAll(pointCount, message)
       await storeChecked(path, runtime, policy, checked, order)
-      return {
-        writtenCount: storedCount,
-        rejectedCount: points.faultyCount + points.droppedCount + points.batch.rowCount - storedCount,
-        message: composeWriteMessage(points, [...limited.refusals, ...checked.refusals]),
-      }
+      return { writtenCount: storedCount, rejectedCount: pointCount - storedCount, message }
     }
     if (proofCount === PROOF_COUNT_MAX) throw typesChanging()
     if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)

@@ -10,7 +10,7 @@
  */
 
 import type { AskedConsistency } from '../domain/consistency.js'
-import { HyperbyteError } from '../domain/errors.js'
+import { asUnconfirmed, HyperbyteError } from '../domain/errors.js'
 import { isRemovalBehind } from '../metadata/row-removals.js'
 import type { Agreement } from '../ports/agreement.js'
 import type { WriteOutcome } from '../ports/write-request.js'
@@ -38,15 +38,11 @@ export async function writeInCluster(
   const { appliedIndex } = state
   const outcome = await writeOnce()
   // Once is enough: by now this node knows of all removals that were over when the write began.
-  return isRemovalBehind(state.meta, appliedIndex) ? await writeOnce().catch(asUnconfirmed) : outcome
+  if (!isRemovalBehind(state.meta, appliedIndex)) return outcome
+  // The removal may have left points of the first attempt.
+  return await writeOnce().catch((error) => Promise.reject(asUnconfirmed(error)))
 }
 
 function isTargetMissing(error: unknown): boolean {
   return error instanceof HyperbyteError && ['database-not-found', 'retention-policy-not-found'].includes(error.code)
-}
-
-/** `unavailable` says that nothing is stored, but the removal may have left points of the first attempt. */
-function asUnconfirmed(cause: unknown): never {
-  const isUnavailable = cause instanceof HyperbyteError && cause.code === 'unavailable'
-  throw isUnavailable ? new HyperbyteError('write-timeout', `timeout: ${cause.message}`, { cause }) : cause
 }

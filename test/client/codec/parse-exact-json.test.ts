@@ -17,8 +17,8 @@ test('long digits in strings and in fractions are left alone', () => {
   expect(parseExactJson(text)).toEqual(JSON.parse(text))
 })
 
-test('everything else is what JSON.parse gives', () => {
-  fc.assert(
+test('everything else is what JSON.parse gives', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const text = JSON.stringify(value)
       const isLong = /\d{16}/.test(text)

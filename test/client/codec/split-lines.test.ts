@@ -23,10 +23,10 @@ test('a quote counts only in a field value, and an escaped one never', () => {
   expect(split('a"b,t="x v=1\nc s="\\"" 1\nd v=1')).toEqual(['a"b,t="x v=1', 'c s="\\"" 1', 'd v=1'])
 })
 
-test('where the pieces are cut makes no difference', () => {
+test('where the pieces are cut makes no difference', async () => {
   const text = 'a s="x\ny, \\"z" 1\n# c\nb,t=\\ q v=2i 2\r\nc v="" 3'
   const whole = split(text)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(text.length), { maxLength: 6 }), (cuts) => {
       const places = [0, ...cuts.sort((a, b) => a - b), text.length]
       const pieces = places.slice(1).map((end, index) => text.slice(places[index], end))

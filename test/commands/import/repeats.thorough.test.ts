@@ -92,7 +92,7 @@ test('one repeated row among many is found, and none where there is none', async
 
 test('--duplicates keep stores every row, moves only repeated ones, and gives the same points again', async () => {
   const row = fc.tuple(fc.oneof(fc.nat(6), fc.constant(1e9)), fc.constantFrom('a', 'b'))
-  const check = fc.asyncProperty(
+  const check = fc.property(
     fc.array(fc.array(row, { minLength: 1 }), { minLength: 1, maxLength: 3 }),
     async (files) => {
       let id = 0

@@ -51,7 +51,7 @@ test('a gzip bomb stops at the limit of unpacked bytes', async () => {
   const { send, engine } = await open({ bodyBytesMax: 1_000_000 })
   const body = gzipSync(Buffer.alloc(50_000_000))
   const answer = await send('POST', '/write?db=d', { body, headers: { 'Content-Encoding': 'gzip' } })
-  expect([answer.status, answer.text]).toEqual([413, '{"error":"Request Entity Too Large"}\n'])
+  expect([answer.status, answer.text]).toEqual([413, expect.stringContaining('Request Entity Too Large')])
   expect(engine.writes).toHaveLength(0)
 })
 
@@ -68,7 +68,7 @@ test('bytes that a trailer does not tell of are paid for before they are unpacke
   const headers = { 'Content-Encoding': 'gzip' }
   const bomb = gzipSync(Buffer.alloc(5_000_000))
   bomb.writeUInt32LE(10, bomb.length - 4)
-  expect((await send('POST', '/write?db=d', { body: bomb, headers })).status).toBe(503)
+  expect((await send('POST', '/write?db=d', { body: bomb, headers })).status).toBe(413)
   // Honest ones: of several packs, the last one's length is all that a trailer tells.
   const packs = Buffer.concat([gzipSync(Buffer.alloc(700_000, 'x')), gzipSync('y')])
   expect((await send('POST', '/write?db=d', { body: packs, headers })).status).toBe(204)
@@ -175,7 +175,7 @@ test('bodies in flight are bounded over all requests, and the budget comes back'
   expect((await send('POST', '/write?db=d', { body })).status).toBe(204)
 })
 
-test('a connection goes on after a body that there was no room for', async () => {
+test('a connection goes on after a body that can never fit', async () => {
   const { server } = await open({ bodiesInFlightBytesMax: 1000 })
   const socket = connect(server.address.port, '127.0.0.1')
   let text = ''
@@ -183,7 +183,7 @@ test('a connection goes on after a body that there was no room for', async () =>
     text += chunk.toString('latin1')
   })
   socket.write(`POST /write?db=d HTTP/1.1\r\nHost: x\r\nContent-Length: 200000\r\n\r\n${'x'.repeat(200_000)}`)
-  await expect.poll(() => text).toContain('HTTP/1.1 503')
+  await expect.poll(() => text).toContain('HTTP/1.1 413')
   expect(text).not.toContain('Connection: close')
   socket.write('GET /ping HTTP/1.1\r\nHost: x\r\n\r\n')
   await expect.poll(() => text).toContain('HTTP/1.1 204')

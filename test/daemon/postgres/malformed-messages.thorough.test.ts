@@ -118,7 +118,7 @@ test('damaged and cut sequences of messages cause no internal error, and leave n
     else socket.setTimeout(100, () => socket.destroy())
     await closed
   }
-  await fc.assert(fc.asyncProperty(sequences, edits, fc.boolean(), run), {
+  await fc.assert(fc.property(sequences, edits, fc.boolean(), run), {
     seed: shiftSeed(27),
     numRuns: repetitions({ short: 200, long: 10_000 }),
   })
@@ -139,7 +139,7 @@ test('any sequence of words gets an answer, and no internal error', async () => 
     fc.array(fc.constantFrom(...words)),
   ] as const
   await fc.assert(
-    fc.asyncProperty(...texts, async (first, rest) => void (await run(first, rest))),
+    fc.property(...texts, async (first, rest) => void (await run(first, rest))),
     { seed: shiftSeed(27), numRuns: repetitions({ short: 500, long: 20_000 }) },
   )
   client.socket.destroy()

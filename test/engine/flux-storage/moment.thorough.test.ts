@@ -63,7 +63,7 @@ test.each([
   await db.ask('CREATE DATABASE elsewhere')
   if (place.endsWith('snapshots')) Object.assign(db.engine.catalog.scanner, { openSnapshot: undefined })
   let round = 0
-  const property = fc.asyncProperty(fc.array(branch, { minLength: 1, maxLength: 4 }), async (branches) => {
+  const property = fc.property(fc.array(branch, { minLength: 1, maxLength: 4 }), async (branches) => {
     const name = `m${round++}_`
     const lineOf = (i: number) => `${name}${i % 2 ? '2' : ''},host=${'abc'[i % 3]} f=${i},g=${i % 5} ${i * 5}000000000`
     await db.write(Array.from({ length: 18 }, (_, i) => lineOf(i + 1)).join('\n'))

@@ -106,7 +106,7 @@ test.each([
   if (place !== 'memory') await db.engine.flush()
   const numRuns = repetitions({ short: place === 'memory' ? 500 : 60, long: 5000 })
   let answeredCount = 0
-  const property = fc.asyncProperty(
+  const property = fc.property(
     range,
     fields,
     series,

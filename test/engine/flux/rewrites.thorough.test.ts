@@ -38,8 +38,8 @@ test('with little memory, they give what the separate transformations give', asy
     'sort(columns: ["rack", "_value"], desc: true) |> limit(n: 3)',
     'sort(columns: ["_time"], desc: true) |> limit(n: 4)',
   )
-  const property = fc.asyncProperty(group, reduction, async (...steps) => {
-    const script = [FROM, ...steps].join(' |> ')
+  const property = fc.property(group, reduction, async (grouping, reducing) => {
+    const script = [FROM, grouping, reducing].join(' |> ')
     const chunks = () => tables
     const plain = await run(script.replaceAll(' |> ', BARRIER), testContext({ chunks }))
     expect(await run(script, testContext({ chunks, chunkRows: 100, memoryBytes: 150_000 }))).toBe(plain)

@@ -80,7 +80,7 @@ describe('hostile statements', () => {
     expect(outcomeOf(subqueries)).toBe(subqueries)
   })
 
-  it('of any tokens are read or refused, and what is read prints as text that reads the same', () => {
+  it('of any tokens are read or refused, and what is read prints as text that reads the same', async () => {
     const token = fc.constantFrom(
       ...[
         'select',
@@ -173,7 +173,7 @@ describe('hostile statements', () => {
         '18446744073709551615',
       ],
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(token, { maxLength: 14 }), fc.boolean(), (tokens, isSelect) => {
         const text = (isSelect ? 'select f from m ' : '') + tokens.join(' ')
         let printed: string

@@ -217,8 +217,8 @@ const admin: fc.Arbitrary<Statement> = fc.oneof(
 )
 
 describe('printed InfluxQL', () => {
-  it('parses back to the same expression', () => {
-    fc.assert(
+  it('parses back to the same expression', async () => {
+    await fc.assert(
       fc.property(condition, (expr) => {
         expect(parseExpr(printExpr(expr))).toEqual(expr)
       }),
@@ -226,8 +226,8 @@ describe('printed InfluxQL', () => {
     )
   })
 
-  it('parses back to the same SELECT', () => {
-    fc.assert(
+  it('parses back to the same SELECT', async () => {
+    await fc.assert(
       fc.property(select, (statement) => {
         expect(parseStatement(printStatement(statement))).toEqual(statement)
       }),
@@ -235,8 +235,8 @@ describe('printed InfluxQL', () => {
     )
   })
 
-  it('parses back to the same statement', () => {
-    fc.assert(
+  it('parses back to the same statement', async () => {
+    await fc.assert(
       fc.property(admin, (statement) => {
         expect(parseStatement(printStatement(statement))).toEqual(statement)
       }),

@@ -34,10 +34,10 @@ function outcomeOf(parse: () => readonly Statement[]): unknown {
   }
 }
 
-test('every text gives the statements or the error of the parser', () => {
+test('every text gives the statements or the error of the parser', async () => {
   const shapes = new QueryShapes()
   const params = new Map([['v', 7n]])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...FORMS), comparison, comparison, (form, a, b) => {
       const text = form(a, b)
       expect(outcomeOf(() => shapes.parse(text, params))).toEqual(outcomeOf(() => parseQuery(text, params)))

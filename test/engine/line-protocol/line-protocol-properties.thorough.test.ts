@@ -128,8 +128,8 @@ function describeRow(
 
 const OPTIONS = { precision: 'ns', nowNs: 0n } as const
 
-test('what is printed is parsed, by whichever way through the parser', () => {
-  fc.assert(
+test('what is printed is parsed, by whichever way through the parser', async () => {
+  await fc.assert(
     fc.property(fc.array(point, { minLength: 1, maxLength: 6 }), (points) => {
       const table = new MemorySeriesTable()
       const body = Buffer.from(points.map((one) => `${print(one)}\n`).join(''))
@@ -193,12 +193,12 @@ function parseExactly(body: Uint8Array, table: MemorySeriesTable) {
   return context.finish()
 }
 
-test('the fast way and the exact one agree on each short text of the bytes that matter', () => {
+test('the fast way and the exact one agree on each short text of the bytes that matter', async () => {
   const pieces = [...' ,="\\\n\t#-+.e019iutTFa', 'true', 'ALSE', 'time', '9223372036854775807', '\xff', 'é']
   const piece = fc.array(fc.constantFrom(...pieces), { maxLength: 3 }).map((list) => list.join(''))
   const parts = ['m', ',t=', 'v', ' ', 'a', '=', '1', ',b="', 'x', '"', ' ', '5', '\n']
   const edits = fc.array(fc.tuple(fc.nat(parts.length - 1), fc.boolean(), piece), { minLength: 1, maxLength: 2 })
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (list) => {
       const line = [...parts]
       for (const [at, isKept, text] of list) line[at] = (isKept ? line[at] : '') + text
@@ -213,8 +213,8 @@ test('the fast way and the exact one agree on each short text of the bytes that 
   )
 })
 
-test('the fast way through a mutated body ends where the exact way ends', () => {
-  fc.assert(
+test('the fast way through a mutated body ends where the exact way ends', async () => {
+  await fc.assert(
     fc.property(mutatedBody, (body) => {
       const repeated = Buffer.concat([body, Buffer.from('\n'), body.subarray(0, -1)])
       const exact = new MemorySeriesTable()
@@ -232,8 +232,8 @@ test('the fast way through a mutated body ends where the exact way ends', () => 
   )
 })
 
-test('slices of any size give the same as the whole', () => {
-  fc.assert(
+test('slices of any size give the same as the whole', async () => {
+  await fc.assert(
     fc.property(mutatedBody, fc.integer({ min: 1, max: 60 }), (body, size) => {
       const whole = new MemorySeriesTable()
       const sliced = new MemorySeriesTable()

@@ -149,8 +149,8 @@ function expectAgreement(once: string, unit: Precision): number {
   return rejectedCount
 }
 
-test('well-formed lines are read as the reference reads them', () => {
-  fc.assert(
+test('well-formed lines are read as the reference reads them', async () => {
+  await fc.assert(
     fc.property(precisionAndBody, ([unit, body]) => {
       expect(expectAgreement(body, unit)).toBe(0)
     }),
@@ -158,8 +158,8 @@ test('well-formed lines are read as the reference reads them', () => {
   )
 })
 
-test('damaged lines are taken, refused and read as the reference does', () => {
-  fc.assert(
+test('damaged lines are taken, refused and read as the reference does', async () => {
+  await fc.assert(
     fc.property(precisionAndBody, mutations, ([unit, body], edits) => {
       expectAgreement(mutate(body, edits), unit)
     }),
@@ -170,8 +170,8 @@ test('damaged lines are taken, refused and read as the reference does', () => {
 // Dense enough that the quotes, commas and backslashes of one field meet those of the next.
 const section = fc.array(fc.constantFrom('a=', 'b="', '"', '=', ',', '\\', ' ', '1', 'i', 't', '\n'), { maxLength: 14 })
 
-test('heaps of special characters are taken, refused and read as the reference does', () => {
-  fc.assert(
+test('heaps of special characters are taken, refused and read as the reference does', async () => {
+  await fc.assert(
     fc.property(section, (pieces) => {
       expectAgreement(`m a=${pieces.join('')}`, 'ns')
       expectAgreement(`m a="${pieces.join('')}"`, 'ns')

@@ -24,12 +24,12 @@ function linkedRows(table: MemtableTable, series: number): number[] {
   return rows
 }
 
-test('the rows of a series are linked from the newest time to the oldest, and the later arrival first', () => {
+test('the rows of a series are linked from the newest time to the oldest, and the later arrival first', async () => {
   const arrivals = fc.array(fc.tuple(fc.constantFrom(0, 1, 1024), fc.integer({ min: -20, max: 40 })), {
     maxLength: 128,
     size: 'max',
   })
-  fc.assert(
+  await fc.assert(
     fc.property(arrivals, fc.integer({ min: 1, max: 50 }), (rows, batchRows) => {
       const table = tableOf(rows, batchRows)
       const times = BigInt64Array.from(rows, ([, time]) => BigInt(time)).sort()

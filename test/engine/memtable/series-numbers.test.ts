@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { NewestTimes } from '../../../src/engine/memtable/newest-times.js'
 import { SeriesNumbers } from '../../../src/engine/memtable/series-numbers.js'
 
-test('series get their numbers in the order of arrival, and cost bytes however far apart they are', () => {
+test('series get their numbers in the order of arrival, and cost bytes however far apart they are', async () => {
   const property = fc.property(
     fc.array(fc.nat(300), { size: 'large' }),
     fc.constantFrom(1, 1000, 2 ** 20),
@@ -17,7 +17,7 @@ test('series get their numbers in the order of arrival, and cost bytes however f
       expect(numbers.byteCount).toBeLessThanOrEqual(24 * (known.length + 1))
     },
   )
-  fc.assert(property, { seed: 1, numRuns: 10 })
+  await fc.assert(property, { seed: 1, numRuns: 10 })
 })
 
 test('forgetting a series keeps the newest times of the others', () => {

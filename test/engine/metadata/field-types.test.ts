@@ -21,7 +21,7 @@ test('a query sees every change of types since the query before it', () => {
   expect(seen()).toEqual([])
 })
 
-test('runs keep the types of each shard group through any changes, in memory and in the registry', () => {
+test('runs keep the types of each shard group through any changes, in memory and in the registry', async () => {
   // The last two groups overlap others.
   const starts = fc.constantFrom(-20n, -10n, 0n, 10n, 20n, 30n, -5n, 15n)
   const action = fc.constantFrom('a', 'a', 'a', 'a', 'b', 'hide', 'show', 'expire', 'join', 'join')
@@ -60,5 +60,5 @@ test('runs keep the types of each shard group through any changes, in memory and
       expect(listOf(types)).toEqual(expected.sort())
     }
   })
-  fc.assert(property, { seed: 1, numRuns: 100 })
+  await fc.assert(property, { seed: 1, numRuns: 100 })
 })

@@ -35,7 +35,7 @@ describe('after ALTER', () => {
   })
 })
 
-test('whatever was altered when, bounds follow from the time alone, groups keep theirs, and none overlap', () => {
+test('whatever was altered when, bounds follow from the time alone, groups keep theirs, and none overlap', async () => {
   const step = fc.record({
     hours: fc.integer({ min: 1, max: 50 }),
     written: fc.array(fc.integer({ min: 0, max: 300 })),
@@ -58,5 +58,5 @@ test('whatever was altered when, bounds follow from the time alone, groups keep 
       }
     }
   }
-  fc.assert(fc.property(fc.array(step, { maxLength: 6 }), check), { seed: 12, numRuns: 300 })
+  await fc.assert(fc.property(fc.array(step, { maxLength: 6 }), check), { seed: 12, numRuns: 300 })
 })

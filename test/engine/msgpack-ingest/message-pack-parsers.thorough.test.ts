@@ -187,7 +187,7 @@ test('blocks may have many fields, typed, plain or packed', () => {
   expect(values.at(-1)).toEqual(['n', 9n, 'a', 'boolean', 1])
 })
 
-test('packed columns give the same rows as arrays of values, whatever else is in their blocks', () => {
+test('packed columns give the same rows as arrays of values, whatever else is in their blocks', async () => {
   const bytes = (array: { readonly buffer: ArrayBufferLike }) => new Uint8Array(array.buffer as ArrayBuffer)
   const row = fc.record({
     time: fc.bigInt({ min: -(2n ** 63n) + 2n, max: 2n ** 63n - 2n }),
@@ -204,7 +204,7 @@ test('packed columns give the same rows as arrays of values, whatever else is in
     isPacked: fc.boolean(),
     rows: fc.array(row, { maxLength: 70 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { maxLength: 5 }), fc.integer({ min: 1, max: 3000 }), (blocks, slice) => {
       const body = (isAllPacked: boolean) =>
         exact.encode(
@@ -274,14 +274,14 @@ test('every faulty block is told where it is wrong', () => {
   expect(fault({ measurement: 'm', field: 'v', values: ['x'] })).toMatch(/^block 0: expected float/)
 })
 
-test('bodies of any bytes end in points or in a fault', () => {
+test('bodies of any bytes end in points or in a fault', async () => {
   const some = encode([{ measurement: 'm', tags: { a: 'b' }, fields: { v: 1.5, w: { Integer: 1 } }, timestamp: 5 }])
   const damaged = fc.tuple(fc.nat(some.length - 1), fc.nat(255)).map(([at, byte]) => {
     const bytes = Uint8Array.from(some)
     bytes[at] = byte
     return bytes
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), damaged), fc.integer({ min: 1, max: 20 }), (body, slice) => {
       for (const parse of [parsePoints, parseColumns]) {
         expect(faultOf((bytes) => parse(bytes, 'ns', slice), body)).toMatch(

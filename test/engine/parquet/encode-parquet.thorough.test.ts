@@ -154,7 +154,7 @@ test('DuckDB, hyparquet and the block reader all read the values that were encod
   const instance = await DuckDBInstance.create(':memory:', { enable_external_file_cache: 'false' })
   const connection = await instance.connect()
   await fc.assert(
-    fc.asyncProperty(TABLES, async (table) => {
+    fc.property(TABLES, async (table) => {
       const { bytes, columns, expected, times, seriesIds } = await encode(table)
       writeFileSync(file, bytes)
       const sql = `SELECT epoch_ns(time), * EXCLUDE (time) FROM '${file}'`
@@ -175,7 +175,7 @@ test('DuckDB, hyparquet and the block reader all read the values that were encod
 
 test('the footer has the bounds and the number of nulls of each chunk of numbers', async () => {
   await fc.assert(
-    fc.asyncProperty(TABLES, async (table) => {
+    fc.property(TABLES, async (table) => {
       const { bytes, columns, expected } = await encode(table)
       let from = 0
       for (const group of parquetMetadata(bytes.buffer).row_groups) {
@@ -197,7 +197,7 @@ test('the footer has the bounds and the number of nulls of each chunk of numbers
   )
 })
 
-test('the block reader decodes the small files of earlier versions: Snappy, and pages of version 2', () => {
+test('the block reader decodes the small files of earlier versions: Snappy, and pages of version 2', async () => {
   const written = {
     float: 'DOUBLE',
     integer: 'INT64',
@@ -208,7 +208,7 @@ test('the block reader decodes the small files of earlier versions: Snappy, and 
   const signed = (value: Value) => (typeof value === 'bigint' ? BigInt.asIntN(64, value) : value)
   // Its dictionaries take -0 for 0.
   const unsignedZero = (value: Value) => (value === 0 ? 0 : value)
-  fc.assert(
+  await fc.assert(
     fc.property(TABLES, (table) => {
       const expected = valuesOf({ ...table, rowCount: Math.min(table.rowCount, 3000) }).map((values) =>
         values.map(unsignedZero),

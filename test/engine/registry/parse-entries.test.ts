@@ -15,9 +15,9 @@ function fileOf(id: number, measurement: string, field: string) {
   return { id, table, path: 'p', bucketStartNs: -5n, late: { minNs: 1n, maxNs: 2n }, columns, rowCount: 1 }
 }
 
-test('a file entry comes back as it was, whatever its names', () => {
+test('a file entry comes back as it was, whatever its names', async () => {
   const parser = new EntryParser()
-  fc.assert(
+  await fc.assert(
     fc.property(NAMES, NAMES, (measurement, field) => {
       const file = fileOf(1, measurement, field)
       expect(parser.file(printJson(file))).toEqual(file)
@@ -28,9 +28,9 @@ test('a file entry comes back as it was, whatever its names', () => {
   )
 })
 
-test('field types come back as they were, whatever their names', () => {
+test('field types come back as they were, whatever their names', async () => {
   const parser = new TypesParser()
-  fc.assert(
+  await fc.assert(
     fc.property(NAMES, NAMES, fc.bigInt(-9n, 9n), (measurement, field, startNs) => {
       const range = { startNs, endNs: startNs + 1n }
       const entries = [field, `${field}v`].map((name) => ({

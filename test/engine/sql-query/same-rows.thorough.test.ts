@@ -70,7 +70,7 @@ const select = fc.record({
 
 async function expectSameNumbers(db: TestEngine, seed: number): Promise<void> {
   let filledCount = 0
-  for (const { field, call, conditions, tags, bucketHours } of fc.sample(select, {
+  for (const { field, call, conditions, tags, bucketHours } of await fc.sample(select, {
     numRuns: SELECT_COUNT,
     seed: shiftSeed(seed),
   })) {
@@ -98,7 +98,7 @@ async function expectSameNumbers(db: TestEngine, seed: number): Promise<void> {
 /** Each round is late, and overwrites some points. The last one stays in memory. */
 async function writeRounds(nodes: readonly TestEngine[], seed: number, exchange = async () => {}): Promise<void> {
   const round = fc.record({ points: fc.array(point, { minLength: 300, maxLength: 400 }), deletion })
-  for (const [i, { points, deletion }] of fc.sample(round, { numRuns: 5, seed: shiftSeed(seed) }).entries()) {
+  for (const [i, { points, deletion }] of (await fc.sample(round, { numRuns: 5, seed: shiftSeed(seed) })).entries()) {
     for (const node of nodes) await node.engine.flush()
     if (i === 2) await nodes[0].engine.requireFiles().compact()
     for (const [n, node] of nodes.entries())
@@ -124,7 +124,7 @@ test('after a merge and a restart', { timeout: scaleTimeout(300_000) }, async ()
   const first = await openTestEngine()
   await writeRounds([first], 2)
   await first.engine.requireFiles().compact()
-  await first.write(fc.sample(point, 50).join('\n'))
+  await first.write((await fc.sample(point, { numRuns: 50 })).join('\n'))
   const db = await first.reopen()
   onTestFinished(() => db.remove())
   await expectSameNumbers(db, 2)

@@ -21,8 +21,8 @@ function compress(record: Uint8Array): Buffer {
   return target.subarray(0, compressRecord(record, target, 0))
 }
 
-test('a record comes back as it was, also through another decoder of LZ4', () => {
-  fc.assert(
+test('a record comes back as it was, also through another decoder of LZ4', async () => {
+  await fc.assert(
     fc.property(records, (record) => {
       const blocks = compress(record)
       expect(record.equals(decompressRecord(blocks, record.length)!)).toBe(true)
@@ -44,8 +44,8 @@ test('each length around the limits of a token and of a block comes back', () =>
   expect(compress(Buffer.alloc(2 ** 20, 'cpu,host=a')).length).toBeLessThan(2 ** 13)
 })
 
-test('damaged blocks give null or the right length, and never throw', () => {
-  fc.assert(
+test('damaged blocks give null or the right length, and never throw', async () => {
+  await fc.assert(
     fc.property(records, fc.nat(), fc.integer({ min: 1, max: 255 }), fc.boolean(), (record, place, bits, isCut) => {
       const blocks = compress(record)
       const at = place % blocks.length

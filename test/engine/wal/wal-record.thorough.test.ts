@@ -68,8 +68,8 @@ function rowsOf(batches: Iterable<ColumnBatch>, table: MemorySeriesTable) {
   )
 }
 
-test('a record decodes to what was encoded, into a table that never saw its series', () => {
-  fc.assert(
+test('a record decodes to what was encoded, into a table that never saw its series', async () => {
+  await fc.assert(
     fc.property(batchArbitrary, ({ batch, hosts }) => {
       const source = new MemorySeriesTable()
       const series = Uint32Array.from(hosts, (host) => source.intern('m', [['host', host]]))

@@ -159,7 +159,7 @@ needs('influxd').describe('a backfill from a real influxd', () => {
     await fill('round', '--on-type-conflict', 'keep')
     const measurements = ['types', 'größe 中', 'same'].flatMap((name) => ['-m', name])
     const exported = await runHere(
-      ['export', '--data-dir', 'round', '-d', DATABASE, ...measurements, '--out', 'lines'],
+      ['export', '--data-dir', 'round', '-d', DATABASE, ...measurements, '--rp', 'autogen', '--out', 'lines'],
       { cwd: folder },
     )
     expect(exported.exit, exported.stderr).toBe(0)

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { inOrderMade, setsBefore } from '../../../src/operations/backup/made-order.js'
 import { fc } from '../../support/fixed-random.js'
 
-test('sets come in the order in which they were made, whatever the clocks said, also when some are gone', () => {
+test('sets come in the order in which they were made, whatever the clocks said, also when some are gone', async () => {
   const times = fc.uniqueArray(fc.integer({ min: 100, max: 999 }), { maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(times, fc.nat({ max: 11 }), (numbers, gone) => {
       const ids = numbers.map(String)
       const made = ids.map((id, i) => ({ id, after: ids.slice(0, i).filter((other) => other > id) }))

@@ -90,7 +90,7 @@ test('pinned sets and the newest one stay whatever the rules say', () => {
   expect(removed).toEqual(['2026-11-01T03:00'])
 })
 
-test('every set is kept or removed, never both; more rules never remove more; nothing to keep is nothing to remove', () => {
+test('every set is kept or removed, never both; more rules never remove more; nothing to keep is nothing to remove', async () => {
   const count = fc.option(fc.nat({ max: 6 }))
   const rules = fc.record({ last: count, daily: count, weekly: count, monthly: count, withinMs: count })
   const sets = fc.uniqueArray(
@@ -106,7 +106,7 @@ test('every set is kept or removed, never both; more rules never remove more; no
     }),
     { selector: ({ id }) => id },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(sets, rules, fc.nat({ max: 5 }), (all, some, more) => {
       const plan = planRetention(all, some)
       expect([...plan.kept.keys(), ...plan.removed].sort()).toEqual(all.map(({ id }) => id).sort())
@@ -149,13 +149,13 @@ function isoWeekOf(time: Date): string {
   return `${year} ${Math.floor((thursdayMs - Date.UTC(year, 0, 1)) / (7 * DAY_MS))}`
 }
 
-test('of a year of sets stays what stays with restic', () => {
+test('of a year of sets stays what stays with restic', async () => {
   const count = (max: number) => fc.option(fc.nat({ max }), { freq: 2 })
   const rules = fc
     .record({ last: count(20), daily: count(40), weekly: count(60), monthly: count(15), withinMs: count(400) })
     .map((some) => ({ ...some, withinMs: some.withinMs === null ? null : some.withinMs * DAY_MS + 1 }))
   const hours = fc.uniqueArray(fc.nat({ max: 366 * 24 }), { minLength: 1, maxLength: 400 })
-  fc.assert(
+  await fc.assert(
     fc.property(hours, fc.nat({ max: 50 }), rules, (ages, pinEvery, some) => {
       fc.pre(hasRules(some))
       const sets = ages

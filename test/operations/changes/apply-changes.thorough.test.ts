@@ -24,7 +24,7 @@ test('odd names and extreme values arrive exactly, forge no header, and can be d
     fc.constant({ type: 'boolean', values: Uint8Array.of(1) }),
   )
   const orPlain = (plain: string, odd = name) => fc.oneof(fc.constant(plain), fc.constant(plain), odd)
-  const points = fc.sample(fc.tuple(orPlain('m'), orPlain('k'), orPlain('v'), orPlain('f', text), value), {
+  const points = await fc.sample(fc.tuple(orPlain('m'), orPlain('k'), orPlain('v'), orPlain('f', text), value), {
     seed: 1,
     numRuns: 300,
   })
@@ -128,7 +128,7 @@ test.each([
   let nowNs = TEST_NOW_NS
   const members = await TestMembers.open(2, () => ({ ...FEED, readLimits, nowNs: () => (nowNs += 1_000_000n) }))
   const [one, copy] = [members.at(1), await openCopy()]
-  const numbers = fc.sample(fc.noBias(fc.nat(2 ** 20)), { seed: 1, numRuns: 2000 })
+  const numbers = await fc.sample(fc.noBias(fc.nat(2 ** 20)), { seed: 1, numRuns: 2000 })
   const next = (count: number) => numbers.pop()! % count
   const line = () => `cpu,host=h${next(5)} ${next(2) ? `v=${next(99)}` : `s="${next(99)}"`} ${next(4)}`
   members.late.add(2)

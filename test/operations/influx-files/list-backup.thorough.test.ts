@@ -170,21 +170,16 @@ test('a changed byte in an archive or a manifest is harmless, named or refused, 
     [legacy, 'db.rp.00001.00'],
   )
   const openCount = readdirSync('/dev/fd').length
-  const survives = fc.asyncProperty(
-    victims,
-    fc.nat(),
-    fc.integer({ min: 1, max: 255 }),
-    async ([files, name], at, mask) => {
-      const bytes = Buffer.from(files[name])
-      bytes[at % bytes.length] ^= mask
-      const outcome = await read({ ...files, [name]: bytes }).catch(describeFailure)
-      if ('exit' in outcome) expect(outcome.isExpected).toBe(true)
-      else if (outcome.damages.length > 0 || outcome.warnings !== '') return
-      // A plain tar has no checksum of its contents, but TSM blocks have their own.
-      else if (files === legacy) expect(outcome.texts).toHaveLength(1)
-      else expect(outcome.texts).toEqual([`${content['1-1.tsm']}-t b`])
-    },
-  )
+  const survives = fc.property(victims, fc.nat(), fc.integer({ min: 1, max: 255 }), async ([files, name], at, mask) => {
+    const bytes = Buffer.from(files[name])
+    bytes[at % bytes.length] ^= mask
+    const outcome = await read({ ...files, [name]: bytes }).catch(describeFailure)
+    if ('exit' in outcome) expect(outcome.isExpected).toBe(true)
+    else if (outcome.damages.length > 0 || outcome.warnings !== '') return
+    // A plain tar has no checksum of its contents, but TSM blocks have their own.
+    else if (files === legacy) expect(outcome.texts).toHaveLength(1)
+    else expect(outcome.texts).toEqual([`${content['1-1.tsm']}-t b`])
+  })
   await fc.assert(survives, { numRuns: 200 })
   await expect.poll(() => readdirSync('/dev/fd').length).toBeLessThanOrEqual(openCount)
 })

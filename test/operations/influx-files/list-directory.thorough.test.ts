@@ -214,7 +214,7 @@ test('an unreadable folder is a failure that names its owner', async () => {
   expect(readdirSync(path)).toEqual(['data', 'meta', 'wal'])
 })
 
-test('every cut of meta.db is noticed, and no changed byte crashes its reader', () => {
+test('every cut of meta.db is noticed, and no changed byte crashes its reader', async () => {
   for (let length = 0; length < META.length; length++) expect(decodeMeta(META.subarray(0, length), 'none')).toBeNull()
   const changes = fc.array(fc.tuple(fc.nat(META.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
   const decodes = fc.property(changes, fc.constantFrom('none', 'portable', 'legacy'), (list, wrapping) => {
@@ -222,5 +222,5 @@ test('every cut of meta.db is noticed, and no changed byte crashes its reader', 
     for (const [at, byte] of list) bytes[at] = byte
     expect(() => decodeMeta(bytes, wrapping)).not.toThrow()
   })
-  fc.assert(decodes, { numRuns: 1000 })
+  await fc.assert(decodes, { numRuns: 1000 })
 })

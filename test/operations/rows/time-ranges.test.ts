@@ -20,13 +20,13 @@ test('ranges are clipped to a window', () => {
   expect(clipRanges([range(0, 10), range(10, 20), range(20, 30)], range(5, 20))).toEqual([range(5, 10), range(10, 20)])
 })
 
-test('what is left and what is done are together what was planned', () => {
+test('what is left and what is done are together what was planned', async () => {
   const ranges = fc.array(
     fc
       .tuple(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 1, max: 20 }))
       .map(([at, length]) => range(at, at + length)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, ranges, (planned, done) => {
       const left = subtractRanges(planned, done)
       for (let at = 0; at < 90; at++) {

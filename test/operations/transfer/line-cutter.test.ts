@@ -25,10 +25,10 @@ function cut(text: string, pieceBytes: number, bodyBytes: number): string[] {
   return bodies.map(String)
 }
 
-test('bodies end where lines end, wherever the pieces do', () => {
+test('bodies end where lines end, wherever the pieces do', async () => {
   const ends = new Set<string>([''])
   for (let count = 1; count <= LINES.length; count++) ends.add(LINES.slice(0, count).join('\n') + '\n')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 200 }), (pieceBytes, bodyBytes) => {
       let text = ''
       for (const body of cut(TEXT, pieceBytes, bodyBytes)) {

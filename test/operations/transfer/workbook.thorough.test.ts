@@ -17,11 +17,11 @@ function writeAndRead(cells: readonly Cell[]) {
   return { cells: readWorkbook(Buffer.concat([workbook.take(), workbook.finish()]))[0][1], ...counts }
 }
 
-test('any string comes back as it was, in any column', () => {
+test('any string comes back as it was, in any column', async () => {
   const unit = fc.constantFrom(...'=<>&"_ \t\n\r\u0000\u001b\uffffü😀', '_x0041', '_x005F_', '&amp;', '</t>')
   const strings = fc.array(fc.string({ unit }), { minLength: 30, maxLength: 60 })
   const property = fc.property(strings, (cells) => void expect(writeAndRead(cells).cells).toEqual(cells))
-  fc.assert(property, { seed: 1, numRuns: 30 })
+  await fc.assert(property, { seed: 1, numRuns: 30 })
 })
 
 test('a number is a number up to 15 digits, and text beyond', () => {

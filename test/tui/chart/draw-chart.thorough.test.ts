@@ -8,7 +8,7 @@ import { fc } from '../../support/fixed-random.js'
 
 const finite = fc.double({ noNaN: true, noDefaultInfinity: true })
 
-test('any numbers, times and names give a chart that fits, without control characters', () => {
+test('any numbers, times and names give a chart that fits, without control characters', async () => {
   const time = fc.date({ min: new Date('1678-01-01'), max: new Date('2262-01-01'), noInvalidDate: true })
   const rows = fc.array(
     fc.tuple(
@@ -19,7 +19,7 @@ test('any numbers, times and names give a chart that fits, without control chara
     { minLength: 1 },
   )
   const size = fc.record({ width: fc.integer({ min: 1, max: 200 }), height: fc.integer({ min: 1, max: 60 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(rows, size, fc.constantFrom('braille', 'block', 'ascii'), (values, { width, height }, style) => {
       const data = new ChartData()
       data.add({ name: '温度\x1b[2J', tags: { a: '\n' }, columns: ['time', 'v\x07', 'w'], values }, false)
@@ -31,8 +31,8 @@ test('any numbers, times and names give a chart that fits, without control chara
   )
 })
 
-test('an axis has room for its values, and a different label at each tick', () => {
-  fc.assert(
+test('an axis has room for its values, and a different label at each tick', async () => {
+  await fc.assert(
     fc.property(
       finite,
       fc.constantFrom(0, 1e-15, 1e-11, 1e-3, 0.7, 1, 1.9),

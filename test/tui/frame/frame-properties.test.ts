@@ -9,11 +9,11 @@ import { CONDITIONS, press } from '../open-top.js'
 const OPENED = Object.fromEntries(Object.entries(CONDITIONS).map(([name, open]) => [name, open({})] as const))
 
 describe('any frame', () => {
-  it('has as many lines as asked for, none wider than the terminal, and no control character', () => {
+  it('has as many lines as asked for, none wider than the terminal, and no control character', async () => {
     const keys = fc.array(fc.constantFrom('enter', 'down', 'escape', '?', ':', 't', 'K', 's', 'space', 'n', 'w'), {
       maxLength: 4,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 40, max: 200 }),
         fc.integer({ min: 10, max: 60 }),

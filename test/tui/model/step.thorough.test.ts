@@ -45,8 +45,8 @@ const anyEvent = fc.oneof(
 const STARTS: readonly TopState[] = [freshState(), ...Object.values(CONDITIONS).map((open) => open({}))]
 
 describe('random keys', () => {
-  it('never throw, keep the selection in range, and Escape always ends at the overview', () => {
-    fc.assert(
+  it('never throw, keep the selection in range, and Escape always ends at the overview', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...STARTS), fc.array(anyEvent, { maxLength: 40 }), (start, events) => {
         let state = start
         for (const event of events) {

@@ -16,8 +16,8 @@ import { fc } from '../../support/fixed-random.js'
 const anyText = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 40 }), fc.string({ unit: 'binary', maxLength: 40 }))
 
 describe('text of any kind', () => {
-  it('is cut and filled to exactly the width asked for', () => {
-    fc.assert(
+  it('is cut and filled to exactly the width asked for', async () => {
+    await fc.assert(
       fc.property(anyText, fc.integer({ min: 1, max: 60 }), (text, width) => {
         const shown = clean(text)
         expect(widthOf(cut(shown, width))).toBeLessThanOrEqual(width)
@@ -62,9 +62,9 @@ describe('numbers', () => {
     ])
   })
 
-  it('never take more than eight columns', () => {
+  it('never take more than eight columns', async () => {
     const any = fc.double({ noNaN: true, min: -1e15, max: 1e15 })
-    fc.assert(
+    await fc.assert(
       fc.property(any, (value) => {
         for (const text of [formatCount(value), formatRate(value)]) expect(widthOf(text)).toBeLessThanOrEqual(8)
         expect(widthOf(formatBytes(value))).toBeLessThanOrEqual(9)
@@ -82,9 +82,9 @@ describe('sparklines', () => {
     expect(sparkline([0, 4, null, null], 2, 'braille')).toBe('⣸ ')
   })
 
-  it('are as wide as asked for', () => {
+  it('are as wide as asked for', async () => {
     const values = fc.array(fc.option(fc.double({ noNaN: true, min: 0, max: 1e12 })), { maxLength: 100 })
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.integer({ min: 0, max: 120 }), (list, width) => {
         for (const style of ['block', 'braille', 'ascii'] as const) {
           expect(widthOf(sparkline(list, width, style))).toBe(width)

@@ -14,7 +14,8 @@ import { readQueryBody } from '../read-query-body.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
-import { readV1Target, serveWrite } from './write.js'
+import { serveWrite } from './write.js'
+import { readV1Target } from './write-targets.js'
 
 /** For a write when `http.max-body-size` is 0 or larger. A string has at most 512 MiB. */
 const WRITE_BYTES_MAX = 256 * 2 ** 20
@@ -37,7 +38,11 @@ export async function servePromWrite(context: ServerContext, exchange: Exchange,
 async function writeSamples(context: ServerContext, request: WriteRequest): Promise<WriteOutcome> {
   const { engine, inputs, settings, bodyBudget } = context
   const counters = inputs.prometheus
-  const bytesMax = Math.min(settings.bodyBytesMax || WRITE_BYTES_MAX, WRITE_BYTES_MAX)
+  const bytesMax = Math.min(
+    settings.bodyBytesMax || WRITE_BYTES_MAX,
+    WRITE_BYTES_MAX,
+    bodyBudget.bytesMax - request.body.length,
+  )
   counters.byteCount += request.body.length
   let lines: Lines
   try {

@@ -1,5 +1,5 @@
 /**
- * `/write` and `/api/v2/write`: runs the checks in InfluxDB's order, then reads the body, then writes. The status
+ * Every write route: runs the checks in InfluxDB's order, then reads the body, then writes. The status
  * follows Telegraf: it keeps a batch on 5xx and discards it on 4xx, so only a write that can never succeed gets a 4xx.
  */
 
@@ -10,8 +10,6 @@ import {
   HyperbyteError,
   isVersion2,
   type MetaState,
-  type Precision,
-  resolvePlace,
   SERVER_PAUSE,
   type WriteFormat,
 } from '../../../engine/index.js'
@@ -21,44 +19,14 @@ import { may } from '../../auth/may.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
 import { createOnWrite } from '../create-on-write.js'
 import type { Exchange } from '../exchange.js'
-import { type BodyOutcome, INCOMPLETE_BODY, readBody } from '../read-body.js'
+import { type BodyOutcome, INCOMPLETE_BODY, NO_ROOM_FOR_BODY, readBody } from '../read-body.js'
 import { plainAddress } from '../record-client.js'
 import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
-import { type RefusedTarget, readBucket, refuse } from '../v2/bucket-parameter.js'
-
-export interface WriteTarget {
-  readonly database: string
-  readonly retentionPolicy: string
-  readonly precision: Precision
-  /** On version 1, points beyond the retention get the status of InfluxDB 2.x. */
-  readonly isOfVersion2?: boolean
-}
-
-export type TargetOutcome =
-  | { readonly kind: 'target'; readonly target: WriteTarget }
-  /** `missing`: a database that the client could write to, if it existed. */
-  | (RefusedTarget & { readonly missing?: string })
-
-const V1_PRECISIONS: ReadonlyMap<string, Precision> = new Map<string, Precision>([
-  ['', 'n'],
-  ['n', 'n'],
-  ['ns', 'n'],
-  ['u', 'u'],
-  ['ms', 'ms'],
-  ['s', 's'],
-  ['m', 'm'],
-  ['h', 'h'],
-])
-
-const V2_PRECISIONS: ReadonlyMap<string, Precision> = new Map<string, Precision>([
-  ['', 'n'],
-  ['ns', 'n'],
-  ['us', 'u'],
-  ['ms', 'ms'],
-  ['s', 's'],
-])
+import { type RefusedTarget, refuse } from '../v2/bucket-parameter.js'
+import { writeInPieces } from '../write-in-pieces.js'
+import type { TargetOutcome, WriteTarget } from './write-targets.js'
 
 const FAILURE = 'failure writing points to database: '
 
@@ -71,37 +39,13 @@ const CONSISTENCY_LEVELS: ReadonlyMap<string, AskedConsistency | undefined> = ne
   ['all', 'all'],
 ])
 
-export function readV1Target(exchange: Exchange, meta: MetaState): TargetOutcome {
-  const precisionText = exchange.param('precision')
-  const precision = V1_PRECISIONS.get(isVersion2(meta) && precisionText === 'us' ? 'u' : precisionText)
-  if (precision === undefined) {
-    return refuse(400, `invalid precision ${JSON.stringify(precisionText)} (use n, u, ms, s, m or h)`)
-  }
-  const database = exchange.param('db')
-  if (database === '') return refuse(400, 'database is required')
-  const place = resolvePlace(meta, { database, retentionPolicy: exchange.param('rp') })
-  return { kind: 'target', target: { precision, ...place } }
-}
-
-export function readV2Target(exchange: Exchange, meta: MetaState): TargetOutcome {
-  const precisionText = exchange.param('precision')
-  const precision = V2_PRECISIONS.get(precisionText)
-  if (precision === undefined) {
-    return refuse(400, `invalid precision ${JSON.stringify(precisionText)} (use ns, us, ms or s)`)
-  }
-  const bucket = readBucket(exchange, meta)
-  if (bucket.kind === 'refused') return bucket
-  const { database, retentionPolicy, isOfVersion2 } = bucket
-  return { kind: 'target', target: { database, retentionPolicy, precision, isOfVersion2 } }
-}
-
-/** `write`: for a route whose body the engine cannot read as it is. */
+/** `convert` writes for a route whose body the engine cannot read as it is. */
 export async function serveWrite(
   context: ServerContext,
   exchange: Exchange,
   identity: Identity,
   readTarget: (exchange: Exchange, meta: MetaState) => TargetOutcome,
-  write: Engine['write'] = (request) => context.engine.write(request),
+  convert?: Engine['write'],
 ): Promise<void> {
   const { engine, settings } = context
   const { catalog } = engine
@@ -129,18 +73,22 @@ export async function serveWrite(
     return exchange.error(411, 'a write needs Content-Length: send the number of bytes of the body')
   const { databases } = catalog.meta
 
-  const {
-    bodyBudget,
-    bodyBuffers,
-    settings: { bodyBytesMax: bytesMax, bodySilenceMsMax: silenceMsMax },
-  } = context
-  const body = await readBody(exchange.req, { bytesMax, silenceMsMax, budget: bodyBudget, buffers: bodyBuffers })
+  const body = await readBody(exchange.req, {
+    bytesMax: settings.bodyBytesMax,
+    silenceMsMax: settings.bodySilenceMsMax,
+    budget: context.bodyBudget,
+    buffers: context.bodyBuffers,
+    mayStayPacked:
+      convert === undefined && !outcome.target.isAllOrNothing && formatOf(headers['content-type']) === 'line-protocol',
+  })
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
     // While the body arrived, the name may have passed to a bucket that this client may not write.
     if (isVersion2(catalog.meta) && catalog.meta.databases !== databases) outcome = read()
     if (outcome.kind === 'refused') return exchange.error(outcome.status, outcome.text)
     const { target } = outcome
+    const write: Engine['write'] =
+      convert ?? ((request) => (body.isPacked ? writeInPieces(context, request) : engine.write(request)))
     const isRestore = isRestoreByAdmin(exchange, identity)
     await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body, write)
   } finally {
@@ -190,7 +138,7 @@ function clientOf({ req, user }: Exchange): string {
 async function writeBody(
   context: ServerContext,
   exchange: Exchange,
-  { isOfVersion2, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
+  { isOfVersion2, isOfVersion3, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
   body: Uint8Array,
   write: Engine['write'],
 ): Promise<void> {
@@ -211,7 +159,7 @@ async function writeBody(
     exchange.storedPointCount = outcome.writtenCount
     exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
-    else if (exchange.isVersion2) refuseOnVersion2(exchange, outcome.message, outcome.writtenCount)
+    else if (exchange.isVersion2 && !isOfVersion3) refuseOnVersion2(exchange, outcome.message, outcome.writtenCount)
     else if (isOfVersion2 && exchange.refusal?.cause === 'retention') exchange.error(422, FAILURE + outcome.message)
     else exchange.error(400, outcome.message)
   } catch (error) {
@@ -250,7 +198,7 @@ function refuseBody(exchange: Exchange, body: Exclude<BodyOutcome, { kind: 'body
       refuseUnread(exchange, 413, 'Request Entity Too Large')
       break
     case 'budget-exhausted':
-      refuseUnread(exchange, 503, 'too many request bodies in memory, try again')
+      refuseUnread(exchange, 503, NO_ROOM_FOR_BODY)
       break
     case 'bad-gzip':
     case 'cut':

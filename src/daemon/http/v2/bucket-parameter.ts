@@ -27,9 +27,12 @@ export interface RefusedTarget {
   readonly text: string
 }
 
-/** The parameter is an alias, `db`, `db/rp` or an ID. */
 export function readBucket(exchange: Exchange, meta: MetaState): BucketParameter | RefusedTarget {
-  const name = exchange.param('bucket') || exchange.param('bucketID')
+  return findBucketNamed(exchange.param('bucket') || exchange.param('bucketID'), meta)
+}
+
+/** The name is an alias, `db`, `db/rp` or an ID. */
+export function findBucketNamed(name: string, meta: MetaState): BucketParameter | RefusedTarget {
   if (isVersion2(meta)) {
     const bucket = findBucket(meta, name) ?? findBucketById(meta, name)
     if (bucket !== undefined) return found(bucket, true)

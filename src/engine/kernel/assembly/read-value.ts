@@ -72,12 +72,16 @@ export function readValue(start: usize, end: usize): usize {
   return at + 1
 }
 
-/** Multiplies the time by `unitNs`. Its magnitude may be `unitsMax` before that. */
+/** Multiplies the time by `unitNs`, or for 0 by the unit that its size gives. Its magnitude may be `unitsMax` before that. */
 export function readTime(start: usize, unitNs: u64, unitsMax: u64): usize {
   const isNegative = load<u8>(start) === MINUS
   const digitsStart = start + (isNegative as usize)
   const at = readNewDigits(digitsStart)
   if (at === digitsStart || isLong || digits > unitsMax) return 0
+  if (unitNs === 0) {
+    unitNs = 1_000_000_000
+    for (let bound: u64 = 5_000_000_000; unitNs > 1 && digits >= bound; bound *= 1000) unitNs /= 1000
+  }
   value = (isNegative ? -digits : digits) * unitNs
   return at
 }

@@ -23,9 +23,9 @@ function expected(ns: bigint): string {
   return `${whole}${fraction === '' ? '' : `.${fraction}`}Z`
 }
 
-test('any int64 prints as its date and time, trailing zeros trimmed', () => {
+test('any int64 prints as its date and time, trailing zeros trimmed', async () => {
   const time = new TimeText()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (ns) => textOf(time, ns) === expected(ns)),
     {
       examples: [

@@ -16,15 +16,15 @@ function expected(value: number): string {
   return Object.is(value, -0) ? '-0' : String(value)
 }
 
-test('any float has the shortest text that reads back', () => {
-  fc.assert(
+test('any float has the shortest text that reads back', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => floatText(value) === expected(value)),
   )
 })
 
-test('decimals with few digits take the short way to the same text', () => {
+test('decimals with few digits take the short way to the same text', async () => {
   const decimal = fc.tuple(fc.integer({ min: -999_999_999, max: 999_999_999 }), fc.integer({ min: 0, max: 12 }))
-  fc.assert(
+  await fc.assert(
     fc.property(decimal, ([digits, scale]) => floatText(digits / 10 ** scale) === expected(digits / 10 ** scale)),
     {
       numRuns: 2000,
@@ -61,10 +61,10 @@ test.each([
   0, -0, 0.1, 1.5, 123456.789, 999999999.999999, 1e15, 1e20, 1e21, 1e-6, 9.99e-7, 5e-324, 1.7976931348623157e308,
 ])('%d', (value) => expect(floatText(value)).toBe(expected(value)))
 
-test('every int64 and uint64 is exact', () => {
+test('every int64 and uint64 is exact', async () => {
   const halves = new BigUint64Array(1)
   const words = new Uint32Array(halves.buffer)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
       halves[0] = BigInt.asUintN(64, value)
       const signed = bytes.toString('latin1', 0, writeInt64(bytes, 0, words[0], words[1] | 0))

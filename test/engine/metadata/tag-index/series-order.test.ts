@@ -20,8 +20,8 @@ function sortedByComparing(table: MemorySeriesTable, index: TagSeriesIndex): num
   return [...inOrder(index)].sort((x, y) => compareTags(table.tagsOf(x), table.tagsOf(y)))
 }
 
-test('sorting everything by ranks gives the order that comparing two series gives', () => {
-  fc.assert(
+test('sorting everything by ranks gives the order that comparing two series gives', async () => {
+  await fc.assert(
     fc.property(fc.array(tagSet, { minLength: 300, maxLength: 400 }), (tagSets) => {
       const table = new MemorySeriesTable()
       const index = new TagSeriesIndex(table)
@@ -32,8 +32,8 @@ test('sorting everything by ranks gives the order that comparing two series give
   )
 })
 
-test('series that arrive later are merged into the order', () => {
-  fc.assert(
+test('series that arrive later are merged into the order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(tagSet, { maxLength: 20 }), { maxLength: 8 }), (batches) => {
       const table = new MemorySeriesTable()
       const index = new TagSeriesIndex(table)

@@ -22,8 +22,8 @@ const toSet = (set: SeriesSet): Set<number> => new Set(listMembers(set, COUNT))
 const toList = (set: SeriesSet): number[] => [...listMembers(set, COUNT)]
 const everything = Array.from({ length: COUNT }, (_, i) => i)
 
-test('the algebra on lists and complements is that of sets', () => {
-  fc.assert(
+test('the algebra on lists and complements is that of sets', async () => {
+  await fc.assert(
     fc.property(seriesSet, seriesSet, (a, b) => {
       const [inA, inB] = [toSet(a), toSet(b)]
       expect(toList(intersect(a, b))).toEqual(everything.filter((i) => inA.has(i) && inB.has(i)))

@@ -259,7 +259,7 @@ function answersOf(index: TagSeriesIndex) {
   }
 }
 
-test('after any removals and returns of series, the index answers like a new one', () => {
+test('after any removals and returns of series, the index answers like a new one', async () => {
   const table = new MemorySeriesTable()
   const all = Array.from({ length: 70 }, (_, i) =>
     table.internKey(Buffer.from(`m,host=h${i >> 1}${i < 2 ? `,rare=x${i}` : ''},region=r${i % 2}`)),
@@ -279,7 +279,7 @@ test('after any removals and returns of series, the index answers like a new one
       expect(JSON.stringify(answersOf(index))).toBe(JSON.stringify(answersOf(indexOf(present))))
     }
   })
-  fc.assert(property, { seed: 1, numRuns: 25 })
+  await fc.assert(property, { seed: 1, numRuns: 25 })
 })
 
 test('the removal of a few series reads no other series', () => {

@@ -43,7 +43,7 @@ function rowsOf({ buckets, values }: GroupAggregates): unknown[][] {
   ])
 }
 
-test('integers of every size give the exact count, sum, mean, least, greatest, first and last', () => {
+test('integers of every size give the exact count, sum, mean, least, greatest, first and last', async () => {
   const series = fc.constantFrom(7n, 15n, 31n, 63n).chain((bits) => {
     const value = fc.bigInt(-(2n ** bits), 2n ** bits - 1n)
     return fc.array(fc.option(value), { minLength: 2, maxLength: 70, size: 'max' })
@@ -63,7 +63,7 @@ test('integers of every size give the exact count, sum, mean, least, greatest, f
     const buckets = { baseNs: -20n, intervalNs: 10n, count: 7 }
     expect(rowsOf(finish(foldSlices(0, all.map(sliceOf), REQUEST, buckets)))).toEqual(expected)
   }
-  fc.assert(fc.property(fc.array(series, { maxLength: 5 }), check), { seed: 1, numRuns: 200 })
+  await fc.assert(fc.property(fc.array(series, { maxLength: 5 }), check), { seed: 1, numRuns: 200 })
 })
 
 test('the totals stay right when others use the kernel between two steps', () => {

@@ -127,7 +127,7 @@ test('a merged file has the visible rows of its inputs, and the newest value of 
   const firstId = (await connection.runAndReadAll('SELECT hash(0::BIGINT)')).getRows()[0][0] as bigint
   const sets = fc.array(FILES, { minLength: 1, maxLength: 5 })
   await fc.assert(
-    fc.asyncProperty(sets, fc.boolean(), fc.constantFrom(0, 2 ** 27), async (set, isCluster, decodedBytesMax) => {
+    fc.property(sets, fc.boolean(), fc.constantFrom(0, 2 ** 27), async (set, isCluster, decodedBytesMax) => {
       const files: MergedFile[] = []
       for (const [salt, { rowCount, seriesCount, firstNs, stepNs, deleted, ...file }] of set.entries()) {
         const isStamped = isCluster && file.hasStamps

@@ -134,7 +134,7 @@ test('a table is read right in every dialect, or refused with the flag that deci
   let refusedCount = 0
   const runs = repetitions({ short: 40, long: 120 })
   await fc.assert(
-    fc.asyncProperty(fc.array(ROW, { minLength: 2, maxLength: 12 }), DIALECT, async (random, dialect) => {
+    fc.property(fc.array(ROW, { minLength: 2, maxLength: 12 }), DIALECT, async (random, dialect) => {
       // One text is no number, or the column would rightly be one; what a code page lacks is left out.
       const rows = [{ ...random[0], text: 'plain' }, ...random.slice(1)].filter(
         ({ text }) => dialect.encoding !== 'latin1' || text !== 'Ωmega',

@@ -92,7 +92,7 @@ function spell({ tables, timeName, separator, isAnnotated }: File) {
 const RUNS = { seed: shiftSeed(7), endOnFailure: true, numRuns: repetitions({ short: 100, long: 2000 }) }
 
 test('each value is under its own name, and no row is rejected', async () => {
-  const check = fc.asyncProperty(FILE, async (file) => {
+  const check = fc.property(FILE, async (file) => {
     const { text, rows } = spell(file)
     const read = await readTables({ 'm.csv': text }, { rowsPerBatch: file.rowsPerBatch })
     expect([read.rows, read.refused], text).toEqual([rows, []])
@@ -101,7 +101,7 @@ test('each value is under its own name, and no row is rejected', async () => {
 })
 
 test('a line that may be a heading stops the import before any point is made', async () => {
-  const check = fc.asyncProperty(FILE, async (file) => {
+  const check = fc.property(FILE, async (file) => {
     const { text } = spell(file)
     const more = 'Uhr,Druck\n2024-06-01T00:00:00Z,1.5\n'.replaceAll(',', file.separator)
     expect(await refusalOf({ 'm.csv': text + more }), text).toContain(

@@ -17,7 +17,7 @@ async function survives(name: string, contents: fc.Arbitrary<string | Buffer>, n
     { zone: 'Europe/Oslo' },
     { missingMarks: ['1'] },
   )
-  const check = fc.asyncProperty(contents, wishes, async (content, wish) => {
+  const check = fc.property(contents, wishes, async (content, wish) => {
     expect((await refusalOf({ [name]: content }, wish)) ?? 'read').not.toMatch(
       /Cannot read prop|is not a function|is not iterable/,
     )

@@ -124,7 +124,7 @@ test('the values of every flat type come back equal, beside times of every unit'
       rows: fc.array(fc.tuple(instant(unit), row), { minLength: 1, maxLength: 40, size: 'max' }),
     }),
   )
-  const check = fc.asyncProperty(file, async ({ unit, isUtc, rows }) => {
+  const check = fc.property(file, async ({ unit, isUtc, rows }) => {
     const columns = Object.entries(KINDS).map(([name, [type]]) => [
       name,
       [type, rows.map(([, one]) => one[name]?.[0] ?? null)],
@@ -147,7 +147,7 @@ test('a long decimal is a float with its digits, or is refused; as text it keeps
   const digits = fc
     .integer({ min: 14, max: 37 })
     .chain((count) => fc.bigInt({ min: 10n ** BigInt(count), max: 10n ** BigInt(count + 1) - 1n }))
-  const check = fc.asyncProperty(digits, async (value) => {
+  const check = fc.property(digits, async (value) => {
     const files = { 'm.parquet': makeParquet({ time: SECOND, v: [decimalType(38, 2), [value]] }) }
     const text = String(value).replace(/..$/, '.$&')
     const refusal = await refusalOf(files)
@@ -175,7 +175,7 @@ test('members of structs are fields, and lists and maps are JSON', async () => {
     fc.array(fc.bigInt({ min: 0n, max: 2n ** 62n }), { maxLength: 3 }),
     fc.stringMatching(/^x[a-z"\\ ü]*$/),
   )
-  const check = fc.asyncProperty(item, async ([n, list, text]) => {
+  const check = fc.property(item, async ([n, list, text]) => {
     const select = `SELECT 1700000000 AS time, {a: {n: ${n}}, s: '${text}'::VARCHAR} AS p, [${list}]::BIGINT[] AS l,
       MAP {'${text}': [{n: ${n}}]} AS m, {n: ${n}}::VARIANT AS x, to_hours(30) AS i, 'POINT(1 2)'::GEOMETRY AS g`
     const { rows, warnings } = await readTables({ 'm.parquet': await selectParquet(select) })

@@ -86,7 +86,7 @@ test('every millisecond, number, text and duration comes back, in both date syst
     dateFormat,
     fc.constantFrom(15, 17),
   )
-  const check = fc.asyncProperty(book, async ([rows, is1904, format, digits]) => {
+  const check = fc.property(book, async ([rows, is1904, format, digits]) => {
     const cells = rows.map(({ ms, number, text, flag, seconds }) => [
       { days: (ms / 86_400_000 + (is1904 ? 24_107 : 25_569)).toPrecision(digits), format: ms < 0 ? 22 : format },
       number,
