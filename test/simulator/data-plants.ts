@@ -78,7 +78,15 @@ export const NO_LATE_WRITES = { isDue: { value: false }, settledIndex: { value: 
 export function proofsOf(state: EngineState, agreement: Agreement, plants: ReadonlySet<DataPlant>): WriteProofs | null {
   if (plants.has('types-without-proof')) return null
   const proofs = new WriteProofs(state, agreement)
-  if (plants.has('types-without-claims')) proofs.claim = async () => {}
+  if (plants.has('types-without-claims')) {
+    let wanted: Parameters<WriteProofs['claim']>[1] = []
+    proofs.claim = async (_database, types) => void (wanted = types)
+    proofs.claimsOf = () => {
+      const granted = wanted
+      wanted = []
+      return (startNs, name) => granted.find((scope) => scope.startNs === startNs && scope.measurement === name)?.fields
+    }
+  }
   return proofs
 }
 

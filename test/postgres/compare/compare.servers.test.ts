@@ -66,7 +66,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
   })
 
   test('the dialect postgresql gives the same answer or an error', { timeout: TIMEOUT_MS }, async () => {
-    const findings = await compare(STATEMENTS, await connectToOurs('SET hyperbyte.dialect = postgresql'))
+    const findings = await compare(STATEMENTS, await connectToOurs('postgresql'))
     const reportFile = process.env['HYPERBYTE_REPORT']
     if (reportFile !== undefined) writeFileSync(reportFile, formatReport(findings.filter(isFault)))
     const differences = findings.filter(({ kind }) => kind === 'different')
@@ -75,7 +75,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
   })
 
   test('an invalid constant fails as soon as a row needs it, and in PostgreSQL already in the plan', async () => {
-    const ours = await connectToOurs('SET hyperbyte.dialect = postgresql')
+    const ours = await connectToOurs('postgresql')
     const theirs = await connectToReference('forward')
     const text = "SELECT CAST(int8 '3000000000' AS int2) FROM m"
     await expect(theirs['UTC'].query(`${text} WHERE id < 0`)).rejects.toMatchObject({ code: '22003' })
@@ -102,7 +102,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     "('1' || NULL)::int4",
     '(-32768.4)::float8::int2',
   ])('%s at the end of its range has the value or the state of PostgreSQL', async (cast) => {
-    const clients = [await connectToOurs('SET hyperbyte.dialect = postgresql'), await connectToReference('forward')]
+    const clients = [await connectToOurs('postgresql'), await connectToReference('forward')]
     const outcomeOf = ({ UTC }: (typeof clients)[number]) =>
       UTC.query({ text: `SELECT (${cast})::text`, rowMode: 'array' }).then(
         ({ rows }) => rows,
@@ -116,7 +116,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
     const unfiltered = { zone: 'UTC', text: 'SELECT 1 / 0 FROM m', values: [], slack: 0 }
     const statement = { ...unfiltered, text: `${unfiltered.text} WHERE id < 0`, unfiltered }
     const kindIn = async (dialect: string) =>
-      (await compare([statement], await connectToOurs(`SET hyperbyte.dialect = ${dialect}`)))[0].kind
+      (await compare([statement], await connectToOurs(dialect, ['UTC'])))[0].kind
     expect([await kindIn('postgresql'), await kindIn('duckdb')]).toEqual(['bothFail', 'different'])
   })
 
@@ -136,7 +136,7 @@ needs('postgresql').describe('compared with PostgreSQL 15', () => {
 
   test("DuckDB's dialect gives other values", async () => {
     const statements = generateStatements({ seed: 1, count: 300 }).filter(({ zone }) => zone === 'UTC')
-    const findings = await compare(statements, await connectToOurs())
+    const findings = await compare(statements, await connectToOurs('duckdb', ['UTC']))
     expect(findings.map(({ message }) => message)).toContain('other values')
   })
 })
@@ -163,18 +163,22 @@ function connectToReference(database: string): Promise<Clients> {
   })
 }
 
-async function connectToOurs(...settings: string[]): Promise<Clients> {
+async function connectToOurs(dialect: string, zones = ZONES): Promise<Clients> {
   const engine = await openTestEngine()
   onTestFinished(() => engine.remove())
   await engine.write(LINES)
   const listener = await openTestPostgres(engine)
   onTestFinished(() => listener.close())
-  return connectInZones(listener.connect, settings)
+  return connectInZones(listener.connect, [`SET hyperbyte.dialect = ${dialect}`], zones)
 }
 
-async function connectInZones(connect: () => Promise<pg.Client>, settings: string[] = []): Promise<Clients> {
+async function connectInZones(
+  connect: () => Promise<pg.Client>,
+  settings: string[] = [],
+  zones = ZONES,
+): Promise<Clients> {
   const clients: Clients = {}
-  for (const zone of ZONES) {
+  for (const zone of zones) {
     clients[zone] = await connect()
     for (const setting of [...settings, `SET TimeZone = '${zone}'`]) await clients[zone].query(setting)
   }
