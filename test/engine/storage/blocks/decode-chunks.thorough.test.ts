@@ -1,6 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -72,8 +71,11 @@ const TEXTS: Record<string, string> = {
 }
 const ALL_COLUMNS = [...Object.entries(COLUMNS).map(([name, { sql }]) => [name, sql]), ...Object.entries(TEXTS)]
 
-const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
-const file = path.join(folder, 'rows.parquet')
+/**
+ * Earlier releases stored files that DuckDB 1.5 wrote. DuckDB 2 writes other pages, which no data directory has. This file has the columns
+ * above and `repeat('x', 1100) || i AS long`, with PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64.
+ */
+const file = path.join(import.meta.dirname, '../../../fixtures/written-by-duckdb-1.5.parquet')
 const expected = new Map<string, unknown[]>()
 let handle: FileHandle
 let layout: FileLayout
@@ -81,11 +83,6 @@ let layout: FileLayout
 beforeAll(async () => {
   const instance = await DuckDBInstance.create(':memory:')
   const connection = await instance.connect()
-  const columns = ALL_COLUMNS.map(([name, sql]) => `${sql} AS "${name}"`)
-  await connection.run(
-    `COPY (SELECT ${columns.join(', ')}, repeat('x', 1100) || i AS long FROM range(${ROWS}) AS t(i)) TO '${file}' (FORMAT parquet, ` +
-      'PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64)',
-  )
   for (const [name] of ALL_COLUMNS) {
     const value = name === 'time' ? 'epoch_ns(time)' : name in TEXTS ? `hex("${name}")` : `"${name}"`
     const rows = (await connection.runAndReadAll(`SELECT ${value} FROM '${file}'`)).getRows()
@@ -102,7 +99,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await handle.close()
-  rmSync(folder, { recursive: true })
 })
 
 test('a layout tells which columns are numbers or short texts, and where row groups begin', () => {
