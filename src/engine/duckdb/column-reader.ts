@@ -61,7 +61,7 @@ export class ColumnReader {
       case 'boolean':
         return { type, validity, values: new Uint8Array(copyBuffer(bytes)) }
       case 'string':
-        return { type, validity, values: this.#readStrings(bytes, validity, rowCount) }
+        return { type, validity, values: this.#readStrings(vector, bytes, validity, rowCount) }
     }
   }
 
@@ -76,14 +76,14 @@ export class ColumnReader {
     const bytes = duckdbBindings().vector_get_data(vector, rowCount * valueBytes)
     const validity = readValidity(vector, rowCount)
     if (Array.isArray(values)) {
-      for (const text of this.#readStrings(bytes, validity, rowCount)) values.push(text)
+      for (const text of this.#readStrings(vector, bytes, validity, rowCount)) values.push(text)
     } else {
       new Uint8Array(values.buffer, values.byteOffset).set(bytes, at * valueBytes)
     }
     return validity
   }
 
-  #readStrings(bytes: Uint8Array, validity: Uint32Array | null, rowCount: number): string[] {
+  #readStrings(vector: Vector, bytes: Uint8Array, validity: Uint32Array | null, rowCount: number): string[] {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     const values = new Array<string>(rowCount)
     let decodedRow = -1
@@ -103,7 +103,7 @@ export class ColumnReader {
       values[row] = this.#decoder.decode(
         length <= INLINE_STRING_BYTES_MAX
           ? bytes.subarray(at + 4, at + 4 + length)
-          : duckdbBindings().get_data_from_pointer(bytes.buffer as ArrayBuffer, bytes.byteOffset + at + 8, length),
+          : (duckdbBindings().vector_get_string_data(vector, row) as Uint8Array),
       )
     }
     return values

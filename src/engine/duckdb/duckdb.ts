@@ -39,6 +39,8 @@ export interface DuckdbOptions {
 
 const INTERRUPT_INTERVAL_MS = 50
 const DROP_AGAIN_MS = 200
+/** An open result holds so many bytes for its reader. The default is 10 MiB, and only a connection can change it. */
+const LIMIT_RESULT_BUFFER = "SET SESSION max_streaming_buffer_size = '1MB'"
 /** After so many slow chunks in a row, a result waits like a long statement. A single one may be due to a busy machine. */
 const SLOW_FETCH_COUNT_MAX = 2
 
@@ -52,9 +54,6 @@ export type SqlValue = bigint | number | string | boolean
 
 /** Binds the values of a statement and starts it. */
 export type StartStatement = (prepared: DuckDBPreparedStatement) => Promise<DuckDBResult>
-
-/** A result has failed after its first rows. DuckDB does not report the reason. */
-export class EndedEarly extends HyperbyteError {}
 
 export class Duckdb {
   readonly memoryBytesMax: number
@@ -141,32 +140,35 @@ export class Duckdb {
     if (signal?.aborted) throw interrupted()
     const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
     let rowCount = 0
-    const connection = await this.#take()
+    const connection = await this.#take().catch((error) => {
+      tellEnd?.(0)
+      throw this.explain(error)
+    })
     const { interrupt, stopInterrupting } = interruptsOf(connection)
     signal?.addEventListener('abort', interrupt)
     let prepared: DuckDBPreparedStatement | undefined
+    let result: DuckDBResult | undefined
     let isAtEnd = false
     const begin = async (): Promise<DuckDBResult> => {
+      // An open result of an earlier start would block the connection.
+      result?.closeSync()
       if (timeZone !== 'UTC') await connection.run(`SET SESSION TimeZone = ${quoteString(timeZone)}`)
       if (setting !== '') await connection.run(setting)
       prepared ??= await connection.prepare(sql)
-      return await start(prepared)
+      result = await start(prepared)
+      return result
     }
     try {
-      const result = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
-      // A statement that writes is finished before its result begins.
-      const { isStreaming } = result
+      const started = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
       let slowFetchCount = 0
       const onLong = (): void => void slowFetchCount++
       for (;;) {
         const countBefore = slowFetchCount
         const isLong = slowFetchCount >= SLOW_FETCH_COUNT_MAX
-        const chunk = await this.#slots.run(() => result.fetchChunk(), { signal, isLong, onLong })
+        const chunk = await this.#slots.run(() => started.fetchChunk(), { signal, isLong, onLong })
         if (slowFetchCount === countBefore) slowFetchCount = 0
         if (chunk === null || chunk.rowCount === 0) {
           isAtEnd = true
-          // A result that fails after its first rows ends like a complete one, but is no longer streaming.
-          if (isStreaming && !result.isStreaming) throw this.#endedEarly()
           return
         }
         rowCount += chunk.rowCount
@@ -179,11 +181,10 @@ export class Duckdb {
     } finally {
       signal?.removeEventListener('abort', interrupt)
       stopInterrupting()
+      // Otherwise the result keeps its buffers until it is collected.
+      result?.closeSync()
       prepared?.destroySync()
-      // When a result is not read to its end, it keeps its buffers and sources until the connection runs another
-      // statement.
-      if (!isAtEnd && prepared !== undefined) await this.#slots.run(() => connection.run('SELECT 1')).catch(() => {})
-      // Such a result also keeps a closed connection alive until it is collected, so no transaction may begin on this one.
+      // Closing the connection of a failed statement ends its transaction.
       this.#give(connection, isAtEnd && timeZone === 'UTC')
       tellEnd?.(rowCount)
     }
@@ -271,12 +272,6 @@ export class Duckdb {
     })
   }
 
-  /** Files are checked before they are read, so it is most likely memory. */
-  #endedEarly(): HyperbyteError {
-    const advice = memoryAdvice(this.#busy.size - 1, this.memoryBytesMax)
-    return new EndedEarly('limit-exceeded', `the query ended before its last row, most likely because ${advice}`)
-  }
-
   /**
    * Waits for running statements; idempotent. New ones cannot begin meanwhile, because closing a connection with a
    * running statement would crash the process.
@@ -324,7 +319,16 @@ export class Duckdb {
       throw error
     })
     const instance = await this.#instance
-    return await this.#slots.run(() => instance.connect())
+    return await this.#slots.run(async () => {
+      const connection = await instance.connect()
+      try {
+        await connection.run(LIMIT_RESULT_BUFFER)
+        return connection
+      } catch (error) {
+        connection.closeSync()
+        throw error
+      }
+    })
   }
 
   #give(connection: DuckDBConnection, isReusable: boolean): void {
@@ -351,6 +355,10 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     'SET autoinstall_known_extensions = false',
     'SET autoload_known_extensions = false',
     'SET preserve_insertion_order = true',
+    // An integer that is divided by 0 is NULL. Our compilers and users' statements rely on that.
+    'SET GLOBAL error_on_division_by_zero = false',
+    // Users may write a lambda as `x -> x + 1`.
+    "SET GLOBAL lambda_syntax = 'ENABLE_SINGLE_ARROW'",
     // The defaults are those of the machine.
     "SET GLOBAL TimeZone = 'UTC'",
     "SET GLOBAL Calendar = 'gregorian'",
@@ -364,7 +372,7 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     `SET allocator_bulk_deallocation_flush_threshold = '${Math.min(512, Math.ceil(memoryMib / 8))}MiB'`,
     `SET allowed_directories = [${directories.map(quoteString).join(', ')}]`,
     'SET enable_external_access = false',
-    "SET allowed_configs = ['TimeZone']",
+    "SET allowed_configs = ['TimeZone', 'max_streaming_buffer_size']",
     'SET lock_configuration = true',
   ]
   const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', {

@@ -38,7 +38,7 @@ describe('a streamed result', () => {
 
   it('that fails after its first rows is an error, not a shorter answer', async () => {
     const sql = `SELECT CASE WHEN range = 900000 THEN error('no') ELSE range END FROM range(1000000)`
-    await expect(countRows(sql)).rejects.toMatchObject({ code: 'limit-exceeded' })
+    await expect(countRows(sql)).rejects.toThrow('Invalid Input Error: no')
   })
 
   it('leaves its connection ready when the reader stops early', async () => {

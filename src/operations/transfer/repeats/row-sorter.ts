@@ -80,7 +80,7 @@ export class RowSorter {
 
   async each(which: keyof typeof CLAUSES, signal: AbortSignal, visit: (row: SortedRow) => void): Promise<void> {
     this.#appender.flushSync()
-    const result = await this.#connection.stream(
+    using result = await this.#connection.stream(
       `SELECT file, row, series, ns, field, hashes FROM rows ${CLAUSES[which]}`,
     )
     for await (const chunk of result) {

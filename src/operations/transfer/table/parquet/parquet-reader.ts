@@ -36,7 +36,8 @@ export class ParquetReader {
 
   /** No other statement may run before the last chunk is taken. */
   async *stream(sql: string): AsyncGenerator<DuckDBDataChunk> {
-    const result = await (await this.#connect()).stream(sql)
+    // An open result blocks its connection, also when the caller stops early.
+    using result = await (await this.#connect()).stream(sql)
     yield* readAhead(() => result.fetchChunk())
   }
 
