@@ -28,7 +28,6 @@ import { describeTable, requirePolicy, requireTable, tablesOf } from '../sql-que
 import { mayForceCast, refuseForcedCasts } from '../sql-query/forced-casts.js'
 import { withoutSemicolons } from '../sql-query/lex-sql.js'
 import { compileListing, listingOf } from '../sql-query/list-names.js'
-import { withoutWideCasts } from '../sql-query/narrow-casts.js'
 import {
   emptyTables,
   type OpenedTables,
@@ -36,7 +35,7 @@ import {
   type TableParts,
   type TableReading,
 } from '../sql-query/open-tables.js'
-import { parseSql, positionOf, type TableRef } from '../sql-query/parse-sql.js'
+import { parseSql, positionOf } from '../sql-query/parse-sql.js'
 import { planStatement } from '../sql-query/plan-statement.js'
 import { readStatement, type StatementFacts } from '../sql-query/read-statement.js'
 import { checkSpliced, spliceRelations, withoutRelations } from '../sql-query/splice-relations.js'
@@ -50,6 +49,7 @@ import {
 } from '../sql-query/sql.js'
 import { refuseInfluxql, toSqlError } from '../sql-query/sql-errors.js'
 import { STATISTICS_MACROS, withoutGuards } from '../sql-query/statistics.js'
+import type { TableRef } from '../sql-query/syntax-tree.js'
 import { TIME_MACROS } from '../sql-query/time-macros.js'
 import { type TranslatedRequest, translateRequest } from '../sql-query/translate-request.js'
 import { checkBoundLength, SIZE_MACROS } from '../sql-query/value-sizes.js'
@@ -415,5 +415,5 @@ function asParameter(text: string): SqlParameter {
 }
 
 function renameColumn({ name, type }: SqlColumn): SqlColumn {
-  return { name: withoutGuards(withoutWideCasts(withoutRelations(name))), type }
+  return { name: withoutGuards(withoutRelations(name)), type }
 }

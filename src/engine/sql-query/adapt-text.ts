@@ -7,12 +7,11 @@ import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
 import { isContinuousQuantile, widenFill } from './interpolation.js'
-import { widenStructure } from './json-structures.js'
-import { widenCast } from './narrow-casts.js'
-import { type Expression, positionOf } from './parse-sql.js'
+import { positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 import { SqlError, type SqlRequest } from './sql.js'
 import { type ColumnsOf, guardStatistics } from './statistics.js'
+import type { Expression } from './syntax-tree.js'
 import { TokenEditor } from './token-editor.js'
 
 /** DuckDB's NUMERIC has three decimals. Here a float stays a float, and an integer or a decimal stays exact. */
@@ -31,18 +30,18 @@ const BY_TIME: Readonly<Record<string, string>> = { first: 'arg_min', last: 'arg
 const GROWTH_MAX = 2 ** 20
 
 /** Throws `SqlError`. */
-export function adaptText({ text, parameters }: SqlRequest, facts: StatementFacts, columnsOf: ColumnsOf): string {
+export function adaptText({ text }: SqlRequest, facts: StatementFacts, columnsOf: ColumnsOf): string {
   const editor = new TokenEditor(text, GROWTH_MAX)
   const interpolated = new Set(facts.expressions.flatMap(interpolatedBy))
   for (const node of facts.expressions) {
     if (node.class === 'CAST') adaptCast(editor, node, interpolated.has(node))
-    if (node.class === 'CAST') widenCast(editor, node, parameters)
     if (node.class === 'FUNCTION') adaptFirstOrLast(editor, node, text)
-    if (node.class === 'FUNCTION') widenStructure(editor, node)
     if (node.type === 'WINDOW_FILL') widenFill(editor, node)
     const operands = [node.left, node.right, node.input, node.lower, node.upper, node.child]
     if (!operands.some(isTimeColumn) && node.cast_type?.id !== 'TIMESTAMP WITH TIME ZONE') continue
-    for (const at of operands.map((operand) => editor.indexOf(operand))) {
+    // In `type 'x'`, the string has no place.
+    const literalAt = node.child?.class === 'CONSTANT' && editor.indexOf(node.child) < 0 ? editor.lastOf(node) : -1
+    for (const at of [...operands.map((operand) => editor.indexOf(operand)), literalAt]) {
       const [, minute, second = ':00', offset] = TIME_WITH_OFFSET.exec(editor.word(at)) ?? []
       if (minute !== undefined) editor.replace(at, `${minute}${second}${offset}'`.toUpperCase())
     }
@@ -68,7 +67,7 @@ function adaptCast(editor: TokenEditor, node: Expression, isInterpolated: boolea
   if (!/^(DECIMAL|FLOAT|LIST)$/.test(node.cast_type?.id ?? '')) return
   editor.requireOffsets()
   // `x::type`, `CAST(x AS type)` or `type 'x'`
-  let typeAt = word === '::' ? at + 1 : at >= 0 ? editor.partnerOf(at + 1) - 1 : editor.indexOf(node.child) - 1
+  let typeAt = word === '::' ? at + 1 : /^(try_)?cast$/.test(word) ? editor.partnerOf(at + 1) - 1 : at
   if (editor.word(typeAt) === ']') typeAt = editor.partnerOf(typeAt) - 1
   if (!NARROW_TYPE.test(editor.word(typeAt)) || editor.word(typeAt + 1) === '(') return
   if (

@@ -10,9 +10,9 @@ import { formatTime } from '../influxql/print-expr.js'
 import { bucketsBeforeSeam, printSeam, type Rollup, tableIn } from '../query/rollups/rollup.js'
 import { firstTime, hasPoints, type PointsContext } from '../query/rollups/rollup-points.js'
 import type { PlanNode } from './lossy-casts.js'
-import { nodesOf } from './parse-sql.js'
 import { isOrderedByTime } from './read-demand.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
+import { nodesOf } from './read-tree.js'
 import { SqlError } from './sql.js'
 
 /** A statement reads this table at times that only this rollup has. */

@@ -1,5 +1,5 @@
 /**
- * Keeps DuckDB 1.5 from a deadlock that no interrupt ends. It hands over a streamed result only when all pipelines but the last have
+ * Keeps DuckDB from a deadlock that no interrupt ends. It hands over a streamed result only when all pipelines but the last have
  * finished. But it starts the joins and aggregates of a later branch of a UNION ALL only after the earlier branch, which waits for a
  * reader as soon as the result's buffer is full. So the rows of such a statement are first collected, in memory or in temporary files.
  *
@@ -14,7 +14,7 @@ import type { Duckdb } from '../duckdb/duckdb.js'
 import { describeColumns, openRows, type StatementRows, type UserStatement } from '../duckdb/user-statement.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { withoutSemicolons } from './lex-sql.js'
-import type { QueryNode } from './parse-sql.js'
+import type { QueryNode } from './syntax-tree.js'
 
 /** DuckDB does not delay a join whose table has fewer rows than four of its row groups. */
 const DELAYED_ROWS_MIN = 4 * 122_880

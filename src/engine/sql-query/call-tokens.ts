@@ -1,6 +1,6 @@
 /** Finds the parts of a function call among the tokens. The tree has no place for the end of an expression. */
 
-import type { Expression } from './parse-sql.js'
+import type { Expression } from './syntax-tree.js'
 import type { TokenEditor } from './token-editor.js'
 
 export interface TokenRange {

@@ -7,9 +7,9 @@
 import { type CallTokens, type TokenRange, tokensOfCall, wrapTokens } from './call-tokens.js'
 import { foldCase } from './column-names.js'
 import { aggregateOfList } from './interpolation.js'
-import type { Expression } from './parse-sql.js'
 import { SqlError } from './sql.js'
 import { checkedSql } from './sql-errors.js'
+import type { Expression } from './syntax-tree.js'
 import type { TokenEditor } from './token-editor.js'
 
 /** Floats hold all integers up to this one. */
@@ -65,10 +65,11 @@ export const CROWDING_MACROS: readonly string[] = [
     'x',
     'x',
   )}`,
+  'checked_double(x) AS checked_float(x)::DOUBLE',
 ].map((macro) => `CREATE OR REPLACE MACRO ${macro}`)
 
 export function isCrowdingCheck(name: string): boolean {
-  return /^checked_(deviation|quantile|mad|sem|float|name)(_list|_value)?$/.test(name)
+  return /^checked_(deviation|quantile|mad|sem|float|double|name)(_list|_value)?$/.test(name)
 }
 
 /** `isFloat` tells the operands that surely are floats. */

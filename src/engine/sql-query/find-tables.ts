@@ -15,9 +15,10 @@ import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
 import type { TableColumn } from '../registry/column-list.js'
 import { adviceOn } from './behind-rollups.js'
 import { compareNames, foldCase, nameInOrder, TIME_NS_COLUMN } from './column-names.js'
-import { type Expression, positionOf } from './parse-sql.js'
+import { positionOf } from './parse-sql.js'
 import { aliasOf, type StatementFacts, type TableUse } from './read-statement.js'
 import { type ListedTable, type SqlAuthorizer, SqlError, type SqlRequest, type SqlTable } from './sql.js'
+import type { Expression } from './syntax-tree.js'
 
 const SQL_TYPE_OF_FIELD = {
   float: 'float8',
@@ -46,6 +47,7 @@ export function findPolicy(catalog: Catalog, request: SqlRequest, qualifier: rea
   }
   const current = databases.find(({ name }) => name === request.database)
   const [first, second] = qualifier
+  if (qualifier.length > 2) return null
   if (first === undefined) return policyIn(current, request.retentionPolicy)
   const named = findByName(databases, first)
   // As in PostgreSQL, `public` is the default schema.

@@ -1,20 +1,19 @@
 /**
- * Some functions and clauses make DuckDB convert a value to the type of another one. Such a cast rounds, and narrow-casts.ts cannot keep it
- * from wrapping around, because it is not in the text. So these statements are planned first, and refused if the plan has such a cast.
+ * Some functions and clauses make DuckDB convert a value to the type of another one. Such a cast rounds, although it is
+ * not in the text. So these statements are planned first, and refused if the plan has such a cast.
  * The same check finds a median of decimals, which DuckDB cuts to their scale.
  */
 
 import { foldCase } from './column-names.js'
 import { mayCallQuantile } from './interpolation.js'
-import { JSON_TRANSFORM, mayBeNarrowStructure } from './json-structures.js'
-import { findLoss, type PlanNode, typesIn } from './lossy-casts.js'
-import { type Expression, nodesOf } from './parse-sql.js'
+import { findLoss, type PlanNode } from './lossy-casts.js'
 import type { PlannedStatement } from './plan-statement.js'
 import type { StatementFacts } from './read-statement.js'
+import { nodesOf } from './read-tree.js'
 import { SqlError } from './sql.js'
+import type { Expression } from './syntax-tree.js'
 
-const FORCING =
-  /^(cast_to_type|replace_type|remap_struct|union_value|histogram(_exact)?|(array_|list_)?(reduce|resize))$/
+const FORCING = /^(histogram(_exact)?|(array_|list_)?(reduce|resize))$/
 
 /** Whether the statement needs `refuseForcedCasts`, which plans it a second time. */
 export function mayForceCast({ queries, expressions }: StatementFacts): boolean {
@@ -23,9 +22,8 @@ export function mayForceCast({ queries, expressions }: StatementFacts): boolean 
 
 function isForcing(node: Expression): boolean {
   const name = foldCase(node.function_name ?? '')
-  if (JSON_TRANSFORM.test(name)) return mayBeNarrowStructure(node)
-  const hasUnion = node.cast_type !== undefined && typesIn(node.cast_type).some(({ id }) => id === 'UNION')
-  return hasUnion || node.default_expr !== undefined || FORCING.test(name) || mayCallQuantile(node)
+  const hasDefault = /^WINDOW_(LAG|LEAD)$/.test(node.type) && (node.children?.length ?? 0) > 2
+  return hasDefault || FORCING.test(name) || mayCallQuantile(node)
 }
 
 /** Throws `SqlError`. A statement that cannot be planned passes, and reports its error when it runs. */

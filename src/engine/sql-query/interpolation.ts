@@ -5,7 +5,7 @@
 
 import { tokensOfCall, tokensOfSortKey, wrapTokens } from './call-tokens.js'
 import { foldCase } from './column-names.js'
-import type { Expression } from './parse-sql.js'
+import type { Expression } from './syntax-tree.js'
 import type { TokenEditor } from './token-editor.js'
 
 const QUANTILE = /^(quantile_cont|(list_)?(median|mad))$/
@@ -30,12 +30,12 @@ export function mayCallQuantile(call: Expression): boolean {
   return aggregate === null || isContinuousQuantile(aggregate ?? call.function_name ?? '')
 }
 
-/** Turns `fill(v ORDER BY t)` into `fill(CAST(v AS DOUBLE) ORDER BY t)`. Both must fit a float. Throws `SqlError`. */
+/** Turns `fill(v ORDER BY t)` into `fill(checked_double(v) ORDER BY t)`. Both must fit a float. Throws `SqlError`. */
 export function widenFill(editor: TokenEditor, fill: Expression): void {
   if (fill.children?.length !== 1) return
   const { open, operands } = tokensOfCall(editor, fill)
-  editor.replace(open, '(CAST(checked_float(')
-  editor.prepend((operands[0]?.last ?? open) + 1, fill, ') AS DOUBLE) ')
+  editor.replace(open, '(checked_double(')
+  editor.prepend((operands[0]?.last ?? open) + 1, fill, ') ')
   const key = (fill.arg_orders ?? fill.orders)?.[0].expression
   if (key !== undefined) wrapTokens(editor, tokensOfSortKey(editor, key), key, 'checked_float')
 }

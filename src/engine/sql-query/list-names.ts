@@ -5,15 +5,16 @@ import { SQL_TYPE } from '../duckdb/sql-type.js'
 import type { UserStatement } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
 import { columnsOf, findPolicy, measurementsIn, readableDatabases, requireTable } from './find-tables.js'
-import { nameOf, type QueryNode, type SyntaxNode, type TableRef } from './parse-sql.js'
+import { nameOf } from './parse-sql.js'
 import { SqlError, type SqlRequest } from './sql.js'
+import type { QueryNode, SyntaxNode, TableRef } from './syntax-tree.js'
 
 /** Returns what the statement shows, or null for any other statement. DESCRIBE of a SELECT is left to DuckDB. */
 export function listingOf({ from_table: from, select_list: list = [] }: QueryNode): TableRef | null {
   if (from?.type !== 'SHOW_REF' || list.some(isWritten)) return null
   if (from.query === undefined) return from
   const isOfTable = from.query.from_table?.type === 'BASE_TABLE' && !from.query.select_list?.some(isWritten)
-  return from.show_type === 'DESCRIBE' && isOfTable ? from : null
+  return from.show_type !== 'SUMMARY' && isOfTable ? from : null
 }
 
 function isWritten({ query_location: offset }: SyntaxNode): boolean {
@@ -29,7 +30,7 @@ export function compileListing(listing: TableRef, catalog: Catalog, request: Sql
 }
 
 function rowsOf(listing: TableRef, catalog: Catalog, request: SqlRequest): [names: string[], rows: string[][]] {
-  const node = listing.query?.from_table
+  const node = listing.query?.from_table ?? (listing.show_type === 'SHOW' ? listing : undefined)
   if (node !== undefined) {
     const table = requireTable(catalog, request, { node, name: nameOf(node) })
     const columns = columnsOf(catalog, table).map(({ column, type, kind }) => [column, SQL_TYPE[type], kind])

@@ -1,15 +1,12 @@
-/** Finds the casts in a plan of DuckDB that round or wrap a value, although the statement has not asked for that. Pure. */
+/** Finds the casts in a plan of DuckDB that round a value, although the statement has not asked for that. Pure. */
 
 import { foldCase } from './column-names.js'
 import { isContinuousQuantile } from './interpolation.js'
-import { JSON_TRANSFORM } from './json-structures.js'
-import { isNarrowId } from './narrow-casts.js'
-import type { CastType } from './parse-sql.js'
+import type { CastType } from './syntax-tree.js'
 
 /** An operator or an expression of a plan. */
 export interface PlanNode {
   readonly type?: string
-  readonly expression_class?: string
   readonly query_location?: number
   /** Of a function. */
   readonly name?: string
@@ -17,10 +14,8 @@ export interface PlanNode {
   readonly return_type?: CastType
   /** Of a constant. Numbers are strings, and a decimal lacks its point. */
   readonly value?: { readonly type: CastType; readonly value?: unknown }
-  readonly child?: PlanNode
   readonly children?: readonly PlanNode[]
   readonly expressions?: readonly PlanNode[]
-  readonly default_expr?: PlanNode
   readonly function_data?: { readonly lambda_expr?: PlanNode }
 }
 
@@ -37,13 +32,14 @@ const INTEGER = /^U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)$/
 const FLOAT = /^(FLOAT|DOUBLE)$/
 /** With one operand, these return whole numbers or whole days. */
 const MAKES_WHOLE = /^(trunc|floor|ceil|ceiling|round|to_(day|week|month|quarter|year|decade)s)$/
+const DAY_MICROS = 86_400_000_000
 const KEEPS_WHOLE = /^([-+*]|list_value)$/
 const WHOLE_DAYS = /^ *(?:-?\d+ *(?:day|week|mon|month|year)s? *)+$/i
 
 /** Returns why a node of a plan is refused. `written` has the types of the casts in the text, by their place. */
 export function findLoss(node: PlanNode, written: ReadonlyMap<number | undefined, CastType>): string | undefined {
   for (const { value, name, leader, depth = 0 } of followersOf(node)) {
-    const [from, to] = changedBy(value, rounds) ?? []
+    const [from, to] = roundedBy(value) ?? []
     if (from === undefined || printType(written.get(value!.query_location)) === printType(value!.return_type)) continue
     const brackets = '[]'.repeat(Math.max(0, depthOf(value!.return_type!) + depth))
     const wide = `${to!.id === 'DATE' ? 'timestamptz' : 'float8'}${brackets}`
@@ -51,17 +47,14 @@ export function findLoss(node: PlanNode, written: ReadonlyMap<number | undefined
   }
   const { name = '', return_type: type } = node
   const decimal = type && isContinuousQuantile(name) ? typesIn(type).find(({ id }) => id === 'DECIMAL') : undefined
-  if (decimal)
-    return `${name} would cut its result to ${printType(decimal)}: cast the values with ::float8, or their list with ::float8[]`
-  const isParsed = node.expression_class === 'BOUND_FUNCTION' && JSON_TRANSFORM.test(name)
-  const parsed = isParsed ? typesIn(type!).find(({ id }) => isNarrowId(id)) : undefined
-  if (parsed) return `${name} could wrap a number around in the type ${parsed.id}: write BIGINT in its structure`
-  const [, narrow] = changedBy(node, wraps) ?? []
-  return narrow && `a float could wrap around in the type ${printType(narrow)}: convert it with a plain CAST first`
+  return (
+    decimal &&
+    `${name} would cut its result to ${printType(decimal)}: cast the values with ::float8, or their list with ::float8[]`
+  )
 }
 
 /** The type itself, and those of its members and items at all levels. */
-export function typesIn(type: CastType): CastType[] {
+function typesIn(type: CastType): CastType[] {
   return [type, ...membersOf(type).flatMap(([, member]) => typesIn(member))]
 }
 
@@ -75,7 +68,8 @@ function followersOf({ type, name = '', ctename, children = [], ...node }: PlanN
       leader,
     }))
   }
-  if (node.default_expr) return [{ value: node.default_expr, name: 'the default of lag or lead', leader: 'the values' }]
+  if (type === 'WINDOW_LAG' || type === 'WINDOW_LEAD')
+    return [{ value: children[2], name: 'the default of lag or lead', leader: 'the values' }]
   if (name.endsWith('reduce'))
     return [{ value: node.function_data?.lambda_expr, name: `each step of ${name}`, leader: 'the list', depth: 1 }]
   if (name.endsWith('resize'))
@@ -85,14 +79,12 @@ function followersOf({ type, name = '', ctename, children = [], ...node }: PlanN
     : []
 }
 
-type Change = (from: CastType, to: CastType) => boolean
-
-/** Returns the two types of a cast, or of its members, for which `changes` holds. */
-function changedBy(node: PlanNode | undefined, changes: Change): CastType[] | undefined {
-  const from = node?.expression_class === 'BOUND_CAST' ? typeOf(node.child!) : undefined
-  const pair = from && pairsOf(from, node!.return_type!).find(([source, target]) => changes(source, target))
+/** Returns the two types of a cast, or of its members, if it may round. */
+function roundedBy(node: PlanNode | undefined): CastType[] | undefined {
+  const from = node?.type === 'OPERATOR_CAST' ? typeOf(node.children![0]) : undefined
+  const pair = from && pairsOf(from, node!.return_type!).find(([source, target]) => rounds(source, target))
   const isKept = pair?.[1].id === 'BOOLEAN' ? isBit : isWhole
-  return pair && !isKept(node!.child!) ? pair : undefined
+  return pair && !isKept(node!.children![0]) ? pair : undefined
 }
 
 function rounds(from: CastType, to: CastType): boolean {
@@ -101,10 +93,6 @@ function rounds(from: CastType, to: CastType): boolean {
   if (to.id === 'FLOAT') return from.id === 'DOUBLE'
   const mayBeFiner = FLOAT.test(from.id) || from.id === 'VARCHAR' || isOpen(from) || scaleOf(from) > scaleOf(to)
   return (INTEGER.test(to.id) || to.id === 'DECIMAL') && mayBeFiner
-}
-
-function wraps(from: CastType, to: CastType): boolean {
-  return isNarrowId(to.id) && (FLOAT.test(from.id) || isOpen(from))
 }
 
 /** Whether a value of the type may hold a float anywhere. */
@@ -119,12 +107,15 @@ function isBit({ value }: PlanNode): boolean {
 
 /** Whether an expression surely has no fraction of a number or of a day. */
 function isWhole(node: PlanNode): boolean {
-  const { name = '', children = [], child, value } = node
+  const { name = '', children = [], value } = node
   const type = typeOf(node)
   if (type === undefined) return false
   if (INTEGER.test(type.id) || type.id === 'DATE') return true
-  if (node.expression_class === 'BOUND_CAST')
-    return type.id === 'INTERVAL' ? WHOLE_DAYS.test(String(child!.value?.value)) : isWhole(child!)
+  if (node.type === 'OPERATOR_CAST')
+    return type.id === 'INTERVAL' ? WHOLE_DAYS.test(String(children[0].value?.value)) : isWhole(children[0])
+  if (value !== undefined && type.id === 'INTERVAL')
+    return (value.value as { micros?: number } | undefined)?.micros === 0
+  if (value !== undefined && type.id === 'TIMESTAMP') return Number(value.value) % DAY_MICROS === 0
   if (typeof value?.value === 'string') return Number(value.value) % 10 ** scaleOf(type) === 0
   if (name === 'date_trunc') return isWhole(children[1])
   return MAKES_WHOLE.test(name) ? children.length === 1 : KEEPS_WHOLE.test(name) && children.every(isWhole)

@@ -7,9 +7,9 @@
 import { tokensOfCall } from './call-tokens.js'
 import { foldCase } from './column-names.js'
 import { aggregateOfList } from './interpolation.js'
-import type { Expression } from './parse-sql.js'
 import { SqlError } from './sql.js'
 import { checkedSql } from './sql-errors.js'
+import type { Expression } from './syntax-tree.js'
 import type { TokenEditor } from './token-editor.js'
 
 const POWERS = new Map([

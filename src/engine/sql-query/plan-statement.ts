@@ -4,7 +4,7 @@ import type { SqlParameter } from '../domain/sql-values.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { literalOf, readStrings } from '../duckdb/user-statement.js'
 import type { TableReading } from './open-tables.js'
-import { parseTree } from './parse-sql.js'
+import { readTree } from './read-tree.js'
 import { spliceRelations } from './splice-relations.js'
 import { TokenEditor } from './token-editor.js'
 
@@ -31,7 +31,7 @@ export async function planStatement(
   const parameters = [{ type: 'text', text: spliceRelations(text, facts, tables, relations, editor) }] as const
   const statement = { text: SERIALIZE, parameters, nowNs: request.nowNs }
   const [[plan], [syntax]] = await readStrings(duckdb, statement, query.ending)
-  return { plan: parseTree(plan) as PlannedStatement['plan'], syntax: parseTree(syntax) }
+  return { plan: readTree(plan) as PlannedStatement['plan'], syntax: readTree(syntax) }
 }
 
 /** A parameter has no type in a plan, and no place in a tree. It is written as `$2`, as `?2`, or as `?` for the next one. */

@@ -9,8 +9,8 @@ import { quoteIdentifier, quoteString } from '../duckdb/quote-sql.js'
 import type { Expr } from '../influxql/ast.js'
 import type { TableColumn } from '../registry/column-list.js'
 import { foldCase } from './column-names.js'
-import type { Expression } from './parse-sql.js'
 import { aliasOf, type TableUse } from './read-statement.js'
+import type { Expression } from './syntax-tree.js'
 
 /** A limit of the time, which belongs to the range. */
 export interface TimeBound {
@@ -34,8 +34,7 @@ const SIDES: Readonly<Record<string, readonly TimeBound['side'][]>> = {
 const STABLE_FUNCTION =
   /^(now|today|ago|trunc|timezone|date_?(trunc|part|bin|add)|time_bucket|epoch_[mu]s|to_[a-z]+|make_(date|timestamp\w*)|strptime)$/
 const CLOCK_KEYWORD = /^current_(timestamp|date)$/
-const PLAIN_TYPE =
-  /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|DATETIME|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER|BOOLEAN)$/
+const PLAIN_TYPE = /^(TIMESTAMP\w*|TIMESTAMP WITH TIME ZONE|DATE|INTERVAL|VARCHAR|DOUBLE|BIGINT|INTEGER|BOOLEAN)$/
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,6}))?(?:Z|([+-]\d\d)(:\d\d)?)?)?$/
 /** A longer list seldom leaves out row groups. */
 const TAG_VALUE_COUNT_MAX = 256
@@ -156,6 +155,7 @@ export function printConstant(node: Expression | undefined): string | null {
       const { type, value } = node.value ?? {}
       if (typeof value !== 'string') return null
       if (type?.id === 'VARCHAR') return quoteString(value)
+      if (type?.id === 'BOOLEAN') return value
       if (type?.id === 'DECIMAL')
         return `(${value.replace(/\d+/, (digits) => withPoint(digits, type.type_info?.scale))})`
       return type?.id === 'INTEGER' || type?.id === 'BIGINT' ? `(${value})` : null
@@ -165,10 +165,11 @@ export function printConstant(node: Expression | undefined): string | null {
       return CLOCK_KEYWORD.test(name) ? name : null
     }
     case 'CAST': {
-      const type = (node.cast_type?.type_info?.name ?? node.cast_type?.id ?? '').toUpperCase()
+      const type = node.cast_type?.id ?? ''
       const child = printConstant(node.child)
       // `TIMESTAMP(3)` has an argument.
-      const isPlain = PLAIN_TYPE.test(type) && Object.keys(node.cast_type?.type_info ?? {}).length <= 2
+      const isPlain =
+        PLAIN_TYPE.test(type) && node.type_expr?.children === undefined && node.cast_type?.type_info === undefined
       return child !== null && isPlain ? `CAST(${child} AS ${type})` : null
     }
     case 'FUNCTION': {

@@ -7,9 +7,9 @@ import type { SqlParameter } from '../domain/sql-values.js'
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import type { TimeEnd } from '../storage/cold/growing-ranges.js'
 import { foldCase } from './column-names.js'
-import type { Expression, QueryNode } from './parse-sql.js'
 import { columnOf, conjunctsOf, printConstant } from './read-bounds.js'
 import type { TableUse } from './read-statement.js'
+import type { Expression, QueryNode } from './syntax-tree.js'
 
 /** A range of time gives the whole result when it reaches `end`, and has `rowCount` rows that pass `condition`. */
 export interface RowDemand {
@@ -51,8 +51,9 @@ export function readDemand(use: TableUse, parameters: readonly SqlParameter[]): 
   return condition === null ? null : { ...rows, condition }
 }
 
-function isFalse({ type, left, right, child, cast_type: cast }: Expression): boolean {
-  if (cast?.id === 'BOOLEAN') return child?.value?.value === 'f'
+function isFalse({ type, left, right, child, value, cast_type: cast }: Expression): boolean {
+  if (value?.type.id === 'BOOLEAN') return value.value === 'false'
+  if (cast?.id === 'BOOLEAN') return child?.value?.value === 'f' || child?.value?.value === 'false'
   const [a, b] = [countOf(left, []), countOf(right, [])]
   return a !== null && b !== null && type === (a === b ? 'COMPARE_NOTEQUAL' : 'COMPARE_EQUAL')
 }
@@ -82,7 +83,8 @@ function rowsOfLimit(use: TableUse, query: QueryNode, parameters: readonly SqlPa
   const { modifiers = [], select_list: items = [] } = query
   if (!/^(ORDER_MODIFIER,)?LIMIT_MODIFIER$/.test(modifiers.map(({ type }) => type).join())) return null
   const [{ orders = [] }] = modifiers
-  const { limit, offset } = modifiers[modifiers.length - 1]
+  const { limit, limit_type: unit, offset } = modifiers[modifiers.length - 1]
+  if (unit !== 'ROW_COUNT') return null
   const [taken, skipped] = [countOf(limit, parameters), offset === undefined ? 0 : countOf(offset, parameters)]
   if (taken === null || skipped === null || !items.every(isOfOneRow)) return null
   if (!orders.every(({ expression }) => isOfOneRow(expression))) return null
@@ -133,6 +135,8 @@ function printCondition(use: TableUse, node: Expression): string | null {
       return `(${first} BETWEEN ${others.join(' AND ')})`
     case 'COMPARE_IN':
       return `(${first} IN (${others.join(', ')}))`
+    case 'OPERATOR_NOT':
+      return `(NOT ${first})`
     case 'OPERATOR_IS_NULL':
       return `(${first} IS NULL)`
     case 'OPERATOR_IS_NOT_NULL':

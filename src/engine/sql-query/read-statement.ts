@@ -10,12 +10,13 @@ import { pushAll } from '../domain/collections/push-all.js'
 import { OWN_TABLE_PREFIX } from '../storage/sql/open-relation.js'
 import { isAllowedFunction } from './allowed-functions.js'
 import { foldCase } from './column-names.js'
-import { type Expression, nameOf, positionOf, type QueryNode, type SyntaxNode, type TableRef } from './parse-sql.js'
+import { nameOf, positionOf, readOnly } from './parse-sql.js'
 import { SqlError } from './sql.js'
+import type { Expression, QueryNode, SyntaxNode, TableRef } from './syntax-tree.js'
 
 export interface TableUse {
   readonly node: TableRef
-  /** As written: up to three parts. */
+  /** The parts as they are written. */
   readonly name: readonly string[]
   /** A WHERE that every row of this table must pass to have any effect on the result. */
   readonly where: Expression | null
@@ -58,7 +59,9 @@ const TABLE_REFS = new Set([
   'PIVOT',
   'SHOW_REF',
 ])
-const OTHER_NODES = /^(\w+_MODIFIER|\w+_TYPE_INFO|ORDER_DEFAULT|ASCENDING|DESCENDING)$/
+/** DuckDB takes INSERT, UPDATE, DELETE and COPY in a WITH. */
+const WRITING_NODE = /^(INSERT|UPDATE|DELETE|MERGE|COPY)_QUERY_NODE$/
+const OTHER_NODES = /^(\w+_MODIFIER|ORDER_DEFAULT|ASCENDING|DESCENDING)$/
 const EXPRESSIONS = new Set([
   ...['BETWEEN', 'CASE', 'CAST', 'COLLATE', 'COLUMN_REF', 'COMPARISON', 'CONJUNCTION', 'CONSTANT', 'FUNCTION'],
   ...['LAMBDA', 'OPERATOR', 'PARAMETER', 'POSITIONAL_REFERENCE', 'STAR', 'SUBQUERY', 'TYPE', 'WINDOW'],
@@ -135,6 +138,7 @@ class TreeWalk {
       this.#visitQuery(node, scope, depth)
       return
     }
+    if (WRITING_NODE.test(`${node.type}`)) throw readOnly()
     if ('class' in node) this.#readExpression(node as Expression)
     else if (typeof node.type === 'string') {
       if (TABLE_REFS.has(node.type)) this.#readTable(node, scope)
@@ -175,7 +179,9 @@ class TreeWalk {
   #readTable(node: TableRef, scope: Scope): void {
     pushAll(this.listedColumns, node.using_columns ?? [])
     if (node.type === 'PIVOT' || node.ref_type === 'NATURAL') this.hasUnnamedColumns = true
-    if (node.type === 'SHOW_REF' && node.query === undefined) throw this.#unsupported(node, 'this use of SHOW')
+    // SHOW with a name looks for a setting, too.
+    if (node.type === 'SHOW_REF' && (node.query === undefined || node.table_name !== undefined))
+      throw this.#unsupported(node, 'this use of SHOW')
     if (node.function !== undefined) this.#tableCalls.add(node.function)
     if (node.type !== 'BASE_TABLE') return
     if (node.at_clause !== undefined) throw this.#unsupported(node, 'AT')
@@ -223,7 +229,8 @@ function filteredTables(node: TableRef | undefined): TableRef[] {
   if (node === undefined || node.sample !== undefined || node.column_name_alias !== undefined) return []
   if (node.type === 'BASE_TABLE') return [node]
   if (node.type !== 'JOIN' || node.ref_type === 'POSITIONAL') return []
-  const isRightHidden = node.ref_type === 'ASOF' || node.join_type === 'SEMI' || node.join_type === 'ANTI'
+  const isRightHidden =
+    node.ref_type === 'ASOF' || node.ref_type === 'NEAREST' || node.join_type === 'SEMI' || node.join_type === 'ANTI'
   return [...filteredTables(node.left), ...(isRightHidden ? [] : filteredTables(node.right))]
 }
 

@@ -13,9 +13,9 @@ import { SERIES_COLUMN } from '../parquet/name-columns.js'
 import type { TableColumn } from '../registry/column-list.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { foldCase, TIME_NS_COLUMN } from './column-names.js'
-import type { Expression, QueryNode, SyntaxNode } from './parse-sql.js'
-import { aliasOf, readStatement, type StatementFacts } from './read-statement.js'
+import { aliasOf, readStatement, type StatementFacts, type TableUse } from './read-statement.js'
 import { SqlError } from './sql.js'
+import type { Expression, QueryNode } from './syntax-tree.js'
 import { TokenEditor } from './token-editor.js'
 
 /** Returns a SELECT with the columns as users see them. `columns` are those of the relation's request. */
@@ -57,9 +57,12 @@ export function spliceRelations(
   relations: readonly string[],
   editor = new TokenEditor(text),
 ): string {
+  const taken = new Set<number>()
   for (const [i, use] of facts.tables.entries()) {
     const alias = use.node.alias === undefined ? ` AS ${quoteIdentifier(aliasOf(use))}` : ''
-    const at = replaceName(editor, use.node, use.name.length, ` ${relations[i]}${alias} `)
+    const at = placeOf(editor, use, taken)
+    taken.add(at)
+    replaceName(editor, at, use.name.length, ` ${relations[i]}${alias} `)
     const before = editor.word(at - 1)
     if (BEFORE_BARE_NAME.includes(before)) editor.replace(at - 1, before === 'table' ? ' FROM' : `${before} FROM`)
   }
@@ -67,19 +70,31 @@ export function spliceRelations(
   for (const node of facts.columnRefs) {
     const names = node.column_names ?? []
     if (!unaliased.some((table) => isQualifiedBy(names, table))) continue
-    replaceName(editor, node, names.length, ` ${names.slice(-2).map(quoteIdentifier).join('.')} `)
+    replaceName(editor, editor.indexOf(node), names.length, ` ${names.slice(-2).map(quoteIdentifier).join('.')} `)
   }
   return editor.print()
 }
 
-/** Replaces the name at the node's place, with all its parts and dots. Returns its first token. */
-function replaceName(editor: TokenEditor, node: SyntaxNode, partCount: number, text: string): number {
-  const at = editor.indexOf(node)
+/** Returns the first token of a table's name, or -1. The tree has no place for a name after one of `BEFORE_BARE_NAME`. */
+function placeOf(editor: TokenEditor, { node, name }: TableUse, taken: ReadonlySet<number>): number {
+  const first = editor.indexOf(node)
+  // In `alias: name`, the place is that of the alias.
+  if (Number.isSafeInteger(node.query_location)) return first >= 0 && editor.word(first + 1) === ':' ? first + 2 : first
+  const isPart = (at: number, part: string): boolean =>
+    editor.isName(at) && foldCase(editor.nameAt(at)) === foldCase(part)
+  for (let at = 1; at < editor.length; at++) {
+    if (taken.has(at) || !BEFORE_BARE_NAME.includes(editor.word(at - 1))) continue
+    if (name.every((part, i) => isPart(at + 2 * i, part)) && editor.word(at + 2 * name.length - 1) !== '.') return at
+  }
+  return -1
+}
+
+/** Replaces the name at the token `at`, with all its parts and dots. */
+function replaceName(editor: TokenEditor, at: number, partCount: number, text: string): void {
   for (let i = 0; i < 2 * partCount - 1; i++) {
     if (!(i % 2 === 0 ? editor.isName(at + i) : editor.word(at + i) === '.')) throw misplaced()
     editor.replace(at + i, i === 0 ? text : '')
   }
-  return at
 }
 
 /** Whether a column is written with its policy or database, as Metabase does. */
@@ -93,7 +108,7 @@ function isQualifiedBy(names: readonly string[], table: TableName): boolean {
 }
 
 /**
- * Checks the tree of the text that will run, since DuckDB's offsets are wrong after some Unicode spaces. No measurement may be left,
+ * Checks the tree of the text that will run, in case an edit has missed its place. No measurement may be left,
  * and `query` may take only the parameters behind the user's `ownCount`. Throws `SqlError`.
  */
 export function checkSpliced(root: QueryNode, text: string, ownCount: number, relationCount: number): void {

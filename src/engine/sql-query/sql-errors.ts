@@ -1,7 +1,6 @@
 /** Gives every failure of a statement PostgreSQL's SQLSTATE, and a message without the text that we have put into the statement. */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
-import { EndedEarly } from '../duckdb/duckdb.js'
 import { SqlError } from './sql.js'
 
 const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003|54000): (.*)' to BOOL/
@@ -47,6 +46,8 @@ const STATES: readonly (readonly [RegExp, string])[] = [
   [/^(Mismatch Type|Invalid type) Error/, '42804'],
   [/^Conversion Error: .*(out of range for the destination type|failed: value is out of range)/s, '22003'],
   [/^Conversion Error: (Failed to cast decimal value|Could not cast value \S+ to DECIMAL)/, '22003'],
+  [/^(Conversion|Invalid Input) Error: Failed to cast value to numerical: -?\d/, '22003'],
+  [/^Conversion Error: Can't convert VARIANT\((DOUBLE|FLOAT)\) value .* to 'U?\w*INT(EGER)?'/, '22003'],
   [/^Conversion Error/, '22P02'],
   [/^(Out of Range|Decimal) Error/, '22003'],
   [/^Invalid Input Error/, '22023'],
@@ -62,10 +63,6 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     "write strftime(time, '%Y-%m-%d %H:%M:%S'), or format('{:.2f}', v) for a number",
   ],
   [/Function with name to_date does not exist/, "write strptime(s, '%Y-%m-%d')::date"],
-  [
-    /'(generate_series|range)\([^)]*VARCHAR.*?'/,
-    "cast each argument, as in generate_series('2026-01-01'::timestamptz, '2026-01-02'::timestamptz, '12 hours'::interval)",
-  ],
   [/cast \(TIMESTAMP WITH TIME ZONE -> TIME\)/, 'write time::timestamp::time'],
   [/cast \((TIME|DATE)[\w ]* -> DOUBLE\)/, 'convert a time to a number with epoch(), and back with to_timestamp()'],
   [
@@ -85,13 +82,9 @@ export function refuseInfluxql(text: string): void {
   throw new SqlError('unsupported', '0A000', `SHOW ${what} is InfluxQL: ${advice}`)
 }
 
-const ENDED_EARLY =
-  'the statement failed after its first rows: a value could not be converted, a number overflowed, or memory ran out; add ORDER BY to see the cause'
-
 /** `positionOfColumn` finds a column that the statement names. */
 export function toSqlError(cause: unknown, positionOfColumn: (name: string) => number | null = () => null): SqlError {
   if (cause instanceof SqlError) return cause
-  if (cause instanceof EndedEarly) return new SqlError('invalid', '22000', ENDED_EARLY, { cause })
   if (cause instanceof HyperbyteError) {
     const isMemory = cause.code === 'limit-exceeded' && cause.cause !== undefined
     return new SqlError(cause.code, isMemory ? '53200' : (STATE_OF_CODE[cause.code] ?? 'XX000'), cause.message, {

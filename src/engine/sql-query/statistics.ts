@@ -9,9 +9,10 @@ import {
   needsCrowdingCheck,
 } from './crowded-integers.js'
 import { isMoment, MOMENT_MACROS, momentOfMacro, stabilizeMoment } from './moments.js'
-import { type Expression, nodesOf, type TableRef } from './parse-sql.js'
 import type { StatementFacts, TableUse } from './read-statement.js'
+import { nodesOf } from './read-tree.js'
 import type { SqlTable } from './sql.js'
+import type { Expression, TableRef } from './syntax-tree.js'
 import { TokenEditor } from './token-editor.js'
 
 export type ColumnsOf = (table: TableUse) => SqlTable['columns']

@@ -2,10 +2,10 @@
 
 import { foldCase } from './column-names.js'
 import { lexSql, type SqlToken } from './lex-sql.js'
-import type { SyntaxNode } from './parse-sql.js'
 import { SqlError } from './sql.js'
+import type { SyntaxNode } from './syntax-tree.js'
 
-/** DuckDB reads these as a space, and its offsets behind them are wrong. */
+/** DuckDB reads these as a space, but our lexer as a part of a word. */
 const UNICODE_SPACE = /[\u00a0\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff]/
 
 export class TokenEditor {
@@ -39,6 +39,14 @@ export class TokenEditor {
     return this.#indexOfStart.get(node?.query_location ?? -1) ?? -1
   }
 
+  /** The last token of a node; -1 for a node without a place. */
+  lastOf(node: SyntaxNode): number {
+    const end = (node.query_location ?? 0) + (node.query_location_length ?? 0)
+    let at = this.indexOf(node)
+    while (at >= 0 && this.#tokens[at + 1]?.start < end) at++
+    return at
+  }
+
   /** In lower case; '' outside of the text. */
   word(at: number): string {
     const { start = 0, end = 0 } = this.#tokens[at] ?? {}
@@ -48,6 +56,12 @@ export class TokenEditor {
   /** As it is written. */
   text(at: number): string {
     return this.#decode(this.#tokens[at].start, this.#tokens[at].end)
+  }
+
+  /** A part of a name, without its quotes. */
+  nameAt(at: number): string {
+    const { kind, value } = this.#tokens[at]
+    return kind === 'word' ? this.text(at) : Buffer.from(value, 'latin1').toString()
   }
 
   /** Whether the token can be a part of a name. DuckDB takes a string as well. */

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { refuseForcedCasts } from '../../../src/engine/sql-query/forced-casts.js'
 import { openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { askSql, sqlRequestOf } from './ask-sql.js'
 
@@ -26,22 +27,14 @@ test.each([
   'replace_type(over, NULL::double, NULL::int2)',
   "remap_struct({a: over}, NULL::struct(a int2), {a: 'a'}, NULL)",
   'union_value(a := over)::union(a int2)',
-  '[union_value(a := 1::int2), union_value(a := over)]',
-  '[1::int2::union(a int2, b text), over::union(a double)]',
   `'{"a": 32767.6}'::json::union(a int2)`,
-  'list_reduce([1::int2, 2::int2], lambda a, b: over)',
-  'reduce([1::int2, 2::int2], lambda a, b: over)',
   'array_resize([1::int2], 2, over)',
-  'histogram(1::int2, [over])',
   'lag(1::int2, 1, trunc(over, 1)) OVER ()',
   'lag(1::int2, 1, over) OVER ()',
   'lead(1, 1, over + 2147450880) OVER ()',
   'WITH RECURSIVE t(v) AS (SELECT 1::int2 UNION ALL SELECT over FROM t WHERE v = 1) SELECT min(v) FROM t',
-  `from_json(doc, '{"a": "' || 'int2"}')`,
-  `doc.from_json('{"a": "int2"}')`,
-  `json_transform(doc, '"STRUCT(a int2)"')`,
-])('%s is refused, because it would wrap around', async (item) => {
-  await expect(select(item)).rejects.toMatchObject({ sqlState: '42804' })
+])('%s fails, and does not wrap around', async (item) => {
+  await expect(select(item)).rejects.toMatchObject({ sqlState: expect.stringMatching(/^(22003|42804)$/) })
 })
 
 const recursion = (first: string, step: string) =>
@@ -59,7 +52,6 @@ test.each([
   [recursion('n', "doc ->> 'a'"), 'from VARCHAR to BIGINT'],
   [recursion("DATE '2026-01-01'", "v + '1'::interval"), 'to DATE'],
   ["lag(n, 1, '0.4') OVER ()", 'from VARCHAR to BIGINT'],
-  ["histogram(n, ['11.6'])", 'cast its first argument with ::float8,'],
   [recursion('1::float4', 'half'), 'from DOUBLE to FLOAT'],
   [recursion("DATE '2026-01-01'", 'v + INTERVAL 6 HOUR'), 'with ::timestamptz'],
   [recursion("DATE '2026-01-01'", "v + INTERVAL '1 day 6 hours'"), 'from TIMESTAMP to DATE'],
@@ -69,10 +61,7 @@ test.each([
   ['lag(n, 1, 0.4) OVER ()', 'the default of lag or lead would be rounded'],
   ['lead(n, 1, half::float8) OVER ()', 'the default of lag or lead would be rounded'],
   ['list_reduce([n, n], lambda a, b: 0.7 * a + 0.3 * b)', 'each step of list_reduce would be rounded'],
-  ['array_reduce([n, n], lambda a, b: a / b)', 'cast the list with ::float8[],'],
   ['list_resize([n], 2, 0.5)', 'the filler of list_resize would be rounded'],
-  ['histogram(n, [9.5, 12])', 'the bins of histogram would be rounded'],
-  ['histogram_exact(n, [6.6])', 'the bins of histogram_exact would be rounded'],
 ])('%s is refused, because it would round', async (item, text) => {
   await expect(select(item)).rejects.toMatchObject({ sqlState: '42804', message: expect.stringContaining(text) })
 })
@@ -97,7 +86,13 @@ test.each([
   ['list_reduce([n, n]::float8[], lambda a, b: a / b / 2)', '0.5'],
   ['lag(n, 1, -1.0) OVER ()', '-1'],
   ['lag(n::float8, 1, 0.4) OVER ()', '0.4'],
-  ['histogram(n, [5.0, 10])', '{5=0, 10=1}'],
+  ['histogram(n, [5.0, 10])', '{5.0=0, 10.0=1}'],
+  ['histogram(n, [9.5, 12])', '{9.5=1, 12.0=0}'],
+  ['histogram(1::int2, [over])', '{32767.6=1}'],
+  ['histogram_exact(n, [6.6])', '{6.6=0, inf=1}'],
+  ['reduce([1::int2, 2::int2], lambda a, b: over)', '32767.6'],
+  ['array_reduce([n, 2], lambda a, b: a / b)', '3.5'],
+  ['[union_value(a := 1::int2), union_value(a := over)]', '[1.0, 32767.6]'],
   ['histogram(n)', '{7=1}'],
 ])('%s loses nothing, and is %s', async (item, expected) => {
   expect(await select(item)).toBe(expected)
@@ -112,7 +107,6 @@ test('parameters count with their types and values', async () => {
     'lag(1::int2, 1, $1) OVER (), $2',
     'lag(1::int2, 1, ?) OVER (), ?',
     '?2, lag(1::int2, 1, ?1) OVER ()',
-    '$1, from_json(doc, $2)',
   ])
     await expect(select(item, { parameters }), item).rejects.toMatchObject({ sqlState: '42804' })
   expect(await select('lag(half, 1, $1) OVER () || $2', { parameters })).toBe('32767.6{"a": "int2"}')
@@ -130,6 +124,11 @@ test.each([
   ['WITH RECURSIVE t(v) AS (SELECT 9 UNION ALL SELECT v // 2 FROM t WHERE v > 1) SELECT sum(v) FROM t', '16'],
   ['WITH RECURSIVE t(v) AS (SELECT 3::float8 UNION ALL SELECT v / 2 FROM t WHERE v > 1) SELECT sum(v) FROM t', '5.25'],
   [`from_json(doc, '{"a": "int2"}')`, "{'a': NULL}"],
+  [`from_json(doc, '{"a": "' || 'int2"}')`, "{'a': NULL}"],
+  [`doc.from_json('{"a": "int2"}')`, "{'a': NULL}"],
+  [`json_transform(doc, '"STRUCT(a int2)"')`, "{'a': NULL}"],
+  ['list_transform([n], x -> x + 1)', '[8]'],
+  ['n // 0', null],
   [`FROM_JSON(doc, '{"a": "INTEGER"}').a + 1`, '32769'],
   [`from_json(doc, '{"int": ["short"], "\\u00b0C" : "VARCHAR", "a": "int2"}')`, "{'int': [2, 9], '°C': x, 'a': NULL}"],
   [`json_transform(doc, '{"int": "int[]", "a": "DECIMAL(6, 1)"}')`, "{'int': [2, 9], 'a': 32767.6}"],
@@ -147,10 +146,9 @@ test('a statement that cannot be planned reports its own error', async () => {
   await expect(select('lag(nothing, 1, 0) OVER ()')).rejects.toMatchObject({ sqlState: '42703' })
 })
 
-test('a statement is refused if DuckDB cannot print its plan', async () => {
-  await expect(select('cast_to_type(3.27676e4, 1::int2), sum(1) EXPORT_STATE')).rejects.toMatchObject({
-    sqlState: '0A000',
-  })
+test('a statement is refused if DuckDB cannot print its plan', () => {
+  const plan = { error_type: 'serialization', error_message: 'no' }
+  expect(() => refuseForcedCasts({ plan, syntax: {} })).toThrow('cannot be checked')
 })
 
 test('DESCRIBE has columns also before a semicolon and a comment', async () => {

@@ -92,6 +92,7 @@ test('no other table is found, in any place', async () => {
     `"${file}"`,
     'duckdb_tables',
     'pg_settings',
+    'db.autogen.other.cpu',
     'information_schema.tables',
   ]
   const staged = Array.from({ length: 4 }, (_, i) => `${i % 2 === 0 ? '' : 'memory.main.'}${OWN_TABLE_PREFIX}${i}`)
@@ -140,6 +141,8 @@ test('no function reads or changes the state of DuckDB, in any place', async () 
     `json_serialize_plan('FROM ${OWN_TABLE_PREFIX}0')`,
     'current_query()',
     'setseed(0.5)',
+    "setval('s', 1)",
+    "index_key('t', 'i', 1)",
     'sleep_ms(1)',
     "write_log('a')",
   ]
@@ -181,7 +184,25 @@ test('only SELECT runs', async () => {
   ]) {
     expect(await refusalOf(text), text).toBe('0A000')
   }
-  expect(await refusalOf('WITH d AS (DELETE FROM cpu RETURNING *) FROM d')).toMatch(/^(42601|25006|0A000)$/)
+})
+
+test('no statement writes in a WITH, in any place', async () => {
+  const writes = [
+    'DELETE FROM cpu RETURNING *',
+    'INSERT INTO cpu VALUES (1) RETURNING *',
+    'UPDATE cpu SET v = 1 RETURNING *',
+    `COPY (SELECT 1) TO '${path.join(db.dataDir, 'data', 'copy')}'`,
+  ]
+  for (const write of writes) {
+    for (const place of TABLE_PLACES)
+      expect(await refusalOf(place.replace('@', `(WITH w AS (${write}) SELECT 1)`)), `${place} ${write}`).toBe('25006')
+  }
+})
+
+test('SHOW with a name reads no setting', async () => {
+  expect(await refusalOf('SHOW temp_directory')).toBe('42P01')
+  for (const text of ['FROM (SHOW temp_directory) WHERE true', 'WITH threads AS (SELECT 1) FROM (SHOW threads)'])
+    expect(await refusalOf(text), text).toMatch(/^(0A000|42P01)$/)
 })
 
 test('a name is a CTE only inside its scope', async () => {
@@ -206,13 +227,13 @@ test('a CTE cannot have the name of a file, a staged table, or any view of DuckD
   }
 })
 
-test('a measurement with the name of a file is never that file, also when Unicode spaces move the offsets', async () => {
+test('a measurement with the name of a file is never that file, also after Unicode spaces', async () => {
   await db.write(`${file} v=4 4`)
   expect(await askSql(db.engine, `SELECT v FROM "${file}"`, { authorizer })).toEqual([[4]])
   const comment = `/*"${file}"*/ `
-  // DuckDB counts each of these spaces as one byte, not two. So its offset points at the name in the comment.
+  // If DuckDB counted each of these spaces as one byte, not two, its offset would point at the name in the comment.
   const spaces = '\u00a0'.repeat(comment.length - 2)
-  expect(await refusalOf(`SELECT${spaces}v FROM ${comment}"${file}"`)).toBe('0A000')
+  expect(await askSql(db.engine, `SELECT${spaces}v FROM ${comment}"${file}"`, { authorizer })).toEqual([[4]])
 })
 
 test('the decision for each function of DuckDB is on record', async () => {

@@ -29,8 +29,8 @@ test.each([
 test('fill keeps the name of its column', async () => {
   const names = [
     'fill(u) OVER (ORDER BY n)',
-    'fill(CAST(u AS "DOUBLE") ORDER BY CAST(n AS "DOUBLE")) OVER ()',
-    '(fill((u + n)) OVER (ORDER BY n) + CAST(n AS "DOUBLE"))',
+    'fill(CAST(u AS float8) ORDER BY CAST(n AS float8)) OVER ()',
+    '(fill((u + n)) OVER (ORDER BY n) + CAST(n AS float8))',
   ]
   const { columns } = await db.engine.sql.describe(sqlRequestOf(`SELECT ${names} FROM tank`))
   expect(columns).toEqual(names.map((name) => ({ name, type: 'float8' })))

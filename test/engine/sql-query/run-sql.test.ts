@@ -194,9 +194,9 @@ test.each([
   ['DELETE FROM cpu', '25006', null, /read only/],
   [
     "SELECT (CASE WHEN i < 900000 THEN '1' ELSE 'x' END)::INT FROM range(1000000) t(i)",
-    '22000',
+    '22P02',
     null,
-    /after its first rows/,
+    /Could not convert string 'x'/,
   ],
   [`SELECT '${'x'.repeat(300_000)}'`, '54000', null, /256 KiB/],
 ])('error %#', async (text, sqlState, position, message) => {

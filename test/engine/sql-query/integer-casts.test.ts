@@ -14,7 +14,7 @@ test.each([
   'over::int2',
   'CAST(over AS smallint)',
   'max(over)::"int2"',
-  'over::main.int2',
+  'over::int2',
   'over::numeric::short',
   'over::float4::int2',
   '[over]::int2[]',
@@ -64,10 +64,10 @@ test('a column is named after the cast that the statement has', async () => {
   const text = `SELECT half::int, TRY_CAST(half AS int2) + 1, half::bigint::int, (s || ')')::int::int2, [half]::int[]::text, {a: half}::struct(a int)::text FROM m`
   expect((await db.engine.sql.describe(sqlRequestOf(text))).columns.map(({ name }) => name)).toEqual([
     'CAST(half AS INTEGER)',
-    '(TRY_CAST(half AS SMALLINT) + 1)',
+    '(TRY_CAST(half AS int2) + 1)',
     'CAST(CAST(half AS BIGINT) AS INTEGER)',
-    "CAST(CAST((s || ')') AS INTEGER) AS SMALLINT)",
-    'CAST(CAST(main.list_value(half) AS INTEGER[]) AS VARCHAR)',
-    'CAST(CAST(main.struct_pack(a := half) AS STRUCT(a INTEGER)) AS VARCHAR)',
+    "CAST(CAST((s || ')') AS INTEGER) AS int2)",
+    'CAST(CAST(list_value(half) AS INTEGER[]) AS text)',
+    'CAST(CAST(struct_pack(a := half) AS STRUCT(a INTEGER)) AS text)',
   ])
 })

@@ -1,0 +1,104 @@
+/** The parts of DuckDB's parse tree that we use, as read-tree.ts returns them. */
+
+export interface SyntaxNode {
+  readonly type: string
+  /** In bytes of the text. Above 2⁵³ when the node has no place. */
+  readonly query_location?: number
+  readonly query_location_length?: number
+  readonly alias?: string
+}
+
+export interface Expression extends SyntaxNode {
+  readonly class: string
+  readonly children?: readonly Expression[]
+  readonly column_names?: readonly string[]
+  readonly function_name?: string
+  readonly is_operator?: boolean
+  readonly filter?: Expression
+  readonly order_bys?: { readonly orders?: readonly { readonly expression: Expression }[] }
+  /** Of a star. `expr` is the argument of COLUMNS. */
+  readonly relation_name?: string
+  readonly exclude_list?: readonly string[]
+  readonly replace_list?: readonly { readonly key: string }[]
+  readonly rename_list?: unknown
+  readonly expr?: Expression
+  /** Of a function. In `host.upper()` it is the first argument. */
+  readonly schema?: string
+  /** Of a parameter. */
+  readonly identifier?: string
+  /** Of a constant. Numbers are strings too. */
+  readonly value?: {
+    readonly type: { readonly id: string; readonly type_info?: { readonly scale?: number } }
+    readonly value?: unknown
+  }
+  readonly child?: Expression
+  readonly cast_type?: CastType
+  /** The type of a cast as it is written. */
+  readonly type_expr?: Expression
+  /** Of a window, and within the parentheses of its function. */
+  readonly orders?: readonly { readonly expression: Expression }[]
+  readonly arg_orders?: readonly { readonly expression: Expression }[]
+  readonly left?: Expression
+  readonly right?: Expression
+  readonly input?: Expression
+  readonly lower?: Expression
+  readonly upper?: Expression
+}
+
+export interface CastType {
+  readonly id: string
+  readonly type_info?: {
+    readonly alias?: string
+    /** Of a decimal. */
+    readonly width?: number
+    readonly scale?: number
+    /** The type of the items of a list. */
+    readonly child_type?: CastType
+    /** The names and types of members. */
+    readonly child_types?: readonly { readonly first?: string; readonly second: CastType }[]
+  }
+}
+
+export interface TableRef extends SyntaxNode {
+  readonly qualified_name?: { readonly path?: readonly string[] }
+  readonly table_name?: string
+  readonly column_name_alias?: readonly string[]
+  readonly sample?: unknown
+  readonly at_clause?: unknown
+  readonly ref_type?: string
+  readonly join_type?: string
+  readonly using_columns?: readonly string[]
+  readonly left?: TableRef
+  readonly right?: TableRef
+  readonly function?: Expression
+  /** Of PIVOT. */
+  readonly aggregates?: readonly Expression[]
+  readonly show_type?: string
+  readonly query?: QueryNode
+}
+
+export interface QueryNode extends SyntaxNode {
+  readonly cte_map?: { readonly map?: readonly { readonly key: string; readonly value: unknown }[] }
+  readonly cte_name?: string
+  /** Of a set operation: it keeps duplicates. */
+  readonly setop_all?: boolean
+  readonly select_list?: readonly Expression[]
+  readonly from_table?: TableRef
+  readonly where_clause?: Expression
+  readonly sample?: unknown
+  readonly group_sets?: unknown
+  /** Tells GROUP BY ALL. */
+  readonly aggregate_handling?: string
+  readonly having?: Expression
+  readonly qualify?: Expression
+  readonly modifiers?: readonly Modifier[]
+}
+
+/** DISTINCT, ORDER BY or LIMIT. */
+interface Modifier extends SyntaxNode {
+  readonly orders?: readonly { readonly type: string; readonly expression: Expression }[]
+  readonly limit?: Expression
+  /** `ROW_COUNT` or `PERCENTAGE`. */
+  readonly limit_type?: string
+  readonly offset?: Expression
+}
