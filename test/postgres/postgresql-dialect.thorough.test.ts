@@ -280,6 +280,11 @@ test.each([
   ['SELECT regr_slope(errs, sent + 1767225600000000000) FROM net_io', '22003'],
   ['SELECT mad(sent + 1767225600000000000) FROM net_io', '22003'],
   ['SELECT list_mad(list(sent + 1767225600000000000)) FROM net_io', '22003'],
+  ...[
+    'acosd(2)',
+    'asind(2)',
+    ...['sin', 'cos', 'tan', 'cot', 'sind', 'cosd', 'tand'].map((name) => `${name}('inf'::float8)`),
+  ].map((call) => [`SELECT ${call}`, '22003']),
   ["SELECT '{}'::jsonb", '0A000'],
   ['SELECT row_to_json(n) FROM net_io n', '0A000'],
   ["SELECT regexp_replace(host, 'w+|we', '') FROM net_io", '0A000'],

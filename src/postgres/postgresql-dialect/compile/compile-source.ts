@@ -189,7 +189,12 @@ function tableOfCall({ call, hasOrdinality, alias }: Extract<Source, { kind: 'fu
     const operands = call.operands.map((operand) => compileExpression(operand, scope))
     const print = (list: readonly string[]) =>
       `${call.name}(${list.join(', ')})${hasOrdinality ? ' WITH ORDINALITY' : ''}`
-    const columns = describeWith(operands, scope.statement, (names, from) => `SELECT f.* ${from}, ${print(names)} AS f`)
+    // An alias of the call itself would rename a single column.
+    const columns = describeWith(
+      operands,
+      scope.statement,
+      (names, from) => `SELECT f.* ${from}, (FROM ${print(names)}) AS f`,
+    )
     return {
       sql: print(operands.map(operandOf)),
       columns: columns.map(({ name, type }) => ({ name, stored: name, value: (sql) => fromDuckdb(sql, type) })),

@@ -40,6 +40,9 @@ const overflowing = (result: string) =>
   failIf(`isinf(${result}) AND isfinite($1)`, '22003', 'value out of range: overflow', result)
 const logarithm = (operand: string, name: string) =>
   failIf(`${operand} <= 0`, '2201E', 'cannot take logarithm of zero or of a negative number', `${name}(${operand})`)
+const ACOS = outOfRange('abs($1) > 1 AND NOT isnan($1)', 'acos($1)')
+const ASIN = outOfRange('abs($1) > 1 AND NOT isnan($1)', 'asin($1)')
+const finite = (sql: string) => fill(outOfRange('isinf($1)', '$1'), sql)
 const POWER = failIf(
   '($1 = 0 AND $2 < 0) OR ($1 < 0 AND $2 <> floor($2) AND NOT isnan($2))',
   '2201F',
@@ -222,22 +225,22 @@ export const MATH_FUNCTIONS: Functions = {
       return `CASE WHEN ${name} IS NOT NULL THEN len(${forEachItem(list, isAbove, 'list_filter')}) END`
     }),
 
-  'acos(float8) float8': outOfRange('abs($1) > 1 AND NOT isnan($1)', 'acos($1)'),
-  'asin(float8) float8': outOfRange('abs($1) > 1 AND NOT isnan($1)', 'asin($1)'),
+  'acos(float8) float8': ACOS,
+  'asin(float8) float8': ASIN,
   'atan(float8) float8': 'atan($1)',
   'atan2(float8, float8) float8': 'atan2($1, $2)',
-  'cos(float8) float8': 'cos($1)',
-  'cot(float8) float8': '1 / tan($1)',
-  'sin(float8) float8': 'sin($1)',
-  'tan(float8) float8': 'tan($1)',
-  'acosd(float8) float8': ([{ sql }]) => toDegrees(`acos(${sql})`),
-  'asind(float8) float8': ([{ sql }]) => toDegrees(`asin(${sql})`),
+  'cos(float8) float8': outOfRange('isinf($1)', 'cos($1)'),
+  'cot(float8) float8': outOfRange('isinf($1)', '1 / tan($1)'),
+  'sin(float8) float8': outOfRange('isinf($1)', 'sin($1)'),
+  'tan(float8) float8': outOfRange('isinf($1)', 'tan($1)'),
+  'acosd(float8) float8': ([{ sql }]) => toDegrees(fill(ACOS, sql)),
+  'asind(float8) float8': ([{ sql }]) => toDegrees(fill(ASIN, sql)),
   'atand(float8) float8': ([{ sql }]) => toDegrees(`atan(${sql})`),
   'atan2d(float8, float8) float8': ([y, x]) => toDegrees(`atan2(${y.sql}, ${x.sql})`),
-  'cosd(float8) float8': ([{ sql }]) => cosineOfDegrees(sql),
-  'sind(float8) float8': ([{ sql }]) => sineOfDegrees(sql),
-  'cotd(float8) float8': ([{ sql }]) => once([sql], (x) => `${cosineOfDegrees(x)} / ${sineOfDegrees(x)} + 0`),
-  'tand(float8) float8': ([{ sql }]) => once([sql], (x) => `${sineOfDegrees(x)} / ${cosineOfDegrees(x)} + 0`),
+  'cosd(float8) float8': ([{ sql }]) => cosineOfDegrees(finite(sql)),
+  'sind(float8) float8': ([{ sql }]) => sineOfDegrees(finite(sql)),
+  'cotd(float8) float8': ([{ sql }]) => once([finite(sql)], (x) => `${cosineOfDegrees(x)} / ${sineOfDegrees(x)} + 0`),
+  'tand(float8) float8': ([{ sql }]) => once([finite(sql)], (x) => `${sineOfDegrees(x)} / ${cosineOfDegrees(x)} + 0`),
   'sinh(float8) float8': 'sinh($1)',
   'cosh(float8) float8': 'cosh($1)',
   'tanh(float8) float8': 'tanh($1)',
