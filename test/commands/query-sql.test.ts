@@ -65,7 +65,7 @@ test('an error shows its place, and its kind decides the exit code', async () =>
     kind: 'missing',
     hint: 'at line 2, column 6: other.cpu',
   })
-  await expect(query('SELECT 1 +')).rejects.toMatchObject({ kind: 'rejected', message: 'syntax error at end of input' })
+  await expect(query('SELECT 1 +')).rejects.toMatchObject({ kind: 'rejected', message: 'syntax error at or near "+"' })
   await expect(query('FROM duckdb_settings()')).rejects.toMatchObject({ kind: 'denied' })
   expect(translateSqlAnswer(404, '404 page not found\n', '')?.message).toBe('this server has no SQL')
 })

@@ -149,9 +149,14 @@ export class Duckdb {
     let prepared: DuckDBPreparedStatement | undefined
     let result: DuckDBResult | undefined
     let isAtEnd = false
+    const closeResult = (): void => {
+      // Closing waits for the statement's tasks, on the event loop. Without an interrupt they would run to their end.
+      if (result !== undefined && !isAtEnd) connection.interrupt()
+      result?.closeSync()
+    }
     const begin = async (): Promise<DuckDBResult> => {
       // An open result of an earlier start would block the connection.
-      result?.closeSync()
+      closeResult()
       if (timeZone !== 'UTC') await connection.run(`SET SESSION TimeZone = ${quoteString(timeZone)}`)
       if (setting !== '') await connection.run(setting)
       prepared ??= await connection.prepare(sql)
@@ -182,7 +187,7 @@ export class Duckdb {
       signal?.removeEventListener('abort', interrupt)
       stopInterrupting()
       // Otherwise the result keeps its buffers until it is collected.
-      result?.closeSync()
+      closeResult()
       prepared?.destroySync()
       // Closing the connection of a failed statement ends its transaction.
       this.#give(connection, isAtEnd && timeZone === 'UTC')
