@@ -154,32 +154,30 @@ export class Duckdb {
       if (result !== undefined && !isAtEnd) connection.interrupt()
       result?.closeSync()
     }
-    const begin = async (): Promise<DuckDBResult> => {
+    const begin = async (): Promise<DuckDBDataChunk | null> => {
       // An open result of an earlier start would block the connection.
       closeResult()
       if (timeZone !== 'UTC') await connection.run(`SET SESSION TimeZone = ${quoteString(timeZone)}`)
       if (setting !== '') await connection.run(setting)
       prepared ??= await connection.prepare(sql)
       result = await start(prepared)
-      return result
+      // The start returns at once. The first fetch waits for the work, so it belongs to the trial.
+      return await result.fetchChunk()
     }
     try {
-      const started = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
+      let chunk = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
       let slowFetchCount = 0
       const onLong = (): void => void slowFetchCount++
-      for (;;) {
-        const countBefore = slowFetchCount
-        const isLong = slowFetchCount >= SLOW_FETCH_COUNT_MAX
-        const chunk = await this.#slots.run(() => started.fetchChunk(), { signal, isLong, onLong })
-        if (slowFetchCount === countBefore) slowFetchCount = 0
-        if (chunk === null || chunk.rowCount === 0) {
-          isAtEnd = true
-          return
-        }
+      while (chunk !== null && chunk.rowCount > 0) {
         rowCount += chunk.rowCount
         yield chunk
         if (signal?.aborted) throw interrupted()
+        const countBefore = slowFetchCount
+        const isLong = slowFetchCount >= SLOW_FETCH_COUNT_MAX
+        chunk = await this.#slots.run(() => result!.fetchChunk(), { signal, isLong, onLong })
+        if (slowFetchCount === countBefore) slowFetchCount = 0
       }
+      isAtEnd = true
     } catch (error) {
       if (signal?.aborted) throw interrupted(error)
       throw this.#withMemoryAdvice(error, 1)
@@ -196,10 +194,10 @@ export class Duckdb {
   }
 
   async #beginOnTrial(
-    begin: () => Promise<DuckDBResult>,
+    begin: () => Promise<DuckDBDataChunk | null>,
     connection: DuckDBConnection,
     signal: EndSignal,
-  ): Promise<DuckDBResult> {
+  ): Promise<DuckDBDataChunk | null> {
     const { interrupt, stopInterrupting } = interruptsOf(connection)
     let isPreempted = false
     const preempt = (): void => {
@@ -207,9 +205,9 @@ export class Duckdb {
       interrupt()
     }
     try {
-      const result = await this.#slots.run(begin, { signal, preempt })
+      const first = await this.#slots.run(begin, { signal, preempt })
       // An interrupt that came too late for the start would cut the result short.
-      if (!isPreempted) return result
+      if (!isPreempted) return first
     } catch (error) {
       if (!isPreempted) throw error
     } finally {
