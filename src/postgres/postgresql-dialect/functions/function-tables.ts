@@ -29,7 +29,7 @@ export const FUNCTIONS = {
 /** Functions of PostgreSQL without a translation, and what to write instead. DuckDB's function of the same name might mean something else. */
 const REFUSED: readonly (readonly [RegExp, string])[] = [
   [
-    /^(jsonb?_(agg|array_\w+|build_\w+|each\w*|extract_path\w*|object\w*|populate\w+|to_\w+|typeof)|jsonb_\w+|to_jsonb?|(array|row)_to_json)$/,
+    /^(jsonb?_(agg|array_\w+|build_\w+|each\w*|extract_path\w*|object\w*|populate\w+|strip_nulls|to_\w+|typeof)|jsonb_\w+|to_jsonb?|(array|row)_to_json)$/,
     "write DuckDB's json_extract_string, json_array or json_group_array",
   ],
   [
