@@ -100,7 +100,6 @@ export { requiredPrivileges } from './influxql/required-privileges.js'
 export { splitTime, withTime } from './influxql/split-time.js'
 export { rewriteExpr, walkExpr } from './influxql/walk-expr.js'
 export { type LevelStore, openLevelDb, translateLevelError } from './leveldb/open-leveldb.js'
-export { joinOutcomes } from './line-protocol/compose-write-message.js'
 export { decodeBytes } from './line-protocol/decode-bytes.js'
 export { unescapeName } from './line-protocol/parse-fields.js'
 export { lengthOfWholeLines } from './line-protocol/scan-line.js'
@@ -275,4 +274,5 @@ export {
   readRecordHead,
   splitRecords,
 } from './wal/wal-record.js'
+export { describeUncounted, joinOutcomes } from './write/write-outcomes.js'
 export { describePause, type PausedSlice, type PauseStep, SERVER_PAUSE } from './write/write-pauses.js'

@@ -4,12 +4,15 @@
  */
 
 import type { Duckdb } from '../duckdb/duckdb.js'
+import { lexSql } from './lex-sql.js'
 import { readTree } from './read-tree.js'
 import { SqlError } from './sql.js'
 import type { QueryNode, SyntaxNode, TableRef } from './syntax-tree.js'
 
 /** The tree is up to a hundred times as large as the text. */
 const TEXT_BYTES_MAX = 256 * 1024
+/** DuckDB's own limit. Its parser takes kilobytes for each open bracket before it checks that. */
+const BRACKET_DEPTH_MAX = 1000
 
 interface Parsed {
   readonly statements?: readonly { readonly node: QueryNode }[]
@@ -27,6 +30,7 @@ export async function parseSql(duckdb: Duckdb, text: string): Promise<QueryNode>
   }
   // DuckDB would ignore the rest.
   if (text.includes('\0')) throw new SqlError('invalid', '22021', 'the statement contains a NUL character')
+  if (text.length > BRACKET_DEPTH_MAX) checkBrackets(text)
   let json = ''
   for await (const { columns } of duckdb.stream(SERIALIZE, [text], ['string'], null))
     json = columns[0].values[0] as string
@@ -40,6 +44,16 @@ export async function parseSql(duckdb: Duckdb, text: string): Promise<QueryNode>
     throw new SqlError('invalid', '42601', `expected one statement, found ${statements.length}`)
   }
   return statements[0].node
+}
+
+function checkBrackets(text: string): void {
+  let depth = 0
+  for (const { kind, value } of lexSql(text)) {
+    if (kind !== 'symbol') continue
+    if (')]}'.includes(value)) depth = Math.max(0, depth - 1)
+    else if ('([{'.includes(value) && ++depth > BRACKET_DEPTH_MAX)
+      throw new SqlError('invalid', '54001', `brackets are nested more than ${BRACKET_DEPTH_MAX} deep`)
+  }
 }
 
 function refusalOf(text: string): SqlError {

@@ -9,7 +9,7 @@ import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
-import { composeWriteMessage, refuseAll } from '../line-protocol/compose-write-message.js'
+import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {
   type CheckedBatch,
   type ClaimLookup,
@@ -27,6 +27,7 @@ import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import { touchesOfWrite } from '../state/touches.js'
+import { refuseAll } from './write-outcomes.js'
 import { describePause, type WritePauses } from './write-pauses.js'
 import type { WriteProofs } from './write-proofs.js'
 

@@ -240,12 +240,12 @@ test('a Parquet file with a compression or an encoding that the reader lacks is 
     { name: 'v', data: [1], encoding: 'BYTE_STREAM_SPLIT' as const },
   ]
   const place = await open({
-    'lz4.parquet': makeParquet(columns, { codec: 'LZ4', compressors: { LZ4: Buffer.from } }),
+    'lzo.parquet': makeParquet(columns, { codec: 'LZO', compressors: { LZO: Buffer.from } }),
     'split.parquet': makeParquet(columns, { columnData: split }),
   })
-  for (const words of ['lz4.parquet', 'split.parquet', '.']) {
+  for (const words of ['lzo.parquet', 'split.parquet', '.']) {
     const { exit, stderr, hint } = await place.run(words)
-    expect({ exit, hint }).toEqual({
+    expect({ exit, hint }, stderr).toEqual({
       exit: 1,
       hint: expect.stringContaining('write the file again with Snappy or Zstandard'),
     })

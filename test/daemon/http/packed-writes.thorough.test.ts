@@ -56,7 +56,7 @@ test('a body that is refused whole stores nothing, and gives its memory back', a
   expect(await post(gzipSync(`${linesOf(20_000)}m s="${'x'.repeat(3_000_000)}`))).toMatch(/^413 .*one line/)
   expect(await post(damaged)).toMatch(/^400 .*invalid checksum/)
   expect(await post(packed.subarray(0, -100))).toMatch(/^400 .*unexpected EOF/)
-  expect(await post(packed, '/api/v3/write_lp?db=db&accept_partial=false')).toMatch(/^413/)
+  expect(await post(packed, '/api/v3/write_lp?db=db&accept_partial=false')).toMatch(/^413 .*accept_partial/)
   expect(await db.ask('SHOW MEASUREMENTS')).toEqual([])
   expect(await post(packed)).toBe('204')
 })

@@ -65,7 +65,7 @@ test.each([
   ],
   [`/write?db=db&precision=d&${TELEGRAF}`, 'cpu v=1', 'syntax write telegraf db 0: invalid precision'],
   [`/write?db=db&${TELEGRAF}`, 'cpu v=1\n'.repeat(200), 'size write telegraf db 0: Request Entity Too Large'],
-  ['/api/v3/write_lp?db=db', 'x', 'unsupported other  db 0: there is no route POST /api/v3/write_lp'],
+  ['/api/v3/query_sql?db=db', 'x', 'unsupported other  db 0: there is no route POST /api/v3/query_sql'],
   [`/api/v2/query?${TELEGRAF}`, 'from()', 'syntax query telegraf  0: failed to decode request body'],
   [`/api/v1/compact?${TELEGRAF}`, '', 'privilege other telegraf  0: admin privilege required'],
 ])('%s is recorded with its cause (%#)', async (path, body, start) => {

@@ -66,6 +66,12 @@ test.each(['nonsense', 'm v=true 2'])('%s spares the other lines, unless accept_
   expect(await db.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=2'])
 })
 
+test('a type conflict does not hide a line that cannot be parsed', async () => {
+  expect(await write('db=db', 'm v=1 1\nm v=oops 2\nm v="s" 3')).toMatch(
+    /dropped=1; more lines could not be parsed.*\(1\)/,
+  )
+})
+
 test.each([
   ['db=new', /^404 .*database not found/],
   ['', /^400 .*'db'/],

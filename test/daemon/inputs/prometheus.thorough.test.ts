@@ -155,7 +155,7 @@ test('the lines of a write count against the memory for bodies, and give it back
       (await write(promWriteRequest([{ labels: { a: 'x'.repeat(1000) }, samples }]), 'db=wide', small)).status,
     )
   }
-  expect(statuses).toEqual([204, 503, 204])
+  expect(statuses).toEqual([204, 413, 204])
 })
 
 test('with authentication, a write needs WRITE and a read needs READ', async () => {

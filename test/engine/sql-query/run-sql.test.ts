@@ -191,6 +191,7 @@ test.each([
   ["FROM cpu WHERE time > 'soon'", '22P02', null, /soon/],
   ['FROM cpu WHERE usage > $1', '42P02', null, /\$1/],
   [`SELECT ${'1 + '.repeat(900)}1`, '54001', null, /nested/],
+  [`SELECT ${'f([{'.repeat(334)}`, '54001', null, /brackets are nested/],
   ['DELETE FROM cpu', '25006', null, /read only/],
   [
     "SELECT (CASE WHEN i < 900000 THEN '1' ELSE 'x' END)::INT FROM range(1000000) t(i)",

@@ -6,12 +6,14 @@
 import {
   type AskedConsistency,
   describePause,
+  describeUncounted,
   type Engine,
   HyperbyteError,
   isVersion2,
   type MetaState,
   SERVER_PAUSE,
   type WriteFormat,
+  type WriteOutcome,
 } from '../../../engine/index.js'
 import { checkWrite } from '../../auth/check-write.js'
 import type { Identity } from '../../auth/identity.js'
@@ -28,6 +30,8 @@ import { type RefusedTarget, refuse } from '../v2/bucket-parameter.js'
 import { writeInPieces } from '../write-in-pieces.js'
 import type { TargetOutcome, WriteTarget } from './write-targets.js'
 
+const TOO_LARGE_FOR_ONE_STEP =
+  'Request Entity Too Large: with accept_partial=false, the unpacked body must fit into http.max-body-size'
 const FAILURE = 'failure writing points to database: '
 
 /** Undefined: that of the cluster. */
@@ -81,6 +85,8 @@ export async function serveWrite(
     mayStayPacked:
       convert === undefined && !outcome.target.isAllOrNothing && formatOf(headers['content-type']) === 'line-protocol',
   })
+  if (body.kind === 'too-large' && outcome.target.isAllOrNothing)
+    return refuseUnread(exchange, 413, TOO_LARGE_FOR_ONE_STEP)
   if (body.kind !== 'body') return refuseBody(exchange, body)
   try {
     // While the body arrived, the name may have passed to a bucket that this client may not write.
@@ -159,7 +165,8 @@ async function writeBody(
     exchange.storedPointCount = outcome.writtenCount
     exchange.refusal = refusalOfWrite(outcome)
     if (outcome.message === null) exchange.noContent()
-    else if (exchange.isVersion2 && !isOfVersion3) refuseOnVersion2(exchange, outcome.message, outcome.writtenCount)
+    else if (isOfVersion3) exchange.error(400, outcome.message + describeUncounted(outcome))
+    else if (exchange.isVersion2) refuseOnVersion2(exchange, outcome.message, outcome)
     else if (isOfVersion2 && exchange.refusal?.cause === 'retention') exchange.error(422, FAILURE + outcome.message)
     else exchange.error(400, outcome.message)
   } catch (error) {
@@ -169,10 +176,10 @@ async function writeBody(
 }
 
 /** InfluxDB 2.x responds with 400 only to a line that it cannot parse, and then stores nothing. So the message says what is stored here. */
-function refuseOnVersion2(exchange: Exchange, text: string, storedCount: number): void {
+function refuseOnVersion2(exchange: Exchange, text: string, outcome: WriteOutcome): void {
   const isSyntax = exchange.refusal?.cause === 'syntax'
-  const stored = storedCount === 0 ? '' : `; the other points were stored (${storedCount})`
-  exchange.errorDetails = { message: (isSyntax ? '' : FAILURE) + text + stored }
+  const stored = outcome.writtenCount === 0 ? '' : `; the other points were stored (${outcome.writtenCount})`
+  exchange.errorDetails = { message: (isSyntax ? '' : FAILURE) + text + describeUncounted(outcome) + stored }
   exchange.error(isSyntax ? 400 : 422, text)
 }
 

@@ -41,9 +41,10 @@ async function writeFile(rows: string, fields: Fields, hidden: readonly Tombston
   const named = fields.map(([name, type]) => ({ name, type }))
   const columns = nameColumns(['host'], named)
   const values = fields.map(([, , sql], i) => `${sql} AS "${columns[i + 1].column}"`)
+  // Stored files have only optional columns. DuckDB 2 makes a column required if its expression cannot be null, but not that of a table.
   await connection.run(
-    `COPY (SELECT make_timestamp_ns(t) AS time, hash(s) AS _series, CASE WHEN s % 3 > 0 THEN 'h' || s END AS host, ${values} ` +
-      `FROM (${rows}) ORDER BY 2, 1, i) TO '${file}' (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 2048, DICTIONARY_SIZE_LIMIT 64)`,
+    `CREATE OR REPLACE TABLE made AS SELECT make_timestamp_ns(t) AS time, hash(s) AS _series, CASE WHEN s % 3 > 0 THEN 'h' || s END AS host, ${values} ` +
+      `FROM (${rows}) ORDER BY 2, 1, i; COPY made TO '${file}' (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 2048, DICTIONARY_SIZE_LIMIT 64)`,
   )
   return {
     path: file,
