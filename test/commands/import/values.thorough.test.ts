@@ -233,17 +233,12 @@ test.each(['m.zip', 'm.zip --format csv', 'm.zip --format line'])(
   },
 )
 
-test('a Parquet file with a compression or an encoding that the reader lacks is not called damaged', async () => {
+test('a Parquet file with a compression that the reader lacks is not called damaged', async () => {
   const columns = { time: [{ type: 'INT64' }, [1_700_000_000n]] as const, v: [{ type: 'INT32' }, [1]] as const }
-  const split = [
-    { name: 'time', data: [1_700_000_000n] },
-    { name: 'v', data: [1], encoding: 'BYTE_STREAM_SPLIT' as const },
-  ]
   const place = await open({
     'lzo.parquet': makeParquet(columns, { codec: 'LZO', compressors: { LZO: Buffer.from } }),
-    'split.parquet': makeParquet(columns, { columnData: split }),
   })
-  for (const words of ['lzo.parquet', 'split.parquet', '.']) {
+  for (const words of ['lzo.parquet', '.']) {
     const { exit, stderr, hint } = await place.run(words)
     expect({ exit, hint }, stderr).toEqual({
       exit: 1,

@@ -22,6 +22,8 @@ const OPTIONS = { codecs: await openCodecs(), compression: DEFAULT_COMPRESSION, 
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-test-'))
 const instance = await DuckDBInstance.create(':memory:', { threads: '1' })
 const connection = await instance.connect()
+// Stored files have only optional columns. From its statistics, DuckDB 2 would make a column without nulls required.
+await connection.run("SET disabled_optimizers = 'statistics_propagation'")
 let fileCount = 0
 
 afterAll(() => {
@@ -41,10 +43,9 @@ async function writeFile(rows: string, fields: Fields, hidden: readonly Tombston
   const named = fields.map(([name, type]) => ({ name, type }))
   const columns = nameColumns(['host'], named)
   const values = fields.map(([, , sql], i) => `${sql} AS "${columns[i + 1].column}"`)
-  // Stored files have only optional columns. DuckDB 2 makes a column required if its expression cannot be null, but not that of a table.
   await connection.run(
-    `CREATE OR REPLACE TABLE made AS SELECT make_timestamp_ns(t) AS time, hash(s) AS _series, CASE WHEN s % 3 > 0 THEN 'h' || s END AS host, ${values} ` +
-      `FROM (${rows}) ORDER BY 2, 1, i; COPY made TO '${file}' (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 2048, DICTIONARY_SIZE_LIMIT 64)`,
+    `COPY (SELECT make_timestamp_ns(t) AS time, hash(s) AS _series, CASE WHEN s % 3 > 0 THEN 'h' || s END AS host, ${values} ` +
+      `FROM (${rows}) ORDER BY 2, 1, i) TO '${file}' (FORMAT parquet, PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 2048, DICTIONARY_SIZE_LIMIT 64)`,
   )
   return {
     path: file,
