@@ -21,6 +21,7 @@ import {
   dataColumn,
   indexOf,
   isInKey,
+  keyColumn,
   keyedColumnsOf,
   requireColumn,
   tableOf,
@@ -123,6 +124,8 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
     const places = output.schema.flatMap(({ name, isKey }) =>
       isKey ? [] : name === '_time' ? -1 : indexOf(reduced, name),
     )
+    // As in Flux, the stamp stays in the key, so each window gets a table of its own.
+    const isKeyedByStamp = isInKey(table, '_time') && !isSumLike(reduction)
     const reducers = new Map<bigint, Reducer>()
     const reducerAt = (index: bigint): Reducer => {
       if (reducers.has(index)) return reducers.get(index)!
@@ -145,8 +148,14 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
         for (const index of tiedEnd === null ? indexes : filledFirst(indexes, filled, tiedEnd)) {
           const cells = rowOf(reducers.get(index) ?? create())
           const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
-          if (cells !== null || createEmpty)
-            rows.push(places.map((place) => (place < 0 ? timeNs : (cells?.[place] ?? null))))
+          if (cells !== null || createEmpty) {
+            const row = places.map((place) => (place < 0 ? timeNs : (cells?.[place] ?? null)))
+            if (!isKeyedByStamp) rows.push(row)
+            else {
+              const stamped = withKeyedColumns(output, [keyColumn('_time', 'time', timeNs)])
+              yield chunkOf(stamped, [row.toSpliced(places.indexOf(-1), 1)])
+            }
+          }
           yield rows.length >= pieceRows(places.length) ? chunkOf(output, rows.splice(0)) : null
         }
         if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)
