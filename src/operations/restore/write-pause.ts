@@ -91,7 +91,11 @@ export function withSlicePaused<T>(
       clearInterval(timer)
       await ask('DELETE').catch(() => {})
     }
-  }, signal)
+  }, signal).catch((cause) => {
+    if (!(cause instanceof ClientError) || cause.status !== 409) throw cause
+    const hint = 'start the nodes that are down, and repeat the restore with --resume'
+    throw new BackupError('conflict', cause.message, { hint, cause })
+  })
 }
 
 export function ignoreAbsentRoute(error: unknown): void {
