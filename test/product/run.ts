@@ -62,8 +62,8 @@ export class Run {
     const shown = lines.length > 6 ? [...lines.slice(0, 3), `… ${lines.length} lines …`, lines.at(-1)] : lines
     this.transcript.push(`write to ${database}.${policy}:\n    ${shown.join('\n    ')}`)
     const bucket = encodeURIComponent(`${database}/${policy}`)
-    // Every other write takes the route of InfluxDB 3.
-    const route = lines.length % 2 ? `write?db=${database}&rp=${policy}` : `api/v3/write_lp?db=${bucket}&precision=ns`
+    const isVersion3 = this.has('version-3') && lines.length % 2 === 0
+    const route = isVersion3 ? `api/v3/write_lp?db=${bucket}&precision=ns` : `write?db=${database}&rp=${policy}`
     await post(`${this.url}/${route}`, lines.join('\n'))
   }
 

@@ -8,6 +8,7 @@ import type { World } from './site.js'
 export const INFLUXD: World = {
   lacks: [
     'switch-layout',
+    'version-3',
     // After these, version 1.6.7 can show deleted points again, or miss others.
     ...(['delete', 'drop-series', 'drop-measurement', 'kill'] as const),
     ...(['views', 'sql', 'feed', 'repairs', 'tier', 'lose', 'backup', 'export'] as const),

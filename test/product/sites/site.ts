@@ -3,7 +3,7 @@
 import type { Answer } from '../client.js'
 import type { Step } from '../history.js'
 
-export type Feature = Step['kind'] | 'views' | 'sql' | 'feed' | 'repairs'
+export type Feature = Step['kind'] | 'views' | 'sql' | 'feed' | 'repairs' | 'version-3'
 
 export interface World {
   readonly lacks: readonly Feature[]
