@@ -11,7 +11,8 @@ import { ROOT } from './prepare.mjs'
 import { listening } from './start-server.mjs'
 import { tryServer } from './try-server.mjs'
 
-const MEGABYTES_MAX = 130
+/** DuckDB has about 100 of them. */
+const MEGABYTES_MAX = 160
 
 const folder = mkdtempSync(path.join(tmpdir(), 'hyperbyte-install-'))
 const prefix = path.join(folder, 'prefix')

@@ -138,7 +138,7 @@ test('a token with admin is refused only where an admin is', async () => {
 const PUBLIC = /^\w+ \/(ping|status|health|ready|api\/v2\/setup|api\/v1\/session)/
 
 test.each([
-  ['append:db', /^POST \S*\/write\?\w+=db|q=SHOW DATABASES$/],
+  ['append:db', /^POST \S*\/write(_lp)?\?\w+=db|q=SHOW DATABASES$/],
   [
     'monitor',
     /^GET \/(metrics|stats|debug\/|api\/v1\/(top|events|jobs|statements|measurements|columns|continuous-queries|debug\/server|cluster$))/,
