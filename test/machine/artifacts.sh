@@ -40,7 +40,7 @@ make_released() {
 
 # The stand-in for node:26-bookworm-slim: a minimal Debian with this Node.js and npm. Its apt and npm need no network.
 make_base() {
-  mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io bookworm root \
+  mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io --include=libatomic1 bookworm root \
     --customize-hook='mkdir -p "$1/srv/debian/partial" &&
       APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qq -y --download-only -o Dir::Cache::Archives="$1/srv/debian" install ca-certificates curl wget tini'
   (cd root/srv/debian && dpkg-scanpackages . > Packages)
