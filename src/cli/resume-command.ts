@@ -38,7 +38,7 @@ const CONNECTION_FLAGS = [
     '--profile',
     '--unix-socket',
   ],
-  ...['--source-username', '--source-password-file', '--source-ca-file', '--source-timeout'],
+  ...['--source-username', '--source-password-file', '--source-token-file', '--source-ca-file', '--source-timeout'],
   ...SECRET_FLAGS,
 ]
 

@@ -59,6 +59,11 @@ export interface ServerIdentity {
   readonly isHyperbyte: boolean
 }
 
+/** Whether it is a real InfluxDB 2.x. */
+export function isInfluxdb2({ version, isHyperbyte }: ServerIdentity): boolean {
+  return !isHyperbyte && /^v?2\./.test(version)
+}
+
 interface Call {
   readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE'
   readonly path: string

@@ -59,11 +59,14 @@ function kindOf(status: number, text: string): ClientErrorKind {
   return kind ?? (status >= 400 && status < 500 ? 'rejected' : 'unexpected')
 }
 
-/** The text of `{"error":"…"}`, the `reason` of a server that is not ready, or the first line of a plain text; null when there is no text. */
+/**
+ * The text of `{"error":"…"}`, the `reason` of a server that is not ready, the `message` of InfluxDB 2.x, or the first line of
+ * a plain text; null when there is no text.
+ */
 function readErrorText(body: string): string | null {
   try {
-    const { error, reason } = JSON.parse(body) as { error?: unknown; reason?: unknown }
-    const text = error ?? reason
+    const { error, reason, message } = JSON.parse(body) as Record<string, unknown>
+    const text = error ?? reason ?? message
     return typeof text === 'string' ? text : null
   } catch {
     const line = body.trim().split('\n')[0]

@@ -1,11 +1,14 @@
 /** Opens the source of a backfill: a running InfluxDB, or a directory or tar with its files. */
 
+import { addAbortListener } from 'node:events'
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { isInfluxdb2 } from '../../client/http-client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 import type { BackfillPlan, FileChoices } from '../../operations/backfill/backfill-plan.js'
 import type { FileSource } from '../../operations/backfill/files/file-source.js'
+import type { RunningVersion2 } from '../../operations/backfill/files/running-version2.js'
 import { ServerSource } from '../../operations/backfill/server-source.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { ProgressSink } from '../../operations/progress.js'
@@ -35,9 +38,12 @@ export interface SourceCall {
   readonly signal: AbortSignal
   /** Asked when the first run finds files of 2.x, because the version of the target decides where their buckets go. */
   readonly askTarget?: () => Promise<FileChoices['version2Target']>
+  /** Each download from a running 2.x waits for it. */
+  readonly pause?: RunningVersion2['pause']
 }
 
-const FILE_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'source-org', 'keep-expired', 'all-shards'] as const
+const PATH_FLAGS = ['source-wal', 'source-meta', 'source-backup', 'all-shards'] as const
+const SHARD_FLAGS = ['source-org', 'keep-expired'] as const
 const DEFAULT_JOB_COUNT = 2
 
 export async function withBackfillSource<T>(
@@ -46,12 +52,26 @@ export async function withBackfillSource<T>(
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
   const name = requireFlag(flags.source ?? call.saved?.url, '--source URL|DIR')
-  if (isSourcePath(name)) return await withFiles(choicesOf(name, flags, call.saved), flags, call, run)
-  const given = FILE_FLAGS.find((flag) => flags[flag])
-  if (given !== undefined) {
-    throw new OperationError(`--${given} needs a directory as --source, and ${name} is none`, { exit: 'usage' })
-  }
-  return await withSource(name, flags, (client) => run(new ServerSource(client)))
+  if (isSourcePath(name)) return await withFiles(choicesOf(resolve(name), flags, call.saved), flags, call, run)
+  return await withSource(name, flags, async (client) => {
+    const refuse = (given: string | undefined, needed: string): void => {
+      if (given) throw new OperationError(`--${given} needs ${needed}, and ${client.name} is none`, { exit: 'usage' })
+    }
+    refuse(
+      PATH_FLAGS.find((flag) => flags[flag]),
+      'a directory as --source',
+    )
+    addAbortListener(call.signal, () => void client.abandon())
+    if (isInfluxdb2(await client.ping())) {
+      const server = { client, pause: call.pause ?? (async () => {}) }
+      return await withFiles(choicesOf(client.name, flags, call.saved), flags, { ...call, server }, run)
+    }
+    refuse(
+      SHARD_FLAGS.find((flag) => flags[flag]),
+      'a directory as --source, or an InfluxDB 2.x',
+    )
+    return await run(new ServerSource(client))
+  })
 }
 
 /** Throws before anything is written when one of `paths` lies in the source. The keys are flags. */
@@ -81,8 +101,7 @@ function realPathOf(path: string): string {
   }
 }
 
-function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['saved']): FileChoices {
-  const path = resolve(name)
+function choicesOf(path: string, flags: OpenSourceFlags, saved: SourceCall['saved']): FileChoices {
   const earlier = saved?.url === path ? saved.files : undefined
   const [walPath, metaPath] = [flags['source-wal'] ?? earlier?.walPath, flags['source-meta'] ?? earlier?.metaPath]
   const backup = flags['source-backup'] ?? earlier?.backup
@@ -102,19 +121,22 @@ function choicesOf(name: string, flags: OpenSourceFlags, saved: SourceCall['save
 async function withFiles<T>(
   choices: FileChoices,
   flags: OpenSourceFlags,
-  call: SourceCall,
+  call: SourceCall & { readonly server?: RunningVersion2 },
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
-  const { saved, state, progress, signal, askTarget } = call
+  const { saved, state, progress, signal, askTarget, server } = call
   const { FileSource } = await import('../../operations/backfill/files/file-source.js')
   const parent = state?.scratchFolder ?? tmpdir()
   makeDirectorySync(parent)
   const scratch = mkdtempSync(join(parent, 'hyperbyte-'))
+  const removeScratch = () => rmSync(scratch, { recursive: true, force: true })
+  // A second Ctrl-C ends the process at once.
+  process.once('exit', removeScratch)
   let version2Target: FileChoices['version2Target']
   try {
     const jobCount = flags['source-jobs'] ?? DEFAULT_JOB_COUNT
     const surveyFolder = state?.surveyFolder ?? null
-    const source = await FileSource.open({ choices, jobCount, surveyFolder, scratch, progress, signal })
+    const source = await FileSource.open({ choices, server, jobCount, surveyFolder, scratch, progress, signal })
     try {
       if (source.version2 && saved === undefined) version2Target = await askTarget?.()
       if (version2Target === undefined) return await run(source)
@@ -122,7 +144,8 @@ async function withFiles<T>(
       await source.close()
     }
   } finally {
-    rmSync(scratch, { recursive: true, force: true })
+    process.off('exit', removeScratch)
+    removeScratch()
   }
   return await withFiles({ ...choices, version2Target }, flags, { ...call, askTarget: undefined }, run)
 }

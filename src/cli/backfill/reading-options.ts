@@ -40,8 +40,9 @@ export function readingOptions(
   }
 }
 
+/** Without a source, it waits only for the quiet hours. */
 export function guardOf(
-  source: Probed,
+  source: Probed | null,
   flags: Pick<PaceFlagValues, 'max-source-load' | 'quiet-hours'>,
   onWait: (text: string) => void,
 ): SourceGuard {
@@ -57,7 +58,7 @@ export function guardOf(
     })
   }
   const probe = async () => {
-    await source.listDatabases()
+    await source?.listDatabases()
   }
   return new SourceGuard({ probe, loadMax, quietHours, clock: SYSTEM_CLOCK, nowDate: () => new Date(), onWait })
 }

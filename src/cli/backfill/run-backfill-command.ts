@@ -38,7 +38,7 @@ import {
   refuseOtherScope,
   type ScopeFlagValues,
 } from './plan-from-flags.js'
-import { type PaceFlagValues, readingOptions } from './reading-options.js'
+import { guardOf, type PaceFlagValues, readingOptions } from './reading-options.js'
 import { refuseMixUp } from './refuse-mix-up.js'
 import { describeRememberedScope } from './remembered-scope.js'
 import { rememberedTarget } from './remembered-target.js'
@@ -102,9 +102,17 @@ async function openAndRun(
     closing(openTarget(rememberedTarget(flags, state), { isCreated: true }), around, async (_, opening) =>
       readVersion2Target(await opening),
     )
+  const guard = guardOf(null, flags, (text) => around.reporter.warn(text))
   return await withBackfillSource(
     flags,
-    { saved, state, progress: around.reporter, signal: around.signal, askTarget },
+    {
+      saved,
+      state,
+      progress: around.reporter,
+      signal: around.signal,
+      askTarget,
+      pause: () => guard.pass(around.signal),
+    },
     async (source) => {
       refuseOtherKind(source, flags, begun === undefined || begun.readJournal().length === 0 ? undefined : saved)
       const target = rememberedTarget(flags, state)
@@ -138,15 +146,15 @@ function refuseOtherKind({ kind }: Source, flags: RunFlags, begun: BackfillPlan[
   }
   if (kind === 'server') return
   if (flags.follow) {
-    throw new OperationError('--follow needs a running InfluxDB as --source', {
+    throw new OperationError('--follow needs a running InfluxDB 1.x as --source', {
       exit: 'usage',
-      hint: 'run the command again without it; each run copies only the files that have changed',
+      hint: 'run the command again without it; each run copies only the shards that have changed',
     })
   }
   if (Number(flags['max-source-load']) > 0) {
-    throw new OperationError('--max-source-load needs a running InfluxDB as --source', {
+    throw new OperationError('--max-source-load needs a running InfluxDB 1.x as --source', {
       exit: 'usage',
-      hint: '--rate and --quiet-hours limit the reading of files',
+      hint: '--rate and --quiet-hours limit the reading of shards',
     })
   }
 }

@@ -2,7 +2,7 @@
 
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
-import { isSourcePath, windowOf } from '../flags/source-flags.js'
+import { windowOf } from '../flags/source-flags.js'
 import { type ProgressMode, ProgressReporter } from '../progress/progress-reporter.js'
 import { runInterruptible } from '../run-interruptible.js'
 import { type OpenSourceFlags, type SourceCall, withBackfillSource } from './open-source.js'
@@ -24,12 +24,11 @@ export interface Planned {
 
 export async function runPlanCommand(flags: PlanFlags): Promise<Planned> {
   const progress = ProgressReporter.fromFlags(flags)
-  const run = (signal: AbortSignal) => planAll(flags, { progress, signal })
   try {
-    // Only unpacked files must be removed after Ctrl-C. With a server it ends the process at once.
-    return await (isSourcePath(flags.source ?? '')
-      ? runInterruptible(() => null, run)
-      : run(new AbortController().signal))
+    return await runInterruptible(
+      () => null,
+      (signal) => planAll(flags, { progress, signal }),
+    )
   } finally {
     progress.finish()
   }

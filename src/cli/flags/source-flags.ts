@@ -1,4 +1,4 @@
-/** The flags that name an InfluxDB 1.x to read from, and the client for it. */
+/** The flags that name an InfluxDB to read from, and the client for it. */
 
 import { existsSync } from 'node:fs'
 import { Flags } from '@oclif/core'
@@ -41,6 +41,11 @@ export const sourceFlags = {
     helpValue: 'FILE',
     summary: 'File with the password for the source [env: HYPERBYTE_SOURCE_PASSWORD].',
   }),
+  'source-token-file': Flags.string({
+    helpGroup: GROUP,
+    helpValue: 'FILE',
+    summary: "File with a token for the source; InfluxDB 2.x needs an operator's [env: HYPERBYTE_SOURCE_TOKEN].",
+  }),
   'source-timeout': sourceTimeoutFlag('Timeout for the source; a slice that times out is split in half.'),
   'source-ca-file': Flags.string({
     helpGroup: GROUP,
@@ -56,7 +61,7 @@ export const fileSourceFlags = {
     helpGroup: GROUP,
     helpValue: 'URL|DIR',
     summary:
-      'The InfluxDB to read from: http://[NAME:PASSWORD@]HOST:8086 of 1.x, the data directory of 1.x or 2.x, a directory with its backups, or a tar such as a backup of Home Assistant.',
+      'The InfluxDB to read from: http://[NAME:PASSWORD@]HOST:8086 of 1.x or 2.x, its data directory, a directory with its backups, or a tar such as a backup of Home Assistant.',
   }),
   'source-wal': Flags.string({
     helpGroup: GROUP,
@@ -71,7 +76,7 @@ export const fileSourceFlags = {
   'source-org': Flags.string({
     helpGroup: GROUP,
     helpValue: 'NAME',
-    summary: 'From files of InfluxDB 2.x: read only this organization.',
+    summary: 'From InfluxDB 2.x: read only this organization.',
   }),
   'source-backup': Flags.string({
     helpGroup: GROUP,
@@ -88,7 +93,8 @@ export const keepFlags = {
   }),
   'keep-expired': Flags.boolean({
     helpGroup: GROUP,
-    summary: 'From files: also copy points that are older than their retention policy, and make that policy endless.',
+    summary:
+      'From files or 2.x: also copy points that are older than their retention policy, and make that policy endless.',
   }),
 }
 
@@ -140,6 +146,7 @@ export const paceFlags = {
 export interface SourceFlagValues {
   readonly 'source-username'?: string
   readonly 'source-password-file'?: string
+  readonly 'source-token-file'?: string
   readonly 'source-timeout': number
   readonly 'source-ca-file'?: string
   readonly 'source-insecure': boolean
@@ -178,12 +185,13 @@ export async function withSource<T>(
     // Of the environment, only variables for the source count.
     password: flags['source-password-file'] === undefined ? process.env['HYPERBYTE_SOURCE_PASSWORD'] : undefined,
     'password-file': flags['source-password-file'],
+    'token-file': flags['source-token-file'],
     timeout: flags['source-timeout'],
     'ca-file': flags['source-ca-file'],
     insecure: flags['source-insecure'],
     'read-consistency': flags['read-consistency'] ?? 'all',
   }
-  const options = toClientOptions(connection, {}, () => {})
+  const options = toClientOptions(connection, { HYPERBYTE_TOKEN: process.env['HYPERBYTE_SOURCE_TOKEN'] }, () => {})
   const words = { hintOfDenied, flagPrefix: 'source-' }
   const client = await HttpClient.open({
     ...options,

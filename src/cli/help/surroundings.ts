@@ -62,6 +62,7 @@ export const VARIABLES: readonly Surrounding[] = [
     isFor: withFlag('source-username'),
   },
   { name: 'HYPERBYTE_SOURCE_PASSWORD', meaning: 'The password for the source.', isFor: withFlag('source-username') },
+  { name: 'HYPERBYTE_SOURCE_TOKEN', meaning: 'The token for the source.', isFor: withFlag('source-token-file') },
   { name: 'HYPERBYTE_PROFILE', meaning: 'The profile, instead of --profile.', isFor: isConfigured },
   { name: 'HYPERBYTE_CONFIG', meaning: 'The configuration file, instead of --config.', isFor: isConfigured },
   {

@@ -14,8 +14,8 @@ export default class BackfillRun extends BaseCommand {
   static override summary = 'Copy databases from InfluxDB 1.x or 2.x'
   static override description =
     `Copies all databases of the source, or those in --database, with their retention policies and continuous queries. The source is a
-running InfluxDB, its data directory, or a directory with its backups. From a server it reads one measurement and shard group at a time,
-and smaller slices if the server times out. Files are read shard by shard, need no influxd, and are never written.
+running InfluxDB, its data directory, or a directory with its backups. From a server of 1.x it reads one measurement and shard group at a time,
+and smaller slices if the server times out. From one of 2.x it downloads one shard at a time, with an operator's token. Files are read shard by shard, need no influxd, and are never written.
 
 The progress is saved in --state: run the same command again to resume, and to copy points that have arrived since. You can interrupt
 it at any time. Writing a point twice changes nothing, so no point is lost or duplicated.
@@ -29,6 +29,7 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %> --source ./portable-backup --to http://new:8086 --keep-expired',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf --to http://new:8086',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --to http://new:8086 --users --follow',
+    '<%= config.bin %> <%= command.id %> --source http://old:8086 --source-token-file operator.token --to http://new:8086 --users',
     '<%= config.bin %> <%= command.id %> --plan plan.json --state ./bf --data-dir /var/lib/hyperbyte --errors-file rejected.lp',
     '<%= config.bin %> <%= command.id %> --state ./bf --follow --overlap 10m',
   ]
@@ -75,7 +76,7 @@ EXIT CODES
     gzip: Flags.boolean({ summary: 'Compress the requests to the target.' }),
     users: Flags.boolean({
       summary:
-        'Create the users and tokens with their privileges. From files or HyperbyteDB, users keep their passwords; otherwise they get new ones, in STATE/new-passwords.',
+        'Create the users and tokens with their privileges. From files, 2.x or HyperbyteDB, users keep their passwords; otherwise they get new ones, in STATE/new-passwords.',
     }),
     views: Flags.boolean({
       allowNo: true,

@@ -13,7 +13,7 @@ const PLAN_SCHEMA = 'hyperbyte.backfill.plan/2'
 
 export interface BackfillPlan {
   readonly source: {
-    /** With `files`, an absolute path. */
+    /** An address, or the absolute path of files. */
     readonly url: string
     readonly version: string
     readonly database: string

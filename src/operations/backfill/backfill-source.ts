@@ -1,4 +1,4 @@
-/** What a backfill reads from: a running InfluxDB (`ServerSource`), or its files (`FileSource`). Each has its own way to copy. */
+/** What a backfill reads from: a server with InfluxQL (`ServerSource`), or InfluxDB's files, also those that a running 2.x sends (`FileSource`). */
 
 import type { FieldDigest } from '../rows/digest.js'
 import type { Slice } from '../rows/work-list.js'

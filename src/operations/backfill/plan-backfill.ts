@@ -3,7 +3,7 @@
  */
 
 import { ClientError } from '../../client/client-error.js'
-import type { HttpClient } from '../../client/http-client.js'
+import { type HttpClient, isInfluxdb2 } from '../../client/http-client.js'
 import { refuseOldVersion } from '../../client/own-routes.js'
 import type { TimeRange } from '../../engine/index.js'
 import { countValues } from '../rows/read-rows.js'
@@ -21,6 +21,11 @@ const ESTIMATE_MS_MAX = 10_000
 export async function planBackfill(source: HttpClient, options: PlanOptions): Promise<BackfillPlan> {
   const nowMs = Date.now()
   const server = await source.ping()
+  if (isInfluxdb2(server)) {
+    throw new ClientError('usage', `${source.name} is an InfluxDB 2.x, which this command cannot read`, {
+      hint: 'copy it with hyperbyte backfill run. Without a connection to the target, run influx backup DIR, and use --source DIR there',
+    })
+  }
   // The copy would lack its tasks and bucket names.
   refuseOldVersion(server.isHyperbyte ? server.version : null, source.name)
   const plan = await discoverSource(source, { ...options, version: server.version, nowMs })

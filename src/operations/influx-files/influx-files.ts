@@ -33,7 +33,7 @@ export interface Version2Target {
 }
 
 export interface InfluxFiles {
-  readonly kind: 'directory' | 'backup'
+  readonly kind: 'directory' | 'backup' | 'server'
   /** Without `_internal`. */
   readonly databases: readonly InfluxDatabase[]
   readonly users: readonly InfluxUser[]

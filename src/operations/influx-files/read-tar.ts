@@ -1,7 +1,7 @@
 /** Streams the entries of a tar, with or without gzip, and notices when it is cut. */
 
 import { createReadStream } from 'node:fs'
-import { pipeline } from 'node:stream'
+import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { extract, type Header } from 'tar-stream'
 import { openFile } from './source-disk.js'
@@ -17,11 +17,9 @@ export interface TarEntry {
 
 export class DamagedArchive extends Error {}
 
-/** Throws `DamagedArchive` after the entries that precede the damage. */
-export async function* readTar(path: string, isGzip: boolean): AsyncGenerator<TarEntry> {
-  const file = openFile(path)
-  if (file === null) throw new DamagedArchive('it does not exist')
-  const raw = createReadStream(path, { fd: file.descriptor })
+/** Takes a path or a stream. Throws `DamagedArchive` after the entries that precede the damage. */
+export async function* readTar(source: string | Readable, isGzip: boolean): AsyncGenerator<TarEntry> {
+  const raw = typeof source === 'string' ? streamOf(source) : source
   const input = isGzip ? pipeline(raw, createGunzip(), () => undefined) : raw
   const tar = extract()
   let inputFailure: Error | undefined
@@ -57,4 +55,10 @@ export async function* readTar(path: string, isGzip: boolean): AsyncGenerator<Ta
     input.destroy()
     raw.destroy()
   }
+}
+
+function streamOf(path: string): Readable {
+  const file = openFile(path)
+  if (file === null) throw new DamagedArchive('it does not exist')
+  return createReadStream(path, { fd: file.descriptor })
 }

@@ -1,4 +1,7 @@
-/** The files of InfluxDB as the source of a backfill: a data directory, or backups. They are listed once, and never written. */
+/**
+ * The files of InfluxDB as the source of a backfill: a data directory, backups, or the backup that a running 2.x sends. They are
+ * listed once, and never written.
+ */
 
 import { eachAtOnce, upsert } from '../../../engine/client.js'
 import { ALL_TIME, type TimeRange } from '../../../engine/index.js'
@@ -20,11 +23,14 @@ import {
   type SurveyedDatabase,
   type SurveyedShard,
 } from './plan-from-files.js'
+import { listRunningVersion2, type RunningVersion2 } from './running-version2.js'
 import { ShardReaders } from './shard-readers.js'
-import { surveyOf } from './shard-surveys.js'
+import { type SurveyOptions, surveyAnew, surveyOf } from './shard-surveys.js'
 
 export interface FileSourceOptions {
   readonly choices: FileChoices
+  /** Present if `choices.path` is its address. Its shards are read one at a time, because each takes temporary space. */
+  readonly server?: RunningVersion2 | undefined
   readonly jobCount: number
   /** Where surveys are kept; null = nowhere. */
   readonly surveyFolder: string | null
@@ -54,16 +60,20 @@ export class FileSource implements BackfillSource {
   private constructor(files: InfluxFiles, options: FileSourceOptions) {
     this.#files = files
     this.#options = options
-    this.readers = new ShardReaders(options.jobCount)
+    this.readers = new ShardReaders(options.server ? 1 : options.jobCount, options.jobCount > 1)
   }
 
   static async open(options: FileSourceOptions): Promise<FileSource> {
-    return new FileSource(await findInfluxFiles(options.choices, options), options)
+    const { server, choices } = options
+    return new FileSource(
+      await (server ? listRunningVersion2(server, choices) : findInfluxFiles(choices, options)),
+      options,
+    )
   }
 
   /** A shard of a backup is always read with all its layers. */
   get isBackup(): boolean {
-    return this.#files.kind === 'backup'
+    return this.#files.kind !== 'directory'
   }
 
   get version2(): InfluxFiles['version2'] {
@@ -157,8 +167,8 @@ export class FileSource implements BackfillSource {
     const found: SurveyedShard[][] = []
     const surveys = new Map<InfluxShard, ShardSurvey>()
     let done = 0
-    await eachAtOnce([...listed.entries()], this.readers.jobCount, async ([index, { policy, shard }]) => {
-      const survey = await surveyOf(shard, {
+    await eachAtOnce([...listed.entries()], this.readers.jobCount, async ([index, { policy, shard: asListed }]) => {
+      const { shard, survey } = await this.#surveyShard(asListed, {
         owner: `${database}/${policy.name}`,
         readers: this.readers,
         folder,
@@ -166,11 +176,18 @@ export class FileSource implements BackfillSource {
         signal,
       })
       this.noteDamages(survey.damages)
-      surveys.set(shard, survey)
+      surveys.set(asListed, survey)
       found[index] = rangesOfShard(shard, survey, window).map((range) => ({ policy, shard, range, survey }))
       progress.update({ phase: 'plan', done: ++done, total: listed.length, unit: 'shards', details: [] })
     })
     return { shards: found.flat(), surveys }
+  }
+
+  /** Only a download shows the size and the layers of a running server's shard. */
+  async #surveyShard(shard: InfluxShard, options: SurveyOptions): Promise<Pick<SurveyedShard, 'shard' | 'survey'>> {
+    if (this.#options.server === undefined) return { shard, survey: await surveyOf(shard, options) }
+    const { survey, layers, byteCount } = await surveyAnew(shard, options)
+    return { shard: { ...shard, layers, byteCount }, survey }
   }
 
   async #digestAll({ plan, slice, choice, signal }: SliceCall): Promise<Map<string, Digest>> {

@@ -1,6 +1,6 @@
 /**
  * Reads shards without holding up the event loop. With several jobs, each has a thread, which decodes the next piece while
- * the caller writes this one. A single job decodes in the caller's thread.
+ * the caller writes this one. By default, a single job decodes in the caller's thread.
  */
 
 import { once } from 'node:events'
@@ -12,9 +12,11 @@ import type { ThreadAnswer } from './shard-thread.js'
 
 export class ShardReaders {
   readonly jobCount: number
+  readonly #hasThreads: boolean
   readonly #idle: Worker[] = []
 
-  constructor(jobCount: number) {
+  constructor(jobCount: number, hasThreads = jobCount > 1) {
+    this.#hasThreads = hasThreads
     this.jobCount = jobCount
   }
 
@@ -39,7 +41,7 @@ export class ShardReaders {
   }
 
   async *#steps(task: ShardTask, signal: AbortSignal): AsyncGenerator<ShardStep> {
-    for await (const step of this.jobCount === 1 ? stepsHere(task) : this.#stepsInThread(task)) {
+    for await (const step of this.#hasThreads ? this.#stepsInThread(task) : stepsHere(task)) {
       signal.throwIfAborted()
       yield step
     }

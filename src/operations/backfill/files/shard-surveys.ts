@@ -47,11 +47,22 @@ export async function surveyOf(shard: InfluxShard, options: SurveyOptions): Prom
   return found.survey
 }
 
-async function surveyAnew(shard: InfluxShard, { owner, readers, scratch, signal }: SurveyOptions): Promise<KeptSurvey> {
+/** Keeps nothing. `byteCount` is the size of the TSM files. */
+export async function surveyAnew(
+  shard: InfluxShard,
+  { owner, readers, scratch, signal }: SurveyOptions,
+): Promise<KeptSurvey & { readonly byteCount: number }> {
   const { files, layers, damages, close } = await shard.open({ copied: [], scratch, signal })
   try {
     const survey = await readers.survey(files, signal)
-    return { version: VERSION, owner, layers, survey: { ...survey, damages: [...damages, ...survey.damages] } }
+    const byteCount = files.tsmFiles.reduce((sum, file) => sum + file.byteCount, 0)
+    return {
+      version: VERSION,
+      owner,
+      layers,
+      byteCount,
+      survey: { ...survey, damages: [...damages, ...survey.damages] },
+    }
   } finally {
     close()
   }

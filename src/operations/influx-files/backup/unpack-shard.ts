@@ -8,6 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Readable } from 'node:stream'
 import { assert, makeDirectorySync } from '../../../engine/index.js'
 import type { OpenShard } from '../influx-files.js'
 import { DamagedArchive } from '../read-tar.js'
@@ -21,9 +22,10 @@ interface Unpacked {
   tombstones: OpenFile | null
 }
 
+/** `input` has the bytes of a single archive that is no file. */
 export async function unpackShard(
   archives: readonly string[],
-  { scratch, signal }: { scratch: string; signal: AbortSignal },
+  { scratch, signal, input }: { scratch: string; signal: AbortSignal; input?: Readable },
 ): Promise<Omit<OpenShard, 'layers'>> {
   makeDirectorySync(scratch)
   const folder = mkdtempSync(join(scratch, 'shard-'))
@@ -46,7 +48,7 @@ export async function unpackShard(
     const damages: SourceDamage[] = []
     for (const archive of archives) {
       signal.throwIfAborted()
-      damages.push(...(await layArchive(archive, unpacked, save)))
+      damages.push(...(await layArchive(archive, input, unpacked, save)))
     }
     const tsmFiles = [...unpacked.values()]
       .sort((a, b) => Number(a.stem > b.stem) - Number(a.stem < b.stem))
@@ -61,13 +63,14 @@ export async function unpackShard(
 /** Adds the TSM files to `unpacked`, by identity, and gives the tombstones to theirs. */
 async function layArchive(
   archive: string,
+  input: Readable | undefined,
   unpacked: Map<string, Unpacked>,
   save: (bytes: AsyncIterable<Uint8Array>, label: string) => Promise<OpenFile>,
 ): Promise<SourceDamage[]> {
   const tombstones = new Map<string, OpenFile>()
   const damages: SourceDamage[] = []
   try {
-    for await (const { stem, isTombstone, identity, bytes } of readArchive(archive)) {
+    for await (const { stem, isTombstone, identity, bytes } of readArchive(archive, input)) {
       if (isTombstone) tombstones.set(stem, await save(bytes, `${archive}:${stem}.tombstone`))
       else if (!unpacked.has(identity)) {
         unpacked.set(identity, { stem, file: await save(bytes, `${archive}:${stem}.tsm`), tombstones: null })

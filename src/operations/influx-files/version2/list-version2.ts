@@ -25,20 +25,20 @@ import { reportUnsupported } from './unsupported-parts.js'
 
 /** `files`: the walk of the source. */
 export async function listVersion2(place: InfluxPlace, files: readonly SourceFile[]): Promise<InfluxFiles> {
-  const left = new LeftBehind()
   const account = (kind: InfluxFiles['kind']) => (found: Found) => joinAndAccount(kind, found, files, place)
   const { data, bolt } = locate(place)
   const folders = [...new Set([place.path, ...files.map(({ path }) => dirname(path))])].filter(isVersion2Backup)
   const isDirectory = folders.length === 0 || (data !== place.path && statOf(data) !== null)
   if (!isDirectory || place.backup !== undefined)
-    return await translate(listBackups(place, folders), place, account('backup'), left)
+    return await translateListing(listBackups(place, folders), place, account('backup'))
   // influxd records a shard before it creates the folder. In this order, the catalog knows every folder.
   const shards = listShardFolders(data, place.walPath ?? join(data, '../wal'))
   if (bolt === '/dev/null') return account('directory')({ meta: null, ...shards })
   const catalog = readCatalog(bolt)
+  const left = new LeftBehind()
   for (const id of foldersIn(join(data, '../replicationq'))) left.lose('replications to other servers would stop', id)
   const listing = { catalog, found: { meta: catalog.meta, ...shards }, unsavedIds: new Set<string>() }
-  return await translate(listing, place, account('directory'), left)
+  return await translateListing(listing, place, account('directory'), left)
 }
 
 /** The source may be InfluxDB's directory, its `engine`, or the `data` in that. */
@@ -51,11 +51,11 @@ function locate({ path, metaPath }: InfluxPlace): { data: string; bolt: string }
   return { data, bolt: [join(path, BOLT_NAME)].find(statOf) ?? join(data, '../..', BOLT_NAME) }
 }
 
-async function translate(
+export async function translateListing(
   { catalog, found, unsavedIds }: Listing,
   place: InfluxPlace,
   account: (found: Found) => InfluxFiles,
-  left: LeftBehind,
+  left = new LeftBehind(),
 ): Promise<InfluxFiles> {
   const orgIds = chooseOrganizations(catalog, place.org)
   const chosen = chooseBuckets(catalog, orgIds, left)

@@ -1,0 +1,99 @@
+/**
+ * Lists a running InfluxDB 2.x as if it were a backup, through the routes that `influx backup` calls.
+ *
+ * The metadata has tokens and password hashes, so it stays in memory. A shard is downloaded each time it is opened, and
+ * unpacked as it arrives. Its only layer is the hash of that download: a shard's state is unknown until it has been opened.
+ */
+
+import { createHash } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { ClientError } from '../../../client/client-error.js'
+import type { HttpClient } from '../../../client/http-client.js'
+import { unpackShard } from '../../influx-files/backup/unpack-shard.js'
+import type { InfluxFiles, InfluxPlace, InfluxShard, OpenShard } from '../../influx-files/influx-files.js'
+import { type FoundShard, joinMeta, shardsOf } from '../../influx-files/join-meta.js'
+import { DamagedBolt } from '../../influx-files/version2/bolt-file.js'
+import { translateListing } from '../../influx-files/version2/list-version2.js'
+import { type Catalog, decodeCatalog } from '../../influx-files/version2/read-catalog.js'
+import { retryBusy } from '../../retry.js'
+
+export interface RunningVersion2 {
+  readonly client: HttpClient
+  /** Each download of a shard waits for it. */
+  readonly pause: () => Promise<void>
+}
+
+type OpenOptions = Parameters<InfluxShard['open']>[0]
+
+const METADATA_PATH = '/api/v2/backup/metadata'
+
+export async function listRunningVersion2(server: RunningVersion2, place: InfluxPlace): Promise<InfluxFiles> {
+  const catalog = await downloadCatalog(server.client)
+  const shards = shardsOf(catalog.meta.databases).map((name): FoundShard => {
+    const path = `/api/v2/backup/shards/${name.id}`
+    const open = async (options: OpenOptions) => {
+      await server.pause()
+      return await retryBusy(() => downloadShard(server.client, path, options), options.signal)
+    }
+    return { ...name, path, lost: [], content: { byteCount: 0, hasOnlyWal: false, layers: ['unknown'], open } }
+  })
+  const found = { meta: catalog.meta, shards, warnings: [], isListed: () => true }
+  return await translateListing({ catalog, found, unsavedIds: new Set() }, place, (chosen) =>
+    joinMeta('server', chosen, false),
+  )
+}
+
+async function downloadCatalog(client: HttpClient): Promise<Catalog> {
+  try {
+    return decodeCatalog(boltOf(await buffer(client.readApi(METADATA_PATH))))
+  } catch (cause) {
+    if (cause instanceof ClientError && cause.kind === 'denied') {
+      throw new ClientError('denied', `${client.name} is an InfluxDB 2.x, and needs an operator's token for a copy`, {
+        cause,
+        hint: 'give the token of its setup with --source-token-file or HYPERBYTE_SOURCE_TOKEN; an all-access token is not enough. influx auth create --operator makes another',
+      })
+    }
+    if (!(cause instanceof DamagedBolt || (cause instanceof ClientError && cause.status === 404))) throw cause
+    throw new ClientError('unexpected', `${client.name}${METADATA_PATH} gives no backup: ${cause.message}`, {
+      cause,
+      hint: 'it needs InfluxDB 2.1 or later, and a proxy must pass that path on. Otherwise run influx backup DIR, and use --source DIR',
+    })
+  }
+}
+
+/** The body is `multipart/mixed`. Its first line is the boundary, and its first part is `influxd.bolt`. */
+function boltOf(body: Buffer): Buffer {
+  const start = body.indexOf('\r\n\r\n') + 4
+  const end = body.indexOf(`\r\n${body.subarray(0, body.indexOf('\r\n'))}`, start)
+  if (!body.subarray(0, start).includes('name="kv"') || end === -1) throw new DamagedBolt('the response has no part kv')
+  return body.subarray(start, end)
+}
+
+async function downloadShard(client: HttpClient, path: string, options: OpenOptions): Promise<OpenShard> {
+  const hash = createHash('sha256')
+  let failure: unknown = null
+  async function* download(): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const bytes of client.readApi(path)) {
+        hash.update(bytes)
+        yield bytes
+      }
+    } catch (error) {
+      if (error instanceof ClientError) failure = error
+      throw error
+    }
+  }
+  const address = client.name + path
+  const opened = await unpackShard([address], { ...options, input: Readable.from(download(), { objectMode: false }) })
+  // influxd lists the next shard before it has points, and may have dropped an old one since the listing.
+  const isAbsent = failure instanceof ClientError && /^shard \d+ not found$/.test(failure.message)
+  if (opened.damages.length === 0 || isAbsent) return { ...opened, damages: [], layers: [hash.digest('hex')] }
+  opened.close()
+  if (failure instanceof ClientError && failure.kind !== 'unexpected') throw failure
+  const reason = failure instanceof ClientError ? failure.message : 'the archive is incomplete'
+  throw new ClientError('unexpected', `cannot download ${address}: ${reason}`, {
+    cause: failure,
+    hint: "InfluxDB's log has the cause; then run the same command again",
+  })
+}
