@@ -64,7 +64,12 @@ async function* withHeaders(pieces: Pieces, { headers, skippedLineCount }: Input
   }
 }
 
-async function* readLines(pieces: Pieces, { precision }: Input): AsyncGenerator<Lines> {
+async function* readLines(pieces: AsyncIterable<string>, input: Input): AsyncGenerator<Lines> {
+  const { precision, skipsBadRows, skippedLineCount, headers } = input
+  if (skipsBadRows) {
+    const { skipBadLines } = await import('./skip-bad-lines.js')
+    pieces = skipBadLines(pieces, precision, 1 + skippedLineCount - headers.length)
+  }
   const splitter = new LineSplitter()
   for await (const piece of pieces) yield { lines: splitter.push(piece), precision }
   yield { lines: splitter.finish(), precision }

@@ -64,7 +64,7 @@ const NEWLINE = 10
 const HASH = 35
 
 /** Index of the newline that ends the line at `start`, or else `IN_QUOTES` or -1. */
-function findLineEnd(text: string, start: number): number {
+export function findLineEnd(text: string, start: number): number {
   while (text.charCodeAt(start) === SPACE) start++
   if (text.charCodeAt(start) === HASH) return text.indexOf('\n', start)
   let isInFields = false

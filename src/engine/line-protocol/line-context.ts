@@ -23,7 +23,7 @@ interface Unit {
   readonly unitsMax: bigint
 }
 
-const UNITS = new Map(
+export const UNITS = new Map(
   Object.entries(NANOSECONDS_PER).map(([name, unitNs]) => [name, { unitNs, unitsMax: TIMESTAMP_NS_MAX / unitNs }]),
 ).set('auto', { unitNs: 0n, unitsMax: TIMESTAMP_NS_MAX })
 

@@ -1,19 +1,22 @@
 /** The exact parser. It follows every rule of InfluxDB, and makes objects and strings for that. */
 
 import type { FieldValue } from '../domain/points/batch-writer.js'
-import { TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
+import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
 import { describeNotUtf8 } from '../domain/points/point-drops.js'
-import { unitNsBySize } from '../domain/points/precision.js'
+import { unitNsBySize, type WritePrecision } from '../domain/points/precision.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
+import { RESERVED_IN_VERSION_2 } from '../metadata/series/reserved-tag-keys.js'
 import { SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import { HASH, skipBlanks } from './bytes.js'
 import { decodeBytes, isValidUtf8 } from './decode-bytes.js'
-import type { LineContext } from './line-context.js'
+import { type LineContext, UNITS } from './line-context.js'
 import { type FieldSpan, parseFields, unescapeString } from './parse-fields.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
 import { canonicalKey, checkKey } from './parse-series-key.js'
 import { scanLine } from './scan-line.js'
 import { checkRest, keyTooLong, LineFault, parseTimestamp, scanPoint, scanTimestamp } from './scan-point.js'
+
+type Source = Pick<LineContext, 'body' | 'unit' | 'nowNs'>
 
 /** Length of the separator between series key and field name in InfluxDB's files. The limit of the key length includes it. */
 const FIELD_SEPARATOR_BYTES = 4
@@ -32,9 +35,26 @@ export function parseLine(context: LineContext, lineStart: number): number {
   return end + 1
 }
 
+/** Returns why the parser of version 2 refuses a line, or null. It needs no database. */
+export function checkLine(body: Buffer, precision: WritePrecision): string | null {
+  const start = skipBlanks(body, 0, body.length)
+  if (start === body.length || body[start] === HASH) return null
+  try {
+    const { spans, fields } = scanParts({ body, unit: UNITS.get(precision)!, nowNs: 0n }, start, body.length)
+    const keys = spans.tags.map(({ keyStart, keyEnd }) => decodeBytes(body, keyStart, keyEnd))
+    const reserved = keys.find((key) => RESERVED_IN_VERSION_2.includes(key))
+    if (reserved !== undefined) return `cannot use reserved tag key ${JSON.stringify(reserved)}`
+    if (fields.length > FIELD_COUNT_MAX) return TOO_MANY_FIELDS
+    return isValidUtf8(body, start, body.length) ? null : 'the line is not valid UTF-8'
+  } catch (error) {
+    if (!(error instanceof LineFault)) throw error
+    return error.reason
+  }
+}
+
 /** `start` is the first byte that is not blank, `end` the end of the line. Throws `LineFault`. */
-function parsePoint(context: LineContext, start: number, end: number): void {
-  const { body, batch, table, drops } = context
+function scanParts(source: Source, start: number, end: number) {
+  const { body } = source
   const spans = scanPoint(body, start, end, SERIES_KEY_BYTES_MAX)
   const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd)
   const keyBytes = spans.keyEnd - start
@@ -44,8 +64,13 @@ function parsePoint(context: LineContext, start: number, end: number): void {
     const byteCount = keyBytes + FIELD_SEPARATOR_BYTES + nameEnd - nameStart
     if (byteCount > SERIES_KEY_BYTES_MAX) throw keyTooLong(byteCount, SERIES_KEY_BYTES_MAX)
   }
-  const timeNs = timestampOf(context, spans.fieldsEnd, end)
+  return { spans, fields, timeNs: timestampOf(source, spans.fieldsEnd, end) }
+}
 
+/** Throws `LineFault`. */
+function parsePoint(context: LineContext, start: number, end: number): void {
+  const { body, batch, table, drops } = context
+  const { spans, fields, timeNs } = scanParts(context, start, end)
   const reason = checkKey(body, spans)
   if (reason !== null) {
     drops.add('key', reason)
@@ -71,7 +96,7 @@ function parsePoint(context: LineContext, start: number, end: number): void {
   if (!batch.addRow(measurement, series, timeNs, values)) throw new LineFault(TOO_MANY_FIELDS)
 }
 
-function timestampOf({ body, unit, nowNs }: LineContext, fieldsEnd: number, end: number): bigint {
+function timestampOf({ body, unit, nowNs }: Source, fieldsEnd: number, end: number): bigint {
   const time = scanTimestamp(body, fieldsEnd, end)
   if (time.start === time.end) return nowNs
   const timestamp = parseTimestamp(decodeBytes(body, time.start, time.end))

@@ -1,7 +1,9 @@
 /** CSV follows the rules of the original `influx write`, not the guesses of an import. */
 
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Input, readPoints } from '../../../src/cli/influx/read-points.js'
+import { skipBadLines } from '../../../src/cli/influx/skip-bad-lines.js'
+import { talk } from '../../../src/cli/talk/talk.js'
 
 const CSV: Input = {
   files: [],
@@ -40,4 +42,33 @@ test('line protocol passes unchanged, without the skipped lines', async () => {
     'm v=1 1',
     'm v=2 2',
   ])
+})
+
+test.each([1, 7, 1000])('only the bad lines are skipped, and named by their numbers, in pieces of %i', async (size) => {
+  const trouble = vi.spyOn(talk, 'trouble').mockImplementation(() => {})
+  onTestFinished(() => trouble.mockRestore())
+  const lines = [
+    ['# a "comment', ''],
+    ['m v= 1', '2: missing field value'],
+    ['m s="two\nlines" 2', ''],
+    ['m s="open 3', '5: '],
+    ['m v=4 4\r', ''],
+    ['m s="closed" 5', ''],
+    ['', ''],
+    ['m,_field=x v=1 6', '9: cannot use reserved tag key "_field"'],
+    ['m v=1 99999999999', '10: time outside range'],
+    ['m s="\udcff" 7', '11: the line is not valid UTF-8'],
+    ['m v=1\\', '12: '],
+    ['°C v=8 8', ''],
+    ['m s="open to the end', '14: '],
+    ['m v=9 9', ''],
+  ]
+  const text = lines.map(([line]) => line).join('\n')
+  const pieces = ReadableStream.from(text.match(new RegExp(`.{1,${size}}`, 'gs'))!)
+  expect((await Array.fromAsync(skipBadLines(pieces, 's', 1))).join('')).toBe(
+    lines.flatMap(([line, fault]) => (fault ? [] : `${line}\n`)).join(''),
+  )
+  expect(trouble.mock.calls.flat()).toEqual(
+    lines.flatMap(([, fault]) => (fault ? expect.stringContaining(`invalid point on line ${fault}`) : [])),
+  )
 })

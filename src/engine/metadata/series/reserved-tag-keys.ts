@@ -3,11 +3,11 @@
 import { isVersion2 } from '../buckets/bucket-state.js'
 import type { MetaState } from '../meta-state.js'
 
-const OF_VERSION_1 = ['time']
-const OF_VERSION_2 = ['time', '_field', '_measurement', '\0']
+const RESERVED_IN_VERSION_1 = ['time']
+export const RESERVED_IN_VERSION_2 = ['time', '_field', '_measurement', '\0']
 
 export function reservedTagKeys(meta: MetaState): readonly string[] {
-  return isVersion2(meta) ? OF_VERSION_2 : OF_VERSION_1
+  return isVersion2(meta) ? RESERVED_IN_VERSION_2 : RESERVED_IN_VERSION_1
 }
 
 /** In InfluxDB's words. */
