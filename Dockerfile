@@ -36,6 +36,8 @@ ENV NODE_ENV=production \
   HYPERBYTE_DATA_DIR=/var/lib/influxdb/hyperbyte
 # /var/lib/influxdb2 must not exist here: the entry moves to that folder if a user has mounted it.
 VOLUME /var/lib/influxdb
+# influxdb:2 keeps the login of influx in this volume. Compose hands it to a new container only if that image declares it too.
+VOLUME /etc/influxdb2
 EXPOSE 8086
 ENTRYPOINT ["tini", "-s", "--", "node", "/opt/hyperbyte/bin/influxdb-image.js"]
 CMD ["influxd"]

@@ -139,9 +139,10 @@ EXIT CODES
     const { loadDaemonParts } = await import('../daemon/daemon-parts.js')
     const stopped = new AbortController()
     const switchWatch = await watch?.watchSwitch(config, influxDir, stopped.signal)
+    const checkLogin = influxDir ? (await import('../cli/image/saved-login.js')).checkSavedLogin : undefined
     await runDaemon(
       config,
-      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, switchWatch, ...options },
+      { isDev: flags.dev, isAdopting: flags.adopt, reloadConfig: loadConfig, switchWatch, checkLogin, ...options },
       await loadDaemonParts(),
     ).finally(() => stopped.abort())
     return undefined

@@ -20,7 +20,7 @@ import { printListenAddress } from '../config/option-parsers.js'
 import type { ConfigValues } from '../config/option-table.js'
 import { readCertificate, readPostgresCertificate, type ServerCertificate } from '../config/read-certificate.js'
 import { renderConfig } from '../config/render-config.js'
-import { type Engine, type EngineOptions, makePrivateDirectory } from '../engine/index.js'
+import { type Engine, type EngineOptions, type MetaState, makePrivateDirectory } from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
 import { createFirstAdmin } from './auth/create-first-admin.js'
 import { type BannerFacts, renderBanner } from './banner.js'
@@ -71,6 +71,8 @@ export interface DaemonOptions {
   /** An empty data directory takes its metadata from ClickHouse. */
   readonly isAdopting?: boolean
   readonly switchWatch?: HttpSettings['switchWatch']
+  /** Returns a warning for the log of the start, or null. */
+  readonly checkLogin?: ((meta: MetaState) => string | null) | undefined
   readonly isTerminal: boolean
   readonly isColored: boolean
   /** Reads the configuration again, for SIGHUP. */
@@ -158,6 +160,8 @@ async function serve(
   try {
     log.info('opened', { dataDir, elapsedMs: Math.round(performance.now() - startedMs) })
     for (const { text, hint } of switchTroublesOf(engine, options.switchWatch)) log.warn(`${text}; ${hint}`)
+    const ofLogin = options.checkLogin?.(engine.catalog.meta)
+    if (ofLogin) log.warn(ofLogin)
     if (signals.received() !== null) return
     limitYoungGeneration(values['memory.limit'])
     await cluster?.start(engine.replica)

@@ -1,6 +1,6 @@
 /** The image's entry in a stack of influxdb:2. Only the folder `influxdb2` is a mount, so `influxdb` must stay empty. */
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { folderWith } from '../operations/influx-files/make-influx-files.js'
 import { clientFor, expectMigrated } from '../operations/influx-files/version2/expect-migrated.js'
@@ -112,4 +112,21 @@ test('a scraper of other metrics stops the start, and dashboards keep influxd.bo
   expect([exit, stderr]).toEqual([8, expect.stringMatching(/influxd.bolt has the only copy .*dashboards \(1\): Küche/)])
   const settled = await image.succeed(`${check} ${/--settle \w+/.exec(stderr)![0]}`)
   expect(settled).toMatch(/you can delete data and wal of .*\n.*has the only copy/)
+})
+
+test('a backup job works in a new container, or the start warns that it has no login', async () => {
+  const dockerfile = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8')
+  expect(dockerfile).toContain(`\nVOLUME ${/INFLUX_CONFIGS_PATH=(\S+)\//.exec(dockerfile)![1]}\n`)
+  const image = openStack()
+  const warning = 'influx has no saved login'
+  await (await image.serve()).stop()
+  await image.succeed('rm $INFLUX_CONFIGS_PATH')
+  const second = await image.serve()
+  await image.succeed('influx backup saved')
+  await image.succeed('influx config create --configs-path other -n x -u $HYPERBYTE_HOST -t wrong')
+  await image.fail('influx backup --configs-path other saved', 1, '401')
+  expect(second.log()).not.toContain(warning)
+  await second.stop()
+  await image.succeed('echo revoked-token > token')
+  expect((await image.serve()).log()).toContain(warning)
 })

@@ -28,7 +28,8 @@ export function applyInfluxdFlags(args: readonly string[]): string[] {
  */
 export function chooseVolume(): void {
   const { env } = process
-  if (existsSync(CONFIG_VOLUME)) env['INFLUXD_CONFIG_PATH'] ||= CONFIG_VOLUME
+  // The image declares this volume, so a stack of 1.x has it too, but empty.
+  if (hasFiles(CONFIG_VOLUME)) env['INFLUXD_CONFIG_PATH'] ||= CONFIG_VOLUME
   const { volume: usual, dataDir } = findVolume()
   if (!usual.endsWith('/influxdb')) return
   const settings = readInfluxdSettings(env)

@@ -3,6 +3,7 @@
 import { type ApiCall, type ClientOptions, HttpClient } from '../../client/http-client.js'
 import type { Exchanged } from '../../client/request-trace.js'
 import { toClientOptions } from '../flags/connection-flags.js'
+import { INIT } from '../switch/init-variables.js'
 import { talk } from '../talk/talk.js'
 import { failAs, failure } from './failure.js'
 import type { SERVER, Values } from './flags.js'
@@ -34,7 +35,8 @@ export class Server {
     const isComplete = flags.host !== '' && flags.token !== '' && flags['active-config'] === ''
     const saved = isComplete ? undefined : new SavedConfigs(flags['configs-path'], true).chosen(flags['active-config'])
     this.host = flags.host || saved?.url || process.env['HYPERBYTE_HOST'] || HOST_DEFAULT
-    this.token = flags.token || saved?.token || ''
+    // A new container may have lost the file, but `docker exec` has the variables of the setup.
+    this.token = flags.token || (saved ? saved.token : process.env[`${INIT}ADMIN_TOKEN`]) || ''
     this.#login = this.token ? '' : Buffer.from(saved?.cookie ?? '', 'base64').toString()
     this.#flags = flags
     this.#runCommand = runCommand

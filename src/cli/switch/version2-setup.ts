@@ -116,7 +116,7 @@ async function saveLogin(login: { token: string; org: string }, { config, report
     return path
   } catch (error) {
     if (!(error instanceof OperationError)) throw error
-    reporter.warn(`influx will need --token: ${error.message}`)
+    reporter.warn(`influx has no saved login: ${error.message}`)
     return null
   }
 }
