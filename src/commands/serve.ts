@@ -62,7 +62,7 @@ EXIT CODES
     }),
     check: Flags.boolean({
       summary:
-        "Check the configuration and exit. Before a switch, also read the indexes of InfluxDB's shards. After it, compare InfluxDB's files with their state at the copy.",
+        "Check the configuration and exit. Before a switch, also read InfluxDB's files and rehearse the copy. After it, compare InfluxDB's files with their state at the copy.",
     }),
     'check-influxdb': Flags.boolean({
       exclusive: ['check', 'dev', 'demo'],

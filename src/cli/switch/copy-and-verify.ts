@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
+import { formatGoDuration } from '../../engine/index.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
 import { carryTokens } from '../../operations/backfill/carry-hashes.js'
 import {
@@ -15,6 +16,7 @@ import {
   carryUsers,
 } from '../../operations/backfill/carry-metadata.js'
 import { FileSource, type FileSourceOptions } from '../../operations/backfill/files/file-source.js'
+import { guessShardDuration } from '../../operations/backfill/files/guess-shard-duration.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { SliceDifference } from '../../operations/backfill/verify-backfill.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
@@ -23,6 +25,7 @@ import { listSome } from '../../operations/influx-files/join-meta.js'
 import { asOfVersion2, carryTasks } from '../../operations/metadata/carry-tasks.js'
 import { RejectedLines } from '../../operations/rejected-lines.js'
 import { checkQueries } from '../../operations/switch/check-queries.js'
+import { samplingTarget } from '../../operations/switch/sampling-target.js'
 import { fingerprintOf, namedShards, readShardStates } from '../../operations/switch/source-state.js'
 import { StepJournal } from '../../operations/switch/step-journal.js'
 import { copyDatabase, type SwitchWork, verifyDatabase } from '../../operations/switch/switch-phases.js'
@@ -48,8 +51,6 @@ export interface CopyCall {
 
 export type Copied = Pick<SwitchRecord, 'shards' | 'lacksExpired'>
 
-type PlanCall = Omit<CopyCall, 'target' | 'stateDir'>
-
 const JOB_COUNT = 2
 /** A copy of hours should not notice only at its end that influxd still writes. */
 const WATCH_INTERVAL_MS = 30_000
@@ -71,7 +72,8 @@ export async function copyAndVerify(given: CopyCall): Promise<Copied> {
     const byteCount = namedShards(files).reduce((sum, [, shard]) => sum + shard.byteCount, 0)
     const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
     const work = { source, target: call.target, journal, progress, signal }
-    const { rejections, lacksExpired } = await copyPoints(work, plans, call)
+    const { reasons, lacksExpired } = await copyPoints(work, plans, { ...call, verb: 'copying' })
+    const rejections = reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
     const refusals = [...rejections, ...(await copyMetadata(source, plans, call))]
     const { pointCount, differences } = await verifyAll(work, plans, call)
     const states = await readShardStates(files, journal, {
@@ -94,15 +96,31 @@ export async function copyAndVerify(given: CopyCall): Promise<Copied> {
   }
 }
 
-/** Throws for the losses that the indexes and the WAL show, and resolves with warnings of expired shards. It writes nothing. */
-export async function checkShards(call: PlanCall): Promise<string[]> {
+/**
+ * Makes the steps of the copy, but `target` is a temporary one and gets only a sample of the points. It throws for the losses that
+ * would stop the start, and resolves with warnings. influxd may still run.
+ */
+export async function rehearseCopy(call: CopyCall): Promise<string[]> {
+  const { files, reporter: progress, signal } = call
   const source = await openSource(call, { surveyFolder: null, scratch: '' })
-  const plans = await planAll(source, call).finally(() => source.close())
-  return plans.flatMap(({ warnings }) => warnings.filter(isAboutExpiry)).map((text) => explainExpiry(text, call.place))
+  try {
+    const plans = await planAll(source, { ...call, areLossesAccepted: true })
+    const journal = new StepJournal(call.stateDir, { byteCount: Infinity, progress, signal })
+    const work = { source, target: samplingTarget(call.target), journal, progress, signal }
+    const { reasons } = await copyPoints(work, plans, { ...call, verb: 'reading' })
+    const rejections = reasons.map(({ reason }) => `points would be rejected: ${reason}`)
+    const refusals = [...rejections, ...(await copyMetadata(source, plans, call))]
+    const losses = [...lossesOf(files, source.damages), ...refusals]
+    if (!call.areLossesAccepted) refuseLosses(losses, 'partial')
+    const ofExpiry = plans.flatMap(({ warnings }) => warnings.filter(isAboutExpiry))
+    return [...losses, ...ofExpiry.map((text) => explainExpiry(text, call.place))]
+  } finally {
+    await source.close()
+  }
 }
 
 function openSource(
-  { place, reporter: progress, signal }: PlanCall,
+  { place, reporter: progress, signal }: CopyCall,
   folders: Pick<FileSourceOptions, 'surveyFolder' | 'scratch'>,
 ): Promise<FileSource> {
   const choices = { isExpiredKept: false, ...place }
@@ -110,7 +128,7 @@ function openSource(
 }
 
 /** It refuses the known losses before the copy, because a repair of the files makes the copy start again. */
-async function planAll(source: FileSource, { files, areLossesAccepted }: PlanCall): Promise<BackfillPlan[]> {
+async function planAll(source: FileSource, { files, areLossesAccepted }: CopyCall): Promise<BackfillPlan[]> {
   source.noteAllDamages()
   const plans: BackfillPlan[] = []
   for (const database of await source.listDatabases())
@@ -119,28 +137,51 @@ async function planAll(source: FileSource, { files, areLossesAccepted }: PlanCal
   return plans
 }
 
-/** `rejections` has a line for each reason of rejected points. */
-async function copyPoints(work: SwitchWork, plans: readonly BackfillPlan[], { place, target, reporter }: CopyCall) {
+/** `reasons` are those of the rejected points. */
+async function copyPoints(
+  work: SwitchWork,
+  plans: readonly BackfillPlan[],
+  { place, target, reporter, verb }: CopyCall & { readonly verb: string },
+) {
   let lacksExpired = false
   const rejected = new RejectedLines(null)
   for (const plan of plans) {
     const { database } = plan.source
-    reporter.note(`copying ${database}`)
-    await carryPolicies(target, plan, database, (text) => reporter.warn(text))
+    reporter.note(`${verb} ${database}`)
+    const carry = (each: BackfillPlan) => carryPolicies(target, each, database, (text) => reporter.warn(text))
+    await carry(withTypesApart(plan, work.source))
     let expiredRowCount = 0
     for (const leftOut of await copyDatabase(plan, work)) {
       work.source.noteDamages(leftOut.damages)
       for (const { reason, count } of leftOut.rejections) rejected.addCount(reason, count)
       expiredRowCount += leftOut.expiredRowCount
     }
+    await carry(plan)
     if (expiredRowCount === 0) continue
     lacksExpired = true
     reporter.warn(
       `${database}: left out ${formatCount(expiredRowCount)} expired points; once the server runs, ${keepCommand(place)} copies them`,
     )
   }
-  const rejections = rejected.reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
-  return { rejections, lacksExpired }
+  return { reasons: rejected.reasons, lacksExpired }
+}
+
+/**
+ * A field has one type in a shard group, and InfluxDB's shards may be shorter than their policy now says. The copy then uses a
+ * shorter duration, which its groups keep when the policy gets its own.
+ */
+function withTypesApart(plan: BackfillPlan, source: FileSource): BackfillPlan {
+  const shards = Map.groupBy(source.shardsOf(plan).shards, ({ policy }) => policy.name)
+  const policies = plan.policies.map((planned) => {
+    const own = shards.get(planned.name) ?? []
+    if (own.length === 0 || own[0].policy.isGuessed) return planned
+    const durationNs = guessShardDuration(
+      own.map(({ survey }) => survey),
+      own[0].policy.shardDurationNs,
+    )
+    return durationNs === null ? planned : { ...planned, shardGroupDuration: formatGoDuration(durationNs) }
+  })
+  return { ...plan, policies }
 }
 
 /** Resolves with a line for each refusal. It runs after all points, because a continuous query may name another database. */

@@ -1,23 +1,29 @@
 /**
  * Reads the configuration of `--from-influxdb`, which depends on InfluxDB's major version. The first start tells it from the files and
- * variables. Later starts take it from the record, so authentication stays on when InfluxDB's files are gone.
+ * variables, and asks if the files of both versions are there. Later starts take it from the record, so authentication stays on when InfluxDB's files are gone.
  * Each version of InfluxDB ignores the settings of the other one. So does this server, which names them in one warning.
  */
 
 import { existsSync, statSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { type InfluxdSettings, readInfluxdSettings, toOptions } from '../../config/influxd-settings.js'
 import { ConfigError } from '../../config/load-config.js'
 import type { LoadedConfig } from '../../config/loaded-config.js'
 import { type ReadConfigOptions, readConfig } from '../../config/read-config.js'
+import { quoteForShell } from '../../engine/client.js'
 import { storesVersion2 } from '../../engine/index.js'
 import { BOLT_NAME, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
 import { isFirstStart, readRecord } from '../../operations/switch/switch-record.js'
+import { liesIn } from '../backfill/open-source.js'
+import { OperationError } from '../failure/operation-error.js'
 import { INIT, isUpgradeAsked } from './init-variables.js'
 
 const OF_VERSION_1 = /^INFLUXDB_/
 const OF_VERSION_2 = new RegExp(`^(INFLUXD_|${INIT})`)
 const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
+const DATA_OF_VERSION_1 = 'INFLUXDB_DATA_DIR'
+/** Without flags, `influxd upgrade` writes to this folder of its user's home, which for a package is the directory of 1.x. */
+const HOME_OF_VERSION_2 = '.influxdbv2'
 
 /** Without `options.configFile`, the settings of 1.x include the file in `INFLUXDB_CONFIG_PATH`. */
 export async function readSwitchConfig(influxDir: string, options: ReadConfigOptions): Promise<LoadedConfig> {
@@ -60,13 +66,33 @@ async function findVersion2(
   const hasFiles = existsSync(paths.boltPath) || existsSync(join(paths.enginePath, 'data'))
   const isNamed = settings.has('bolt-path') || settings.has('engine-path') || hasUnreadSettings
   if (isNew && isUpgradeAsked()) return found
-  // A package may have left both versions in one directory.
-  if (recogniseInfluxFiles(influxFolders?.['data.dir'] ?? influxDir) === 'directory')
-    return isNamed && hasFiles ? found : null
+  const data = influxFolders?.['data.dir']
+  const isVersion1 = (path: string) => recogniseInfluxFiles(path) === 'directory'
+  const hasVersion1 = isVersion1(influxDir) || (data !== undefined && liesIn(data, influxDir) && isVersion1(data))
+  const bolt = [paths.boltPath, join(influxDir, HOME_OF_VERSION_2, BOLT_NAME)].find(existsSync)
+  if (isNew && hasVersion1 && (hasFiles || bolt)) {
+    if (isNamed === Boolean(process.env[DATA_OF_VERSION_1]))
+      throw askForVersion(influxDir, bolt ?? paths.boltPath, data)
+    return isNamed ? found : null
+  }
+  if (isVersion1(data ?? influxDir) && !(hasFiles && (isNamed || isNew))) return null
   if (hasFiles || isNamed || basename(resolve(influxDir)) === 'influxdb2') return found
   // Stacks of 1.x have some of these variables by mistake, but the image of 2.x needs all three.
   const hasSetup = ['MODE', 'ORG', 'BUCKET'].every((word) => process.env[INIT + word])
   return isNew && (hasSetup || settings.size > 0) ? found : null
+}
+
+/** `influxd upgrade` leaves the files and the `influxdb.conf` of 1.x, so neither tells which version has run last. */
+function askForVersion(influxDir: string, bolt: string, data = join(influxDir, 'data')): OperationError {
+  const set = (name: string, path: string) => `${name}=${quoteForShell(resolve(path))}`
+  const ofVersion2 = `${set('INFLUXD_BOLT_PATH', bolt)} ${set('INFLUXD_ENGINE_PATH', join(dirname(bolt), 'engine'))}`
+  return new OperationError(
+    `${influxDir} has the files of InfluxDB 1.x and of 2.x, so one setting must name the version`,
+    {
+      exit: 'usage',
+      hint: `for 2.x, set INFLUXD_CONFIG_PATH to its configuration file, or ${ofVersion2}. For 1.x, set ${set(DATA_OF_VERSION_1, data)}. Set only those of one version; with sudo, put them after that word`,
+    },
+  )
 }
 
 /** A stack of 2.x may name a file that is long gone. */

@@ -7,8 +7,9 @@
  * The image calls it from `image/start-image.ts`. `version2-setup.ts` makes the first setup of version 2.
  */
 
-import { rm } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import { listUsers } from '../../client/list-schema.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import { faultsOfInherited } from '../../config/inputs/load-inputs.js'
@@ -40,7 +41,7 @@ import { STDERR_LOG } from '../open-target.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
-import { type Copied, checkShards, copyAndVerify } from './copy-and-verify.js'
+import { type Copied, copyAndVerify, rehearseCopy } from './copy-and-verify.js'
 import { findSource, type SwitchSource } from './find-source.js'
 import { planSetup, runSetup } from './first-setup.js'
 import { INIT } from './init-variables.js'
@@ -56,7 +57,7 @@ export interface SwitchCall {
   /** Absent: the folder of the official image, if it exists. */
   readonly initDir: string | undefined
   readonly accepted: 'losses' | 'existing-data' | undefined
-  /** Makes the checks that precede the copy, and writes nothing. */
+  /** Rehearses the copy in a temporary folder, and leaves the data directory as it is. */
   readonly isCheck: boolean
   /** The faults of the configuration. A first start lists them with its other obstacles. */
   readonly faults: readonly string[]
@@ -92,24 +93,45 @@ export async function switchFromInfluxdb(config: LoadedConfig, call: SwitchCall)
   if (files?.version2) await obstacles.attempt(() => requireAdmin(files, values))
   const fill = source && (await obstacles.attempt(() => planFill(dataDir, source, config, call)))
   obstacles.refuse()
-  let ofExpiry: string[] = []
+  let ofCopy: string[] = []
   if (!call.isCheck) {
     if (files) await refuseTakenPort(values)
     await fillDirectory(dataDir, source!, config, fill!, call).catch((error) => {
       throw withFreeSpace(error, [dataDir])
     })
-  } else if (files && call.accepted !== 'losses') {
-    const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
-    ofExpiry = await runInterruptible(
-      () => null,
-      (signal) => checkShards({ place: source.place, files, areLossesAccepted: false, reporter, signal }),
-    ).finally(() => reporter.finish())
-  }
+  } else if (files) ofCopy = await rehearse({ place: source.place, files }, values, call)
   // A server logs this trouble by itself.
   const ofPort = call.isCheck ? backupPortTroubles(config).map(({ text, hint }) => `${text}; ${hint}`) : []
   // The copy prints these by itself.
   const ofPlan = call.isCheck && files?.version2 ? files.warnings : []
-  return [...(files ? notesOf(files) : []), ...ofPlan, ...ofExpiry, ...ofPort]
+  return [...new Set([...(files ? notesOf(files) : []), ...ofPlan, ...ofCopy, ...ofPort])]
+}
+
+async function rehearse(
+  source: { readonly place: InfluxPlace; readonly files: InfluxFiles },
+  values: ConfigValues,
+  { accepted }: SwitchCall,
+): Promise<string[]> {
+  const folder = await mkdtemp(join(tmpdir(), 'hyperbyte-check-'))
+  const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
+  const run = async (signal: AbortSignal) => {
+    const target = await openForCopy({ ...values, 'data.dir': join(folder, 'data') })
+    try {
+      if (source.files.version2) await becomeVersion2(target, source.files.version2)
+      const areLossesAccepted = accepted === 'losses'
+      return await rehearseCopy({ ...source, target, stateDir: folder, areLossesAccepted, reporter, signal })
+    } finally {
+      await target.close()
+    }
+  }
+  try {
+    return await runInterruptible(() => null, run)
+  } catch (error) {
+    throw withFreeSpace(error, [folder])
+  } finally {
+    reporter.finish()
+    await rm(folder, { recursive: true, force: true })
+  }
 }
 
 /** An operator who has corrected a wrong path or mount must not believe that these files were copied. */

@@ -10,8 +10,8 @@ const DURATIONS_NS = [168n, 24n, 12n, 6n, 4n, 3n, 2n, 1n].map((hours) => hours *
 /** Shard groups are counted from the year 1. */
 const YEAR_ONE_NS = -62_135_596_800n * 10n ** 9n
 
-/** The longest usual duration that keeps the types apart; null if none does. */
-export function guessShardDuration(surveys: readonly ShardSurvey[]): bigint | null {
+/** The longest duration that keeps the types apart, of `longestNs` and the usual ones below it; null if none does. */
+export function guessShardDuration(surveys: readonly ShardSurvey[], longestNs = DURATIONS_NS[0]): bigint | null {
   const shards = surveys
     .flatMap(({ times, measurements }) =>
       times === null ? [] : [{ firstNs: BigInt(times.firstNs), lastNs: BigInt(times.lastNs), measurements }],
@@ -34,5 +34,5 @@ export function guessShardDuration(surveys: readonly ShardSurvey[]): bigint | nu
     }
     return true
   }
-  return DURATIONS_NS.find(keepsApart) ?? null
+  return [longestNs, ...DURATIONS_NS.filter((ns) => ns < longestNs)].find(keepsApart) ?? null
 }

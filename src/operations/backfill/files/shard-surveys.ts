@@ -23,7 +23,7 @@ export interface SurveyOptions {
 }
 
 /** A survey of another version is made again. */
-const VERSION = 2
+const VERSION = 3
 
 interface KeptSurvey {
   readonly version?: number

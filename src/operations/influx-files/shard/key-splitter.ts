@@ -1,4 +1,4 @@
-/** Splits the keys of a shard into series and field. It reports each key that is left out, or whose name changes. */
+/** Splits the keys of a shard into series and field. It reports each visible key that is left out, or whose name changes. */
 
 import type { OpenFile } from '../shard.js'
 import type { DamageLog } from './damage-log.js'
@@ -25,6 +25,8 @@ export class KeySplitter {
     const end = this.#findSeparator(source)
     if (end === null) return null
     const field = key.slice(end + FIELD_SEPARATOR.length)
+    // InfluxDB 1.12 and 2.9 store this field, but no query returns it.
+    if (field === 'time') return null
     const seriesKey = key.slice(0, end)
     const series = seriesKey === this.#last?.key ? this.#last : parseSeries(seriesKey)
     if (series === null) {

@@ -39,7 +39,11 @@ interface Manifest {
   readonly files?: readonly { bucketID: string; bucketName: string; shardID: number; fileName: string }[] | null
 }
 
-type SavedBuckets = Map<string, { readonly name: string; readonly archives: Archive[] }>
+interface SavedBuckets {
+  readonly buckets: Map<string, { readonly name: string; readonly archives: Archive[] }>
+  /** The manifest of 2.0 does not name a bucket without shards. */
+  readonly omitsEmpty: boolean
+}
 
 export function listBackups(place: InfluxPlace, folders: readonly string[]): Listing {
   const all = folders.flatMap(runsIn).sort((a, b) => b.stamp.localeCompare(a.stamp))
@@ -50,6 +54,7 @@ export function listBackups(place: InfluxPlace, folders: readonly string[]): Lis
   const databases = new Map(catalog.meta.databases.map((database) => [database.name, database]))
   const shards: FoundShard[] = []
   const gone = new Set<string>()
+  let omitsEmpty = false
   for (const run of runs) {
     const saved = readManifest(run)
     if (saved === null && unsavedIds.size > 0) {
@@ -61,8 +66,9 @@ export function listBackups(place: InfluxPlace, folders: readonly string[]): Lis
         },
       )
     }
+    omitsEmpty ||= saved?.omitsEmpty === true
     let own = run === runs[0] ? catalog : undefined
-    for (const [id, { name, archives }] of saved ?? []) {
+    for (const [id, { name, archives }] of saved?.buckets ?? []) {
       if (!knownIds.has(id)) gone.add(name)
       if (!unsavedIds.delete(id)) continue
       own ??= readCatalog(boltOf(run))
@@ -71,8 +77,7 @@ export function listBackups(place: InfluxPlace, folders: readonly string[]): Lis
       for (const archive of archives) shards.push(archivedShard(archive, [archive.path]))
     }
   }
-  // The manifest of 2.0 does not name a bucket without shards.
-  for (const [id, database] of databases) if (shardsOf([database]).length === 0) unsavedIds.delete(id)
+  for (const [id, database] of databases) if (omitsEmpty && shardsOf([database]).length === 0) unsavedIds.delete(id)
   const warning = `earlier backups have buckets that were deleted, or are of another server; --source-backup STAMP reads them: ${listSome([...gone])}`
   const found: Found = {
     meta: { ...catalog.meta, databases: [...databases.values()] },
@@ -124,7 +129,7 @@ function readManifest({ stem }: Run): SavedBuckets | null {
 function bucketsOf({ buckets, files }: Manifest, folder: string): SavedBuckets {
   if (buckets === undefined && files === undefined) throw new TypeError('no buckets')
   const named = [...(buckets ?? []), ...(files ?? [])]
-  const saved: SavedBuckets = new Map(
+  const saved: SavedBuckets['buckets'] = new Map(
     named.map(({ bucketID, bucketName }) => [bucketID, { name: bucketName, archives: [] }]),
   )
   const add = (shard: Omit<Archive, 'path'>, fileName: string): void => {
@@ -139,5 +144,5 @@ function bucketsOf({ buckets, files }: Manifest, folder: string): SavedBuckets {
         add({ database, policy, id }, fileName)
     }
   }
-  return saved
+  return { buckets: saved, omitsEmpty: buckets === undefined }
 }

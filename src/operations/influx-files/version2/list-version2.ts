@@ -16,7 +16,13 @@ import type { SourceFile } from '../source-file.js'
 import { LeftBehind } from './left-behind.js'
 import { type Listing, listBackups } from './list-backups.js'
 import { placeApart } from './place-apart.js'
-import { chooseBuckets, chooseOrganizations, placeBuckets, toDatabases } from './place-buckets.js'
+import {
+  chooseBuckets,
+  chooseOrganizations,
+  organizationsWithPoints,
+  placeBuckets,
+  toDatabases,
+} from './place-buckets.js'
 import { readCatalog } from './read-catalog.js'
 import { translateLogins } from './translate-logins.js'
 import { translateTasks } from './translate-tasks.js'
@@ -78,6 +84,8 @@ export async function translateListing(
   for (const { id, name } of buckets) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
   reportUnsupported(catalog, place, left)
   const telegrafs = target?.isSwitch && translateTelegrafs(catalog, left)
+  const filled = organizationsWithPoints(catalog)
+  const mainId = orgIds.find((id) => filled.includes(id)) ?? orgIds[0]
   return {
     kind: stored.kind,
     databases: toDatabases([...copied.values()], stored.databases),
@@ -91,7 +99,7 @@ export async function translateListing(
       tokens: logins.tokens,
       tasks,
       losses: left.losses,
-      ...(target && { organization: catalog.organizations.find(({ id }) => orgIds.includes(id))?.name ?? '' }),
+      ...(target && { organization: catalog.organizations.find(({ id }) => id === mainId)?.name ?? '' }),
       ...(telegrafs && { telegrafs }),
     },
   }

@@ -4,7 +4,7 @@ import { upsert } from '../../../engine/client.js'
 import { placeOfBucket, type StoredMapping, WEEK_NS } from '../../../engine/index.js'
 import { BackupError } from '../../backup/backup-error.js'
 import type { InfluxDatabase, InfluxPolicy } from '../influx-files.js'
-import { listSome } from '../join-meta.js'
+import { listSome, shardsOf } from '../join-meta.js'
 import type { LeftBehind } from './left-behind.js'
 import type { Catalog } from './read-catalog.js'
 
@@ -26,6 +26,14 @@ export function chooseOrganizations({ organizations }: Catalog, wanted: string |
   throw new BackupError('missing', `the source has no organization ${wanted}`, {
     hint: `it has ${listSome(organizations.map(({ name }) => name))}`,
   })
+}
+
+/** The IDs of those with a shard outside the system's buckets. The catalog tells it even if a backup lacks that shard. */
+export function organizationsWithPoints({ buckets, meta }: Catalog): string[] {
+  const filled = new Set(shardsOf(meta.databases).map(({ database }) => database))
+  return [
+    ...new Set(buckets.filter(({ id, type }) => type !== SYSTEM_TYPE && filled.has(id)).map(({ orgID }) => orgID)),
+  ]
 }
 
 export function chooseBuckets({ buckets }: Catalog, orgIds: readonly string[], left: LeftBehind): Catalog['buckets'] {

@@ -6,7 +6,7 @@ import { tokenNameOf } from '../../../client/documents/token-documents.js'
 import { DECOY_HASH } from '../../../engine/index.js'
 import type { InfluxUser } from '../influx-files.js'
 import type { LeftBehind } from './left-behind.js'
-import { groupByDatabase, type PlacedBucket } from './place-buckets.js'
+import { groupByDatabase, organizationsWithPoints, type PlacedBucket } from './place-buckets.js'
 import type { Catalog } from './read-catalog.js'
 import { type Organizations, type Rights, translatePermissions } from './translate-permissions.js'
 
@@ -35,11 +35,12 @@ export function translateLogins(
   left: LeftBehind,
   isForVersion2 = false,
 ): Logins {
+  const filled = organizationsWithPoints(catalog)
   const context = {
     catalog,
     left,
     databases: groupByDatabase(buckets),
-    orgIds: catalog.organizations.map(({ id }) => id),
+    soleOrgIds: catalog.organizations.map(({ id }) => id).filter((id) => filled.every((other) => other === id)),
     telegrafs: catalog.telegrafs,
     tasks: catalog.tasks,
     activeUserIds: new Set(catalog.users.filter(({ status }) => status !== 'inactive').map(({ id }) => id)),
@@ -72,11 +73,9 @@ function toAuthorization(stored: Authorization, owners: Logins['owners'], contex
   const { left, activeUserIds } = context
   const { name, sha256, description } = identify(stored)
   const inactive = stored.status !== 'active' || !activeUserIds.has(stored.userID)
-  const { isAdmin, mayCreateTasks, hasUnknown, bucketScopes, others } = translatePermissions(
-    stored.permissions,
-    context,
-  )
-  if (hasUnknown && !inactive) left.lose('permissions of an unknown form are left out of these tokens', name)
+  const translated = translatePermissions(stored.permissions, context)
+  const { isAdmin, mayCreateTasks, bucketScopes, others } = translated
+  if (!inactive) reportLostRights(translated, { kind: 'tokens', name }, left)
   if (bucketScopes.length + others.length === 0 || (inactive && sha256 === '')) {
     left.note(`${inactive ? 'inactive tokens' : 'tokens without a permission on a copied bucket'} stay behind`, name)
     return null
@@ -128,16 +127,27 @@ function rightsOf(
     return null
   }
   const rights = translatePermissions(stored.permissions, context)
-  if (rights.hasUnknown) left.lose(`permissions of an unknown form are left out of these ${kind}`, name)
+  reportLostRights(rights, { kind, name }, left)
   if (rights.isPartial) left.lose(`${kind} for only some buckets of a database stay behind`, name)
   else if ([rights.read, rights.write].some((databases) => databases === 'all' || databases.length > 0)) return rights
   else left.note(`${kind} without a permission on a copied bucket stay behind`, name)
   return null
 }
 
-/** Only the owner of all organizations is an admin. Clients log in with `legacyNames`, so those users keep their names. */
+function reportLostRights(rights: Rights, { kind, name }: { kind: string; name: string }, left: LeftBehind): void {
+  if (rights.hasUnknown) left.lose(`permissions of an unknown form are left out of these ${kind}`, name)
+  if (rights.isNarrowed) {
+    left.lose(
+      `another organization has points, so these ${kind} keep only the present buckets, tasks and Telegraf configurations of their own, and can create no bucket or token`,
+      name,
+    )
+  }
+}
+
+/** Only the owner of all organizations with points is an admin. Clients log in with `legacyNames`, so those users keep their names. */
 function toOwners(legacyNames: ReadonlySet<string>, context: Context): Map<string, InfluxUser> {
-  const { catalog, left, orgIds, activeUserIds } = context
+  const { catalog, left, activeUserIds } = context
+  const [orgIds, filled] = [catalog.organizations.map(({ id }) => id), organizationsWithPoints(catalog)]
   const owners = new Map<string, InfluxUser>()
   for (const { id, name: ownName } of catalog.users) {
     const roles = catalog.roles.filter(
@@ -150,7 +160,7 @@ function toOwners(legacyNames: ReadonlySet<string>, context: Context): Map<strin
     }
     const name = legacyNames.has(ownName) ? `${ownName}-${id}` : ownName
     if (name !== ownName) left.note('owners with the name of a 1.x user get a new name', name)
-    const isAdmin = owned.length === orgIds.length
+    const isAdmin = filled.every((orgId) => owned.includes(orgId))
     const own = [...context.databases].filter(([, [{ orgID }]]) => !isAdmin && owned.includes(orgID))
     const privileges = new Map(own.map(([database]) => [database, 'ALL PRIVILEGES' as const]))
     // An owner without a password cannot log in, but still owns tasks.

@@ -1,4 +1,4 @@
-/** Translates permissions on buckets into rights on databases. A right is never wider than its permissions. Pure. */
+/** Translates permissions on buckets into rights on databases. A right never opens points that its permissions do not. Pure. */
 
 import type { PlacedBucket } from './place-buckets.js'
 
@@ -11,6 +11,8 @@ export interface Rights {
   /** The permissions cover only some buckets of a database, which no right can express. */
   readonly isPartial: boolean
   readonly hasUnknown: boolean
+  /** A permission for a whole organization covers only its present things, and cannot create more. */
+  readonly isNarrowed: boolean
   /** The same rights for version 2, whose scopes name buckets by ID. */
   readonly bucketScopes: readonly string[]
   /** Those on other things, as a token stores them. */
@@ -19,8 +21,8 @@ export interface Rights {
 
 export interface Organizations {
   readonly databases: ReadonlyMap<string, readonly PlacedBucket[]>
-  /** All of the source, also those that are not copied. */
-  readonly orgIds: readonly string[]
+  /** The organizations whose rights cover the whole server: no other one of the source has points. */
+  readonly soleOrgIds: readonly string[]
   readonly telegrafs: readonly Owned[]
   readonly tasks: readonly Owned[]
 }
@@ -40,13 +42,13 @@ const RESOURCE_KEYS = ['type', 'id', 'orgID', 'name', 'org']
 
 export function translatePermissions(
   stored: readonly unknown[],
-  { databases, orgIds, ...owned }: Organizations,
+  { databases, soleOrgIds, ...owned }: Organizations,
 ): Rights {
   const permissions = stored.filter(isKnown)
   const resourcesOf = (action: string, type: string) =>
     permissions.filter((each) => each.action === action && each.resource.type === type).map(({ resource }) => resource)
   const isUnlimited = ({ id, orgID }: Permission['resource']) =>
-    id == null && (orgID == null || (orgIds.length === 1 && orgID === orgIds[0]))
+    id == null && (orgID == null || soleOrgIds.includes(orgID))
   let isPartial = false
   const bucketScopes: string[] = []
   const [read, write] = ['read', 'write'].map((action) => {
@@ -67,7 +69,7 @@ export function translatePermissions(
   })
   const isAdmin = read === 'all' && write === 'all' && resourcesOf('write', 'authorizations').some(isUnlimited)
   const mayCreateTasks = resourcesOf('write', 'tasks').some(({ id }) => id == null)
-  // With several organizations, a permission for one of them must not become one for all.
+  // With points in several organizations, a permission for one of them must not become one for all.
   const others = permissions
     .flatMap(({ action, resource }) => {
       const { type } = resource
@@ -80,7 +82,11 @@ export function translatePermissions(
     .map(({ action, resource: { type, id } }) => `${action}:${type}${id ? `/${id}` : ''}`)
     .filter((text) => /^\w+:[a-zA-Z]{1,32}(\/[\da-f]{16})?$/.test(text))
   const hasUnknown = permissions.length < stored.length
-  return { read, write, isAdmin, mayCreateTasks, isPartial, hasUnknown, bucketScopes, others: [...new Set(others)] }
+  const isNarrowed = permissions.some(
+    ({ action, resource }) => resource.id == null && !resourcesOf(action, resource.type).some(isUnlimited),
+  )
+  const flags = { isAdmin, mayCreateTasks, isPartial, hasUnknown, isNarrowed }
+  return { read, write, bucketScopes, others: [...new Set(others)], ...flags }
 }
 
 /** An unknown key may narrow the permission. */
