@@ -60,7 +60,7 @@ export interface ServerIdentity {
 }
 
 /** Whether it is a real InfluxDB 2.x. */
-export function isInfluxdb2({ version, isHyperbyte }: ServerIdentity): boolean {
+export function isInfluxdb2({ version, isHyperbyte }: Pick<ServerIdentity, 'version' | 'isHyperbyte'>): boolean {
   return !isHyperbyte && /^v?2\./.test(version)
 }
 
@@ -112,6 +112,7 @@ export class HttpClient implements Target {
   #closing: Promise<void> | null = null
   /** The version of HyperbyteDB in the last response. Null: another server has sent it. Undefined: there was none yet. */
   #ownVersion: string | null | undefined
+  #tokenScheme: 'Bearer' | 'Token' = 'Bearer'
 
   private constructor(options: ClientOptions, undici: typeof import('undici')) {
     this.#options = options
@@ -257,6 +258,7 @@ export class HttpClient implements Target {
       isCompressed,
       isRestore,
       isCopy,
+      bucket,
     }: WriteCall & { isRestore?: boolean },
     contentType: string | null,
   ): Promise<void> {
@@ -266,15 +268,16 @@ export class HttpClient implements Target {
     if (isCopy) search.set('copy', 'true')
     const headers: Record<string, string> = { 'content-type': contentType ?? 'text/plain; charset=utf-8' }
     if (isCompressed) headers['content-encoding'] = 'gzip'
+    const path = bucket ? '/api/v2/write' : '/write'
     const answer = await this.#call({
       method: 'POST',
-      path: '/write',
-      search,
+      path,
+      search: bucket ? new URLSearchParams({ orgID: bucket.orgID, bucket: bucket.id, precision }) : search,
       headers,
       body: isCompressed ? gzipSync(body) : body,
     })
     const text = await readText(answer)
-    if (answer.statusCode !== 204) throw this.#refusal(answer, text, `${this.#host}/write`)
+    if (answer.statusCode !== 204) throw this.#refusal(answer, text, this.#host + path)
   }
 
   /** Calls an API path and returns its JSON, or null for an empty answer. Throws unless the status is a success. */
@@ -477,7 +480,7 @@ export class HttpClient implements Target {
   /** Waits out the server's rate limits. A request that they refuse has had no effect. */
   async #callWithinLimits(call: Call, pin?: NodePin): Promise<Answer> {
     for (;;) {
-      const answer = await this.#callAnyHost(call, pin)
+      const answer = await this.#callWithScheme(call, pin)
       const error = header(answer, 'x-influxdb-error') ?? ''
       if (!error.startsWith('rate-limit.')) return answer
       await readText(answer)
@@ -485,6 +488,18 @@ export class HttpClient implements Target {
       this.#isRateLimited = true
       await sleep(1000 * (Number(header(answer, 'retry-after')) || 1), undefined, { signal: call.signal })
     }
+  }
+
+  /** `/write` and `/query` of InfluxDB 2.x refuse `Bearer`, which a JWT needs. */
+  async #callWithScheme(call: Call, pin?: NodePin): Promise<Answer> {
+    const isBearer = this.#options.credentials.kind === 'token' && this.#tokenScheme === 'Bearer'
+    const answer = await this.#callAnyHost(call, pin)
+    const version = header(answer, 'x-influxdb-version') ?? ''
+    const isHyperbyte = header(answer, 'x-hyperbyte-version') !== null
+    if (!isBearer || answer.statusCode !== 401 || !isInfluxdb2({ version, isHyperbyte })) return answer
+    await readText(answer)
+    this.#tokenScheme = 'Token'
+    return await this.#callAnyHost(call, pin)
   }
 
   /** Tries each host once, first the one that answered last. */
@@ -545,7 +560,7 @@ export class HttpClient implements Target {
       method,
       headers: {
         ...headers,
-        ...authorization(credentials),
+        ...authorization(credentials, this.#tokenScheme),
         ...(trace !== undefined && { 'x-request-id': trace.id }),
         ...(node !== undefined && { [NODE_HEADER]: node }),
       },
@@ -577,7 +592,7 @@ function pathOf({ path, search }: Call): string {
   return path + (search.size === 0 ? '' : `?${search}`)
 }
 
-function authorization(credentials: Credentials): Record<string, string> {
+function authorization(credentials: Credentials, tokenScheme: string): Record<string, string> {
   switch (credentials.kind) {
     case 'none':
       return {}
@@ -586,7 +601,7 @@ function authorization(credentials: Credentials): Record<string, string> {
         authorization: `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString('base64')}`,
       }
     case 'token':
-      return { authorization: `Bearer ${credentials.token}` }
+      return { authorization: `${tokenScheme} ${credentials.token}` }
   }
 }
 

@@ -64,6 +64,13 @@ export interface ColumnWriteCall {
   readonly isRestore?: boolean
   /** See `WriteCall`. */
   readonly isCopy?: boolean
+  /** See `WriteCall`. */
+  readonly bucket?: BucketAddress
+}
+
+export interface BucketAddress {
+  readonly id: string
+  readonly orgID: string
 }
 
 export interface QueryCall {
@@ -99,4 +106,6 @@ export interface WriteCall {
   readonly isCompressed: boolean
   /** The points are stored elsewhere already, so they keep reserved tag keys. */
   readonly isCopy?: boolean
+  /** For a real InfluxDB 2.x: the points go to this bucket, whatever the database and the policy are. */
+  readonly bucket?: BucketAddress
 }

@@ -67,7 +67,7 @@ function readErrorText(body: string): string | null {
   try {
     const { error, reason, message } = JSON.parse(body) as Record<string, unknown>
     const text = error ?? reason ?? message
-    return typeof text === 'string' ? text : null
+    return typeof text === 'string' ? text.replace(/^failure writing points to database: (?=partial write)/, '') : null
   } catch {
     const line = body.trim().split('\n')[0]
     return line === '' || line.startsWith('<') ? null : line

@@ -56,6 +56,7 @@ export type { PastRestore } from './domain/past-restore.js'
 export { TAG_COUNT_MAX, TOO_MANY_TAGS } from './domain/points/field-limit.js'
 export type { FieldColumn, PointColumns, TagSet } from './domain/points/point-columns.js'
 export type { Precision, WritePrecision } from './domain/points/precision.js'
+export { shardGroupOf } from './domain/shard-group.js'
 export type {
   SqlChunk,
   SqlColumn,

@@ -20,7 +20,7 @@ export interface RefusalHandler {
 }
 
 export interface ColumnWriterOptions {
-  readonly target: Target
+  readonly target: Pick<Target, 'write' | 'writeColumns'>
   readonly database: string
   readonly retentionPolicy: string
   readonly isCompressed: boolean

@@ -22,10 +22,12 @@ import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
 import { asOfVersion2 } from '../../operations/metadata/carry-tasks.js'
 import { OperationError } from '../failure/operation-error.js'
 import { withFreeSpace } from '../failure/with-free-space.js'
+import { withClient } from '../open-client.js'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.js'
 import type { OperationSummary } from '../operation-summary.js'
 import type { ProgressMode } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
+import { copyIntoBuckets } from '../switch/copy-into-buckets.js'
 import { tokensOf } from '../with-tokens.js'
 import { DatabaseCopy, type DatabaseCopyOptions, scopeOf } from './database-copy.js'
 import { describeLeftOutView, withLeftOutViews } from './left-out-views.js'
@@ -65,6 +67,8 @@ export interface RunFlags extends TargetFlagValues, OpenSourceFlags, ScopeFlagVa
   readonly interval: number
   readonly progress: ProgressMode
   readonly quiet: boolean
+  /** For a restore, which carries the tasks and Telegraf's configurations itself. */
+  readonly isRestore?: true
 }
 
 export async function runBackfillCommand(flags: RunFlags): Promise<OperationSummary> {
@@ -99,9 +103,10 @@ async function openAndRun(
   rmSync(state.scratchFolder, { recursive: true, force: true })
   const saved = (begun?.readPlan() ?? named)?.source
   const askTarget = () =>
-    closing(openTarget(rememberedTarget(flags, state), { isCreated: true }), around, async (_, opening) =>
-      readVersion2Target(await opening),
-    )
+    closing(openTarget(rememberedTarget(flags, state), { isCreated: true }), around, async (_, opening) => {
+      const found = await readVersion2Target(await opening)
+      return found && { ...found, ...(flags.isRestore && { isSwitch: flags.isRestore }) }
+    })
   const guard = guardOf(null, flags, (text) => around.reporter.warn(text))
   return await withBackfillSource(
     flags,
@@ -120,6 +125,10 @@ async function openAndRun(
         const database = saved?.database ?? flags.databases[0]
         const copyName = flags['to-database'] ?? begun?.readSettings().targetDatabase ?? database
         await refuseMixUp(source.client, target, { isRenamed: copyName !== database })
+      }
+      if (source.kind === 'server' && target['data-dir'] === undefined) {
+        const summary = await withClient(target, (client) => copyIntoBuckets({ source, target: client }, flags, around))
+        if (summary !== null) return summary
       }
       const places = await choosePlaces(flags, state, named, source, (text) => around.reporter.warn(text))
       // The journal notes a pass over a shard only after a flush.
@@ -249,7 +258,8 @@ class Run {
     await (flags.users ? this.#carryTokens() : this.#tellUsers())
     if (flags.users && (await ignoresLogins(await this.#options.opening)))
       reporter.warn('the target checks no password or token until you set http.auth-enabled there, and restart it')
-    await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options)
+    if (!flags.isRestore)
+      await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options)
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {

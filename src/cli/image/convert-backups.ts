@@ -52,6 +52,7 @@ export async function convertBackups({ scratch, pace }: Job, { stamp, firstStamp
       ...{ 'source-jobs': 2, 'slice-points': Infinity, 'max-source-load': '0', progress: 'auto', quiet: false },
       ...{ 'source-timeout': 0, 'source-insecure': false },
       ...{ 'same-target': false, yes: false, gzip: false, follow: false, overlap: 0, interval: 0 },
+      isRestore: true,
     }))
   const store = new DirectoryStore(repo)
   const { manifest } = await withBackupSource(target, (copy) => takeOnlySet(copy, { store, selection: null, pace }))

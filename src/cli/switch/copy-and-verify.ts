@@ -6,7 +6,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Target } from '../../client/target.js'
 import { formatCount } from '../../client/text/format-number.js'
-import { formatGoDuration } from '../../engine/index.js'
 import type { BackfillPlan } from '../../operations/backfill/backfill-plan.js'
 import { carryTokens } from '../../operations/backfill/carry-hashes.js'
 import {
@@ -16,7 +15,6 @@ import {
   carryUsers,
 } from '../../operations/backfill/carry-metadata.js'
 import { FileSource, type FileSourceOptions } from '../../operations/backfill/files/file-source.js'
-import { guessShardDuration } from '../../operations/backfill/files/guess-shard-duration.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { SliceDifference } from '../../operations/backfill/verify-backfill.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
@@ -36,7 +34,7 @@ import { OperationError } from '../failure/operation-error.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
 import { tokensOf } from '../with-tokens.js'
 import { explainExpiry, isAboutExpiry, keepCommand } from './expired-points.js'
-import { explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
+import { describeRejection, explainFlags, lossesOf, MISSING_PARTS, refuseLosses } from './losses.js'
 
 export interface CopyCall {
   readonly place: InfluxPlace
@@ -73,7 +71,7 @@ export async function copyAndVerify(given: CopyCall): Promise<Copied> {
     const journal = new StepJournal(call.stateDir, { byteCount, progress, signal })
     const work = { source, target: call.target, journal, progress, signal }
     const { reasons, lacksExpired } = await copyPoints(work, plans, { ...call, verb: 'copying' })
-    const rejections = reasons.map(({ reason, count }) => `${count} points were rejected: ${reason}`)
+    const rejections = reasons.map(({ reason, count }) => describeRejection(`${count} points were`, reason))
     const refusals = [...rejections, ...(await copyMetadata(source, plans, call))]
     const { pointCount, differences } = await verifyAll(work, plans, call)
     const states = await readShardStates(files, journal, {
@@ -108,7 +106,7 @@ export async function rehearseCopy(call: CopyCall): Promise<string[]> {
     const journal = new StepJournal(call.stateDir, { byteCount: Infinity, progress, signal })
     const work = { source, target: samplingTarget(call.target), journal, progress, signal }
     const { reasons } = await copyPoints(work, plans, { ...call, verb: 'reading' })
-    const rejections = reasons.map(({ reason }) => `points would be rejected: ${reason}`)
+    const rejections = reasons.map(({ reason }) => describeRejection('points would be', reason))
     const refusals = [...rejections, ...(await copyMetadata(source, plans, call))]
     const losses = [...lossesOf(files, source.damages), ...refusals]
     if (!call.areLossesAccepted) refuseLosses(losses, 'partial')
@@ -148,15 +146,13 @@ async function copyPoints(
   for (const plan of plans) {
     const { database } = plan.source
     reporter.note(`${verb} ${database}`)
-    const carry = (each: BackfillPlan) => carryPolicies(target, each, database, (text) => reporter.warn(text))
-    await carry(withTypesApart(plan, work.source))
+    await carryPolicies(target, plan, database, (text) => reporter.warn(text))
     let expiredRowCount = 0
     for (const leftOut of await copyDatabase(plan, work)) {
       work.source.noteDamages(leftOut.damages)
       for (const { reason, count } of leftOut.rejections) rejected.addCount(reason, count)
       expiredRowCount += leftOut.expiredRowCount
     }
-    await carry(plan)
     if (expiredRowCount === 0) continue
     lacksExpired = true
     reporter.warn(
@@ -164,24 +160,6 @@ async function copyPoints(
     )
   }
   return { reasons: rejected.reasons, lacksExpired }
-}
-
-/**
- * A field has one type in a shard group, and InfluxDB's shards may be shorter than their policy now says. The copy then uses a
- * shorter duration, which its groups keep when the policy gets its own.
- */
-function withTypesApart(plan: BackfillPlan, source: FileSource): BackfillPlan {
-  const shards = Map.groupBy(source.shardsOf(plan).shards, ({ policy }) => policy.name)
-  const policies = plan.policies.map((planned) => {
-    const own = shards.get(planned.name) ?? []
-    if (own.length === 0 || own[0].policy.isGuessed) return planned
-    const durationNs = guessShardDuration(
-      own.map(({ survey }) => survey),
-      own[0].policy.shardDurationNs,
-    )
-    return durationNs === null ? planned : { ...planned, shardGroupDuration: formatGoDuration(durationNs) }
-  })
-  return { ...plan, policies }
 }
 
 /** Resolves with a line for each refusal. It runs after all points, because a continuous query may name another database. */

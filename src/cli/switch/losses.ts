@@ -53,6 +53,13 @@ export function explainFlags(text: string): string {
   return / --(source|all-shards|json)/.test(text) ? `${text} (with hyperbyte backfill run)` : text
 }
 
+/** `subject` is like `5 points were`. */
+export function describeRejection(subject: string, reason: string): string {
+  const remedy =
+    ' (after the switch, hyperbyte backfill run --on-type-conflict suffix copies them into fields of their own)'
+  return `${subject} rejected: ${reason}${reason.includes('type conflict') ? remedy : ''}`
+}
+
 export function refuseLosses(losses: readonly string[], exit: 'partial' | 'mismatch'): void {
   if (losses.length === 0) return
   throw new OperationError(['the server does not start with an incomplete copy of InfluxDB:', ...losses].join('\n  '), {

@@ -18,6 +18,7 @@ import { carryDefinitions, type Definitions } from '../metadata/carry-definition
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
 import { isRefused } from '../retry.js'
 import { type BackfillPlan, hasPrivilege, type PlannedUser } from './backfill-plan.js'
+import { keepTypesApart } from './keep-types-apart.js'
 import { markLogin } from './mark-login.js'
 
 export interface CarryOptions {
@@ -45,7 +46,7 @@ export async function carryPolicies(
   database: string,
   onWarning: (text: string) => void,
 ): Promise<void> {
-  const policies = plan.policies.map(toNamedPolicy)
+  const policies = plan.policies.map((policy) => toNamedPolicy(keepTypesApart(policy, plan)))
   const first = policies.find(({ isDefault }) => isDefault)
   await createPolicies(target, database, policies, (existing, { name, duration }) => {
     if (!isLonger(existing.duration, duration)) return true
@@ -94,12 +95,16 @@ function wordsOf(duration: string): string {
   return text === 'INF' ? 'forever' : `for ${text}`
 }
 
-/** Carries over write limits, continuous queries and users, after the points. Resolves with the users who got a new password. */
+/** Carries over shard durations, write limits, continuous queries and users, after the points. Resolves with the users who got a new password. */
 export async function carryTheRest(target: Target, plan: BackfillPlan, options: CarryOptions): Promise<NewUser[]> {
   const continuousQueries = plan.continuousQueries.map(({ name, text }) => ({
     name,
     text: renameDatabase(text, plan, options.database),
   }))
+  for (const policy of plan.policies.filter((each) => keepTypesApart(each, plan) !== each)) {
+    const clause = `SHARD DURATION ${toDuration(policy.shardGroupDuration)}`
+    await runStatement(target, printAlterPolicy(options.database, policy.name, clause))
+  }
   await carryOrWarn(target, { limits: plan.policies, continuousQueries }, options)
   return options.areUsersCarried ? await carryUsers(target, plan, options) : []
 }

@@ -110,7 +110,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   journal?.remove()
   if (totals.brokenCount > 0) {
     options.progress.warn(
-      `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes; \`hyperbyte import\` does not`,
+      `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes and \`influx write\` may cut; \`hyperbyte import\` does neither, also into InfluxDB`,
     )
   }
   if (totals.formulaCount > 0) options.progress.warn(formulaWarning(totals.formulaCount))

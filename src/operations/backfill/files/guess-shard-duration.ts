@@ -6,12 +6,12 @@
 import { HOUR_NS, upsert } from '../../../engine/client.js'
 import type { ShardSurvey } from '../../influx-files/shard.js'
 
-const DURATIONS_NS = [168n, 24n, 12n, 6n, 4n, 3n, 2n, 1n].map((hours) => hours * HOUR_NS)
+export const DURATIONS_NS = [168n, 24n, 12n, 6n, 4n, 3n, 2n, 1n].map((hours) => hours * HOUR_NS)
 /** Shard groups are counted from the year 1. */
 const YEAR_ONE_NS = -62_135_596_800n * 10n ** 9n
 
-/** The longest duration that keeps the types apart, of `longestNs` and the usual ones below it; null if none does. */
-export function guessShardDuration(surveys: readonly ShardSurvey[], longestNs = DURATIONS_NS[0]): bigint | null {
+/** The longest usual duration that keeps the types apart; null if none does. */
+export function guessShardDuration(surveys: readonly ShardSurvey[]): bigint | null {
   const shards = surveys
     .flatMap(({ times, measurements }) =>
       times === null ? [] : [{ firstNs: BigInt(times.firstNs), lastNs: BigInt(times.lastNs), measurements }],
@@ -34,5 +34,5 @@ export function guessShardDuration(surveys: readonly ShardSurvey[], longestNs = 
     }
     return true
   }
-  return [longestNs, ...DURATIONS_NS.filter((ns) => ns < longestNs)].find(keepsApart) ?? null
+  return DURATIONS_NS.find(keepsApart) ?? null
 }

@@ -45,6 +45,14 @@ export function translateLogins(
     tasks: catalog.tasks,
     activeUserIds: new Set(catalog.users.filter(({ status }) => status !== 'inactive').map(({ id }) => id)),
   }
+  // Scripts and configurations may have secrets.
+  for (const { name, orgID } of [...catalog.tasks, ...catalog.telegrafs]) {
+    if (context.soleOrgIds.some((id) => id !== orgID))
+      left.lose(
+        "an organization without points would share these tasks and Telegraf configurations with the others' tokens",
+        name,
+      )
+  }
   const legacyUsers = catalog.legacyUsers.flatMap((each) => toLegacyUser(each, context) ?? [])
   const owners = toOwners(new Set(legacyUsers.map(({ name }) => name)), context)
   const tokens = catalog.tokens.flatMap(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findInfluxFiles } from '../../../../src/operations/influx-files/find-influx-files.js'
 import { folderWith } from '../make-influx-files.js'
-import { directoryOf, idOf, login, may, ORG, OWNER } from './make-version2.js'
+import { directoryOf, idOf, login, may, ORG, OWNER, SHED } from './make-version2.js'
 
 const SWITCH = { version2Target: { buckets: [], isSwitch: true } } as const
 const OTHER = idOf(3)
@@ -33,6 +33,7 @@ test('the listing for version 1 has the keys that 0.7.0 has hashed', async () =>
 test('a token of one organization gets a permission only on its tasks', async () => {
   const files = directoryOf({
     organizationsv1: { [OTHER]: { name: 'neighbours' } },
+    bucketsv1: { [SHED]: { name: 'shed', orgID: OTHER } },
     tasksv1: { [idOf(51)]: task('foreign', 'every: 1h', OTHER) },
     authorizationsv1: { [idOf(34)]: login('a'.repeat(40), [may('read', { type: 'tasks', orgID: ORG })]) },
   })
