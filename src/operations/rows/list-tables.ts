@@ -3,12 +3,13 @@
  * groups. A field has one type in each shard group. It runs only small statements and reads no rows.
  */
 
+import { uniqBy } from 'es-toolkit/array'
 import { ClientError } from '../../client/client-error.js'
 import { type FieldTypes, listFields, listTagKeys, type SchemaPlace } from '../../client/list-schema.js'
 import type { AnswerValue } from '../../client/query-answer.js'
 import { type AnswerRow, rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import type { FieldType, TimeRange } from '../../engine/client.js'
+import { ALL_TIME, type FieldType, type TimeRange } from '../../engine/client.js'
 import { isRefused } from '../retry.js'
 import { byStart } from './time-ranges.js'
 
@@ -24,6 +25,7 @@ export interface ListedTable extends Table {
 
 /** When shard groups have different types, a query uses the type that is first here. */
 const TYPE_ORDER: readonly FieldType[] = ['float', 'integer', 'unsigned', 'string', 'boolean']
+const LAST_SECOND_NS = ALL_TIME.endNs - (ALL_TIME.endNs % 1_000_000_000n)
 
 export async function listTables(place: SchemaPlace): Promise<ListedTable[]> {
   const fields = await listFields(place)
@@ -50,12 +52,23 @@ export async function tryShardGroups(target: Target): Promise<AnswerRow[] | null
   return await listShardGroups(target).catch((error) => (isRefused(error) ? null : Promise.reject(error)))
 }
 
-/** The times of a policy's shard groups, ascending. */
+/**
+ * The times of a policy's shard groups, ascending. The first possible group may have a start that has wrapped around (see
+ * `wrapped-group.ts`), and the last one's end is printed without its fraction of a second.
+ */
 export function shardRanges(groups: readonly AnswerRow[], place: Omit<SchemaPlace, 'target'>): TimeRange[] {
+  const ranges = printedRanges(groups, place).map(({ startNs, endNs }) => ({
+    startNs: startNs > endNs || startNs < ALL_TIME.startNs ? ALL_TIME.startNs : startNs,
+    endNs: endNs === LAST_SECOND_NS ? ALL_TIME.endNs : endNs,
+  }))
+  // influxd does not write to a group that has wrapped around, and makes another one for the same time.
+  return uniqBy(ranges, ({ startNs, endNs }) => `${startNs} ${endNs}`).sort(byStart)
+}
+
+export function printedRanges(groups: readonly AnswerRow[], place: Omit<SchemaPlace, 'target'>): TimeRange[] {
   return groups
     .filter((group) => group['database'] === place.database && group['retention_policy'] === place.retentionPolicy)
     .map((group) => ({ startNs: parseTime(group['start_time']), endNs: parseTime(group['end_time']) }))
-    .sort(byStart)
 }
 
 /** Parses `2023-11-13T00:00:00Z`. The year may be negative: a shard group of infinite length begins that early. */

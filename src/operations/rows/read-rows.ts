@@ -11,6 +11,7 @@ import { type FieldColumn, type PointColumns, quoteName, rangeAround, type TimeR
 import type { Table } from './list-tables.js'
 import { readByTags } from './read-by-tags.js'
 import { type Selection, type SelectPlace, selectCounts, selectStored, selectText } from './select-text.js'
+import { isInWrappedGroup } from './wrapped-group.js'
 
 export interface Reading extends Table, SelectPlace, Pick<ReadCall, 'onReplaced'> {
   /** A query for each. Absent: the stored types. The range must then lie in one shard group, if a field has several. */
@@ -27,7 +28,8 @@ export const BY_DAY = ' GROUP BY time(1d) fill(none)'
 export async function* readRows(reading: Reading): AsyncGenerator<PointColumns> {
   const { selections = [selectStored(reading.types)], signal } = reading
   try {
-    for (const selection of selections) yield* readByTags(reading, (tags) => readSeries(reading, selection, tags))
+    const place = { ...reading, isWrapped: await isInWrappedGroup(reading) }
+    for (const selection of selections) yield* readByTags(reading, (tags) => readSeries(place, selection, tags))
   } catch (error) {
     signal.throwIfAborted()
     throw error
@@ -98,8 +100,9 @@ export async function readSpans(reading: Reading): Promise<TimeRange[]> {
 /** Runs a query with a small answer. When it is divided by tags, each part has its own rows. */
 async function selectRows(reading: Counting, selection: string, end: string): Promise<AnswerRow[]> {
   const { target, database, signal } = reading
+  const place = { ...reading, isWrapped: await isInWrappedGroup(reading) }
   const select = async function* (tags: string) {
-    yield* rowsOf(await runStatement(target, selectText(selection, reading, tags) + end, { database, signal }))
+    yield* rowsOf(await runStatement(target, selectText(selection, place, tags) + end, { database, signal }))
   }
   const rows: AnswerRow[] = []
   try {

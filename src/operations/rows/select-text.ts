@@ -19,6 +19,8 @@ export interface SelectPlace {
   readonly range: TimeRange
   /** An InfluxQL condition; absent or '' = none. */
   readonly where?: string
+  /** See `wrapped-group.ts`. */
+  readonly isWrapped?: boolean
 }
 
 /** Each field with the type that it has in the shard group. The cast to `field` keeps out a tag of the same name. */
@@ -62,5 +64,8 @@ export function selectText(selection: string, place: SelectPlace, tagCondition =
   const { startNs, endNs } = intersection(range, ALL_TIME)
   const conditions = [`time >= ${startNs}`, `time <= ${endNs - 1n}`, where && `(${where})`, tagCondition]
   const from = `${quoteName(retentionPolicy)}.${quoteName(measurement)}`
-  return `SELECT ${selection} FROM ${from} WHERE ${conditions.filter((text) => text !== '').join(' AND ')}`
+  const rows = `${from} WHERE ${conditions.filter((text) => text !== '').join(' AND ')}`
+  if (!place.isWrapped) return `SELECT ${selection} FROM ${rows}`
+  // The outer query chooses the shard groups, and the subquery chooses the rows.
+  return `SELECT ${selection} FROM (SELECT * FROM ${rows} GROUP BY *) WHERE time <= ${ALL_TIME.endNs - 1n}`
 }
