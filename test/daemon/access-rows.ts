@@ -36,6 +36,8 @@ const HTTP = `
   401 401 401 403 403 404  POST /api/v2/orgs/0000000000000001/members
   401 401 401 200 200 200  GET /api/v2/orgs/0000000000000001/members
   401 401 401 200 200 200  GET /api/v2/resources
+  401 401 401 404 404 404  GET /api/v2/backup/metadata
+  401 401 401 404 404 404  POST /api/v2/restore/kv
   401 401 401 405 405 405  PUT /api/v2/orgs/0000000000000001
   401 401 401 405 405 405  POST /api/v2/buckets/db%2Fautogen/labels
   401 401 401 405 405 405  PUT /api/v2/buckets/db%2Fautogen

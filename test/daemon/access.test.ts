@@ -45,7 +45,7 @@ beforeAll(async () => {
   }
   socketPath = path.join(db.dataDir, 'http.sock')
   const unixSocket = { path: socketPath, mode: 0o600, group: '' }
-  both = await openTestPostgres(db, { isAuthEnabled: true }, { sharedSecret: SECRET, unixSocket })
+  both = await openTestPostgres(db, { isAuthEnabled: true }, { sharedSecret: SECRET, unixSocket, dataDir: db.dataDir })
 })
 
 afterAll(async () => {

@@ -31,11 +31,19 @@ export const MEMBER_DAMAGE_HINT =
   'the node gets lost rows from the others automatically; if this persists, run hyperbyte debug damage on that node'
 const ASK_THERE = 'hyperbyte debug status on that node says more'
 
+export const BACKUP_CALL_PROBE = 'influx backup'
+export const BACKUP_CALL_TROUBLE = {
+  code: 'influx_backup_refused',
+  severity: 'warning',
+  hint: 'change that job to hyperbyte backup --host URL --repo DIR, or to hyperbyte restore. The warning ends two days after the last call',
+} as const
+
 /** By the name of the probe that fails. */
 const PROBE_TROUBLES = new Map<string, Omit<Trouble, 'text'>>([
   ['ready', { code: 'read_only', severity: 'critical', hint: 'check its disk: run hyperbyte doctor on that node' }],
   ['stored data', { code: 'data_damaged', severity: 'critical', hint: MEMBER_DAMAGE_HINT }],
   ['safety check', SAFETY_TROUBLE],
+  [BACKUP_CALL_PROBE, BACKUP_CALL_TROUBLE],
   ['metadata', { ...METADATA_TROUBLE, hint: ASK_THERE }],
   ['certificate', { code: 'certificate_ends', severity: 'warning', hint: ASK_THERE }],
   ...SECTIONS.flatMap(({ key, outage }) =>

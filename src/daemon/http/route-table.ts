@@ -26,6 +26,7 @@ import { DEBUG_PATH, serveDebug } from './routes/debug.js'
 import { serveFaults } from './routes/faults.js'
 import { serveHashes } from './routes/hashes.js'
 import { serveHealth, serveReady } from './routes/health.js'
+import { refuseInfluxdbBackup } from './routes/influxdb-backups.js'
 import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
 import { servePing } from './routes/ping.js'
@@ -181,6 +182,8 @@ export function findRoute(path: string): Route | undefined {
 export const PREFIX_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [DEBUG_PATH, DEBUG],
   [`${CHECKPOINTS_PATH}/`, CHECKPOINTS],
+  ['/api/v2/backup/', api('ping', ['GET'], refuseInfluxdbBackup)],
+  ['/api/v2/restore/', api('ping', ['POST'], refuseInfluxdbBackup)],
   ...resources('/', ['GET', 'POST', 'PUT', 'PATCH', 'DELETE']),
 ])
 

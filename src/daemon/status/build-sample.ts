@@ -12,6 +12,7 @@ import {
 } from '../../client/documents/server-sample.js'
 import { safetySection } from '../../client/sections/safety-section.js'
 import { type FoundSection, measureSections, NODE_SECTIONS, sampleOf } from '../../client/sections/sections.js'
+import { BACKUP_CALL_PROBE } from '../../client/verdict/node-reasons.js'
 import { thisMachine } from '../../config/this-machine.js'
 import {
   type DatabaseInsight,
@@ -29,6 +30,7 @@ import { newestNote } from '../debug/to-debug-backup.js'
 import { nameForSample } from '../metrics/name-counters.js'
 import { REQUEST_COUNTERS } from '../metrics/request-counters.js'
 import type { RequestMetrics } from '../metrics/request-metrics.js'
+import type { BackupCalls } from './backup-calls.js'
 import { clientSamples, refusalSamples } from './client-samples.js'
 import type { GrowthHistory } from './growth-history.js'
 import type { SlowFacts } from './process-facts.js'
@@ -60,6 +62,7 @@ interface SampleFacts extends SampleSources {
   readonly writeLatency: HistogramSample
   readonly queryLatency: HistogramSample
   readonly slow: SlowFacts
+  readonly backupCalls: BackupCalls
   readonly growth: GrowthHistory
   /** Why the cluster lets this node take no writes; null = it does, undefined = a single node. */
   readonly refusal: string | null | undefined
@@ -145,6 +148,9 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
       ...safetySection
         .reasons(engine.failedChecks())
         .map(({ text }) => ({ name: 'safety check', isPassing: false, message: text })),
+      ...facts.backupCalls
+        .troubles(nowMs)
+        .map(({ text }) => ({ name: BACKUP_CALL_PROBE, isPassing: false, message: text })),
       ...metadataProbes(engine),
       ...sections.flatMap(sectionProbes),
       ...certificateProbes(requests.counts.certificateEndSeconds * 1000, nowMs),

@@ -7,6 +7,7 @@ import type { HistogramSample, ServerSample } from '../../client/documents/serve
 import { judgeServer } from '../../client/verdict/judge-server.js'
 import { HyperbyteError } from '../../engine/index.js'
 import type { ClusterControl, HttpSettings } from '../http/http-settings.js'
+import { BackupCalls } from './backup-calls.js'
 import { buildSample, type SampleSources } from './build-sample.js'
 import { withCluster } from './cluster-sample.js'
 import { GrowthHistory } from './growth-history.js'
@@ -29,6 +30,7 @@ export interface StatusSources extends SampleSources {
 export class ServerStatus implements NodeServer {
   /** Empty until the server listens. */
   listenUrl = ''
+  readonly backupCalls: BackupCalls
   readonly #sources: StatusSources
   readonly #facts: ProcessFacts
   readonly #growth = new GrowthHistory()
@@ -38,6 +40,7 @@ export class ServerStatus implements NodeServer {
 
   constructor(sources: StatusSources) {
     this.#sources = sources
+    this.backupCalls = new BackupCalls(sources.dataDir)
     this.#facts = new ProcessFacts(sources.dataDir)
     this.#timer = setInterval(() => void this.#watchGrowth(), WATCH_INTERVAL_MS)
     this.#timer.unref()
@@ -98,7 +101,10 @@ export class ServerStatus implements NodeServer {
       backupAgeMsMax,
       requestCounts: requests.counts,
       inputs: this.#sources.inputs,
-      switchTroubles: switchTroublesOf(this.#sources.engine, this.#sources.switchWatch),
+      switchTroubles: [
+        ...switchTroublesOf(this.#sources.engine, this.#sources.switchWatch),
+        ...this.backupCalls.troubles(nowMs()),
+      ],
       clients,
       cluster,
       refusal: this.#sources.cluster?.refusalOf('writes') ?? null,
@@ -122,6 +128,7 @@ export class ServerStatus implements NodeServer {
       writeLatency,
       queryLatency,
       growth: this.#growth,
+      backupCalls: this.backupCalls,
     }
     return buildSample({ ...this.#sources, ...measured, refusal: cluster?.refusalOf('writes') })
   }

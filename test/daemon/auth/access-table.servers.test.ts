@@ -136,6 +136,8 @@ test('a token with admin is refused only where an admin is', async () => {
 })
 
 const PUBLIC = /^\w+ \/(ping|status|health|ready|api\/v2\/setup|api\/v1\/session)/
+/** They refuse every login alike, with 404. */
+const OF_INFLUXDB_BACKUPS = / \/api\/v2\/(backup|restore)\//
 
 test.each([
   ['append:db', /^POST \S*\/write(_lp)?\?\w+=db|q=SHOW DATABASES$/],
@@ -148,7 +150,8 @@ test.each([
   const value = await createToken([scope])
   for (const request of REQUESTS) {
     const { status } = await send(value, request)
-    if (allowed.test(request) || PUBLIC.test(request)) expect([401, 403, 500], request).not.toContain(status)
+    if (OF_INFLUXDB_BACKUPS.test(request)) expect(status, request).toBe(404)
+    else if (allowed.test(request) || PUBLIC.test(request)) expect([401, 403, 500], request).not.toContain(status)
     else expect(status, request).toBe(403)
   }
 })
