@@ -1,13 +1,28 @@
 /** Stands in for a running InfluxDB 2.x: it answers `/ping` and the routes of `influx backup` from a table of responses. */
 
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { onTestFinished } from 'vitest'
+import { SETUP } from '../../../conformance/influxd-2.js'
 import { listen } from '../../../support/listen.js'
-
-export const OPERATOR_TOKEN = 'the-token-of-the-operator-in-all-tests'
 
 /** By the path below `/api/v2/backup/`. */
 export type Responses = Record<string, Buffer | ((response: ServerResponse) => void)>
+
+/** What InfluxDB 2.9.1 sent before and after the second step of running-version2.servers.test.ts. */
+const RECORDING = new URL('../../../fixtures/influxdb-2-backup.json.gz', import.meta.url)
+
+export function readRecording(): Record<string, Buffer>[] {
+  return JSON.parse(gunzipSync(readFileSync(RECORDING)).toString(), (_, value) =>
+    typeof value === 'string' ? Buffer.from(value, 'base64') : value,
+  )
+}
+
+/** By the paths of `Responses`, in base64. */
+export function saveRecording(states: readonly Record<string, string>[]): void {
+  writeFileSync(RECORDING, gzipSync(JSON.stringify(states), { level: 9 }))
+}
 
 /** A test may change `responses` at any time. */
 export async function mockVersion2(responses: Responses): Promise<{ url: string; responses: Responses }> {
@@ -18,7 +33,7 @@ export async function mockVersion2(responses: Responses): Promise<{ url: string;
     const name = url.replace('/api/v2/backup/', '')
     const found = responses[name]
     if (url === '/ping') response.writeHead(204).end()
-    else if (headers.authorization !== `Bearer ${OPERATOR_TOKEN}`) refuse(401, 'unauthorized', 'unauthorized access')
+    else if (headers.authorization !== `Bearer ${SETUP.token}`) refuse(401, 'unauthorized', 'unauthorized access')
     else if (typeof found === 'function') found(response)
     else if (found !== undefined) response.end(found)
     else if (name.startsWith('shards/')) refuse(404, 'not found', `shard ${name.slice('shards/'.length)} not found`)
