@@ -7,6 +7,8 @@ import { type ServerProcess, startServer } from './harness/server-process.js'
 
 /** Empty if there is none. */
 export const INFLUXD_2 = process.env['HYPERBYTE_INFLUXD2'] ?? ''
+/** The `influx` 2.8.0 that belongs to it; empty if there is none. */
+export const INFLUX_CLI = process.env['HYPERBYTE_INFLUX_CLI'] ?? ''
 
 export const SETUP = {
   username: 'root',
@@ -16,7 +18,7 @@ export const SETUP = {
   token: 'the-token-of-the-operator-in-all-tests',
 }
 
-export async function startInfluxd2(): Promise<ServerProcess> {
+export async function startInfluxd2({ isEmpty = false } = {}): Promise<ServerProcess> {
   const folder = mkdtempSync(path.join(tmpdir(), 'influxd-2-'))
   const server = await startServer({
     name: 'influxd 2',
@@ -32,7 +34,7 @@ export async function startInfluxd2(): Promise<ServerProcess> {
     isFolderTemporary: true,
     startMsMax: 120_000,
   })
-  await setUp(server.url)
+  if (!isEmpty) await setUp(server.url)
   return server
 }
 

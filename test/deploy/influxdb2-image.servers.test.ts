@@ -25,7 +25,7 @@ test('the variables set up a new volume once', async () => {
     expect(readdirSync(image.volume)).toEqual([])
   }
   expect(await image.run('influx ping')).toMatchObject({ exit: 4, stdout: '' })
-  await image.fail('influx apply -f x.yml', 1, 'has no templates')
+  await image.fail('influx stacks', 1, 'has no stacks')
 })
 
 test('old files win over the variables, and authentication outlives them', async () => {

@@ -55,6 +55,10 @@ describe.each(['data', 'restored'])('a released server of version 2: %s', (dataD
 
   test('it lists the same organization, buckets, mappings, users, tokens, logins, task and configuration', async () => {
     expect(Object.keys(answers.listings)).toHaveLength(8)
+    // A login now names the user of the request, and no longer itself.
+    const { name: user, id: userID } = await (await as('admin').send('/api/v2/me')).json()
+    for (const login of answers.listings['/private/legacy/authorizations'].authorizations)
+      Object.assign(login, { user, userID })
     for (const [route, listing] of Object.entries(answers.listings))
       expect(await (await as('admin').send(route)).json(), route).toMatchObject(listing)
   })

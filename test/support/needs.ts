@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, test } from 'vitest'
 import { INFLUXD_1, isInfluxdInstalled } from '../conformance/influxd.js'
-import { INFLUXD_2 } from '../conformance/influxd-2.js'
+import { INFLUX_CLI, INFLUXD_2 } from '../conformance/influxd-2.js'
 import { MINIO } from './local-minio.js'
 import { isLongTest } from './repetitions.js'
 
@@ -41,6 +41,7 @@ const CHECKS = {
   influxd: () => isInfluxdInstalled,
   'InfluxDB 1.12': () => INFLUXD_1 !== '',
   'InfluxDB 2': () => INFLUXD_2 !== '',
+  'influx CLI 2': () => INFLUX_CLI !== '',
   javac: runs('which', 'javac'),
   man: runs('man', '--version'),
   minio: () => MINIO !== null,

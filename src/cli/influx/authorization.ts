@@ -6,7 +6,7 @@ import { checkId } from './values.js'
 
 export interface Permission {
   readonly action: string
-  readonly resource: { readonly type: string; readonly id?: string; readonly orgID?: string }
+  readonly resource: { readonly type: string; readonly id?: string; readonly orgID?: string; readonly name?: string }
 }
 
 export interface Authorization

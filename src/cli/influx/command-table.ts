@@ -3,6 +3,7 @@
 import type { Commands } from './command.js'
 
 export const COMMAND_FILES: Readonly<Record<string, () => Promise<{ readonly commands: Commands }>>> = {
+  apply: () => import('./commands/apply.js'),
   auth: () => import('./commands/auth.js'),
   backup: () => import('./commands/backup.js'),
   bucket: () => import('./commands/bucket.js'),
@@ -14,21 +15,19 @@ export const COMMAND_FILES: Readonly<Record<string, () => Promise<{ readonly com
   restore: () => import('./commands/restore.js'),
   setup: () => import('./commands/setup.js'),
   task: () => import('./commands/task.js'),
+  telegrafs: () => import('./commands/telegrafs.js'),
   user: () => import('./commands/user.js'),
   v1: () => import('./commands/v1.js'),
   version: () => import('./commands/ping.js'),
   write: () => import('./commands/write.js'),
 }
 
-const TEMPLATES = 'templates, stacks or dashboards'
-
 /** What the server lacks for a command, and what to use instead. */
 export const LACKING: Readonly<Record<string, string>> = {
-  apply: TEMPLATES,
   'bucket-schema': 'explicit schemas',
   completion: 'completion for this command',
-  dashboards: TEMPLATES,
-  export: `${TEMPLATES}; hyperbyte export writes points`,
+  dashboards: 'dashboards',
+  export: 'export of templates; hyperbyte export writes points',
   'org create': 'second organization; keep tenants apart with buckets and tokens',
   'org delete': 'second organization, so its only one stays',
   'org members': 'members of organizations; hyperbyte user grant gives privileges',
@@ -38,10 +37,9 @@ export const LACKING: Readonly<Record<string, string>> = {
   scripts: 'invokable scripts',
   secret: 'secrets',
   'server-config': 'route for its settings; use hyperbyte config show',
-  stacks: TEMPLATES,
+  stacks: 'stacks; use influx apply without --stack-id',
   'task retry-failed': 'such command; use influx task run retry',
-  telegrafs: 'such command; use the routes at /api/v2/telegrafs',
-  template: TEMPLATES,
+  template: 'such command; influx apply without --force lists the resources of a template',
   'user update': 'way to rename a user; create the new one, and delete the old one',
 }
 
@@ -53,6 +51,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   organization: 'org',
   remove: 'rm',
   delete: 'rm',
+  set: 'update',
   update: 'set',
 }
 

@@ -28,6 +28,11 @@ export function print<T extends object>(
   return printText(alignWithTabs(flags['hide-headers'] ? rows : [Object.keys(columns), ...rows]))
 }
 
+/** A copy of a document without the keys, at any depth, that the original does not print. */
+export function without<T>(keys: readonly string[], document: T): T {
+  return JSON.parse(JSON.stringify(document, (key, value) => (keys.includes(key) ? undefined : value)))
+}
+
 export function deleted<T>(columns: Columns<T>): Columns<T> {
   return { ...columns, ...DELETED }
 }

@@ -5,12 +5,12 @@ import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { withoutLogin } from '../../client/address-login.js'
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import { encodeRaw } from '../../client/codec/raw-text.js'
 import { LineSplitter } from '../../client/codec/split-lines.js'
 import { readFilePieces } from '../read-input.js'
 import { talk } from '../talk/talk.js'
+import { download } from './download.js'
 import { failure } from './failure.js'
 
 export interface Input {
@@ -48,7 +48,7 @@ export async function* readPoints(input: Input): AsyncGenerator<Lines, void> {
   for (const file of input.files) yield* read(file, readFilePieces(file))
   for (const url of input.urls) {
     yield* withFolder(async function* (folder) {
-      await download(url, join(folder, 'download'))
+      await download(url, ({ body }) => pipeline(body ?? [], createWriteStream(join(folder, 'download'))))
       yield* read(new URL(url).pathname, readFilePieces(join(folder, 'download')))
     })
   }
@@ -122,19 +122,6 @@ async function* translateCsv(path: string, folder: string, input: Input): AsyncG
     for (const text of [...table.remarks, ...table.warnings]) talk.trouble(`WARN: ${text}`)
   } finally {
     table.close()
-  }
-}
-
-async function download(url: string, file: string): Promise<void> {
-  try {
-    const response = await fetch(url)
-    if (!response.ok) throw new Error(`the status is ${response.status}`)
-    await pipeline(response.body ?? [], createWriteStream(file))
-  } catch (error) {
-    const { message } = ((error as Error).cause ?? error) as Error
-    // The query of an address may have a token.
-    const shown = withoutLogin(url).split('?')[0]
-    throw failure(`cannot download ${shown}: ${message.replaceAll(url, shown)}`)
   }
 }
 

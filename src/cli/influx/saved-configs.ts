@@ -1,7 +1,7 @@
 /** The file of saved connections: TOML with a table for each name. Only its owner can read it, and a change replaces it atomically. */
 
 import { accessSync, chmodSync, constants, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
+import { devNull, homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parse, stringify } from 'smol-toml'
 import { FileDraft, followLink, makeDirectorySync } from '../../engine/client.js'
@@ -68,15 +68,18 @@ export class SavedConfigs {
 
   /** Creates the folder, and throws unless a file can be saved there. */
   prepare(): void {
+    if (this.path === devNull) return
     this.#attempt(() => {
-      // A rename would replace a device such as /dev/null.
+      // A rename would replace a device.
       if (statSync(this.path, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is no regular file')
       makeDirectorySync(dirname(this.path), 0o700)
       accessSync(dirname(followLink(this.path)), constants.W_OK)
     })
   }
 
+  /** The path /dev/null asks to save nothing. */
   save(): void {
+    if (this.path === devNull) return
     this.prepare()
     const content = `${stringify(Object.fromEntries(this.entries))}\n`
     const file = followLink(this.path)

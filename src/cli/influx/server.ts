@@ -18,6 +18,7 @@ export interface Request {
   readonly search?: Readonly<Record<string, string | number | boolean | undefined>>
   /** An object is sent as JSON. */
   readonly body?: object | Uint8Array
+  readonly accept?: string
 }
 
 export class Server {
@@ -71,7 +72,7 @@ export class Server {
   }
 
   /** A path without a leading slash is below `/api/v2`. */
-  async *read(route: string, { search = {}, body }: Request = {}): AsyncGenerator<string> {
+  async *read(route: string, { search = {}, body, accept }: Request = {}): AsyncGenerator<string> {
     const [method, path] = route.split(' ') as [ApiCall['method'], string]
     const given = Object.entries(search).filter(([, value]) => value)
     const isJson = body !== undefined && !(body instanceof Uint8Array)
@@ -79,7 +80,11 @@ export class Server {
       method,
       path: path.startsWith('/') ? path : `/api/v2/${path}`,
       search: new URLSearchParams(given.map(([key, value]): [string, string] => [key, String(value)])),
-      headers: { 'user-agent': 'influx (hyperbyte)', 'content-type': isJson ? 'application/json' : 'text/plain' },
+      headers: {
+        'user-agent': 'influx (hyperbyte)',
+        'content-type': isJson ? 'application/json' : 'text/plain',
+        ...(accept && { accept }),
+      },
       body: isJson ? JSON.stringify(body) : ((body as Uint8Array) ?? null),
     })
   }

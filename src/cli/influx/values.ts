@@ -1,4 +1,4 @@
-/** Parses the values of flags. */
+/** Parses and prints the values of flags. */
 
 import { secondsPer, type TimeUnit } from '../../engine/client.js'
 import { failure } from './failure.js'
@@ -7,14 +7,20 @@ const PART = /(\d+(?:\.\d+)?)(ms|us|µs|ns|[wdhms])/g
 const PASSWORD_LENGTH_MIN = 8
 
 /** A duration with Go's units, `d` and `w`. Returns undefined for ''. */
-export function parseSeconds(flag: string, text: string): number | undefined {
+export function parseSeconds(name: string, text: string): number | undefined {
   if (text === '') return undefined
   if (text !== '0' && text.replace(PART, '') !== '')
-    throw failure(`--${flag} must be a duration such as 72h, 30d or 1w, or 0 for no end`)
+    throw failure(`${name} must be a duration such as 72h, 30d or 1w, or 0 for no end`)
   const parts = Array.from(text.matchAll(PART), ([, count, unit]) => Number(count) * secondsPer(unit as TimeUnit))
   const seconds = parts.reduce((sum, part) => sum + part, 0)
   // Rounding must not turn a short duration into 0, which means forever.
   return seconds > 0 ? Math.max(1, Math.round(seconds)) : 0
+}
+
+/** As Go prints a duration: `720h0m0s`. */
+export function printSeconds(seconds: number | undefined, ofZero: string): string {
+  if (!seconds) return ofZero
+  return `${Math.floor(seconds / 3600)}h${Math.floor(seconds / 60) % 60}m${seconds % 60}s`.replace(/^0h(0m)?/, '')
 }
 
 /** Returns undefined for ''. */

@@ -1,6 +1,6 @@
 /**
  * Reads the credentials of a request in InfluxDB's order: `u` and `p` in the URL (both must be non-empty), then the
- * Authorization header as Bearer, Token or Basic. It verifies nothing.
+ * Authorization header as Bearer, Token or Basic, in any case of letters. It verifies nothing.
  */
 
 import { decodeLogin } from '../../client/decode-login.js'
@@ -21,17 +21,19 @@ export function readCredentials(authorization: string | undefined, params: Param
   const space = authorization.indexOf(' ')
   const scheme = space === -1 ? authorization : authorization.slice(0, space)
   const value = space === -1 ? '' : authorization.slice(space + 1)
-  switch (scheme) {
-    case 'Bearer':
+  switch (scheme.toLowerCase()) {
+    case 'bearer':
       return value === '' || value.includes(' ') ? { kind: 'none' } : { kind: 'bearer', token: value }
-    case 'Token': {
+    case 'token': {
       if (isTokenValue(value.trimStart())) return { kind: 'token', token: value.trimStart() }
       // Node gives a header as one character for each byte.
       const bytes = Buffer.from(value.replace(/^[ \t]+/, ''), 'latin1')
       return bytes.length === 0 || bytes.includes(':') ? splitPair(bytes) : { kind: 'token', token: decodeLogin(bytes) }
     }
+    case 'basic':
+      return readBasic(value)
     default:
-      return scheme.toLowerCase() === 'basic' ? readBasic(value) : { kind: 'none' }
+      return { kind: 'none' }
   }
 }
 

@@ -6,6 +6,11 @@ export function makeTokenValue(): string {
   return `hb_${randomBytes(32).toString('base64url')}`
 }
 
+/** 88 characters that end with `==`, by which scripts for InfluxDB 2.x find a token. None begins with `-`, as a flag does. */
+export function makeInfluxTokenValue(): string {
+  return `${randomBytes(64).toString('base64url').replace(/^-/, 'A')}==`
+}
+
 /** An ID of InfluxDB 2.x: 16 hexadecimal digits. */
 export function randomId(): string {
   return randomBytes(8).toString('hex')
@@ -27,5 +32,5 @@ export function hashTokenValue(value: string): string {
 
 /** For logs: a misconfigured client may send its token in place of a name. */
 export function hideTokenValues(text: string): string {
-  return text.replace(/hb_[\w-]{43}(?![\w-])/g, 'hb_[REDACTED]')
+  return text.replace(/hb_[\w-]{43}(?![\w-])/g, 'hb_[REDACTED]').replace(/[\w-]{86}(?:==|%3D%3D)/gi, '[REDACTED]')
 }

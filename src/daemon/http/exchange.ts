@@ -139,10 +139,14 @@ export class Exchange {
       ? isV2Path(this.path) || this.path === '/write' || this.path === '/query'
       : isV2Path(this.path) && (format === 'application/json' || this.path === `${V2_PATH}query`)
     const code = errorCodeOf(this.path, status)
-    const { contentType, body } = isV2
-      ? encodeError('application/json', text, isPretty, { code, message: this.errorDetails?.message ?? text })
-      : encodeError(format, text, isPretty, this.errorDetails)
     const isPlatformError = isV2 && this.isVersion2
+    // The management API of the client for Go takes each error with the key `error` for one of 1.x, with the code `invalid`.
+    const { contentType, body } =
+      isPlatformError && !/\/(write|query)$/.test(this.path)
+        ? { contentType: 'application/json', body: JSON.stringify({ code, message: text }) }
+        : isV2
+          ? encodeError('application/json', text, isPretty, { code, message: this.errorDetails?.message ?? text })
+          : encodeError(format, text, isPretty, this.errorDetails)
     if (isPlatformError) extraHeaders.push('X-Platform-Error-Code', code)
     this.body(isPlatformError && status === 409 ? 422 : status, contentType, body, ...extraHeaders)
   }

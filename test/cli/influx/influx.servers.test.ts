@@ -1,6 +1,9 @@
 /** Each command of `influx` against one server with authentication. The tests build on the setup, and on nothing else of each other. */
 
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -9,8 +12,8 @@ import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
 
-/** Each token and password of these tests has this word, or the prefix of a generated token. */
-const SECRET = /hush|hb_/
+/** Each token and password of these tests has this word, or the form of a generated token. */
+const SECRET = /hush|hb_|[\w-]{86}==/
 const TOKEN = '-hush-token-with-more-than-32-characters'
 const ORG = '0000000000000001'
 const ID = expect.stringMatching(/^[\da-f]{16}$/)
@@ -79,7 +82,7 @@ beforeAll(async () => {
   const setup = `setup --host ${server.url} -u ada -o family -b home -t ${TOKEN} --http-debug`
   await fails(`${setup} -f -p hush`, 'password is too short')
   await fails(`${setup} -p hush-hush`, 'setup was canceled')
-  await fails(`${setup} -f -p hush-hush --configs-path /dev/null`, 'cannot save')
+  await fails(`${setup} -f -p hush-hush --configs-path /dev/null/configs`, 'cannot save')
   expect(await text(setup, { stdin: 'hush-hush\n720\ny\n' })).toBe('User\tOrganization\tBucket\nada\tfamily\t\thome\n')
 })
 
@@ -96,12 +99,12 @@ test('setup saves its token in a private file, and works once', async () => {
   await fails('setup -f -u a -p hush-hush -o b -b c', 'instance has already been set up')
 })
 
-test('setup --json prints one object, without the token', async () => {
+test('setup --json prints one object without the token, and saves nothing in /dev/null', async () => {
   const empty = await serveBin(['--data-dir', join(folder, 'empty')], {
     environment: { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' },
   })
   try {
-    const setup = `setup --host ${empty.url} --configs-path other -f -u bob -p hush-hush -o lab -b Küche`
+    const setup = `setup --host ${empty.url} --configs-path /dev/null -f -u bob -p hush-hush -o lab -b Küche`
     expect(await json(setup)).toEqual({ user: 'bob', organization: 'lab', bucket: 'Küche' })
   } finally {
     await stopServed(empty)
@@ -168,6 +171,17 @@ test('write takes an argument, files, stdin and CSV, with a token that can only 
   await fails("write 'm v='", 'failed to write data: 400 Bad Request: unable to parse', { variables })
   await fails('write -b written -f gone.lp', 'cannot read gone.lp')
   await fails('write -b written --rate-limit 5MB/s', 'has no --rate-limit')
+})
+
+test('--skipRowOnError writes all other lines of a long gzipped file', async () => {
+  await newBucket('kiln')
+  const lines = Array.from({ length: 60_000 }, (_, at) => `kiln celsius=${at === 1 ? '' : 1} ${at}`)
+  writeFileSync(join(folder, 'kiln.lp.gz'), gzipSync(lines.join('\n')))
+  expect(await influx('write -b kiln -f kiln.lp.gz --skipRowOnError')).toMatchObject({
+    exit: 0,
+    stderr: 'invalid point on line 2: missing field value\n',
+  })
+  expect(await sumOf('kiln')).toBe('59999')
 })
 
 test('a refused write ends while its pipe stays open', async () => {
@@ -256,6 +270,57 @@ test('auth', async () => {
   await text(`bucket create -n by-operator -t ${(await json('auth create --operator')).token}`)
 })
 
+test('a token has the form of InfluxDB, which logs hide, and may name a missing bucket', async () => {
+  const { exit, stdout, stderr } = await influx(`auth create --write-bucket ${MISSING} --json`)
+  expect([exit, stderr]).toEqual([0, `WARN: no bucket has the ID ${MISSING}, so write grants nothing\n`])
+  const { id, token } = JSON.parse(stdout)
+  expect(token).toMatch(/^\w[\w-]{85}==$/)
+  await fails(`write -b home 'm v=1' -t ${token}`, '403')
+  await text(`auth delete -i ${id}`)
+  const search = new URLSearchParams({ u: token, p: 'x', db: token })
+  expect(await statusOf(`/query?${search}`, 'a:b')).toBe(401)
+  await expect.poll(server.log).toContain('[REDACTED]')
+  expect(server.log()).not.toContain(token.slice(0, 80))
+})
+
+test('the API takes the scheme in small letters, and its errors have only the keys of InfluxDB', async () => {
+  const write = { method: 'POST', headers: { authorization: `token ${TOKEN}` }, body: 'm v=1' }
+  expect((await fetch(`${server.url}/api/v2/write?bucket=home`, write)).status).toBe(204)
+  const setup = await fetch(`${server.url}/api/v2/setup`, { method: 'POST', body: '{}' })
+  expect(await setup.json()).toEqual({ code: 'conflict', message: 'onboarding has already been completed' })
+})
+
+test('apply names what it skips, and applies nothing of a template with alerts', async () => {
+  const files = join(import.meta.dirname, 'original/files')
+  await fails(`apply -f ${files}/garden.yml -f ${files}/alerts.yml --force yes`, 'has the CheckDeadman "silence"')
+  await fails(`apply -f ${files}/garden.yml`, 'create the Bucket "garden"')
+  await fails('bucket list -n garden', 'not found')
+  mkdirSync(join(folder, 'templates/inner'), { recursive: true })
+  cpSync(`${files}/garden.yml`, join(folder, 'templates/inner/garden.yml'))
+  await fails('apply -f templates --force yes', 'the template is empty')
+  const { stdout, stderr } = await influx('apply -R -f templates --force yes --json')
+  expect(stderr.match(/\w+ "\w+"(?= is skipped)/g)).toEqual([
+    'Dashboard "overview"',
+    'Variable "bed"',
+    'Label "outdoor"',
+  ])
+  const [bucket, telegraf, task] = JSON.parse(stdout)
+  expect(bucket).toEqual({ action: 'create', kind: 'Bucket', name: 'garden', id: ID })
+  expect((await json(`telegrafs -i ${telegraf.id}`)).config).toBe('[[inputs.cpu]]\n')
+  expect(await json(`task delete -i ${task.id}`)).toMatchObject({ description: 'one value a day', offset: '90s' })
+  await fails('apply --force yes', 'no valid YAML or JSON in line 2', { stdin: 'a: 1\nb: hush: [' })
+})
+
+test('apply and write download their input', async () => {
+  const template = 'kind: Bucket\nmetadata: { name: fetched }'
+  await using web = createServer(({ url }, response) => response.end(url === '/t.yml' ? template : 'm v=3 1'))
+  await once(web.listen(0, '127.0.0.1'), 'listening')
+  const address = `http://127.0.0.1:${(web.address() as AddressInfo).port}`
+  await text(`apply -u ${address}/t.yml --force yes`)
+  await text(`write -b fetched -u ${address}/points`)
+  expect(await sumOf('fetched')).toBe('3')
+})
+
 test('user', async () => {
   const user = await json('user create -n eve -p hush-first --http-debug')
   expect(user).toMatchObject({ id: ID, name: 'eve', status: 'active' })
@@ -316,9 +381,8 @@ test('v1 dbrp and v1 auth let a client of 1.x read a bucket', async () => {
   })
   expect(await table('v1 auth list --username bob')).toEqual([
     ['ID', 'Description', 'Username', 'v2 User Name', 'v2 User ID', 'Permissions'],
-    [login.id, 'grafana', 'bob', 'bob', login.userID, `[${login.permissions}]`],
+    [login.id, 'grafana', 'bob', 'ada', login.userID, `[${login.permissions}]`],
   ])
-  expect(await statusOf(`/api/v2/users/${login.userID}`, TOKEN)).toBe(200)
   await fails(`${create} bob --password hush-first`, 'already exists')
   await fails(`${create} ada --password hush-other`, 'already exists')
   expect(await influx(`${create} ada --password hush-hush`)).toMatchObject({
@@ -333,6 +397,8 @@ test('v1 dbrp and v1 auth let a client of 1.x read a bucket', async () => {
   expect(await read()).toBe(401)
   expect((await table(`v1 auth delete --id ${login.id}`))[1].at(-1)).toBe('true')
   await fails('v1 auth delete --username bob', 'not found')
+  // The original looks up this user after it has deleted the login.
+  expect(await statusOf(`/api/v2/users/${login.userID}`, TOKEN)).toBe(200)
   expect(await text('v1 shell', { stdin: 'SHOW DATABASES\n' })).toContain('\nold\n')
   expect((await json(`v1 dbrp delete --id ${mapping.id}`)).retention_policy).toBe('year')
 })
@@ -412,7 +478,7 @@ test('wrong usage exits with 1, and quotes no value', async () => {
   await fails('user create -n x -p two hush', 'too many arguments')
   await fails('bucket list -o a --org-id b', 'ambiguous org')
   await fails('bucket make', 'unknown command')
-  for (const line of ['apply -f x', 'org create -n x', 'secret list', 'telegrafs'])
+  for (const line of ['stacks', 'org create -n x', 'secret list'])
     await fails(line, 'is not supported: HyperbyteDB has no')
   expect((await runBin(['influx', 'v1', 'dbrp', 'create', '--help'])).stdout).toMatch(/--bucket-id VALUE +required/)
 })

@@ -10,11 +10,11 @@ test.each([
   ['1m500ms', 61],
   ['1ns', 1],
 ])('the duration %j has %s seconds', (text, seconds) => {
-  expect(parseSeconds('retention', text)).toBe(seconds)
+  expect(parseSeconds('--retention', text)).toBe(seconds)
 })
 
 test.each(['30', '-1h', '1h 2m', '1y'])('%j is no duration', (text) => {
-  expect(() => parseSeconds('retention', text)).toThrow('--retention must be a duration')
+  expect(() => parseSeconds('--retention', text)).toThrow('--retention must be a duration')
 })
 
 test('a count is a whole number', () => {

@@ -2,6 +2,7 @@
 
 import { RESOURCE_TYPES } from '../../../client/documents/token-documents.js'
 import { ORGANIZATION_ID } from '../../../engine/client.js'
+import { talk } from '../../talk/talk.js'
 import {
   ACTIONS,
   type Authorization,
@@ -51,10 +52,15 @@ export const commands: Commands = {
       const userID = flags.user ? (await findUser(server, { id: '', name: flags.user })).id : undefined
       const permissions = flags.operator ? onTypes(RESOURCE_TYPES) : isForAll ? await allAccess(server, userID) : chosen
       const body = { description: flags.description, userID, permissions }
-      await printTokens(
-        flags,
-        await server.ask('could not write auth with provided arguments', 'POST authorizations', { body }),
-      )
+      const what = 'could not write auth with provided arguments'
+      const token = await server.ask<Authorization>(what, 'POST authorizations', { body })
+      for (const {
+        action,
+        resource: { type, id, name },
+      } of token.permissions)
+        if (type === 'buckets' && id && !name)
+          talk.trouble(`WARN: no bucket has the ID ${id}, so ${action} grants nothing`)
+      await printTokens(flags, token)
     },
   }),
   'auth list': command({

@@ -27,7 +27,14 @@ interface Part {
 export const commands: Commands = {
   backup: command({
     summary: 'Add a backup of all buckets, or of one, to a directory',
-    flags: { ...SERVER, ...ORG, bucket: text('b'), 'bucket-id': text(), compression: text() },
+    flags: {
+      ...SERVER,
+      ...ORG,
+      bucket: text('b'),
+      'bucket-id': text(),
+      compression: text(),
+      'gzip-compression-level': text(),
+    },
     args: 'DIR',
     async run({ flags, args: [path], server }) {
       if (!path) throw failure('backup path must be specified as a single positional argument')

@@ -3,9 +3,9 @@
 import { type Commands, command } from '../command.js'
 import { failure } from '../failure.js'
 import { ORG, required, text, USUAL, type Values } from '../flags.js'
-import { type Columns, deleted, print } from '../print.js'
+import { type Columns, deleted, print, without } from '../print.js'
 import type { Server } from '../server.js'
-import { checkId, parseCount, parseSeconds, quote } from '../values.js'
+import { checkId, parseCount, parseSeconds, printSeconds, quote } from '../values.js'
 
 export interface Bucket {
   readonly id: string
@@ -22,6 +22,9 @@ const COLUMNS: Columns<Bucket> = {
   'Organization ID': ({ orgID }) => orgID,
   'Schema Type': () => 'implicit',
 }
+
+const printBuckets = (flags: Values<typeof USUAL>, shown: Bucket | Bucket[], columns = COLUMNS) =>
+  print(flags, columns, without(['rp', 'schemaType'], shown))
 
 const SETTINGS = { description: text('d'), retention: text('r'), 'shard-group-duration': text() }
 const CHOICE = { ...USUAL, ...ORG, id: text('i'), name: text('n') }
@@ -40,17 +43,17 @@ export const commands: Commands = {
       if ((await listBuckets(server, what, { name })).length > 0)
         throw failure(`${what}: 422 Unprocessable Entity: bucket with name ${name} already exists`)
       const [bucket] = await withPlainIds(server, what, [await server.ask(what, 'POST buckets', { body })])
-      await print(flags, COLUMNS, bucket)
+      await printBuckets(flags, bucket)
     },
   }),
   'bucket list': command({
     summary: 'List buckets',
     flags: { ...CHOICE, limit: text(), offset: text(), 'page-size': text() },
     async run({ flags, server }) {
-      if (flags.id || flags.name) return await print(flags, COLUMNS, [await findBucket(server, flags)])
+      if (flags.id || flags.name) return await printBuckets(flags, [await findBucket(server, flags)])
       const [offset = 0, limit] = [parseCount('offset', flags.offset), parseCount('limit', flags.limit)]
       const buckets = await listBuckets(server, 'failed to list buckets', { limit: ALL })
-      await print(flags, COLUMNS, buckets.slice(offset, offset + (limit || ALL)))
+      await printBuckets(flags, buckets.slice(offset, offset + (limit || ALL)))
     },
   }),
   'bucket update': command({
@@ -59,11 +62,7 @@ export const commands: Commands = {
     async run({ flags, server }) {
       const body = { name: flags.name || undefined, ...settingsOf(flags) }
       const route = `PATCH buckets/${checkId('bucket', flags.id)}`
-      await print(
-        flags,
-        COLUMNS,
-        await server.ask<Bucket>(`failed to update bucket ${quote(flags.id)}`, route, { body }),
-      )
+      await printBuckets(flags, await server.ask<Bucket>(`failed to update bucket ${quote(flags.id)}`, route, { body }))
     },
   }),
   'bucket delete': command({
@@ -72,7 +71,7 @@ export const commands: Commands = {
     async run({ flags, server }) {
       const bucket = await findBucket(server, flags)
       await server.ask(`failed to delete bucket ${quote(flags.id || flags.name)}`, `DELETE buckets/${bucket.id}`)
-      await print(flags, deleted(COLUMNS), bucket)
+      await printBuckets(flags, bucket, deleted(COLUMNS))
     },
   }),
 }
@@ -86,13 +85,11 @@ export async function findBucket(server: Server, { id, name }: { id: string; nam
   return bucket
 }
 
-/** As Go prints a duration: `720h0m0s`. */
-export function printSeconds(seconds: number | undefined, ofZero: string): string {
-  if (!seconds) return ofZero
-  return `${Math.floor(seconds / 3600)}h${Math.floor(seconds / 60) % 60}m${seconds % 60}s`.replace(/^0h(0m)?/, '')
-}
-
-async function listBuckets(server: Server, what: string, search: Record<string, string | number>): Promise<Bucket[]> {
+export async function listBuckets(
+  server: Server,
+  what: string,
+  search: Record<string, string | number>,
+): Promise<Bucket[]> {
   return await withPlainIds(
     server,
     what,
@@ -112,8 +109,8 @@ async function withPlainIds(server: Server, what: string, buckets: Bucket[]): Pr
 }
 
 function settingsOf(flags: Values<typeof SETTINGS>, secondsDefault?: number) {
-  const everySeconds = parseSeconds('retention', flags.retention) ?? secondsDefault
-  const shardGroupDurationSeconds = parseSeconds('shard-group-duration', flags['shard-group-duration'])
+  const everySeconds = parseSeconds('--retention', flags.retention) ?? secondsDefault
+  const shardGroupDurationSeconds = parseSeconds('--shard-group-duration', flags['shard-group-duration'])
   const hasRule = everySeconds !== undefined || Boolean(shardGroupDurationSeconds)
   return {
     description: flags.description || undefined,

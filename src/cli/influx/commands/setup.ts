@@ -7,8 +7,7 @@ import { text, toggle, USUAL, type Values } from '../flags.js'
 import { type Columns, print } from '../print.js'
 import { askNewPassword, askText } from '../prompts.js'
 import { SavedConfigs } from '../saved-configs.js'
-import { checkPassword, parseCount, parseSeconds, quote } from '../values.js'
-import { printSeconds } from './bucket.js'
+import { checkPassword, parseCount, parseSeconds, printSeconds, quote } from '../values.js'
 
 const COLUMNS: Columns<Record<'user' | 'organization' | 'bucket', string>> = {
   User: ({ user }) => user,
@@ -60,7 +59,7 @@ export const commands: Commands = {
 
 /** Without `--force`, asks for each missing value, and for a confirmation. */
 async function completeRequest(flags: Values<typeof FLAGS>) {
-  const given = parseSeconds('retention', flags.retention)
+  const given = parseSeconds('--retention', flags.retention)
   if (flags.force || flags.password) checkPassword(flags.password)
   const fill = async (name: 'username' | 'org' | 'bucket', noun: string) => {
     if (flags.force && flags[name] === '') throw failure(`--force needs --${name}`)

@@ -1,8 +1,8 @@
 /** `influx task`, with the runs and logs of tasks. */
 
 import { type Commands, command } from '../command.js'
-import { ORG, refused, required, text, USUAL } from '../flags.js'
-import { type Columns, print, printText } from '../print.js'
+import { ORG, refused, required, text, USUAL, type Values } from '../flags.js'
+import { type Columns, print, printText, without } from '../print.js'
 import { checkId, parseCount, quote } from '../values.js'
 import { readScript } from './query.js'
 
@@ -53,7 +53,7 @@ export const commands: Commands = {
     args: '[SCRIPT|@FILE|-]',
     async run({ flags, args, server }) {
       const body = { flux: await readScript(flags.file, args[0]) }
-      await print(flags, TASKS, await server.ask<Item>('failed to create task', 'POST tasks', { body }))
+      await printTasks(flags, await server.ask<Item>('failed to create task', 'POST tasks', { body }))
     },
   }),
   'task list': command({
@@ -61,9 +61,9 @@ export const commands: Commands = {
     flags: { ...USUAL, ...ORG, id: text('i'), 'user-id': text('n'), limit: text() },
     async run({ flags, server }) {
       const what = 'failed to list tasks'
-      if (flags.id) return await print(flags, TASKS, [await server.ask<Item>(what, `GET ${pathOf(flags.id)}`)])
+      if (flags.id) return await printTasks(flags, [await server.ask<Item>(what, `GET ${pathOf(flags.id)}`)])
       const search = { user: flags['user-id'], limit: parseCount('limit', flags.limit) || TASK_COUNT_MAX }
-      await print(flags, TASKS, (await server.ask<{ tasks: Item[] }>(what, 'GET tasks', { search })).tasks)
+      await printTasks(flags, (await server.ask<{ tasks: Item[] }>(what, 'GET tasks', { search })).tasks)
     },
   }),
   'task update': command({
@@ -73,7 +73,7 @@ export const commands: Commands = {
     async run({ flags, args: [script], server }) {
       const flux = flags.file || script ? await readScript(flags.file, script) : undefined
       const body = { flux, status: flags.status || undefined }
-      await print(flags, TASKS, await server.ask<Item>('failed to update task', `PATCH ${pathOf(flags.id)}`, { body }))
+      await printTasks(flags, await server.ask<Item>('failed to update task', `PATCH ${pathOf(flags.id)}`, { body }))
     },
   }),
   'task delete': command({
@@ -82,7 +82,7 @@ export const commands: Commands = {
     async run({ flags, server }) {
       const task = await server.ask<Item>('while finding task', `GET ${pathOf(flags.id)}`)
       await server.ask('while deleting', `DELETE ${pathOf(flags.id)}`)
-      await print(flags, TASKS, task)
+      await printTasks(flags, task)
     },
   }),
   'task run list': command({
@@ -111,6 +111,15 @@ export const commands: Commands = {
       await print(flags, LOGS, (await server.ask<{ events: Item[] }>('failed to list logs', route)).events)
     },
   }),
+}
+
+function printTasks(flags: Values<typeof USUAL>, shown: Item | Item[]): Promise<void> {
+  const asOriginal = ({ description, updatedAt, ...task }: Item): Item => ({
+    ...without(['influxdbVersion', 'owner', 'editors', 'awaitsSwitch'], task),
+    description: description || undefined,
+    updatedAt: updatedAt === task['createdAt'] ? undefined : updatedAt,
+  })
+  return print(flags, TASKS, Array.isArray(shown) ? shown.map(asOriginal) : asOriginal(shown))
 }
 
 function pathOf(task: string, run = ''): string {

@@ -4,7 +4,7 @@ import { talk } from '../../talk/talk.js'
 import { type Commands, command } from '../command.js'
 import { failure } from '../failure.js'
 import { ORG, required, SERVER, text, USUAL, type Values } from '../flags.js'
-import { type Columns, deleted, print, printText } from '../print.js'
+import { type Columns, deleted, print, printText, without } from '../print.js'
 import { askNewPassword } from '../prompts.js'
 import type { Server } from '../server.js'
 import { checkId, checkPassword, quote } from '../values.js'
@@ -21,11 +21,8 @@ export const commands: Commands = {
     flags: { ...USUAL, id: text('i', 'INFLUX_ORG_ID'), name: text('n', 'INFLUX_ORG') },
     async run({ flags, server }) {
       const search = { org: flags.name, orgID: flags.id }
-      await print(
-        flags,
-        COLUMNS,
-        (await server.ask<{ orgs: Named[] }>('failed to list orgs', 'GET orgs', { search })).orgs,
-      )
+      const { orgs } = await server.ask<{ orgs: Named[] }>('failed to list orgs', 'GET orgs', { search })
+      await print(flags, COLUMNS, without(['status'], orgs))
     },
   }),
   'user create': command({

@@ -39,6 +39,7 @@ export const commands: Commands = {
     async run({ flags, server }) {
       const search = { id: flags.id, bucketID: flags['bucket-id'], db: flags.db, rp: flags.rp, default: flags.default }
       const { content } = await server.ask<{ content: Mapping[] }>('failed to list dbrps', 'GET dbrps', { search })
+      if (flags.json) return await print(flags, COLUMNS, content)
       await print(
         flags,
         COLUMNS,

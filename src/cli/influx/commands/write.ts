@@ -42,8 +42,8 @@ export const commands: Commands = {
     flags: WRITE,
     args: '[LINES|@FILE|-]',
     async run({ flags, args, server }) {
-      requireOneBucket(flags)
-      const bucket = flags.bucket || checkId('bucket', flags['bucket-id'])
+      requireBucket(flags)
+      const bucket = flags['bucket-id'] ? checkId('bucket', flags['bucket-id']) : flags.bucket
       const send = async (lines: string, precision: string) => {
         const request = { search: { bucket, precision }, body: encodeRaw(lines) }
         await server.ask('failed to write data', 'POST write', request)
@@ -62,7 +62,7 @@ export const commands: Commands = {
     flags: { ...BUCKET, start: required(), stop: required(), predicate: text('p') },
     async run({ flags, server }) {
       const body = { start: flags.start, stop: flags.stop, predicate: flags.predicate }
-      requireOneBucket(flags)
+      requireBucket(flags)
       // On a server of version 1, the name of a database would cover all its policies.
       const { id } = await failAs(
         'failed to delete data',
@@ -73,8 +73,8 @@ export const commands: Commands = {
   }),
 }
 
-function requireOneBucket({ bucket, 'bucket-id': id }: Values<typeof BUCKET>): void {
-  if (bucket && id) throw failure('ambiguous bucket: use --bucket or --bucket-id, but not both')
+/** The ID wins over the name, which may come from a variable. */
+function requireBucket({ bucket, 'bucket-id': id }: Values<typeof BUCKET>): void {
   if (!bucket && !id) throw failure('must specify bucket ID or bucket name')
 }
 

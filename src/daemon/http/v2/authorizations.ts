@@ -8,6 +8,7 @@ import { RESOURCE_TYPES, tokenNameOf } from '../../../client/documents/token-doc
 import {
   bucketIdOf,
   bucketsIn,
+  findBucketById,
   HyperbyteError,
   idOfBucketName,
   type MetaState,
@@ -20,7 +21,7 @@ import {
 import { may } from '../../auth/may.js'
 import { hasPermission, mayOnResource } from '../../auth/rights-of-version-2.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
-import { randomId } from '../../auth/token-value.js'
+import { makeInfluxTokenValue, randomId } from '../../auth/token-value.js'
 import { waitForNodes } from '../routes/tokens.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { applyBucketChange } from './change-bucket.js'
@@ -133,15 +134,19 @@ async function create(call: Call): Promise<Reply> {
   const ownId = userIdOf(userOf(identity, metaOf(call)) ?? { name: '' })
   for (const text of rights.permissions)
     requirePermission(call, text.replace(/(?<=:orgs\/).+/, 'own').replace(ownId, 'own'))
+  // As in InfluxDB, an ID may be one that no bucket has.
+  const known = permissions.filter(({ id }) => id && findBucketById(metaOf(call), id))
   // A scope matches only the ID of an alias.
-  for (const bucket of requireWholeDatabases(call, permissions))
+  for (const bucket of requireWholeDatabases(call, known))
     if (bucket.policy.alias === undefined) await applyBucketChange(call, bucket, { kind: 'none' })
   const description = stringIn(call, 'description') ?? ''
   const name = tokenNameOf(description, randomId())
   const expiresMs = identity.kind === 'token' && !may(identity, 'admin') ? identity.token.expiresMs : undefined
   const admin = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
-  const { tokens } = await admin.create({
+  const value = makeInfluxTokenValue()
+  await admin.create({
     names: [name],
+    value,
     ...rights,
     without_tasks: !rights.scopes.includes('admin') && !hasPermission(rights, 'write:tasks'),
     expires_in_s: expiresMs && (expiresMs - Date.now()) / 1000,
@@ -151,7 +156,7 @@ async function create(call: Call): Promise<Reply> {
   })
   const meta = metaOf(call)
   const token = meta.tokens?.findLast((each) => each.name === name) ?? refuseMissing()
-  return { status: 201, document: describeToken(token, meta, tokens[0].value!) }
+  return { status: 201, document: describeToken(token, meta, value) }
 }
 
 async function change(call: Call): Promise<Reply> {

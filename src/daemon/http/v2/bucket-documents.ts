@@ -10,7 +10,7 @@ import {
   ORGANIZATION_ID,
   SECOND_NS,
 } from '../../../engine/index.js'
-import { type Call, metaOf, Refused, stringIn } from './resource-route.js'
+import { type Call, linksOf, metaOf, Refused, stringIn } from './resource-route.js'
 
 export const BUCKETS_PATH = '/api/v2/buckets'
 /** A duration has 63 bits of nanoseconds. */
@@ -35,7 +35,6 @@ export function describeBucket(bucket: NamedBucket, meta: MetaState) {
   }
   const id = shownIdOf(bucket, meta)
   const created = alias?.createdMs === undefined ? undefined : new Date(alias.createdMs).toISOString()
-  const self = `${BUCKETS_PATH}/${encodeURIComponent(id)}`
   return {
     id,
     orgID: ORGANIZATION_ID,
@@ -47,11 +46,8 @@ export function describeBucket(bucket: NamedBucket, meta: MetaState) {
     retentionRules: [rule],
     ...(created && { createdAt: created, updatedAt: created }),
     links: {
-      labels: `${self}/labels`,
-      members: `${self}/members`,
+      ...linksOf(`${BUCKETS_PATH}/${encodeURIComponent(id)}`),
       org: `/api/v2/orgs/${ORGANIZATION_ID}`,
-      owners: `${self}/owners`,
-      self,
       write: `/api/v2/write?org=${ORGANIZATION_ID}&bucket=${encodeURIComponent(id)}`,
     },
     ...(isVersion2(meta) && { labels: [] }),

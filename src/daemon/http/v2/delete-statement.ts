@@ -19,6 +19,7 @@ export interface DeleteOrder {
 }
 
 const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d{1,9})?(Z|[+-]\d{2}:\d{2})$/
+const EARLIEST = '1677-09-21T00:12:43.145224194Z'
 const COMPARISON =
   /([\s(]*)(?:([\p{L}_][\p{L}\p{N}_.-]*)|"((?:[^"\\]|\\.)+)")\s*(!?=|<>)\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+|[a-zµ][a-zµ\d]*)?)(?=[\s)]|$))([\s)]*)/uy
 /** In InfluxDB 2 or in InfluxQL these names are not tags. As tags they would match no series, or all. */
@@ -39,7 +40,9 @@ const AND = /and\b/iy
 /** Throws `invalid`. */
 export function deleteStatement({ retentionPolicy, start, stop, predicate, includesStop }: DeleteOrder): string {
   const [first, last] = [timeOf('start', start), timeOf('stop', stop)]
-  const conditions = [`time >= ${first}`, `time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
+  const conditions = [`time ${includesStop || isSameTime(start, stop) ? '<=' : '<'} ${last}`]
+  // The earliest time that InfluxQL can name is one nanosecond later.
+  if (!isSameTime(start, EARLIEST)) conditions.unshift(`time >= ${first}`)
   let measurement: string | null = null
   for (const [tag, operator, value] of comparisonsOf(predicate)) {
     if (NO_TAGS.has(tag) || tag.toLowerCase() === 'time')

@@ -7,7 +7,6 @@ import {
   bucketIdOf,
   bucketsIn,
   HyperbyteError,
-  type MetaState,
   ORGANIZATION_ID,
   organizationOf,
   type Privilege,
@@ -17,7 +16,7 @@ import { mayOnResource } from '../../auth/rights-of-version-2.js'
 import { requireWholeDatabases } from './authorizations.js'
 import { describePermission, type Permission, parsePermissions } from './permissions.js'
 import { type Call, isInactiveIn, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
-import { userIdOf } from './user-ids.js'
+import { userIdOf, userOf } from './user-ids.js'
 import { changePassword, changeUser, createUser, dropUser, requireAdmin } from './users.js'
 
 const PATH = '/private/legacy/authorizations'
@@ -25,9 +24,9 @@ const PATH = '/private/legacy/authorizations'
 export const serveLegacyLogins = resourceRoute(PATH, {
   GET: list,
   POST: create,
-  'GET /ID': (call) => ({ document: describe(requireLogin(call), metaOf(call)) }),
+  'GET /ID': (call) => ({ document: describe(requireLogin(call), call) }),
   'PATCH /ID': async (call) => ({
-    document: describe(await changeUser(call, requireLogin(call, true), stringIn(call, 'description')), metaOf(call)),
+    document: describe(await changeUser(call, requireLogin(call, true), stringIn(call, 'description')), call),
   }),
   'DELETE /ID': (call) => dropUser(call, requireLogin(call)),
   'POST /ID/password': (call) => changePassword(call, requireLogin(call)),
@@ -37,7 +36,7 @@ function list(call: Call): Reply {
   const { exchange } = call
   const [id, name] = [exchange.param('authID') || exchange.param('id'), exchange.param('token')]
   const authorizations = listLogins(call)
-    .map((user) => describe(user, metaOf(call)))
+    .map((user) => describe(user, call))
     .filter((each) => ['', each.id].includes(id) && ['', each.token].includes(name))
   if (authorizations.length === 0 && (id || name)) throw notFound('authorization not found')
   return { document: { links: { self: PATH }, authorizations } }
@@ -58,7 +57,7 @@ async function create(call: Call): Promise<Reply> {
     legacy: { description: stringIn(call, 'description') ?? '' },
     ...(isInactiveIn(call) && { isInactive: true }),
   })
-  return { status: 201, document: describe(user, metaOf(call)) }
+  return { status: 201, document: describe(user, call) }
 }
 
 /** Any user with a grant can log in as clients of 1.x do. A copy marks its user as a login before the first grant. */
@@ -77,8 +76,10 @@ function requireLogin(call: Call, needsNoGrant = false): User {
   return user
 }
 
-function describe(user: User, meta: MetaState) {
-  const id = userIdOf(user)
+/** A login has no owner here, so it names the client's user. The original `influx` looks that one up after it has deleted the login. */
+function describe(user: User, call: Call) {
+  const [id, meta] = [userIdOf(user), metaOf(call)]
+  const owner = userOf(call.identity, meta) ?? [...meta.users.values()].find(({ isAdmin }) => isAdmin) ?? user
   const permissions = [...user.grants].flatMap(([name, held]) => {
     const database = meta.databases.get(name)
     const actions = (['read', 'write'] as const).filter(
@@ -94,8 +95,8 @@ function describe(user: User, meta: MetaState) {
     description: user.legacy?.description ?? '',
     orgID: ORGANIZATION_ID,
     org: organizationOf(meta),
-    userID: id,
-    user: user.name,
+    userID: userIdOf(owner),
+    user: owner.name,
     permissions: permissions.map((permission) => describePermission(permission, meta)),
     links: { self: `${PATH}/${id}` },
   }

@@ -7,6 +7,7 @@ import { logChangeByRoute } from '../statement-log.js'
 import {
   type Call,
   denied,
+  linksOf,
   metaOf,
   notFound,
   Refused,
@@ -33,10 +34,9 @@ export const serveOrganizations = resourceRoute(ORGANIZATIONS_PATH, {
 })
 
 export function describeOrganization(name: string) {
-  const self = `${ORGANIZATIONS_PATH}/${ORGANIZATION_ID}`
   const links = {
     buckets: `/api/v2/buckets?org=${encodeURIComponent(name)}`,
-    self,
+    ...linksOf(`${ORGANIZATIONS_PATH}/${ORGANIZATION_ID}`),
     tasks: `/api/v2/tasks?org=${encodeURIComponent(name)}`,
   }
   return { links, id: ORGANIZATION_ID, name, description: '', status: 'active' }

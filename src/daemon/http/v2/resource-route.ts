@@ -83,6 +83,11 @@ function send(exchange: Exchange, reply: Reply): void {
   }
 }
 
+/** The links that each item has in InfluxDB. A request for a part that is missing here gets an error that says so. */
+export function linksOf(self: string) {
+  return { labels: `${self}/labels`, members: `${self}/members`, owners: `${self}/owners`, self }
+}
+
 export function metaOf({ context }: Pick<Call, 'context'>): MetaState {
   return context.engine.catalog.meta
 }

@@ -12,7 +12,17 @@ import { parseRfc3339 } from '../parse-rfc3339.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { tokenIdOf } from './authorizations.js'
 import { linkWith } from './paging.js'
-import { type Call, denied, metaOf, notFound, Refused, type Reply, resourceRoute, stringIn } from './resource-route.js'
+import {
+  type Call,
+  denied,
+  linksOf,
+  metaOf,
+  notFound,
+  Refused,
+  type Reply,
+  resourceRoute,
+  stringIn,
+} from './resource-route.js'
 import { userIdOf, userOf } from './user-ids.js'
 
 const LIMIT_DEFAULT = 100
@@ -128,7 +138,7 @@ function logsOf(runs: readonly RunDocument[]): Reply {
 function linkTask(task: TaskDocument, call: Call) {
   const meta = metaOf(call)
   const self = `${TASKS_PATH}/${task.id}`
-  const links = { self, runs: `${self}/runs`, logs: `${self}/logs` }
+  const links = { ...linksOf(self), runs: `${self}/runs`, logs: `${self}/logs` }
   return { links, ...task, org: organizationOf(meta), ownerID: ownerIdOf(task, meta) }
 }
 

@@ -8,7 +8,7 @@ import { may } from '../../auth/may.js'
 import { hasPermission } from '../../auth/rights-of-version-2.js'
 import { randomId } from '../../auth/token-value.js'
 import { logChangeByRoute } from '../statement-log.js'
-import { type Call, denied, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
+import { type Call, denied, linksOf, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
 
 type Action = 'read' | 'write'
 
@@ -83,14 +83,20 @@ function requireTelegraf(call: Call, action: Action): TelegrafConfig {
 function parseTelegraf(call: Call, id: string): TelegrafConfig {
   const text = stringIn(call, 'config')
   if (!text) throw new HyperbyteError('invalid', 'config must have the configuration as TOML; plugins is not supported')
-  const buckets: unknown = Object(call.body['metadata']).buckets ?? []
+  const buckets: unknown = Object(call.body['metadata']).buckets ?? bucketsIn(text)
   if (!Array.isArray(buckets) || buckets.some((name) => typeof name !== 'string'))
     throw new HyperbyteError('invalid', 'metadata.buckets must be a list of names')
   return { id, name: stringIn(call, 'name') ?? '', description: stringIn(call, 'description') ?? '', text, buckets }
 }
 
+/** As InfluxDB does, this finds the buckets of the outputs. Unlike there, a text with `${VARIABLES}` need not be valid TOML. */
+function bucketsIn(text: string): string[] {
+  const outputs = text.split(/^[ \t]*(?=\[)/m).filter((table) => table.startsWith('[[outputs.influxdb_v2]]'))
+  return outputs.flatMap((table) => /^[ \t]*bucket *= *["']([^"'\n]+)/m.exec(table)?.[1] ?? [])
+}
+
 function describe({ id, name, description, text, buckets }: TelegrafConfig) {
-  const links = { self: `${PATH}/${id}` }
+  const links = linksOf(`${PATH}/${id}`)
   return { id, orgID: ORGANIZATION_ID, name, description, config: text, metadata: { buckets }, labels: [], links }
 }
 

@@ -91,13 +91,12 @@ test('a token creates and deletes none with more rights than its own', async () 
   )
 })
 
-test('all access is an admin, and a permission by name or on a missing bucket is refused', async () => {
+test('all access is an admin, and a permission by name is refused', async () => {
   const { token } = await authorize([may('read', 'buckets'), may('write', 'buckets'), may('write', 'authorizations')])
   expect((await as(token!).influxql('SHOW USERS')).status).toBe(200)
   await expect(authorize([{ action: 'read', resource: { type: 'buckets', name: 'home' } }])).rejects.toMatchObject({
     statusCode: 400,
   })
-  await expect(authorize([may('read', 'buckets', 'f'.repeat(16))])).rejects.toMatchObject({ statusCode: 404 })
 })
 
 test('a token for a database of InfluxQL ends with it, although the next one has the same ID', async () => {

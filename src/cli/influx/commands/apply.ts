@@ -1,0 +1,118 @@
+/** `influx apply`: creates the buckets, tasks and Telegraf configurations of templates, through the routes for each of them. */
+
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { loadAll, type YAMLException } from 'js-yaml'
+import { readWholeFile } from '../../read-input.js'
+import { talk } from '../../talk/talk.js'
+import { type Commands, command } from '../command.js'
+import { download } from '../download.js'
+import { failure } from '../failure.js'
+import { list, ORG, refused, text, toggle, USUAL, type Values } from '../flags.js'
+import { planTemplate, type Resource } from '../plan-template.js'
+import { type Columns, print } from '../print.js'
+import { askText } from '../prompts.js'
+import type { Server } from '../server.js'
+import { quote } from '../values.js'
+import { listBuckets } from './bucket.js'
+
+/** `id` is set for a bucket that exists, and for each resource once it is applied. */
+type Step = Resource & { readonly action: 'create' | 'update' | 'skip'; id?: string | undefined }
+
+const COLUMNS: Columns<Step> = {
+  Kind: ({ kind }) => kind,
+  Name: ({ name }) => name,
+  Action: ({ action }) => action,
+  ID: ({ id }) => id,
+}
+const FLAGS = {
+  ...USUAL,
+  ...ORG,
+  file: list('f'),
+  'template-url': list('u'),
+  recurse: toggle('R'),
+  // The parser of YAML also reads JSON.
+  encoding: text('e'),
+  'env-ref': list(),
+  filter: list(),
+  force: text(),
+  quiet: toggle('q'),
+  'disable-color': toggle(),
+  'disable-table-borders': toggle(),
+  'stack-id': refused('it has no stacks'),
+  secret: refused('it has no secrets'),
+}
+
+export const commands: Commands = {
+  apply: command({
+    summary: 'Create the buckets, tasks and Telegraf configurations of a template',
+    flags: FLAGS,
+    async run({ flags, server }) {
+      if (!['', 'yes', 'true', 'conflict'].includes(flags.force)) throw failure('--force must be yes')
+      const steps: Step[] = []
+      for (const each of planTemplate(await readTemplates(flags), flags)) {
+        const { kind, name, request } = each
+        const [bucket] = kind === 'Bucket' ? await listBuckets(server, 'failed to check template impact', { name }) : []
+        steps.push({ action: bucket ? 'update' : request ? 'create' : 'skip', id: bucket?.id, ...each })
+        if (!request) talk.trouble(`WARN: the ${kind} ${quote(name)} is skipped: HyperbyteDB has no such resource`)
+      }
+      if (flags.force === '') await confirm(steps)
+      await applySteps(server, steps)
+      const shown = steps.map(({ request: _, ...step }) => step)
+      if (!flags.quiet) await print(flags, COLUMNS, shown)
+    },
+  }),
+}
+
+/** Like the original, it also reads stdin, unless that is a terminal. */
+async function readTemplates(flags: Values<typeof FLAGS>): Promise<unknown[]> {
+  const places = [...flags.file.flatMap((path) => filesIn(path, flags.recurse)), ...flags['template-url']]
+  const objects: unknown[] = []
+  for (const place of process.stdin.isTTY ? places : [...places, '-']) {
+    if (flags.encoding === 'jsonnet' || place.endsWith('.jsonnet'))
+      throw failure('Jsonnet is not supported', 'convert the template to JSON with the command jsonnet')
+    const content = await (/^https?:\/\//.test(place) ? download(place, (got) => got.text()) : readWholeFile(place))
+    try {
+      objects.push(loadAll(content))
+    } catch (error) {
+      // The parser's message quotes the lines, which may have a token.
+      const { reason, mark } = error as YAMLException
+      throw failure(`a template is no valid YAML or JSON in line ${(mark?.line ?? 0) + 1}: ${reason}`)
+    }
+  }
+  return objects.flat(2).filter((each) => each !== null)
+}
+
+function filesIn(path: string, recursive: boolean): string[] {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path]
+  const paths = readdirSync(path, { recursive, encoding: 'utf8' }).map((name) => join(path, name))
+  return paths.filter((each) => statSync(each).isFile()).sort()
+}
+
+async function confirm(steps: readonly Step[]): Promise<void> {
+  for (const { action, kind, name, request } of steps) {
+    const rules = request?.body['retentionRules']
+    if (request) talk.trouble(`${action} the ${kind} ${quote(name)}${rules ? ` with ${JSON.stringify(rules)}` : ''}`)
+  }
+  if (!(process.stdin.isTTY && /^y/i.test(await askText('Apply these resources? (y/N)', 'n'))))
+    throw failure('aborted application of template', 'add --force yes to apply it without a question')
+}
+
+/** Existing buckets change last, so that a refused task never shortens a retention. */
+async function applySteps(server: Server, steps: readonly Step[]): Promise<void> {
+  const created: string[] = []
+  try {
+    for (const step of ['create', 'update'].flatMap((action) => steps.filter((each) => each.action === action))) {
+      const { path, body } = step.request!
+      const what = `failed to ${step.action} the ${step.kind} ${quote(step.name)}`
+      const route = step.id ? `PATCH ${path}/${step.id}` : `POST ${path}`
+      step.id = (await server.ask<{ id: string }>(what, route, { body })).id
+      if (step.kind !== 'Bucket') created.push(`${path}/${step.id}`)
+    }
+  } catch (error) {
+    // A second attempt would create these again. New buckets stay, because clients may have written to them.
+    for (const path of created)
+      await server.ask(`failed to remove ${path}`, `DELETE ${path}`).catch(({ message }) => talk.trouble(message))
+    throw error
+  }
+}

@@ -1,0 +1,17 @@
+/** Downloads an input of `influx write` or `influx apply`. */
+
+import { withoutLogin } from '../../client/address-login.js'
+import { failure } from './failure.js'
+
+export async function download<T>(url: string, read: (response: Response) => Promise<T>): Promise<T> {
+  try {
+    const response = await fetch(url)
+    if (!response.ok) throw new Error(`the status is ${response.status}`)
+    return await read(response)
+  } catch (error) {
+    const { message } = ((error as Error).cause ?? error) as Error
+    // The query of an address may have a token.
+    const shown = withoutLogin(url).split('?')[0]
+    throw failure(`cannot download ${shown}: ${message.replaceAll(url, shown)}`)
+  }
+}
