@@ -1,14 +1,16 @@
-/** The way back into a mock with the routes, refusals and token scheme of InfluxDB 2.9.1. `histories` tries the real server. */
+/** The way back into InfluxDB 2.9.1, mostly into a mock with its routes, refusals and token schemes. */
 
 import { readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { SETUP } from '../../conformance/influxd-2.js'
+import { SETUP, startInfluxd2 } from '../../conformance/influxd-2.js'
 import { openOurServer, operatorOf } from '../../conformance/version-2/servers.js'
+import { ALL_TIME } from '../../daemon/http/v2/version-2-client.js'
 import { folderWith } from '../../operations/influx-files/make-influx-files.js'
 import { listen } from '../../support/listen.js'
+import { needs } from '../../support/needs.js'
 import { runHere } from '../../support/run-here.js'
 
 const CONFLICT =
@@ -48,7 +50,7 @@ async function openWayBack() {
   const run = (words: string) => runHere(words.split(' '), { cwd })
   const copyBack = (more = ' --yes') =>
     run(`backfill run --source ${url} --source-token-file token --to ${target} --token-file token${more}`)
-  return { ours, buckets, written, target, cwd, run, copyBack }
+  return { ours, url, buckets, written, target, cwd, run, copyBack }
 }
 
 test('each run carries all points, with their line breaks, and creates the new buckets', async () => {
@@ -101,3 +103,26 @@ test('a token file works at /write of InfluxDB 2.x, and a wrong one is refused',
   expect((await run(`import -d db --host ${target} --token-file token m.lp`)).exit).toBe(0)
   expect(written.get('db')).toBe('m s="a\nb" 1\n')
 })
+
+needs('InfluxDB 2').test(
+  '30,000 strings with line breaks reach the real server, by a backfill and by an import',
+  async () => {
+    const { ours, url, run } = await openWayBack()
+    const real = await startInfluxd2()
+    onTestFinished(real.stop)
+    const theirs = await operatorOf(real.url)
+    await ours.write('db', Array.from({ length: 30_000 }, (_, at) => `m s="line ${at}\nnext" ${at}`).join('\n'))
+    const copies = [
+      [`backfill run --source ${url} --source-token-file token --to ${real.url} --token-file token --yes`],
+      [
+        `export -d db --host ${url} --token-file token --out saved`,
+        `import -d db --host ${real.url} --token-file token saved`,
+      ],
+    ]
+    for (const commands of copies) {
+      expect((await theirs.send('POST', `/api/v2/delete?org=${SETUP.org}&bucket=db`, ALL_TIME)).status).toBe(204)
+      for (const command of commands) expect(await run(command)).toMatchObject({ exit: 0 })
+      expect(await theirs.show('SELECT s FROM m', 'db')).toEqual(await ours.show('SELECT s FROM m', 'db'))
+    }
+  },
+)

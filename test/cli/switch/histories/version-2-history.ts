@@ -7,7 +7,8 @@ import { version2Client } from '../../../daemon/http/v2/version-2-client.js'
 import type { Random } from '../../../support/random.js'
 import { DAYS, HOSTS, MEASUREMENTS, makeLines, makeTime } from './make-points.js'
 
-const NAMES = ['home', 'Küche °C', 'a/b', 'two.dots.', "it's", 'x,y=z']
+/** A number replaces `#`. A switch refuses two organizations that share a name, or its part before a slash. */
+const NAMES = ['home#', 'Küche °C#', 'a#/b', 'two.dots.#', "it's#", 'x,y=z#']
 /** Rights are tried with an invalid line, which leaves an organization empty. Only a client that may write gets 400. */
 const PROBE = 'invalid'
 
@@ -138,7 +139,7 @@ export class Version2History {
   }
 
   #newName(): string {
-    return `${this.#random.pick(NAMES)}${this.#count++}`
+    return this.#random.pick(NAMES).replace('#', `${this.#count++}`)
   }
 
   /** A bucket may begin with daily shards, which it keeps when it gets weekly ones. */
