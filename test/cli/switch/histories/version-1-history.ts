@@ -76,7 +76,9 @@ export class Version1History {
     const points: string[] = []
     for (const policy of this.#policies) {
       for (const { startNs, endNs } of DAYS) {
-        const text = `SELECT * FROM /./ WHERE time >= ${startNs} AND time < ${endNs} GROUP BY *`
+        // A query of several measurements would give a field one type in all of them.
+        const where = `WHERE time >= ${startNs} AND time < ${endNs}`
+        const text = MEASUREMENTS.map((name) => `SELECT * FROM ${quoteName(name)} ${where} GROUP BY *`).join(';')
         for (const { name, tags = {}, columns, values } of await run(url, text, policy)) {
           const series = JSON.stringify([policy.db, policy.rp, name, Object.entries(tags).filter(([, value]) => value)])
           for (const [time, ...cells] of values) {
@@ -170,14 +172,14 @@ interface Series {
   readonly values: unknown[][]
 }
 
-/** A statement of the admin. Numbers keep their digits. */
+/** Statements of the admin. Numbers keep their digits. */
 export async function run(url: string, q: string, { db = '', rp = '' } = {}): Promise<Series[]> {
   const { text } = await send(url, ADMIN, '/query', { q, db, rp, epoch: 'ns' }, '')
   expect(text, q).not.toContain('"error"')
   const { results } = JSON.parse(text, (_, value, { source }) =>
     typeof value === 'number' ? JSON.rawJSON(source) : value,
   )
-  return results[0].series ?? []
+  return results.flatMap(({ series = [] }) => series)
 }
 
 async function send(
