@@ -42,6 +42,7 @@ import {
 } from './plan-from-flags.js'
 import { guardOf, type PaceFlagValues, readingOptions } from './reading-options.js'
 import { refuseMixUp } from './refuse-mix-up.js'
+import { refuseMovedBuckets } from './refuse-moved-buckets.js'
 import { describeRememberedScope } from './remembered-scope.js'
 import { rememberedTarget } from './remembered-target.js'
 import { runLocked, type Surroundings } from './run-locked.js'
@@ -120,6 +121,11 @@ async function openAndRun(
     },
     async (source) => {
       refuseOtherKind(source, flags, begun === undefined || begun.readJournal().length === 0 ? undefined : saved)
+      if (source.kind === 'files' && source.version2)
+        refuseMovedBuckets(
+          source,
+          state.begun().map((part) => part.readPlan()),
+        )
       const target = rememberedTarget(flags, state)
       if (source.kind === 'server' && !flags.yes) {
         const database = saved?.database ?? flags.databases[0]

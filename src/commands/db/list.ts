@@ -6,7 +6,7 @@ import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
 import { listDatabases, listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
-import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
+import { isDenied, readVersion2Target } from '../../operations/metadata/carry-aliases.js'
 
 const COLUMNS = [
   { name: 'DATABASE', align: 'left' },
@@ -45,7 +45,11 @@ export default class DbList extends BaseCommand {
 
 async function readDatabases(target: Target) {
   const names = await listDatabases(target)
-  const { buckets = [] } = (await readVersion2Target(target)) ?? {}
+  const version2 = await readVersion2Target(target).catch((error) => {
+    // A token that only appends may list its databases, but not their buckets.
+    if (!isDenied(error)) throw error
+  })
+  const buckets = version2?.buckets ?? []
   const bucketNames = new Map(buckets.map((each) => [`${each.database}/${each.retentionPolicy}`, each.name]))
   return await Promise.all(
     names.map(async (name) => ({ name, policies: await readPolicies(target, name, bucketNames) })),

@@ -35,10 +35,10 @@ export async function readDescriptions(source: HttpClient, database: string): Pr
   )
 }
 
-/** Undefined for a target of version 1. */
+/** Undefined for a target of version 1. Throws `denied`, because a refused login does not tell the version. */
 export async function readVersion2Target(target: Target): Promise<Version2Target | undefined> {
   if (target instanceof HttpClient) {
-    const { aliases = [], is_version_2 } = await listAliases(target)
+    const { aliases = [], is_version_2 } = await listAliases(target, isDenied)
     const buckets = aliases.map(({ name, database, retention_policy }) => ({
       name,
       database,
@@ -78,9 +78,14 @@ export async function carryAliases(target: Target, database: string, policies: r
   return refusals
 }
 
-export async function listAliases(source: HttpClient): Promise<AliasList> {
+export function isDenied(error: unknown): boolean {
+  return error instanceof ClientError && error.kind === 'denied'
+}
+
+/** A server that refuses the request, as InfluxDB does, has none. */
+export async function listAliases(source: HttpClient, isFatal?: typeof isDenied): Promise<AliasList> {
   const document = await source.getJson(ALIASES_PATH).catch((error) => {
-    if (!isRefused(error)) throw error
+    if (!isRefused(error) || isFatal?.(error)) throw error
   })
   return Object(document)
 }

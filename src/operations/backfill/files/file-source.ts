@@ -97,6 +97,14 @@ export class FileSource implements BackfillSource {
     this.noteDamages(this.#files.damages)
   }
 
+  /** Where the bucket of 2.x with this ID is now, and under which name. */
+  findBucket(id: string): { database: string; retentionPolicy: string; name: string } | undefined {
+    for (const { name: database, policies } of this.#files.databases) {
+      const policy = policies.find(({ alias }) => alias?.id === id)
+      if (policy) return { database, retentionPolicy: policy.name, name: policy.alias!.name }
+    }
+  }
+
   loginOf(user: string): InfluxUser | undefined {
     return this.#files.users.find(({ name }) => name === user)
   }

@@ -49,10 +49,14 @@ async function downloadCatalog(client: HttpClient): Promise<Catalog> {
     return decodeCatalog(boltOf(await buffer(client.readApi(METADATA_PATH))))
   } catch (cause) {
     if (cause instanceof ClientError && cause.kind === 'denied') {
-      throw new ClientError('denied', `${client.name} is an InfluxDB 2.x, and needs an operator's token for a copy`, {
-        cause,
-        hint: 'give the token of its setup with --source-token-file or HYPERBYTE_SOURCE_TOKEN; an all-access token is not enough. influx auth create --operator makes another',
-      })
+      throw new ClientError(
+        'denied',
+        `${client.name} has refused the login: it is an InfluxDB 2.x, and needs an operator's token for a copy`,
+        {
+          cause,
+          hint: 'give the token of its setup with --source-token-file or HYPERBYTE_SOURCE_TOKEN; an all-access token is not enough. influx auth create --operator makes another',
+        },
+      )
     }
     if (!(cause instanceof DamagedBolt || (cause instanceof ClientError && cause.status === 404))) throw cause
     throw new ClientError('unexpected', `${client.name}${METADATA_PATH} gives no backup: ${cause.message}`, {

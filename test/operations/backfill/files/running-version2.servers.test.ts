@@ -143,9 +143,27 @@ test('a server of version 2 with logins takes the copy, with the buckets under t
   onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
   const body = JSON.stringify({ ...SETUP, username: 'new', bucket: 'first', token })
   expect((await fetch(`${server.url}/api/v2/setup`, { method: 'POST', body })).status).toBe(201)
+  // A refused login must not leave a plan for version 1 behind.
+  expect((await backfill(cwd, `run --source ${url} --to ${server.url} --users`)).exit).toBe(5)
+  expect(filesIn(join(cwd, 'hyperbyte-backfill')).join()).not.toContain('plan')
   await succeed(cwd, `run --source ${url} --to ${server.url} --token-file token --users`)
   expect(await succeed(cwd, 'verify --token-file token')).toContain('9 values')
   expect(await clientFor(server.url, SETUP.token).sum('bucket: "°C 2"')).toBe('5')
+})
+
+test('a bucket that is renamed between two runs stops the second one before it writes', async () => {
+  const [before, after] = readRecording()
+  const { url, responses } = await mockVersion2(before)
+  const cwd = folderWith({})
+  await succeed(cwd, `run --source ${url} --data-dir copy --users`)
+  const metadata = Buffer.from(after['metadata'].toString('latin1').replaceAll('C 2"', 'C 3"'), 'latin1')
+  Object.assign(responses, after, { metadata })
+  expect(await backfill(cwd, 'run --users')).toMatchObject({
+    exit: 7,
+    text: expect.stringContaining('°C 2 has the name °C 3'),
+  })
+  Object.assign(responses, after)
+  expect(await succeed(cwd, 'run --users')).toContain('4 points with 9 values, 2 shards')
 })
 
 test.each([
