@@ -35,7 +35,8 @@ export async function runCommands(influx: Influx, host: string): Promise<Answer[
     const run = async () => (outcome = await influx(words, { cwd, stdin, environment })).stdout
     await expect.poll(run, { timeout: 60_000, interval: 300 }).toContain(awaited)
     const { exit, stdout } = outcome
-    if (name) saved[name] = /"id": "(\w+)"/.exec(stdout)?.[1] ?? ''
+    // A list of runs may begin with one that is only scheduled, and that vanishes when its task is paused.
+    if (name) saved[name] = stdout.match(/(?<="id": ")\w+/g)?.at(awaited ? -1 : 0) ?? ''
     const text = stdout.replaceAll(host, 'HOST')
     const shown = /^[[{n]/.test(text) ? fieldsOf(text) : linesOf(text).slice(0, isWhole ? undefined : 1)
     answers.push({ line, facts: [`exit ${exit}`, ...(exit === 0 ? shown : [])] })
