@@ -141,12 +141,11 @@ export class Exchange {
     const code = errorCodeOf(this.path, status)
     const isPlatformError = isV2 && this.isVersion2
     // The management API of the client for Go takes each error with the key `error` for one of 1.x, with the code `invalid`.
-    const { contentType, body } =
-      isPlatformError && !/\/(write|query)$/.test(this.path)
-        ? { contentType: 'application/json', body: JSON.stringify({ code, message: text }) }
-        : isV2
-          ? encodeError('application/json', text, isPretty, { code, message: this.errorDetails?.message ?? text })
-          : encodeError(format, text, isPretty, this.errorDetails)
+    const isManagementError = isPlatformError && !/\/(write|query)$/.test(this.path)
+    const details = isV2 ? { code, message: this.errorDetails?.message ?? text } : this.errorDetails
+    const { contentType, body } = isManagementError
+      ? { contentType: 'application/json', body: JSON.stringify({ code, message: text }) }
+      : encodeError(isV2 ? 'application/json' : format, text, isPretty, details)
     if (isPlatformError) extraHeaders.push('X-Platform-Error-Code', code)
     this.body(isPlatformError && status === 409 ? 422 : status, contentType, body, ...extraHeaders)
   }
