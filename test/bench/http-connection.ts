@@ -29,7 +29,7 @@ export class HttpConnection {
     socket.removeAllListeners('error')
     socket.on('error', (error) => this.#fail(error))
     socket.on('close', () => this.#fail(new Error('the server closed the connection')))
-    socket.on('data', (bytes) => this.#read(bytes))
+    socket.on('data', (bytes: Buffer) => this.#read(bytes))
   }
 
   /** Sends the parts one after another and resolves with the whole answer. One request at a time. */
@@ -74,12 +74,18 @@ export class HttpConnection {
   }
 }
 
-export function getHead(path: string): string {
-  return `GET ${path} HTTP/1.1\r\nHost: bench\r\n\r\n`
+export function getHead(path: string, headers: Record<string, string> = {}): string {
+  return headOf(`GET ${path}`, headers)
 }
 
-export function postHead(path: string, bodyLength: number): string {
-  return `POST ${path} HTTP/1.1\r\nHost: bench\r\nContent-Type: text/plain\r\nContent-Length: ${bodyLength}\r\n\r\n`
+export function postHead(path: string, bodyLength: number, headers: Record<string, string> = {}): string {
+  return headOf(`POST ${path}`, { 'Content-Type': 'text/plain', 'Content-Length': `${bodyLength}`, ...headers })
+}
+
+function headOf(target: string, headers: Record<string, string>): string {
+  let head = `${target} HTTP/1.1\r\nHost: bench\r\n`
+  for (const name in headers) head += `${name}: ${headers[name]}\r\n`
+  return `${head}\r\n`
 }
 
 export function queryPath(database: string, text: string): string {

@@ -11,6 +11,7 @@ export type LoadJob = {
   /** Of the servers, which take the batches in turn. */
   ports: number[]
   database: string
+  headers?: Record<string, string> | undefined
   path: string
   batches: LoadBatch[]
   connectionCount: number
@@ -28,7 +29,7 @@ const RETRY_PAUSE_MS = 100
 process.once('message', (job: LoadJob) => {
   load(job)
     .catch((error: unknown): LoadOutcome => ({ error: String(error) }))
-    .then((outcome) => process.send!(outcome, () => process.disconnect()))
+    .then((outcome) => process.send!(outcome, () => process.disconnect!()))
 })
 
 async function load(job: LoadJob): Promise<LoadOutcome> {
@@ -51,7 +52,7 @@ async function load(job: LoadJob): Promise<LoadOutcome> {
       const body = buffer.subarray(0, batch.length)
       readSync(file, body, 0, batch.length, batch.offset)
       const sentMs = performance.now()
-      const request = [postHead(`/write?db=${job.database}`, body.length), body]
+      const request = [postHead(`/write?db=${job.database}`, body.length, job.headers), body]
       let answer = await connection.send(request)
       for (let left = job.isRetried ? RETRY_COUNT_MAX : 0; answer.status >= 500 && left > 0; left--) {
         retryCount++

@@ -63,7 +63,7 @@ export function loadedFolder(workDir: string, kind: ServerKind): string {
 /** Starts a server on an empty folder and creates the database. */
 export async function startEmpty(kind: ServerKind, folder: string, purpose: StartPurpose = 'serve') {
   const server = await BenchServer.start(kind, folder, purpose)
-  await server.execute(`CREATE DATABASE ${DATABASE}`)
+  await (kind.createDatabase?.(server) ?? server.execute(`CREATE DATABASE ${DATABASE}`))
   return server
 }
 
@@ -77,6 +77,7 @@ export async function sendLoad(
     database: DATABASE,
     ...manner,
     ports: [server.port],
+    headers: server.kind.headers,
     path: load.path,
     batches: load.batches,
     connectionCount,

@@ -12,7 +12,7 @@ import { type BenchServer, findFreePort } from './bench-server.js'
 import { getHead, HttpConnection, postHead } from './http-connection.js'
 import { collectdPacket, promWriteRequest } from './input-encoders.js'
 import { startEmpty } from './measure-ingest.js'
-import { DATABASE, type ServerKind } from './server-kinds.js'
+import { DATABASE, INFLUXD_1, type ServerKind } from './server-kinds.js'
 
 /** The lists have a figure for each server. */
 export type InputResult = { input: string; pointsPerSecond: number[]; lostCounts: number[] }
@@ -153,7 +153,7 @@ function withSection(kind: ServerKind, section: string, port: number): ServerKin
     ...kind,
     command(request) {
       const command = kind.command(request)
-      const isInfluxd = command.file === 'influxd'
+      const isInfluxd = command.file === INFLUXD_1
       const path = isInfluxd ? command.args.at(-1)! : join(request.folder, 'hyperbyte.toml')
       appendFileSync(path, text)
       return isInfluxd ? command : { ...command, args: [...command.args, '--config', path] }

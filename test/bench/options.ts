@@ -4,6 +4,7 @@ import type { LoadShape } from './devops-load.js'
 import { DIMENSIONS, type DimensionName } from './loads/dimensions.js'
 import { REAL_LOADS, type RealLoadName } from './loads/real-loads.js'
 import { SETUPS, type Setup } from './measure-shapes.js'
+import type { DashboardOptions } from './open-dashboard/measure-open-dashboard.js'
 
 const DEFAULT_PARTS = ['ingest', 'recent', 'fresh', 'warm', 'dashboard', 'busy'] as const
 const PARTS = [
@@ -24,6 +25,7 @@ const PARTS = [
   'tenants',
   'buckets',
   'flux',
+  'open-dashboard',
   'console',
   'neighbours',
   'forms',
@@ -52,12 +54,17 @@ const PARTS = [
   'damage',
   'idle',
 ] as const
+const PEERS = ['victoria', 'influxd2'] as const
+const LANGUAGES = ['influxql', 'flux'] as const
+const GZIP_MODES = ['off', 'on'] as const
 const DIMENSION_NAMES = Object.keys(DIMENSIONS) as DimensionName[]
 const LOADS = ['tsbs' as const, ...(Object.keys(REAL_LOADS) as RealLoadName[])]
 
 export type Part = (typeof PARTS)[number]
 
-export type BenchOptions = {
+export type BenchOptions = DashboardOptions & {
+  /** The peers of the open dashboard. */
+  peers: readonly (typeof PEERS)[number][]
   parts: ReadonlySet<Part>
   loads: readonly (typeof LOADS)[number][]
   dimensions: readonly DimensionName[]
@@ -100,6 +107,7 @@ export type BenchOptions = {
 export const HELP = `usage: npm run bench -- [flags]
 
 Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes on two cores.
+HYPERBYTE_INFLUXD1, HYPERBYTE_INFLUXD2 and HYPERBYTE_VICTORIA_METRICS name the programs of the peers.
 
   --load NAME[,NAME]   tsbs, fleet, home, devices, events (all)
   --only PART[,PART]   by default, for each load:
@@ -127,6 +135,7 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
                          buckets (1000 against ten, each with a mapping and a token; --scale multiplies them);
                          tenants (100 and 1000 with a rollup each, and 10,000 users; --scale multiplies them);
                          flux (the panels of fleet and home, and common steps, beside our InfluxQL; --scale multiplies their days);
+                         open-dashboard (panels up to the present beside writes, against VictoriaMetrics and InfluxDB 2);
                          console (the time to its first chart, in Chromium; --scale multiplies the days);
                          version (time of --version); backup; import; backfill;
                          archive (fleet beside backup --log, and its restore; --scale multiplies a round);
@@ -145,7 +154,11 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --dimension NAME     only this one of shapes; may be repeated: ${DIMENSION_NAMES.join(', ')}
   --setup NAME[,NAME]  where shapes runs: ${SETUPS.join(', ')} (single); the others are compared with single, if it runs too
   --scale N            multiplies the days of fleet, home, devices and events (1)
-  --hosts N            hosts in tsbs (1000)
+  --hosts N            hosts in tsbs (1000) and in open-dashboard (100)
+  --days N             history of open-dashboard (7, or 1 with more than 100 hosts)
+  --peers NAME[,NAME]  peers of open-dashboard: ${PEERS.join(', ')}, or none (both)
+  --language NAME      language of open-dashboard: ${LANGUAGES.join(', ')} (both)
+  --gzip MODE          compression of the answers in open-dashboard: ${GZIP_MODES.join(', ')} (both)
   --hours N            hours in tsbs, a row each ten seconds (12)
   --quick              100 hosts, 2 hours, --scale 0.1, and shorter times
   --rounds N           fresh data folders per server (1)
@@ -168,8 +181,8 @@ Prints a table, and leaves all figures in bench-results/. Takes 15 to 30 minutes
   --seed N             another load and other queries (1)
   --skip-influxd       measure only ours
   --self               influxd against influxd
-  --beside DIR         another built checkout of ours instead of influxd
-  --keep DIR           keep the data of large-fleet and large-items in DIR, for the next run
+  --beside DIR         another built checkout of ours instead of influxd, or as a further peer of open-dashboard
+  --keep DIR           keep the data of large-fleet, large-items and open-dashboard in DIR, for the next run
   --profile DIR        leave processor profiles of our server in DIR
   --kinds              print profiles of the writes and warm panels by thread and kind of code; needs perf
 `
@@ -190,6 +203,10 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       'busy-seconds': { type: 'string' },
       'trickle-minutes': { type: 'string', default: '20' },
       hosts: { type: 'string' },
+      days: { type: 'string' },
+      peers: { type: 'string', multiple: true },
+      language: { type: 'string', multiple: true },
+      gzip: { type: 'string', multiple: true },
       hours: { type: 'string' },
       quick: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '1' },
@@ -216,7 +233,12 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
   if (values.help) return undefined
   const isQuick = values.quick
   const seed = parsePositive('seed', values.seed)
+  const hostCount = parsePositive('hosts', values.hosts ?? '100')
   return {
+    fleet: { hostCount, days: parsePositive('days', values.days ?? (hostCount > 100 ? '1' : '7')) },
+    peers: values.peers?.includes('none') ? [] : (parseNames('peers', values.peers, PEERS) ?? PEERS),
+    languages: parseNames('language', values.language, LANGUAGES) ?? LANGUAGES,
+    gzipModes: (parseNames('gzip', values.gzip, GZIP_MODES) ?? GZIP_MODES).map((mode) => mode === 'on'),
     parts: new Set(parseNames('only', values.only, PARTS) ?? DEFAULT_PARTS),
     dimensions: parseNames('dimension', values.dimension, DIMENSION_NAMES) ?? DIMENSION_NAMES,
     setups: parseNames('setup', values.setup, SETUPS) ?? ['single'],

@@ -18,7 +18,7 @@ export type PointOutcome = { seconds: number; requestCount: number; latenciesMs:
 process.once('message', (job: PointJob) => {
   writePoints(job)
     .catch((error: unknown): PointOutcome => ({ error: String(error) }))
-    .then((outcome) => process.send!(outcome, () => process.disconnect()))
+    .then((outcome) => process.send!(outcome, () => process.disconnect!()))
 })
 
 async function writePoints(job: PointJob): Promise<PointOutcome> {

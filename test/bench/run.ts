@@ -1,6 +1,6 @@
 /**
- * `npm run bench`: our server against a real influxd 1.x on this machine, by turns, on the same loads and queries. Prints
- * one table and leaves every figure in bench-results/. Needs Linux and an installed `influxd`; only ever talks to servers
+ * `npm run bench`: our server against a real InfluxDB 1.12.4 on this machine, by turns, on the same loads and queries. Prints
+ * one table and leaves every figure in bench-results/. Needs Linux and the programs of the peers; only ever talks to servers
  * it has started itself.
  */
 
@@ -50,6 +50,7 @@ import { measureTokens } from './measure-tokens.js'
 import { measureTrickle } from './measure-trickle.js'
 import { measureVersion } from './measure-version.js'
 import { measureViews } from './measure-views.js'
+import { measureOpenDashboard } from './open-dashboard/measure-open-dashboard.js'
 import { type BenchOptions, HELP, type Part, parseOptions } from './options.js'
 import { killOwnChildren } from './own-children.js'
 import { withProfile } from './profile-by-kind.js'
@@ -57,6 +58,7 @@ import { listFailures, type Measurements, renderReport } from './report/render-r
 import {
   hyperbyte,
   influxd,
+  influxd2,
   isVictoriaInstalled,
   onSmallMachine,
   type ServerKind,
@@ -210,6 +212,12 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
     announce('panels in Flux')
     measured.flux = await measureFlux(kinds, run)
   }
+  if (has('open-dashboard')) {
+    const peers = run.peers.map((peer) => (peer === 'victoria' ? victoriaMetrics() : influxd2()))
+    const checkouts = run.otherDir === undefined ? kinds.slice(-1) : kinds
+    const all = [...peers, ...checkouts.map(withoutStallProbe)]
+    measured.openDashboard = await measureOpenDashboard(all, { announce, ...run })
+  }
   if (has('console')) {
     measured.console = await measureConsole(withoutStallProbe(kinds.at(-1)!), {
       repository: REPOSITORY,
@@ -347,7 +355,7 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
 function findVictoria({ parts, isReferenceSkipped, isSelfComparison, otherDir }: BenchOptions): ServerKind | undefined {
   if (!parts.has('ingest') || isReferenceSkipped || isSelfComparison || otherDir !== undefined) return undefined
   if (isVictoriaInstalled()) return victoriaMetrics()
-  announce(`skipped: ${VICTORIA_METRICS} is not installed`)
+  announce(`skipped: ${VICTORIA_METRICS} is not on the PATH, and not in HYPERBYTE_VICTORIA_METRICS`)
   return undefined
 }
 

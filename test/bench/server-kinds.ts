@@ -1,17 +1,23 @@
 /**
- * How each server is started and asked: the real influxd with its default limits and the tsi1 index, VictoriaMetrics with its
- * defaults (it takes influxd's writes and answers in PromQL), and ours.
+ * How each server is started and asked: InfluxDB 1.12.4 with its default limits and the tsi1 index, InfluxDB 2.9.1 and
+ * VictoriaMetrics with their defaults, and ours. All take the writes of InfluxDB 1.x. Environment variables name the peers' programs.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { StartPurpose } from './bench-server.js'
-import { queryPath } from './http-connection.js'
+import type { BenchServer, StartPurpose } from './bench-server.js'
+import { getHead, postHead, queryPath } from './http-connection.js'
 import type { Question } from './query-families.js'
 import { timeCommand } from './time-command.js'
 
 export const DATABASE = 'benchmark'
+export const ORGANIZATION = 'benchmark'
 export const VICTORIA_METRICS = 'victoria-metrics'
+export const INFLUXD_1 = process.env['HYPERBYTE_INFLUXD1']
+
+const INFLUXD_2 = process.env['HYPERBYTE_INFLUXD2']
+const VICTORIA_PROGRAM = process.env['HYPERBYTE_VICTORIA_METRICS'] ?? VICTORIA_METRICS
+const TOKEN = 'the-token-of-the-benchmark'
 
 export type StartRequest = {
   folder: string
@@ -26,7 +32,14 @@ export type ServerKind = {
   name: string
   hasStallProbe: boolean
   hasInfluxql: boolean
+  hasResultCache?: true
   isProfiled?: true
+  /** The headers that its writes and queries need. */
+  headers?: Record<string, string>
+  /** Absent: the server takes `CREATE DATABASE`. */
+  createDatabase?(server: BenchServer): Promise<void>
+  /** Absent: queries see each point that was acknowledged. */
+  makeSearchable?(server: BenchServer): Promise<void>
   command(request: StartRequest): StartCommand
   /** Merges all files now. Absent: the server does so by itself when it is started to settle. */
   compact?(port: number): Promise<unknown>
@@ -45,15 +58,48 @@ export function influxd(name: string): ServerKind {
     hasStallProbe: false,
     ...INFLUXQL,
     command({ folder, dataDir, port, purpose }) {
+      if (!INFLUXD_1)
+        throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.12.4, or pass --skip-influxd')
       const configPath = join(folder, 'influxd.toml')
       writeFileSync(configPath, influxdConfig(dataDir, port, purpose))
-      return { file: 'influxd', args: ['-config', configPath], env: {} }
+      return { file: INFLUXD_1, args: ['-config', configPath], env: {} }
+    },
+  }
+}
+
+export function influxd2(): ServerKind {
+  if (!INFLUXD_2) throw new Error('set HYPERBYTE_INFLUXD2 to the influxd of InfluxDB 2.9.1, or leave it out of --peers')
+  return {
+    name: 'influxd2',
+    hasStallProbe: false,
+    ...INFLUXQL,
+    headers: { Authorization: `Token ${TOKEN}` },
+    command: ({ folder, dataDir, port }) => ({
+      file: INFLUXD_2,
+      args: [
+        '--reporting-disabled',
+        `--http-bind-address=127.0.0.1:${port}`,
+        `--bolt-path=${dataDir}/influxd.bolt`,
+        `--engine-path=${dataDir}/engine`,
+      ],
+      env: { INFLUXD_CONFIG_PATH: folder },
+    }),
+    async createDatabase(server) {
+      const setup = JSON.stringify({
+        username: 'root',
+        password: TOKEN,
+        org: ORGANIZATION,
+        bucket: DATABASE,
+        token: TOKEN,
+      })
+      const { status, body } = await server.request(postHead('/api/v2/setup', setup.length) + setup)
+      if (status !== 201) throw new Error(`the setup of influxd2 has failed: ${status} ${body.toString()}`)
     },
   }
 }
 
 export function isVictoriaInstalled(): boolean {
-  return spawnSync(VICTORIA_METRICS, ['-version']).error === undefined
+  return spawnSync(VICTORIA_PROGRAM, ['-version']).error === undefined
 }
 
 export function victoriaMetrics(): ServerKind {
@@ -61,8 +107,13 @@ export function victoriaMetrics(): ServerKind {
     name: VICTORIA_METRICS,
     hasStallProbe: false,
     hasInfluxql: false,
+    hasResultCache: true,
+    async makeSearchable(server) {
+      const { status } = await server.request(getHead('/internal/force_flush'))
+      if (status !== 200) throw new Error(`the flush of ${VICTORIA_METRICS} has failed: ${status}`)
+    },
     command: ({ dataDir, port }) => ({
-      file: VICTORIA_METRICS,
+      file: VICTORIA_PROGRAM,
       args: [`-storageDataPath=${dataDir}`, `-httpListenAddr=127.0.0.1:${port}`, '-retentionPeriod=100y'],
       env: {},
     }),
@@ -80,6 +131,7 @@ export function hyperbyte(repository: string, profileDir: string | undefined): S
   return {
     name: 'hyperbyte',
     hasStallProbe: true,
+    hasResultCache: true,
     compact: (port) =>
       timeCommand(repository, ['debug', 'compact', '--yes', '--wait', '--host', `http://127.0.0.1:${port}`]),
     ...INFLUXQL,

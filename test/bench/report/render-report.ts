@@ -39,6 +39,7 @@ import type { TokensResult } from '../measure-tokens.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import type { VersionResult } from '../measure-version.js'
 import type { ViewsResult } from '../measure-views.js'
+import type { OpenDashboardResult } from '../open-dashboard/measure-open-dashboard.js'
 import { archiveRows } from './archive-rows.js'
 import { clickhouseReadRows, clickhouseRows } from './clickhouse-rows.js'
 import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
@@ -47,6 +48,7 @@ import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
 import { historyRows, loadRows, memoryRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
 import { neighbourRows } from './neighbour-rows.js'
+import { openDashboardTables } from './open-dashboard-tables.js'
 import { repairRows } from './repair-rows.js'
 import { atMost } from './row.js'
 import {
@@ -88,6 +90,7 @@ export type Measurements = {
   tokens?: TokensResult
   neighbours?: NeighbourResult[]
   flux?: FluxResult[]
+  openDashboard?: OpenDashboardResult
   tenants?: TenantsResult
   buckets?: BucketsResult
   console?: ConsoleResult
@@ -174,7 +177,9 @@ export function renderReport(measured: Measurements): string {
     asked?.text ?? '',
     asked === undefined ? '' : asked.isMet ? 'yes' : 'NO',
   ])
-  return markdownTable([['what', 'influxd', 'ours', 'ratio', 'asked for', 'met'], ...cells])
+  const table = [['what', 'influxd', 'ours', 'ratio', 'asked for', 'met'], ...cells]
+  const tables = [table, ...openDashboardTables(measured.openDashboard)].filter((lines) => lines.length > 1)
+  return tables.map(markdownTable).join('\n\n')
 }
 
 /** What must never happen in a benchmark run: answers that differ, panels without rows, points that are missing. */
@@ -197,6 +202,7 @@ export function listFailures(measured: Measurements): string[] {
       .flatMap(({ statements }) => statements)
       .filter(({ difference, isExplained }) => difference !== undefined && !isExplained)
       .map(({ text, difference }) => `${text}: the answers differ\n    ${difference}`),
+    ...(measured.openDashboard?.differences ?? []),
     ...(measured.visible ?? [])
       .filter(({ visible, written }) => visible < written)
       .map(({ server, visible, written }) => `${server}: ${written - visible} points were not visible after their 204`),
