@@ -52,7 +52,7 @@ const LAYERS = {
   // Features.
   'sql-query': [],
   changes: ['state'],
-  views: ['state', 'write'],
+  views: ['ports', 'state', 'write'],
   repairs: ['ports', 'state', 'mutations', 'write', 'views'],
   backup: ['state', 'recovery', 'repairs'],
   replica: ['ports', 'state', 'mutations', 'upkeep', 'write', 'recovery'],

@@ -188,6 +188,7 @@ export {
 } from './ports/clickhouse-options.js'
 export type { EngineEvent } from './ports/engine-event.js'
 export type { EngineFaults, EngineLog, EngineOptions } from './ports/engine-options.js'
+export type { PausedSlice, PauseStep } from './ports/pause-step.js'
 export type { WriteFormat, WriteOutcome, WriteRequest } from './ports/write-request.js'
 export type { Catalog, QueryAuthorizer, QueryLimits, QueryObserver, QueryRequest } from './query/catalog.js'
 export { NO_LIMITS } from './query/catalog.js'
@@ -277,4 +278,4 @@ export {
   splitRecords,
 } from './wal/wal-record.js'
 export { describeUncounted, joinOutcomes } from './write/write-outcomes.js'
-export { describePause, type PausedSlice, type PauseStep, SERVER_PAUSE } from './write/write-pauses.js'
+export { describePause, SERVER_PAUSE } from './write/write-pauses.js'

@@ -234,6 +234,7 @@ export class LocalEngine implements Engine, WritePath {
       query: (request) => runQuery(request, { ...this.#stage(), writer }),
       writeRows: this.#writer.writeRows,
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
+      pauseWrites: (step) => agreement?.pauseWrites(step) ?? pauses.take(step),
       makeDurable,
       writtenCount: () => this.#counts.writtenCount,
     })

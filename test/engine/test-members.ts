@@ -100,6 +100,9 @@ export class TestMembers {
       checkWrite: () => 'quorum',
       readConsistency: 'one',
       learnChanges: async () => {},
+      pauseWrites: async (step) => {
+        for (let each = 1; each <= this.#engines.length; each++) await this.at(each).engine.pauses.take(step)
+      },
       confirm: async () => {},
     }
   }

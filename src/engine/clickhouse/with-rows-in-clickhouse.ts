@@ -35,6 +35,7 @@ export function withRowsInClickHouse(cluster: Agreement, names: () => SharedName
     checkQuery: (needs) => cluster.checkQuery(needs),
     checkWrite: () => cluster.checkWrite('quorum'),
     learnChanges: () => cluster.learnChanges(),
+    pauseWrites: (step) => cluster.pauseWrites(step),
     confirm: async () => {},
   }
 }

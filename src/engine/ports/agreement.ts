@@ -3,6 +3,7 @@
 import path from 'node:path'
 import type { AskedConsistency, Consistency } from '../domain/consistency.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
+import type { PauseStep } from './pause-step.js'
 
 /**
  * What a node catches up with. `metadata`: the changes that the nodes have agreed on. `confirmed-rows`: also the rows that a quorum has
@@ -48,6 +49,8 @@ export interface Agreement {
    * remove what the client writes now. Throws `unavailable` when that takes long.
    */
   learnChanges(): Promise<void>
+  /** Takes a step of a pause of writes on the voters. Throws `conflict` when one of them fails. */
+  pauseWrites(step: PauseStep): Promise<void>
   /**
    * Resolves when enough nodes have this node's log up to `sequence` on disk, and this node has applied the changes that they knew then.
    * Throws `write-timeout`.

@@ -46,6 +46,7 @@ import {
   type ViewPlace,
   withFloats,
 } from './target-types.js'
+import type { PausedWork } from './while-paused.js'
 
 export interface ComputeContext extends ViewPlace {
   readonly nowNs: bigint
@@ -58,6 +59,8 @@ export interface ComputeContext extends ViewPlace {
   /** As `ask`, for results that need not fit into memory. */
   readonly stream: (text: string, passedTypes?: readonly FieldType[]) => AsyncIterable<SeriesFrame>
   readonly writeRows: CatalogWriter['writeRows']
+  /** The only way in which a view deletes rows. See while-paused.ts. */
+  readonly whilePaused: (rows: BucketRun, work: PausedWork) => Promise<void>
   /** Turns a field of a rollup's table into floats, in one shard group. */
   readonly castToFloats: (table: TableName, field: string, group: TimeRange) => Promise<void>
   /** Throws when these buckets may no longer change: their raw data has expired meanwhile, or the view is gone. */
@@ -72,14 +75,39 @@ export async function computeBuckets(
   isFirstLook: boolean,
   context: ComputeContext,
 ): Promise<BucketList> {
-  const { state, view, ask, knownGaps } = context
-  const { measurement, range } = run
-  const { pause } = state.storage
-  if (view.rollup?.isTimed && range.endNs <= view.rollup.adoptedNs) {
+  const { view } = context
+  if (view.rollup?.isTimed && run.range.endNs <= view.rollup.adoptedNs) {
     await mergeLateValues(run, null, context)
     return NO_BUCKETS
   }
   const wanted = await selectRows(run, context)
+  let plan = await planBuckets(run, wanted, isFirstLook, context)
+  if (plan.stale.length > 0) {
+    // A client may have written beside the stale rows since they were read.
+    await context.whilePaused(run, async (remove) => {
+      plan = await planBuckets(run, wanted, isFirstLook, context)
+      for (const rows of plan.stale) await remove(conditionOf(rows))
+    })
+  }
+  const { written, differences, kept } = plan
+  const isKept = keptTest(kept)
+  await write(written, run, context)
+  if (view.rollup?.isTimed && isKept !== null) await mergeLateValues(run, isKept, context)
+  const shared = sharedRows(differences).find((row) => !isKept?.(row))
+  if (shared !== undefined) {
+    const problem = `the result at ${formatTime(shared.timeNs)} is outdated, but its point also has a field that the view does not compute`
+    const row = conditionOf({ range: { startNs: shared.timeNs, endNs: shared.timeNs + 1n }, series: [shared.tags] })
+    const remedy = `copy that field elsewhere, and run DELETE FROM ${printTarget(run, context)} WHERE ${row}`
+    throw new HyperbyteError('conflict', `${problem}; ${remedy}`)
+  }
+  return kept?.list ?? NO_BUCKETS
+}
+
+/** Compares the stored rows with the wanted ones. */
+async function planBuckets(run: BucketRun, wanted: SeriesRows[], isFirstLook: boolean, context: ComputeContext) {
+  const { state, view, knownGaps } = context
+  const { measurement, range } = run
+  const { pause } = state.storage
   const stored = await storedRows(run, context)
   // After the SELECT, so that it has each delete that the SELECT has seen.
   const missing = context.missingIn(measurement)
@@ -96,20 +124,13 @@ export async function computeBuckets(
       pause,
     )
   }
-  const isKept = kept !== null && kept.list.size > 0 ? kept.has : null
-  const { stale, written } = await finishWith(planChanges(stored, wanted, differences, isKept), pause)
+  const changes = await finishWith(planChanges(stored, wanted, differences, keptTest(kept)), pause)
   context.checkStillDue(range)
-  for (const rows of stale) await ask(`DELETE FROM ${printTarget(run, context)} WHERE ${conditionOf(rows)}`)
-  await write(written, run, context)
-  if (view.rollup?.isTimed && isKept !== null) await mergeLateValues(run, isKept, context)
-  const shared = sharedRows(differences).find((row) => !isKept?.(row))
-  if (shared !== undefined) {
-    const problem = `the result at ${formatTime(shared.timeNs)} is outdated, but its point also has a field that the view does not compute`
-    const row = conditionOf({ range: { startNs: shared.timeNs, endNs: shared.timeNs + 1n }, series: [shared.tags] })
-    const remedy = `copy that field elsewhere, and run DELETE FROM ${printTarget(run, context)} WHERE ${row}`
-    throw new HyperbyteError('conflict', `${problem}; ${remedy}`)
-  }
-  return kept?.list ?? NO_BUCKETS
+  return { ...changes, differences, kept }
+}
+
+function keptTest(kept: KeptRows | null): KeptRows['has'] | null {
+  return kept !== null && kept.list.size > 0 ? kept.has : null
 }
 
 function ownRows(part: SeriesRows, ownValues: OwnValues): SeriesRows {
@@ -234,7 +255,7 @@ function conditionOf({ range, series }: RowChanges['stale'][number]): string {
 }
 
 async function write(changed: readonly SeriesRows[], run: BucketRun, context: ComputeContext): Promise<void> {
-  const { database, view, nowNs, ask, writeRows } = context
+  const { database, view, nowNs, writeRows } = context
   const sampling = { ...context, view: { ...view, statement: { ...view.statement, limit: 1 } } }
   const floatsIn = async (range: TimeRange): Promise<string[]> => {
     if (view.rollup !== undefined) return floatSamples({ ...run, range }, context)
@@ -251,8 +272,9 @@ async function write(changed: readonly SeriesRows[], run: BucketRun, context: Co
   const rows = await withFloats(changed, run, context, floatsIn)
   for (const range of refusingGroups(rows, run, context)) {
     // The group has no rows left, and this frees its types.
-    const isEmpty = targetTypes({ ...run, range }, context).size === 0
-    if (isEmpty) await ask(`DELETE FROM ${printTarget(run, context)} WHERE ${during(range)}`)
+    const group = { ...run, range }
+    const isEmpty = (): boolean => targetTypes(group, context).size === 0
+    if (isEmpty()) await context.whilePaused(group, async (remove) => (isEmpty() ? remove(during(range)) : undefined))
   }
   const target = { database, retentionPolicy: view.targetPolicy, isView: true, isAnyAge: view.rollup !== undefined }
   let batch: SeriesRows[] = []

@@ -30,9 +30,16 @@ export async function freeStaleTypes({ measurement, range }: BucketRun, context:
     if (!hasStaleType({ rows, raw }, context) || !mayComputeAgain(raw, context)) continue
     if (await lacksRawPoints(raw, context)) continue
     await context.wake(raw)
-    context.checkStillDue(raw.range)
-    await context.ask(`DELETE FROM ${printTarget(rows, context)} WHERE ${during(rows.range)}`)
+    await context.whilePaused(rows, async (remove) => {
+      context.checkStillDue(raw.range)
+      if (!hasOtherField(rows, context)) await remove(during(rows.range))
+    })
   }
+}
+
+/** The raw data cannot give a client's field back. */
+function hasOtherField(rows: BucketRun, context: RetypeContext): boolean {
+  return [...targetTypes(rows, context).keys()].some((name) => parseRollupField(name) === null)
 }
 
 function hasStaleType({ rows, raw }: Record<'rows' | 'raw', BucketRun>, context: RetypeContext): boolean {

@@ -28,6 +28,8 @@ import type { ViewState } from '../state/views/view-state.js'
 import type { ComputeContext } from './compute-buckets.js'
 import { computeRuns, valueCounts } from './compute-runs.js'
 import { gapsFirst, planStep } from './plan-step.js'
+import type { RetypeContext } from './rollup-types.js'
+import { type PauseContext, whilePaused } from './while-paused.js'
 
 export interface ViewParts {
   readonly state: ViewState
@@ -35,6 +37,7 @@ export interface ViewParts {
   readonly query: RunQuery
   readonly writeRows: CatalogWriter['writeRows']
   readonly castToFloats: ComputeContext['castToFloats']
+  readonly pauseWrites: PauseContext['pauseWrites']
   /** Resolves when the written rows are synced, and a majority of the cluster has them. */
   readonly makeDurable: () => Promise<void>
   /** All points since the start, those of views included. */
@@ -94,7 +97,18 @@ export async function runStep(
     advance(parts, placed, { kind: 'wake', buckets: bucketListOf([run]), floorNs, missing: NOTHING_MISSING })
   try {
     await agreement?.catchUp('all-rows', 'a materialized view')
-    const context = { ...parts, database, view, nowNs, ask, stream, checkStillDue, missingIn, wake, seamNs, knownGaps }
+    const place = { ...parts, database, view, runId, ask }
+    const context: RetypeContext = {
+      ...place,
+      nowNs,
+      stream,
+      checkStillDue,
+      missingIn,
+      wake,
+      seamNs,
+      knownGaps,
+      whilePaused: (rows, work) => whilePaused(rows, work, place),
+    }
     const { failures, ...lists } = await computeRuns(runs, signal, context)
     await parts.makeDurable()
     const outcome = { failed: bucketListOf(failures), failure: failures[0] ?? null }

@@ -28,7 +28,7 @@ import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import { touchesOfWrite } from '../state/touches.js'
 import { refuseAll } from './write-outcomes.js'
-import { describePause, type WritePauses } from './write-pauses.js'
+import type { WritePauses } from './write-pauses.js'
 import type { WriteProofs } from './write-proofs.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
@@ -42,7 +42,7 @@ export interface WritePath {
   readonly turns: EventLoopTurns
   readonly shardGroups: ShardGroups
   readonly locks: SliceLocks
-  readonly pauses: Pick<WritePauses, 'hasSlice'>
+  readonly pauses: Pick<WritePauses, 'refusalOf'>
   readonly trustedClock: TrustedClock
   /** The time before which the policy's rollups take no points. */
   closedBefore(database: string, retentionPolicy: string): bigint
@@ -75,8 +75,8 @@ export async function storePoints(
     if (order.isRepair) return await checkAndStore(path, runtime, name, points, order)
     if (database.hasCopies) throw new HyperbyteError('invalid', COPIES_REFUSAL)
     const touches = touchesOfWrite(runtime.name, name, points.batch)
-    if (!order.isRestore && path.pauses.hasSlice(touches))
-      throw new HyperbyteError('unavailable', describePause(database.name))
+    const refusal = path.pauses.refusalOf(touches, order)
+    if (refusal !== null) throw refusal
     const leave = path.locks.tryEnter(touches) ?? (await path.locks.enterWithin(touches, LOCK_WAIT_MS_MAX))
     try {
       return await checkAndStore(path, runtime, name, points, order)
@@ -183,7 +183,7 @@ export async function storeIfPlain(
   if (checked === null || (path.proofs !== null && checked.newTypes.length > 0)) return false
   if (runtime.metadataMemory.check({ runtime, policy: rules, checked, nowNs: order.nowNs }) !== null) return false
   const touches = touchesOfWrite(runtime.name, policy.name, batch)
-  if (path.database(runtime.name)?.hasCopies || path.pauses.hasSlice(touches)) return false
+  if (path.database(runtime.name)?.hasCopies || path.pauses.refusalOf(touches, order) !== null) return false
   const leave = path.locks.tryEnter(touches)
   if (leave === null) return false
   await runtime.holds.changes.during(() => storeChecked(path, runtime, policy, checked, order)).finally(leave)

@@ -3,43 +3,33 @@
  * clients retry. It exists only in the memory of each node, and lapses unless the restore renews it. A pause that has lapsed or that a
  * restart has ended cannot be renewed. So a successful renewal proves that this node has acknowledged no write since the pause began.
  *
- * A pause may instead have a slice: it then refuses only the writes to those points, while the restore writes them. And while a whole
- * server is replaced, a pause without databases turns each refusal of a name or a login into such an error.
+ * A pause may instead have a slice: it then refuses only the writes to those points, while the restore writes them. The slice of a view
+ * is brief, so writes wait for its end. And while a whole server is replaced, a pause without databases turns each refusal of a name or
+ * a login into such an error.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import type { TableName } from '../domain/table-name.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import type { Region } from '../metadata/repair.js'
+import type { PausedSlice, PauseScope, PauseStep } from '../ports/pause-step.js'
+import type { PointOrder } from '../ports/write-request.js'
+import type { Touches } from '../state/slice-locks.js'
 
 /** The clients of a killed restore wait this long. */
 const LEASE_MS = 30_000
 /** Nothing renews this one. It has to last until an operator repeats a stopped restore. */
 const SERVER_LEASE_MS = 86_400_000
+const VIEW_WAIT_MS_MAX = 10_000
+const VIEW_POLL_MS = 20
 
-/** The times are decimal nanoseconds, and the end is exclusive. */
-export interface PausedSlice extends TableName {
-  readonly start: string
-  readonly end: string
-}
-
-interface PauseScope {
-  readonly databases: readonly string[]
-  readonly slice?: PausedSlice | undefined
-  readonly isForServer?: boolean
-}
-
-/** `sparesAbsent`: a cluster leaves out the nodes that it cannot reach. */
-export type PauseStep = { readonly id: string; readonly sparesAbsent?: boolean } & (
-  | ({ readonly kind: 'begin' } & PauseScope)
-  | { readonly kind: 'renew' | 'end' }
-)
+const HELD_BY_VIEW = new HyperbyteError('unavailable', 'a materialized view is deleting results here; try again')
 
 export interface WritePause {
   readonly databases: readonly string[]
   /** The metadata at the start of the pause. It still has the bucket names and privileges that the drop removes. */
   readonly meta: MetaState
-  readonly region: Region | undefined
+  readonly region: (Region & Pick<PausedSlice, 'isOfView'>) | undefined
   readonly isForServer: boolean
 }
 
@@ -80,8 +70,14 @@ export class WritePauses {
     return this.#pauses.size > 0 && this.list().some(({ isForServer }) => isForServer)
   }
 
-  hasSlice(touches: (region: Region) => boolean): boolean {
-    return this.#pauses.size > 0 && this.list().some(({ region }) => region !== undefined && touches(region))
+  /** The error for a write to a paused slice, or null. Restores and views pass their own slices. */
+  refusalOf(touches: Touches, { isRestore, isView }: PointOrder): HyperbyteError | null {
+    if (this.#pauses.size === 0) return null
+    for (const { region } of this.list()) {
+      if (region === undefined || (region.isOfView ? isView : isRestore) || !touches(region)) continue
+      return region.isOfView ? HELD_BY_VIEW : new HyperbyteError('unavailable', describePause(region.database))
+    }
+    return null
   }
 
   /** Throws `unavailable` while the database is paused. */
@@ -89,15 +85,20 @@ export class WritePauses {
     if (this.has(database)) throw new HyperbyteError('unavailable', describePause(database))
   }
 
-  /** Runs the write, unless its database is paused. */
+  /** Runs the write, unless its database is paused. Repeats it while the slice of a view refuses it. */
   async admit<T>(database: string, write: () => Promise<T>): Promise<T> {
-    this.check(database)
-    const running = write()
-    this.#running.set(running, database)
-    try {
-      return await running
-    } finally {
-      this.#running.delete(running)
+    for (let waitedMs = 0; ; waitedMs += VIEW_POLL_MS) {
+      this.check(database)
+      const running = write()
+      this.#running.set(running, database)
+      try {
+        return await running
+      } catch (error) {
+        if (error !== HELD_BY_VIEW || waitedMs >= VIEW_WAIT_MS_MAX) throw error
+      } finally {
+        this.#running.delete(running)
+      }
+      await sleep(VIEW_POLL_MS)
     }
   }
 

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, test, vi } from 'vitest'
 import { day, pointsOn, SUMS, ViewUnderTest } from './open-view.js'
 
 const ENERGY = 'CREATE MATERIALIZED VIEW energy ON db AS SELECT sum(v) AS wh FROM cpu GROUP BY time(1d), host'
@@ -42,6 +43,28 @@ test("a view fails rather than delete a client's field with its result, and the 
   expect(view.status.error).toContain('also has a field that the view does not compute')
   await view.db.ask(/DELETE FROM .*/.exec(view.status.error!)![0])
   expect(await view.db.ask('SELECT wh, kwh FROM energy')).toEqual([`energy | time=${day(2)} wh=3 kwh=null`])
+})
+
+test.each([0, 1, 2])('a point stays that a client writes after read %i of the stale results', async (readCount) => {
+  const view = await ViewUnderTest.open(RAW, ENERGY)
+  await view.db.ask(`DELETE FROM cpu WHERE time < ${day(2)}`)
+  const { pauses } = view.db.engine
+  const take = pauses.take.bind(pauses)
+  let written: Promise<unknown> | undefined
+  const write = () => (written = view.db.write(`energy,host=a kwh=5000 ${day(4, 1)}`))
+  if (readCount === 0) await write()
+  vi.spyOn(pauses, 'take').mockImplementation(async (step) => {
+    if (readCount === 1 && step.kind === 'begin' && written === undefined) await write()
+    if (readCount === 2 && step.kind === 'renew' && written === undefined) await Promise.race([write(), sleep(100)])
+    await take(step)
+  })
+  await view.after()
+  await written
+  expect(await view.db.ask('SELECT wh, kwh FROM energy')).toEqual([
+    `energy | time=${day(4, 1)} wh=null kwh=5000`,
+    `energy | time=${day(2)} wh=3 kwh=null`,
+  ])
+  expect(view.status.error).toBeNull()
 })
 
 test('a view with a wildcard drops the results of a field that a repair has renamed', async () => {

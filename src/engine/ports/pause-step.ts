@@ -1,0 +1,23 @@
+/** The steps of a pause of writes, as they travel between nodes. write/write-pauses.ts takes them. */
+
+import type { TableName } from '../domain/table-name.js'
+
+/** The times are decimal nanoseconds, and the end is exclusive. */
+export interface PausedSlice extends TableName {
+  readonly start: string
+  readonly end: string
+  /** Absent: the slice is of a restore. */
+  readonly isOfView?: boolean
+}
+
+export interface PauseScope {
+  readonly databases: readonly string[]
+  readonly slice?: PausedSlice | undefined
+  readonly isForServer?: boolean
+}
+
+/** `sparesAbsent`: a cluster leaves out the nodes that it cannot reach. */
+export type PauseStep = { readonly id: string; readonly sparesAbsent?: boolean } & (
+  | ({ readonly kind: 'begin' } & PauseScope)
+  | { readonly kind: 'renew' | 'end' }
+)
