@@ -22,7 +22,7 @@ const STAGES = {
   compaction: ['registry'],
   tier: ['registry'],
   query: ['influxql', 'metadata'],
-  flux: ['query'],
+  flux: ['kernel', 'query'],
   'flux-storage': ['influxql', 'metadata', 'query', 'flux'],
   storage: [
     'tier',

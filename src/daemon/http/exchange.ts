@@ -80,6 +80,10 @@ export class Exchange {
     return this.#requestId
   }
 
+  get isGzipWanted(): boolean {
+    return (this.req.headers['accept-encoding'] ?? '').includes('gzip')
+  }
+
   get influxdbVersion(): string {
     return this.isVersion2 ? INFLUXDB_2_VERSION : INFLUXDB_VERSION
   }

@@ -88,6 +88,8 @@ export interface HttpSettings extends ServiceSettings {
   readonly accessLog: AccessLog | null
   /** Largest request body, before and after unpacking. */
   readonly bodyBytesMax: number
+  /** The memory for the finished text of responses. */
+  readonly spanCacheBytesMax: number
   readonly connectionCountMax: number
   /** `timeoutMs` among them is the query timeout. */
   readonly limits: QueryLimits
@@ -130,6 +132,8 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   rates: { writes: 0, points: 0, queries: 0 },
   accessLog: null,
   bodyBytesMax: 25_000_000,
+  // A million gzipped rows of a time and a float.
+  spanCacheBytesMax: 24 * 2 ** 20,
   // 16 bodies of the largest size.
   bodiesInFlightBytesMax: 400_000_000,
   connectionCountMax: 0,

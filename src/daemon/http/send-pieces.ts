@@ -4,25 +4,17 @@
  * when the client asks for that.
  */
 
-import type { Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import { createGzip, gzip, gzipSync, constants as zlibConstants } from 'node:zlib'
-import { type FluxEvent, POOL_SHARES, type QueryEvent, type ResultReader } from '../../engine/index.js'
+import type { FluxEvent, QueryEvent, ResultReader } from '../../engine/index.js'
 import { refusalOfStatement } from '../clients/refusal.js'
 import type { SlowClients } from '../limits/slow-clients.js'
-import { reuse } from './encode/byte-writer.js'
+import { type Piece, reuse } from './encode/byte-writer.js'
 import type { ResultEncoder } from './encode/result-encoder.js'
 import type { Exchange } from './exchange.js'
+import { GzipMember } from './gzip-member.js'
 import { waitForClient } from './wait-for-client.js'
 
-const pack = promisify<Buffer, { level: number }, Buffer>(gzip)
-
-const NOTHING: Buffer = Buffer.alloc(0)
-
-const GZIP = { level: zlibConstants.Z_BEST_SPEED }
-/** Packing so much takes less time than a trip to the thread pool. */
-const SYNC_BYTES_MAX = 16 * 1024
+const NOTHING: Piece = Buffer.alloc(0)
 
 export interface Recipient {
   readonly exchange: Exchange
@@ -63,8 +55,8 @@ export async function sendPieces<Event extends { readonly kind: string }>(
     }
     last = piece
   }
-  if (sink === null) await sendWhole(exchange, encoder.contentType, last)
-  else await sink.end(last)
+  if (sink === null) sendWhole(exchange, encoder.contentType, last)
+  else sink.end(last)
   return byteCount
 }
 
@@ -78,78 +70,47 @@ function columnsOf(event: { readonly kind: string }): ResultReader['columns'] {
   return known.kind === 'chunk' ? known.chunk.columns : []
 }
 
-function isGzipWanted({ req }: Exchange): boolean {
-  return (req.headers['accept-encoding'] ?? '').includes('gzip')
-}
-
-async function sendWhole(exchange: Exchange, contentType: string, body: Buffer): Promise<void> {
-  if (!isGzipWanted(exchange)) {
-    exchange.body(200, contentType, body)
-    return
-  }
-  const packed = body.length <= SYNC_BYTES_MAX ? gzipSync(body, GZIP) : await POOL_SHARES.gzip(() => pack(body, GZIP))
-  exchange.body(200, contentType, packed, 'Content-Encoding', 'gzip')
+function sendWhole(exchange: Exchange, contentType: string, piece: Piece): void {
+  const body = exchange.isGzipWanted ? pack(new GzipMember(), piece, true) : piece
+  exchange.res.once('finish', () => reuse(body))
+  if (exchange.isGzipWanted) exchange.body(200, contentType, body, 'Content-Encoding', 'gzip')
+  else exchange.body(200, contentType, body)
 }
 
 interface Sink {
   /** Resolves when the next piece may be written; rejects when the client has left. */
-  write(piece: Buffer): Promise<void>
-  /** Resolves when all bytes have been given to the connection. */
-  end(last: Buffer): unknown
+  write(piece: Piece): Promise<void>
+  end(last: Piece): void
 }
 
 function openSink({ exchange, reader, slowClients }: Recipient, contentType: string): Sink {
   const { res } = exchange
   const headers = exchange.headers()
   headers.push('Content-Type', contentType)
-  const isPacked = isGzipWanted(exchange)
-  if (isPacked) headers.push('Content-Encoding', 'gzip')
+  const gzip = exchange.isGzipWanted ? new GzipMember() : null
+  if (gzip !== null) headers.push('Content-Encoding', 'gzip')
   res.writeHead(200, headers)
-  const { put, end } = isPacked ? packedOutput(res) : plainOutput(res)
-  const write = async (piece: Buffer): Promise<void> => {
-    if (!res.closed) await put(piece)
+  const put = (piece: Piece, isLast: boolean): void => {
+    const bytes = gzip === null ? piece : pack(gzip, piece, isLast)
+    if (!res.closed && bytes.length > 0) res.write(bytes, (error) => error || reuse(bytes))
+  }
+  const write = async (piece: Piece): Promise<void> => {
+    put(piece, false)
     reader.encodedBytes += piece.length
     await waitForClient(slowClients, res, reader)
     // For a fast reader `drain` comes at once, so other requests would not get a turn of the event loop.
     await nextTurn()
     if (res.closed) throw new Error('client went away')
   }
+  const end = (last: Piece): void => {
+    put(last, true)
+    res.end()
+  }
   return { write, end }
 }
 
-interface Output extends Pick<Sink, 'end'> {
-  /** Never waits for the client. */
-  put(piece: Buffer): unknown
-}
-
-function plainOutput(res: Writable): Output {
-  return {
-    put: (piece) => res.write(piece, (error) => error || reuse(piece)),
-    end: (last) => (last.length > 0 ? res.end(last) : res.end()),
-  }
-}
-
-/** It uses no pipe, whose backpressure would let a slow client keep a share of the thread pool. */
-function packedOutput(res: Writable): Output {
-  const packer = createGzip(GZIP)
-  let settle: () => void = () => undefined
-  packer.on('data', (bytes) => res.write(bytes))
-  packer.on('end', () => res.end())
-  packer.on('close', () => settle())
-  res.once('close', () => packer.destroy())
-  const packPiece = (piece: Buffer) =>
-    new Promise<void>((resolve) => {
-      settle = resolve
-      packer.write(piece, (error) => {
-        if (!error) reuse(piece)
-        resolve()
-      })
-    })
-  const end = (last: Buffer) =>
-    new Promise<void>((resolve) => {
-      settle = resolve
-      if (packer.destroyed) resolve()
-      else packer.end(last)
-    })
-  return { put: (piece) => POOL_SHARES.gzip(() => packPiece(piece)), end }
+function pack(gzip: GzipMember, piece: Piece, isLast: boolean): Buffer {
+  const packed = gzip.pack(piece, isLast)
+  reuse(piece)
+  return packed
 }

@@ -11,7 +11,7 @@ declare const WebAssembly: {
 }
 
 /** Numbers other than encodings, kinds, counts and sizes are places in `memory`. */
-interface Kernel {
+export interface Kernel {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pageCount: number): void }
   decodePage(
     page: number,
@@ -24,6 +24,24 @@ interface Kernel {
     size: number,
     presence: number,
   ): number
+  prepareNumbers(): void
+  writeFloat(at: number, value: number): number
+  writeSigned(at: number, value: bigint): number
+  writeTime(at: number, timeNs: bigint, offsetSeconds: number): number
+  beginRows(columns: number, columnCount: number, firstBit: number, isJson: boolean, hasZone: boolean): void
+  encodeRows(
+    row: number,
+    to: number,
+    prefix: number,
+    prefixLength: number,
+    at: number,
+    limit: number,
+    result: number,
+  ): number
+  findSpan(row: number, to: number, count: number): number
+  writeSpanBits(row: number, count: number, at: number): number
+  hashBytes(at: number, count: number): number
+  deflateBlock(source: number, count: number, work: number, target: number): number
   computePowers(): void
   clearTemplates(start: number, end: number): void
   areTemplatesFull(): 0 | 1
@@ -78,21 +96,29 @@ interface Kernel {
   ): number
 }
 
+/** What encode-rows.ts imports. */
+export interface CellSource {
+  writeOtherCell(at: number, columnIndex: number, row: number): number
+  findOffset(quarter: number): number
+}
+
+const NO_CELLS: CellSource = { writeOtherCell: () => 0, findOffset: () => 0 }
+
 // `scripts/build-kernel.mjs` writes the file, and `imports` in package.json says where.
 const compiled = new WebAssembly.Module(readFileSync(createRequire(import.meta.url).resolve('#kernel.wasm')))
 export const kernel = openKernel()
 
 /** Each instance has its own memory. */
-export function openKernel(): Kernel {
+export function openKernel(cells = NO_CELLS): Kernel {
   const convertFloat = (start: number, end: number): number =>
     Number(Buffer.from(opened.memory.buffer, start, end - start).toString('latin1'))
-  const opened = instantiate(convertFloat)
+  const opened = instantiate({ 'read-value': { convertFloat }, 'encode-rows': cells })
   return opened
 }
 
-function instantiate(convertFloat: (start: number, end: number) => number): Kernel {
+function instantiate(imports: object): Kernel {
   try {
-    return new WebAssembly.Instance(compiled, { 'read-value': { convertFloat } }).exports as Kernel
+    return new WebAssembly.Instance(compiled, imports).exports as Kernel
   } catch (cause) {
     if (!(cause instanceof RangeError)) throw cause
     const text =

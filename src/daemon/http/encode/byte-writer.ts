@@ -4,7 +4,7 @@
  * buffers until they are sent. Then `reuse` takes them back: a long answer would otherwise leave hundreds of MB to collect.
  */
 
-/** Answers are sent in pieces of about this size: encoding one takes 2-3 ms, and other requests run in between. */
+/** Answers are sent in pieces of about this size: encoding one takes about a millisecond, and other requests run in between. */
 export const PIECE_BYTES = 128 * 1024
 
 /** For longer texts one call into native code is faster than a loop. */
@@ -14,7 +14,27 @@ export const LOOP_LENGTH_MAX = 48
 const FIRST_BYTES = 4000
 /** A piece may be longer than its size by a few rows. */
 const ROOMY_BYTES = PIECE_BYTES + PIECE_BYTES / 4
+/** A larger buffer is one that can be reused. */
+const SMALL_BYTES_MAX = 16 * 1024
 const IDLE_COUNT_MAX = 16
+
+/** Text that is compressed already: see gzip-member.ts. */
+export interface DeflatedText {
+  readonly block: Uint8Array
+  /** The length of the text. */
+  readonly length: number
+  /** A CRC is linear: it changes by these bits when the text takes the place of zeros. */
+  readonly crcChange: number
+}
+
+/** Zeros from `start` on stand for the text. */
+interface Gap {
+  readonly start: number
+  readonly text: DeflatedText
+}
+
+/** Only a piece of a gzipped response has gaps. */
+export type Piece = Buffer & { readonly gaps?: readonly Gap[] }
 
 const NO_BYTES: Buffer = Buffer.alloc(0)
 const idle: Buffer[] = []
@@ -25,15 +45,30 @@ export function reuse(piece: Buffer): void {
   if (buffer.byteLength === ROOMY_BYTES && idle.length < IDLE_COUNT_MAX) idle.push(Buffer.from(buffer))
 }
 
+function takeRoomy(): Buffer {
+  return idle.pop() ?? Buffer.allocUnsafeSlow(ROOMY_BYTES)
+}
+
 export class ByteWriter {
   bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES)
   length = 0
+  #gaps: Gap[] = []
+
+  get isFull(): boolean {
+    return this.length >= PIECE_BYTES
+  }
+
+  /** The bytes until the piece is full, and at least 1. */
+  get room(): number {
+    return Math.max(1, PIECE_BYTES - this.length)
+  }
 
   /** Makes room for `byteCount` more bytes. */
   reserve(byteCount: number): void {
     const needed = this.length + byteCount
     if (needed <= this.bytes.length) return
-    const grown = Buffer.allocUnsafe(Math.max(needed, FIRST_BYTES, this.bytes.length * 2))
+    const isRoomy = needed > SMALL_BYTES_MAX && needed <= ROOMY_BYTES
+    const grown = isRoomy ? takeRoomy() : Buffer.allocUnsafe(Math.max(needed, FIRST_BYTES, this.bytes.length * 2))
     this.bytes.copy(grown, 0, 0, this.length)
     this.bytes = grown
   }
@@ -61,11 +96,25 @@ export class ByteWriter {
     this.length += source.length
   }
 
+  leaveGap(text: DeflatedText): void {
+    this.reserve(text.length)
+    this.#gaps.push({ start: this.length, text })
+    this.bytes.fill(0, this.length, this.length + text.length)
+    this.length += text.length
+  }
+
+  /** Takes back all but the first `length` bytes. */
+  truncate(length: number): void {
+    this.length = length
+    this.#gaps = this.#gaps.filter(({ start }) => start < length)
+  }
+
   /** The bytes written so far; the caller owns them. */
-  take(): Buffer {
+  take(): Piece {
     const taken = this.bytes.subarray(0, this.length)
+    if (this.#gaps.length > 0) Object.assign(taken, { gaps: this.#gaps.splice(0) })
     // After a full piece, more will probably follow.
-    this.bytes = this.length >= PIECE_BYTES ? (idle.pop() ?? Buffer.allocUnsafeSlow(ROOMY_BYTES)) : NO_BYTES
+    this.bytes = this.length >= PIECE_BYTES ? takeRoomy() : NO_BYTES
     this.length = 0
     return taken
   }

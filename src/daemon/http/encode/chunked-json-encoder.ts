@@ -5,11 +5,11 @@
  */
 
 import { HyperbyteError, type QueryEvent, type ResultMessage, type SeriesFrame } from '../../../engine/index.js'
-import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
-import { viewColumns } from './column-view.js'
+import { ByteWriter, type Piece } from './byte-writer.js'
 import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
+import { jsonLayoutOf } from './layout-of.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import { timeTextOf } from './time-text-of.js'
+import type { SpanWriter } from './span-writer.js'
 import { writeJsonRows } from './write-json-rows.js'
 
 /** Clients use chunks to see rows early, so rows of a slow query do not wait for a full piece. */
@@ -22,6 +22,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   readonly isFinished = false
   readonly #epochDivisor: bigint | null
   readonly #chunkSize: number
+  readonly #spans: SpanWriter | null
   readonly #writer = new ByteWriter()
   /** Position in the writer where the open document starts; -1 when its first bytes are sent. */
   #documentStart = 0
@@ -33,32 +34,32 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   /** A document of this statement has been closed. */
   #hasDocuments = false
 
-  constructor(epochDivisor: bigint | null, chunkSize: number) {
+  constructor(epochDivisor: bigint | null, chunkSize: number, spans: SpanWriter | null) {
     this.#epochDivisor = epochDivisor
+    this.#spans = spans
     this.#chunkSize = chunkSize
   }
 
-  *encode(event: QueryEvent): Iterable<Buffer> {
+  *encode(event: QueryEvent): Iterable<Piece> {
     if (event.kind === 'statement-end') this.#endStatement(event.statementId, event.messages, event.error)
     else yield* this.#encodeFrame(event.statementId, event.frame)
     const isDue = performance.now() - this.#sentMs > SEND_INTERVAL_MS
-    if (this.#writer.length >= PIECE_BYTES || (isDue && this.#writer.length > 0)) yield this.#take()
+    if (this.#writer.isFull || (isDue && this.#writer.length > 0)) yield this.#take()
   }
 
-  *end(): Iterable<Buffer> {
+  *end(): Iterable<Piece> {
     if (this.#writer.length > 0) yield this.#take()
   }
 
-  *#encodeFrame(statementId: number, frame: SeriesFrame): Iterable<Buffer> {
+  *#encodeFrame(statementId: number, frame: SeriesFrame): Iterable<Piece> {
     const delivery = frame.delivery ?? 'rows'
     const chunkSize = delivery === 'rows' ? this.#chunkSize : Number.POSITIVE_INFINITY
     if (this.#isOpen && !this.#isSeriesPartial) {
       if (this.#isWhole) this.#startNextSeries(frame)
       else this.#endDocument(NO_MESSAGES, false, delivery === 'rows')
     }
-    const columns = viewColumns(frame, this.#epochDivisor)
-    const time = timeTextOf(frame.timeZone)
-    const step = rowsPerTurn(columns.length)
+    const layout = jsonLayoutOf(frame, this.#epochDivisor)
+    const step = rowsPerTurn(frame.columns.length)
     if (!this.#isOpen) this.#startDocument(statementId, frame, delivery === 'whole')
     for (let row = 0; row < frame.rowCount;) {
       if (this.#rowCount >= chunkSize) {
@@ -68,7 +69,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
       let end = Math.min(row + step, frame.rowCount, row + chunkSize - this.#rowCount)
       if (this.#rowCount === 0) this.#writer.ascii(',"values":[')
       try {
-        end = writeJsonRows(this.#writer, columns, time, row, end, this.#rowCount === 0)
+        end = writeJsonRows(this.#writer, layout, { from: row, to: end, isFirst: this.#rowCount === 0 }, this.#spans)
       } catch (error) {
         if (!(error instanceof HyperbyteError)) throw error
         this.#failDocument(error.message)
@@ -76,7 +77,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
       }
       this.#rowCount += end - row
       row = end
-      if (this.#writer.length >= PIECE_BYTES) yield this.#take()
+      if (this.#writer.isFull) yield this.#take()
     }
     this.#isSeriesPartial = frame.isPartial
   }
@@ -121,13 +122,13 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   /** Drops the unfinished chunk of a statement that failed, unless its first bytes are sent. */
   #abandonDocument(): void {
     if (this.#documentStart < 0) this.#endDocument(NO_MESSAGES, true, true)
-    else this.#writer.length = this.#documentStart
+    else this.#writer.truncate(this.#documentStart)
     this.#isOpen = false
   }
 
   #failDocument(reason: string): void {
     if (this.#documentStart >= 0) {
-      this.#writer.length = this.#documentStart
+      this.#writer.truncate(this.#documentStart)
       writeFailure(this.#writer, reason)
       this.#isOpen = false
       this.#hasDocuments = true
@@ -138,7 +139,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
     this.#isSeriesPartial = false
   }
 
-  #take(): Buffer {
+  #take(): Piece {
     if (this.#isOpen) this.#documentStart = -1
     this.#sentMs = performance.now()
     return this.#writer.take()

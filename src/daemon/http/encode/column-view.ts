@@ -1,16 +1,15 @@
 /**
- * A result column in the form that loops over rows need: one shape for all types, a small number to switch on, and
+ * A result column in the form that MessagePack's loop over rows needs: one shape for all types, a small number to switch on, and
  * 64-bit values as pairs of 32-bit words (low first), because reading a BigInt64Array creates a bigint for each row.
  */
 
-import { type Column, HyperbyteError, type SeriesFrame } from '../../../engine/index.js'
+import type { Column, SeriesFrame } from '../../../engine/index.js'
 
 export const FLOAT = 0
 export const INTEGER = 1
 export const UNSIGNED = 2
 export const STRING = 3
 export const BOOLEAN = 4
-/** RFC3339 text, or nanoseconds where the format has no text. */
 export const TIME = 5
 /** Strings that hold lists, with one item on each line. */
 export const LIST = 6
@@ -125,10 +124,4 @@ function viewEpoch(times: BigInt64Array, validity: Uint32Array | null, rowCount:
 
 export function fillRows(columns: readonly ColumnView[], from: number, to: number): void {
   for (const column of columns) column.fill?.(from, to)
-}
-
-/** The error for a value that JSON cannot express. The text is Go's; clients get it as the whole body. */
-export function unsupportedValue(value: number): HyperbyteError {
-  const name = Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf'
-  return new HyperbyteError('unsupported', `json: unsupported value: ${name}`)
 }

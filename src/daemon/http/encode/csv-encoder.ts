@@ -6,11 +6,10 @@
  */
 
 import { quoteGoCsv } from '../../../engine/client.js'
-import { type ErrorCode, HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
-import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
-import { viewColumns } from './column-view.js'
+import { type ErrorCode, HyperbyteError, type QueryEvent, RowEncoder, type SeriesFrame } from '../../../engine/index.js'
+import { ByteWriter } from './byte-writer.js'
+import { csvLayoutOf } from './layout-of.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import { writeCsvRows } from './write-csv-rows.js'
 
 /** The statement is right, but the server did not finish it. */
 const UNFINISHED: readonly ErrorCode[] = [
@@ -49,12 +48,14 @@ export class CsvEncoder implements ResultEncoder {
     }
     const { frame } = event
     this.#writeHeader(event.statementId, frame)
-    const columns = viewColumns(frame, this.#epochDivisor)
-    const prefix = Buffer.from(`${quoteGoCsv(frame.name)},${quoteGoCsv(tagsText(frame))},`)
-    const step = rowsPerTurn(columns.length)
+    const layout = csvLayoutOf(frame, this.#epochDivisor, `${quoteGoCsv(frame.name)},${quoteGoCsv(tagsText(frame))},`)
+    const step = rowsPerTurn(frame.columns.length)
     for (let row = 0; row < frame.rowCount;) {
-      row = writeCsvRows(this.#writer, columns, prefix, row, Math.min(row + step, frame.rowCount))
-      if (this.#writer.length >= PIECE_BYTES) yield this.#take()
+      const to = Math.min(row + step, frame.rowCount)
+      const rows = new RowEncoder(layout, row, to)
+      this.#writer.copy(rows.encode(to, this.#writer.room))
+      row = rows.nextRow
+      if (this.#writer.isFull) yield this.#take()
     }
   }
 

@@ -8,6 +8,7 @@ import { JsonEncoder } from './json-encoder.js'
 import { MsgpackEncoder } from './msgpack-encoder.js'
 import { PrettyJsonEncoder } from './pretty-json-encoder.js'
 import type { ResultEncoder } from './result-encoder.js'
+import type { SpanWriter } from './span-writer.js'
 import { withTextTimes } from './with-text-times.js'
 
 export interface AnswerShape {
@@ -29,17 +30,20 @@ export async function openArrowEncoder(): Promise<ResultEncoder> {
   return new (await import('./arrow-encoder.js')).ArrowEncoder()
 }
 
-export function encoderOf(format: InfluxFormat, shape: AnswerShape): ResultEncoder {
+/** Only JSON uses `spans`. */
+export function encoderOf(format: InfluxFormat, shape: AnswerShape, spans: SpanWriter | null = null): ResultEncoder {
   if (shape.hasTextTimes === true) {
-    const encoder = encoderOf(format, { ...shape, epoch: '', hasTextTimes: false })
+    const encoder = encoderOf(format, { ...shape, epoch: '', hasTextTimes: false }, spans)
     return format === 'application/json' ? encoder : withTextTimes(encoder)
   }
   const epochDivisor = epochDivisorOf(shape.epoch)
   switch (format) {
     case 'application/json': {
+      // Indenting needs the text of each row.
+      const ownSpans = shape.isPretty ? null : spans
       const json = shape.isChunked
-        ? new ChunkedJsonEncoder(epochDivisor, shape.chunkSize)
-        : new JsonEncoder(epochDivisor)
+        ? new ChunkedJsonEncoder(epochDivisor, shape.chunkSize, ownSpans)
+        : new JsonEncoder(epochDivisor, ownSpans)
       return shape.isPretty ? new PrettyJsonEncoder(json) : json
     }
     case 'application/csv':

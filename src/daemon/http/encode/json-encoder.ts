@@ -4,13 +4,12 @@
  * only the error, as in influxd. Later, the error follows the series that are already sent.
  */
 
-import type { TimeText } from '../../../engine/index.js'
-import { HyperbyteError, type QueryEvent, type SeriesFrame } from '../../../engine/index.js'
-import { ByteWriter, PIECE_BYTES } from './byte-writer.js'
-import { type ColumnView, viewColumns } from './column-view.js'
+import { HyperbyteError, type QueryEvent, type RowLayout, type SeriesFrame } from '../../../engine/index.js'
+import { ByteWriter, type Piece } from './byte-writer.js'
 import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
+import { jsonLayoutOf } from './layout-of.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import { timeTextOf } from './time-text-of.js'
+import type { SpanWriter } from './span-writer.js'
 import { writeJsonRows } from './write-json-rows.js'
 
 type EndEvent = Extract<QueryEvent, { kind: 'statement-end' }>
@@ -19,6 +18,7 @@ export class JsonEncoder implements ResultEncoder {
   readonly contentType = 'application/json'
   isFinished = false
   readonly #epochDivisor: bigint | null
+  readonly #spans: SpanWriter | null
   readonly #writer = new ByteWriter()
   #statementId = -1
   /** Position in the writer where the current result starts; -1 when its first bytes are sent. */
@@ -30,15 +30,16 @@ export class JsonEncoder implements ResultEncoder {
   #isSeriesPartial = false
   #isAnySent = false
 
-  constructor(epochDivisor: bigint | null) {
+  constructor(epochDivisor: bigint | null, spans: SpanWriter | null = null) {
     this.#epochDivisor = epochDivisor
+    this.#spans = spans
   }
 
-  *encode(event: QueryEvent): Iterable<Buffer> {
+  *encode(event: QueryEvent): Iterable<Piece> {
     this.#startResult(event.statementId)
     if (event.kind === 'statement-end') {
       this.#endResult(event)
-      if (this.#writer.length >= PIECE_BYTES) yield this.#take()
+      if (this.#writer.isFull) yield this.#take()
       return
     }
     this.#startSeries(event.frame)
@@ -46,7 +47,7 @@ export class JsonEncoder implements ResultEncoder {
     this.#isSeriesPartial = event.frame.isPartial
   }
 
-  *end(): Iterable<Buffer> {
+  *end(): Iterable<Piece> {
     if (!this.isFinished) this.#writer.ascii(this.#statementId === -1 ? '{}\n' : ']}\n')
     if (this.#writer.length > 0) yield this.#take()
   }
@@ -73,22 +74,21 @@ export class JsonEncoder implements ResultEncoder {
     this.#hasRows = false
   }
 
-  *#writeRows(frame: SeriesFrame): Iterable<Buffer> {
-    const columns = viewColumns(frame, this.#epochDivisor)
-    const step = rowsPerTurn(columns.length)
-    const time = timeTextOf(frame.timeZone)
+  *#writeRows(frame: SeriesFrame): Iterable<Piece> {
+    const layout = jsonLayoutOf(frame, this.#epochDivisor)
+    const step = rowsPerTurn(frame.columns.length)
     for (let row = 0; row < frame.rowCount;) {
       if (!this.#hasRows) this.#writer.ascii(',"values":[')
-      row = this.#tryRows(columns, time, row, Math.min(row + step, frame.rowCount))
+      row = this.#tryRows(layout, row, Math.min(row + step, frame.rowCount))
       if (this.isFinished) return
       this.#hasRows = true
-      if (this.#writer.length >= PIECE_BYTES) yield this.#take()
+      if (this.#writer.isFull) yield this.#take()
     }
   }
 
-  #tryRows(columns: readonly ColumnView[], time: TimeText, from: number, to: number): number {
+  #tryRows(layout: RowLayout, from: number, to: number): number {
     try {
-      return writeJsonRows(this.#writer, columns, time, from, to, !this.#hasRows)
+      return writeJsonRows(this.#writer, layout, { from, to, isFirst: !this.#hasRows }, this.#spans)
     } catch (error) {
       if (!(error instanceof HyperbyteError)) throw error
       this.#fail(error.message)
@@ -103,7 +103,7 @@ export class JsonEncoder implements ResultEncoder {
   #fail(reason: string): void {
     this.isFinished = true
     if (!this.#isAnySent) {
-      this.#writer.length = 0
+      this.#writer.truncate(0)
       writeFailure(this.#writer, reason)
       return
     }
@@ -116,7 +116,7 @@ export class JsonEncoder implements ResultEncoder {
 
   #endResult(event: EndEvent): void {
     if (event.error !== null && this.#hasSeries && this.#resultStart >= 0) {
-      this.#writer.length = this.#resultStart
+      this.#writer.truncate(this.#resultStart)
       this.#writer.ascii(`{"statement_id":${event.statementId}`)
       this.#isSeriesOpen = false
     } else {
@@ -134,7 +134,7 @@ export class JsonEncoder implements ResultEncoder {
     this.#isSeriesPartial = false
   }
 
-  #take(): Buffer {
+  #take(): Piece {
     this.#resultStart = -1
     this.#isAnySent = true
     return this.#writer.take()

@@ -4,15 +4,16 @@
  */
 
 import type { QueryEvent } from '../../../engine/index.js'
+import type { Piece } from './byte-writer.js'
 
 export interface ResultEncoder<Event = QueryEvent> {
   /** The value of Content-Type. Clients compare it whole. */
   readonly contentType: string
   /** True when the answer had to end early, because the format cannot express a value; the caller then stops. */
   readonly isFinished: boolean
-  encode(event: Event): Iterable<Buffer>
+  encode(event: Event): Iterable<Piece>
   /** The remaining bytes, after the last event. */
-  end(): Iterable<Buffer>
+  end(): Iterable<Piece>
 }
 
 /** Values that a row loop may encode before it looks at the buffer: about 1 ms. */

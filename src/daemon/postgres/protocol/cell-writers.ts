@@ -1,10 +1,10 @@
 /**
  * Writes the values of a column in PostgreSQL's text or binary format. The writer is chosen once for each column of a chunk. The text
- * of times, integers and most floats goes directly into bytes, without a string or a bigint for each row.
+ * of times, integers and most floats goes directly into bytes, without a string for each row.
  */
 
 import type { SqlType, SqlValues, SqlVector } from '../../../engine/index.js'
-import { NUMBER_BYTES_MAX, writeFloat, writeInt64, writeTwoDigits } from '../../../engine/index.js'
+import { VALUE_BYTES_MAX, writeFloat, writeInteger } from '../../../engine/index.js'
 import { encodeNumeric } from '../../../postgres/values/binary-numeric.js'
 import { encodePrinted } from '../../../postgres/values/encode-printed.js'
 import {
@@ -34,12 +34,9 @@ const TEXT: Format = {
   bool: (values) => (out, row) => out.ascii(values[row] === 0 ? 'f' : 't'),
   int2: floatTexts,
   int4: floatTexts,
-  int8: (values) => {
-    const words = wordsOf(values)
-    return (out, row) => {
-      out.reserve(NUMBER_BYTES_MAX)
-      out.length = writeInt64(out.bytes, out.length, words[2 * row] >>> 0, words[2 * row + 1])
-    }
+  int8: (values) => (out, row) => {
+    out.reserve(VALUE_BYTES_MAX)
+    out.length = writeInteger(out.bytes, out.length, values[row])
   },
   float4: (values) => (out, row) => out.ascii(printFloat4(values[row])),
   float8: floatTexts,
@@ -107,7 +104,7 @@ function floatTexts(values: ArrayLike<number>): CellWriter {
     const value = values[row]
     const size = Math.abs(value)
     if (!(size >= 1e-4 && size < 1e15)) return out.ascii(printFloat(value))
-    out.reserve(NUMBER_BYTES_MAX)
+    out.reserve(VALUE_BYTES_MAX)
     out.length = writeFloat(out.bytes, out.length, value)
   }
 }
@@ -151,6 +148,12 @@ function timestampTexts(values: BigInt64Array, zone: Zone | null): CellWriter {
 }
 
 const [COLON, DOT, ZERO] = Buffer.from(':.0')
+
+function writeTwoDigits(bytes: Uint8Array, at: number, value: number): number {
+  bytes[at] = ZERO + ((value / 10) | 0)
+  bytes[at + 1] = ZERO + (value % 10)
+  return at + 2
+}
 
 function writeClock(bytes: Uint8Array, at: number, micros: number): number {
   const seconds = (micros / 1e6) | 0

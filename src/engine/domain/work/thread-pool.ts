@@ -12,6 +12,5 @@ export const BACKGROUND_CALL_COUNT_MAX = 2
 /** Like the pool, these belong to the process. */
 export const POOL_SHARES = {
   fileReads: pLimit(8),
-  gzip: pLimit(2),
   gunzip: pLimit(2),
 } as const

@@ -5,10 +5,8 @@
 
 import type { ColumnType } from '../../domain/columns/column.js'
 import type { Cell, Chunk, FluxEvent, Schema, Table } from '../table.js'
-import { formatCell } from '../tables/cells.js'
 import { haveSameColumns } from '../tables/schemas.js'
-import { formatShortTime } from '../time/calendar.js'
-import { CsvWriter, type Field, fieldOf } from './csv-writer.js'
+import { CsvWriter, textOf } from './csv-writer.js'
 import { DATATYPES } from './datatypes.js'
 
 export interface CsvDialect {
@@ -23,22 +21,19 @@ type Headers = Readonly<Record<'datatype' | 'group' | 'default' | 'names', reado
 export class CsvEncoder {
   readonly #dialect: CsvDialect
   readonly #writer: CsvWriter
-  /** Encodes `#constants`. */
-  readonly #keyWriter: CsvWriter
   #result: string | null = null
   #table: Table | null = null
   #tableCount = 0
   /** The columns of the headers that more tables can use. */
   #openSchema: Schema | null = null
   /** The text before, between and after the columns outside the key. */
-  #constants: Buffer[] = []
-  /** The last string in each column of the key, and its quoted form. */
-  readonly #keyStrings: { readonly cell: string; readonly quoted: string }[] = []
+  #constants: string[] = []
+  /** The last cell in each column of the key, and its quoted text. */
+  readonly #keyCells: { readonly type: ColumnType; readonly cell: Cell; readonly text: string }[] = []
 
   constructor(dialect: CsvDialect) {
     this.#dialect = dialect
     this.#writer = new CsvWriter(dialect.delimiter)
-    this.#keyWriter = new CsvWriter(dialect.delimiter)
   }
 
   /** Yields only full buffers, of about 64 KiB. */
@@ -51,11 +46,10 @@ export class CsvEncoder {
     }
     const { table, columns, rowCount } = event.chunk
     if (table !== this.#table) this.#startTable(event.chunk)
-    const fields: Field[] = []
-    for (const column of columns) if (column !== null) fields.push(fieldOf(column, this.#constants[fields.length + 1]))
+    const fields = columns.filter((column) => column !== null)
     let row = 0
     do {
-      row = writer.rows(this.#constants[0], fields, row, rowCount)
+      row = writer.rows(this.#constants, fields, row, rowCount)
       if (writer.isFull) yield writer.take()
     } while (row < rowCount)
   }
@@ -102,31 +96,30 @@ export class CsvEncoder {
     this.#constants = this.#constantsOf(table, number)
   }
 
-  #constantsOf({ schema, key }: Table, number: string): Buffer[] {
+  #constantsOf({ schema, key }: Table, number: string): string[] {
     const { delimiter, annotations } = this.#dialect
-    const writer = this.#keyWriter
+    const writer = this.#writer
     const constants = []
-    writer.text(delimiter)
-    if (!annotations.includes('default')) writer.text(writer.quote(this.#result!))
-    writer.text(delimiter)
-    writer.text(writer.quote(number))
+    const result = annotations.includes('default') ? '' : writer.quote(this.#result!)
+    let text = delimiter + result + delimiter + writer.quote(number)
     for (let i = 0; i < schema.length; i++) {
-      writer.text(delimiter)
-      if (schema[i].isKey) this.#writeKeyCell(i, schema[i].type, key[i])
-      else constants.push(writer.take())
+      text += delimiter
+      if (schema[i].isKey) text += this.#keyTextOf(i, schema[i].type, key[i])
+      else {
+        constants.push(text)
+        text = ''
+      }
     }
-    writer.text('\r\n')
-    constants.push(writer.take())
+    constants.push(`${text}\r\n`)
     return constants
   }
 
-  #writeKeyCell(index: number, type: ColumnType, cell: Cell): void {
-    const writer = this.#keyWriter
-    if (typeof cell === 'string') {
-      if (this.#keyStrings[index]?.cell !== cell) this.#keyStrings[index] = { cell, quoted: writer.quote(cell) }
-      writer.text(this.#keyStrings[index].quoted)
-    } else if (type === 'time' && cell !== null) writer.time(cell as bigint, index)
-    else writer.text(writer.quote(textOf(type, cell)))
+  #keyTextOf(index: number, type: ColumnType, cell: Cell): string {
+    const last = this.#keyCells[index]
+    if (last?.type === type && Object.is(last.cell, cell)) return last.text
+    const text = this.#writer.quote(textOf(type, cell))
+    this.#keyCells[index] = { type, cell, text }
+    return text
   }
 
   #writeHeaders(headers: Headers, hasNames = this.#dialect.header): void {
@@ -136,9 +129,4 @@ export class CsvEncoder {
     }
     if (hasNames) this.#writer.line(['', ...headers.names])
   }
-}
-
-function textOf(type: ColumnType, cell: Cell): string {
-  if (cell === null) return ''
-  return type === 'time' ? formatShortTime(cell as bigint) : formatCell(type, cell)
 }

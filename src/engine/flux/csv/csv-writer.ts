@@ -1,44 +1,29 @@
-/** Writes CSV into a buffer. Numbers and times go there directly, and the constant text between them is encoded once for each table. */
+/** Writes CSV into a buffer, and quotes its cells. The kernel writes the rows. */
 
-import { type Column, isValid } from '../../domain/columns/column.js'
-import { halvesOf } from '../../domain/columns/halves-of.js'
-import { TIME_BYTES_MAX, TimeText } from '../../domain/text/time-text.js'
-import { writeFloat, writeInt64, writeUint64 } from '../../domain/text/write-number.js'
-import { formatFloat } from '../tables/cells.js'
-
-/** A column outside the key, and the text up to the next one. */
-export interface Field {
-  readonly column: Column
-  readonly halves: Int32Array | null
-  readonly suffix: Buffer
-}
+import type { Column, ColumnType } from '../../domain/columns/column.js'
+import { formatFloat } from '../../domain/text/format-float.js'
+import { RowEncoder, type RowSyntax, writeText } from '../../kernel/row-encoder.js'
+import { printTime } from '../../kernel/text-kernel.js'
+import type { Cell } from '../table.js'
+import { cellOf, formatCell } from '../tables/cells.js'
 
 const FULL_BYTES = 64 * 1024
 /** Node takes a buffer of this size from its pool. */
 const FIRST_BYTES = 4000
-/** A loop copies so many characters faster than a call into Node does. */
-const SHORT_TEXT_MAX = 32
+/** The kernel gets so many values at a time, which is about a full buffer. */
+const VALUES_PER_CALL = 2048
 const NEEDS_QUOTES = /["\r\n]|^\s|^\\\.$/
 const PART_OF_VALUES = /[\w.:+-]/
 
-const ONE_VALUE = new BigInt64Array(1)
-const ONE_TIME = fieldOf({ type: 'time', values: ONE_VALUE, validity: null }, Buffer.alloc(0))
-
-export function fieldOf(column: Column, suffix: Buffer): Field {
-  return {
-    column,
-    halves:
-      column.type === 'integer' || column.type === 'unsigned' || column.type === 'time'
-        ? halvesOf(column.values)
-        : null,
-    suffix,
-  }
-}
-
 export class CsvWriter {
   readonly #delimiter: string
+  /** The delimiter can be part of a number or a time. */
   readonly #quotesValues: boolean
-  readonly #times: TimeText[] = []
+  readonly #syntax: RowSyntax = {
+    isJson: false,
+    writeString: (bytes, at, text) => writeText(bytes, at, this.quote(text)),
+    printFloat: formatFloat,
+  }
   #bytes = Buffer.allocUnsafe(FIRST_BYTES)
   #at = 0
 
@@ -69,75 +54,31 @@ export class CsvWriter {
     this.text(`${cells.map((cell) => this.quote(cell)).join(this.#delimiter)}\r\n`)
   }
 
-  /** Each column keeps the text of its last day. */
-  time(timeNs: bigint, columnIndex: number): void {
-    ONE_VALUE[0] = timeNs
-    this.#cell(ONE_TIME, 0, this.#timesOf(columnIndex))
-  }
-
   /** Writes the text as it is, without quotes. */
   text(text: string): void {
     this.#reserve(3 * text.length)
-    const bytes = this.#bytes
-    const at = this.#at
-    let count = 0
-    if (text.length <= SHORT_TEXT_MAX)
-      for (; count < text.length && text.charCodeAt(count) < 0x80; count++) bytes[at + count] = text.charCodeAt(count)
-    this.#at += count === text.length ? count : bytes.write(text, at)
+    this.#at = writeText(this.#bytes, this.#at, text)
   }
 
-  /** Writes rows until the buffer is full. Returns the next row. */
-  rows(prefix: Buffer, fields: readonly Field[], from: number, to: number): number {
-    const last = fields.length - 1
-    // One copy ends a row and begins the next one.
-    const between = last < 0 || to - from < 2 ? null : Buffer.concat([fields[last].suffix, prefix])
-    let row = from
-    for (; row < to && !this.isFull; row++) {
-      if (between === null || row === from) this.#copy(prefix)
-      for (let i = 0; i <= last; i++) {
-        const field = fields[i]
-        if (isValid(field.column.validity, row)) this.#cell(field, row, this.#timesOf(i))
-        this.#copy(i === last && between !== null ? between : field.suffix)
-      }
-    }
-    if (between !== null && row > from) this.#at -= prefix.length
-    return row
-  }
-
-  #timesOf(columnIndex: number): TimeText {
-    while (this.#times.length <= columnIndex) this.#times.push(new TimeText())
-    return this.#times[columnIndex]
-  }
-
-  #cell({ column, halves }: Field, row: number, times: TimeText): void {
-    this.#reserve(TIME_BYTES_MAX)
-    const at = this.#at
-    if (halves !== null) {
-      const low = halves[2 * row] >>> 0
-      const high = halves[2 * row + 1]
-      if (column.type === 'time') this.#at = times.write(this.#bytes, at, low, high)
-      else
-        this.#at =
-          column.type === 'integer'
-            ? writeInt64(this.#bytes, at, low, high)
-            : writeUint64(this.#bytes, at, low, high >>> 0)
-    } else if (column.type === 'float') {
-      const value = column.values[row]
-      if (value === 0 || (Math.abs(value) >= 1e-6 && Math.abs(value) < 1e21))
-        this.#at = writeFloat(this.#bytes, at, value)
-      else this.text(formatFloat(value))
-    } else this.text(column.type === 'string' ? this.quote(column.values[row]) : String(column.values[row] !== 0))
-    if (!this.#quotesValues || column.type === 'string') return
-    const written = this.#bytes.toString('latin1', at, this.#at)
-    this.#at = at
-    this.text(this.quote(written))
-  }
-
-  #copy(bytes: Buffer): void {
+  /** Writes some of the rows `[from, to)`, and returns the next one. `constants` is the text before, between and after the columns. */
+  rows(constants: readonly string[], columns: readonly Column[], from: number, to: number): number {
+    const end = Math.min(to, from + Math.ceil(VALUES_PER_CALL / (columns.length + 1)))
+    const texts = columns.map((column, i) => ({
+      column: this.#quotesValues ? stringsOf(column, from, end) : column,
+      unitNs: null,
+      isList: false,
+      suffix: constants[i + 1],
+    }))
+    const rows = new RowEncoder(
+      { syntax: this.#syntax, prefix: constants[0], columns: texts, timeZone: undefined },
+      from,
+      end,
+    )
+    const bytes = rows.encode(end, Math.max(1, FULL_BYTES - this.#at))
     this.#reserve(bytes.length)
-    if (bytes.length === 1) this.#bytes[this.#at] = bytes[0]
-    else this.#bytes.set(bytes, this.#at)
+    this.#bytes.set(bytes, this.#at)
     this.#at += bytes.length
+    return rows.nextRow
   }
 
   #reserve(byteCount: number): void {
@@ -146,4 +87,16 @@ export class CsvWriter {
     this.#bytes.copy(larger, 0, 0, this.#at)
     this.#bytes = larger
   }
+}
+
+export function textOf(type: ColumnType, cell: Cell): string {
+  if (cell === null) return ''
+  return type === 'time' ? printTime(cell as bigint) : formatCell(type, cell)
+}
+
+/** The result has only the rows `[from, to)`, at their places. */
+function stringsOf(column: Column, from: number, to: number): Column {
+  const values: string[] = []
+  for (let row = from; row < to; row++) values[row] = textOf(column.type, cellOf(column, row))
+  return { type: 'string', values, validity: null }
 }

@@ -1,7 +1,8 @@
 /** Conversions between the basic types, as `int(v:)` and its kin make them. */
 
+import { formatFloat } from '../../domain/text/format-float.js'
 import { fail } from '../script-error.js'
-import { formatFloat, typeName } from '../tables/cells.js'
+import { typeName } from '../tables/cells.js'
 import { formatFullTime, parseTime } from '../time/calendar.js'
 import { approximateNs, type Duration, formatDuration, parseDuration } from '../time/duration.js'
 import type { BasicType, Raw, Type } from './value.js'

@@ -3,6 +3,7 @@
 import { compareBytewise } from '../../domain/collections/compare-bytewise.js'
 import { type Column, type ColumnType, isValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyValues, missingColumn } from '../../domain/columns/empty-column.js'
+import { formatFloat } from '../../domain/text/format-float.js'
 import type { Cell } from '../table.js'
 import { formatFullTime } from '../time/calendar.js'
 
@@ -86,18 +87,6 @@ export function compareCells(a: Cell, b: Cell): number {
 export function formatCell(type: ColumnType, cell: Cell): string {
   if (typeof cell === 'number') return formatFloat(cell)
   return type === 'time' && cell !== null ? formatFullTime(cell as bigint) : String(cell)
-}
-
-/** The shortest digits that read back as the value, without an exponent. */
-export function formatFloat(value: number): string {
-  if (value === Number.POSITIVE_INFINITY) return '+Inf'
-  if (value === Number.NEGATIVE_INFINITY) return '-Inf'
-  if (value < 0 || Object.is(value, -0)) return `-${formatFloat(-value)}`
-  const text = String(value)
-  if (!text.includes('e')) return text
-  const [digits, power] = text.replace('.', '').split('e')
-  const exponent = Number(power)
-  return exponent < 0 ? `0.${'0'.repeat(-exponent - 1)}${digits}` : digits.padEnd(exponent + 1, '0')
 }
 
 /** An estimate for a cell on the heap. */

@@ -1,7 +1,10 @@
 /** The loops that have to be fast from the first call on. */
 
+export { hashBytes } from './bytes'
 export { decodePage } from './decode-page'
+export { deflateBlock } from './deflate'
 export { beginChunk, encodePage } from './encode-chunk'
+export { beginRows, encodeRows, findSpan, writeSpanBits } from './encode-rows'
 export { fillSteps, findSteps } from './equal-steps'
 export { findRuns } from './find-runs'
 export { findBuckets, finishTotals, foldRows, listBuckets } from './fold-rows'
@@ -14,3 +17,4 @@ export { readPageHeader } from './read-page-header'
 export { readPageIndex } from './read-page-index'
 export { computePowers } from './read-value'
 export { widen } from './widen'
+export { prepareNumbers, writeFloat, writeSigned, writeTime } from './write-numbers'
