@@ -8,10 +8,11 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
 import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
-import { carryTokens, ignoresLogins, readHashes } from '../../operations/backfill/carry-hashes.js'
+import { carryTokens, ignoresLogins, NO_HASHES, readHashes } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
 import { warnIfRefused } from '../../operations/backfill/carry-metadata.js'
 import { copyTasks, listTasks } from '../../operations/backfill/copy-tasks.js'
+import { findRevokedTokens } from '../../operations/backfill/find-revoked-tokens.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { addTallies, NO_TALLY, type RunTally } from '../../operations/backfill/run-backfill.js'
@@ -367,13 +368,21 @@ class Run {
   async #carryTokens(): Promise<void> {
     const { source, opening, onNotCarried } = this.#options
     const target = await opening
-    const tokens =
-      source.kind === 'files' ? (source.version2?.tokens ?? []) : (await readHashes(source.client, target)).tokens
-    if (tokens.length === 0) return
+    const { state } = this.#place
+    const logins = source.kind === 'files' ? (source.version2 ?? NO_HASHES) : await readHashes(source.client, target)
+    const [{ tokens }, before] = [logins, state.readTokens()]
+    if (logins === NO_HASHES || tokens.length + before.size === 0) return
     const databases = new Map([...this.#copies].map(([name, copy]) => [name, copy.targetDatabase]))
-    await warnIfRefused('the list of tokens', onNotCarried, async () =>
-      carryTokens(await tokensOf(target), tokens, databases, onNotCarried),
-    )
+    await warnIfRefused('the list of tokens', onNotCarried, async () => {
+      const admin = await tokensOf(target)
+      const { names, seen } = findRevokedTokens(before, { source: tokens, target: (await admin.list()).tokens })
+      state.saveTokens(seen)
+      for (const name of names)
+        onNotCarried(
+          `the token ${name} was revoked on the source, but is valid on the target; run hyperbyte token revoke ${name} there`,
+        )
+      await carryTokens(admin, tokens, databases, onNotCarried)
+    })
   }
 
   #keepPasswords(users: readonly NewUser[]): void {

@@ -8,15 +8,16 @@ import { listUsers } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { warnIfRefused } from './carry-metadata.js'
 
-const NONE: Hashes = { users: [], tokens: [] }
+/** The result of `readHashes` when the logins are unknown. */
+export const NO_HASHES: Hashes = { users: [], tokens: [] }
 
 /** Returns none when the source does not give them to this user, or when either side is InfluxDB. */
 export async function readHashes(source: HttpClient, target: Target): Promise<Hashes> {
   const hashes = await source.getJson(HASHES_PATH).catch(asRefusal)
-  if (hashes instanceof ClientError) return NONE
+  if (hashes instanceof ClientError) return NO_HASHES
   // A target without an admin denies everything, but takes a hash for the first one.
   const answer = target instanceof HttpClient && (await target.getJson(TOKENS_PATH).catch(asRefusal))
-  return answer instanceof ClientError && answer.kind !== 'denied' ? NONE : { ...NONE, ...(hashes as Hashes) }
+  return answer instanceof ClientError && answer.kind !== 'denied' ? NO_HASHES : { ...NO_HASHES, ...(hashes as Hashes) }
 }
 
 /** Whether a server has users or tokens, but checks none. False when it does not tell, like InfluxDB. */

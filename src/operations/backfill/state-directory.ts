@@ -7,7 +7,7 @@
  * With InfluxDB's files as the source, `surveys` has what each shard holds, and `unpacked` the shards of a backup that are being read.
  *
  * A backfill of several databases has such a directory for each of them in `databases`. `chosen.json` lists the
- * databases that the user chose. One lock covers them all.
+ * databases that the user chose, and `tokens.json` the tokens that were valid on the source. One lock covers them all.
  */
 
 import { existsSync, linkSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,6 +18,7 @@ import { HyperbyteError, makeDirectorySync } from '../../engine/index.js'
 import { livenessOf, ownIdentity, type ProcessIdentity } from '../process-identity.js'
 import { type BackfillPlan, parsePlan, planDocument } from './backfill-plan.js'
 import { encodeFileName } from './encode-file-name.js'
+import type { SeenTokens } from './find-revoked-tokens.js'
 import { Journal, type JournalEntry, readJournal } from './journal.js'
 import type { TypeChoice } from './settle-types.js'
 
@@ -88,12 +89,19 @@ export class StateDirectory {
 
   /** The durations that policies of the target get once their views are carried over. */
   readDurations(): Map<string, string> {
-    const path = join(this.path, 'durations.json')
-    return new Map(existsSync(path) ? Object.entries<string>(JSON.parse(readFileSync(path, 'utf8'))) : [])
+    return this.#readMap('durations.json')
   }
 
   saveDurations(durations: ReadonlyMap<string, string>): void {
     this.#write('durations.json', Object.fromEntries(durations))
+  }
+
+  readTokens(): SeenTokens {
+    return this.#readMap('tokens.json')
+  }
+
+  saveTokens(tokens: SeenTokens): void {
+    this.#write('tokens.json', Object.fromEntries(tokens))
   }
 
   readPlan(): BackfillPlan {
@@ -144,6 +152,11 @@ export class StateDirectory {
     } finally {
       rmSync(ownFile, { force: true })
     }
+  }
+
+  #readMap(name: string): Map<string, string> {
+    const path = join(this.path, name)
+    return new Map(existsSync(path) ? Object.entries<string>(JSON.parse(readFileSync(path, 'utf8'))) : [])
   }
 
   #write(name: string, document: unknown): void {

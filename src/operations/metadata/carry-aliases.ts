@@ -38,7 +38,7 @@ export async function readDescriptions(source: HttpClient, database: string): Pr
 /** Undefined for a target of version 1. Throws `denied`, because a refused login does not tell the version. */
 export async function readVersion2Target(target: Target): Promise<Version2Target | undefined> {
   if (target instanceof HttpClient) {
-    const { aliases = [], is_version_2 } = await listAliases(target, isDenied)
+    const { aliases = [], is_version_2 } = await listAliases(target)
     const buckets = aliases.map(({ name, database, retention_policy }) => ({
       name,
       database,
@@ -82,10 +82,10 @@ export function isDenied(error: unknown): boolean {
   return error instanceof ClientError && error.kind === 'denied'
 }
 
-/** A server that refuses the request, as InfluxDB does, has none. */
-export async function listAliases(source: HttpClient, isFatal?: typeof isDenied): Promise<AliasList> {
-  const document = await source.getJson(ALIASES_PATH).catch((error) => {
-    if (!isRefused(error) || isFatal?.(error)) throw error
+/** InfluxDB has none, however it or its proxy refuses the path. Any failure of a HyperbyteDB that has the route is thrown. */
+export async function listAliases(source: HttpClient): Promise<AliasList> {
+  const document = await source.getJson(ALIASES_PATH).catch(async (error) => {
+    if (!isRefused(error) || ((error as ClientError).status !== 404 && (await source.ping()).isHyperbyte)) throw error
   })
   return Object(document)
 }

@@ -17,6 +17,7 @@ import { DamagedBolt } from '../../influx-files/version2/bolt-file.js'
 import { translateListing } from '../../influx-files/version2/list-version2.js'
 import { type Catalog, decodeCatalog } from '../../influx-files/version2/read-catalog.js'
 import { retryBusy } from '../../retry.js'
+import { flushShard } from './flush-shard.js'
 
 export interface RunningVersion2 {
   readonly client: HttpClient
@@ -79,6 +80,7 @@ async function downloadShard(client: HttpClient, path: string, options: OpenOpti
   let failure: unknown = null
   async function* download(): AsyncGenerator<Uint8Array> {
     try {
+      await flushShard(client, path)
       for await (const bytes of client.readApi(path)) {
         hash.update(bytes)
         yield bytes
@@ -98,6 +100,8 @@ async function downloadShard(client: HttpClient, path: string, options: OpenOpti
   const reason = failure instanceof ClientError ? failure.message : 'the archive is incomplete'
   throw new ClientError('unexpected', `cannot download ${address}: ${reason}`, {
     cause: failure,
-    hint: "InfluxDB's log has the cause; then run the same command again",
+    hint:
+      (failure instanceof ClientError && failure.hint) ||
+      "InfluxDB's log has the cause; then run the same command again",
   })
 }

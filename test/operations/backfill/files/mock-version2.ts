@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest'
 import { SETUP } from '../../../conformance/influxd-2.js'
 import { listen } from '../../../support/listen.js'
 
-/** By the path below `/api/v2/backup/`. */
+/** By the path below `/api/v2/backup/`. `flush/ID` answers a request with `since`; without it, the archive is empty. */
 export type Responses = Record<string, Buffer | ((response: ServerResponse) => void)>
 
 /** What InfluxDB 2.9.1 sent before and after the second step of running-version2.servers.test.ts. */
@@ -30,8 +30,9 @@ export async function mockVersion2(responses: Responses): Promise<{ url: string;
     response.setHeader('x-influxdb-version', 'v2.9.1')
     const refuse = (status: number, code: string, message: string) =>
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify({ code, message }))
-    const name = url.replace('/api/v2/backup/', '')
-    const found = responses[name]
+    const [name, since] = url.replace('/api/v2/backup/', '').split('?since=')
+    const flushed = responses[name.replace('shards', 'flush')] ?? (responses[name] && Buffer.alloc(1024))
+    const found = since ? flushed : responses[name]
     if (url === '/ping') response.writeHead(204).end()
     else if (headers.authorization !== `Bearer ${SETUP.token}`) refuse(401, 'unauthorized', 'unauthorized access')
     else if (typeof found === 'function') found(response)

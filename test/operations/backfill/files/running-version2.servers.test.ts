@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { SETUP, startInfluxd2 } from '../../../conformance/influxd-2.js'
 import { outcomeOf, spawnBin } from '../../../support/built-bin.js'
@@ -247,6 +248,37 @@ test('a field and a measurement that appear between plan and copy are not lost',
   for (const _ of ['first', 'again'])
     await succeed(cwd, `run --source ${url} --data-dir copy --users --on-type-conflict keep`)
   expect(await succeed(cwd, 'verify')).toMatch(/no difference: .* 11 values/)
+})
+
+test('a shard is downloaded only after InfluxDB has ended a flush that was running', async () => {
+  const [before, after] = readRecording()
+  let isFlushing = true
+  const { url } = await mockVersion2({
+    ...before,
+    'flush/1': async (response) => {
+      // InfluxDB gives up after this time, and responds as usual.
+      if (isFlushing) await delay(1057)
+      response.end(Buffer.alloc(1024))
+      isFlushing = false
+    },
+    'shards/1': (response) => response.end((isFlushing ? before : after)['shards/1']),
+  })
+  expect(await succeed(folderWith({}), `run --source ${url} --data-dir copy --users`)).toContain('with 11 values')
+})
+
+test('a token that the source has lost fails each later run, until the target has lost it too', async () => {
+  const [before] = readRecording()
+  const { url, responses } = await mockVersion2(before)
+  const cwd = folderWith({})
+  await succeed(cwd, `run --source ${url} --data-dir copy --users`)
+  const replaced = before['metadata'].toString('latin1').replace(/(?<=influxdb2-sha256\$)..../g, 'AAAA')
+  responses['metadata'] = Buffer.from(replaced, 'latin1')
+  expect((await backfill(cwd, 'run --users')).exit).toBe(3)
+  const { exit, text } = await backfill(cwd, 'run --users')
+  expect(exit).toBe(3)
+  const command = /hyperbyte (token revoke \S+)/.exec(text)![1].split(' ')
+  expect(await runHere([...command, '--data-dir', 'copy'], { cwd })).toMatchObject({ exit: 0 })
+  await succeed(cwd, 'run --users')
 })
 
 test('no shard is downloaded in the quiet hours', async () => {

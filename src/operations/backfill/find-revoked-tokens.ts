@@ -1,0 +1,26 @@
+/**
+ * Finds the tokens that were valid on the source in an earlier run, and are now valid only on the target. A backfill does not revoke
+ * them: somebody may have closed the old server on purpose, while the clients use the new one. Pure.
+ */
+
+import { hash } from 'node:crypto'
+import type { HashedToken } from '../../client/documents/hash-documents.js'
+import type { TokenDocument } from '../../client/documents/token-documents.js'
+
+/** By name, a hash of each token's hash. It shows a new value under an old name, and no server accepts it. */
+export type SeenTokens = ReadonlyMap<string, string>
+
+interface Tokens {
+  readonly source: readonly HashedToken[]
+  readonly target: readonly TokenDocument[]
+}
+
+/** `seen` is for the next run. It keeps a revoked token until the target has lost it too. */
+export function findRevokedTokens(before: SeenTokens, { source, target }: Tokens) {
+  const valid = source.filter(({ inactive }) => !inactive)
+  const now = new Map(valid.map(({ name, sha256 }) => [name, hash('sha256', sha256)]))
+  const digests = new Set(now.values())
+  const onTarget = new Set(target.filter((each) => !each.is_inactive && !each.is_expired).map(({ name }) => name))
+  const revoked = [...before].filter(([name, digest]) => onTarget.has(name) && !digests.has(digest))
+  return { names: revoked.map(([name]) => name), seen: new Map([...now, ...revoked]) }
+}
